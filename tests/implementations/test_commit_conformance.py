@@ -42,7 +42,11 @@ def test_two_phase_commit_follows_random_walks(model: str, presumption: str) -> 
 
 @pytest.mark.parametrize(
     ("model", "flaw"),
-    [(model, flaw) for model in (TWO_PHASE, BACKUP, FORWARDING) for flaw in find(model).flaws],
+    [
+        (model, flaw)
+        for model in (TWO_PHASE, BACKUP, FORWARDING)
+        for flaw in sample(find(model).flaws, 2)
+    ],
 )
 def test_flawed_two_phase_commit_follows_the_flawed_spec(model: str, flaw: str) -> None:
     flawed = pair(model, "participants=2 max_crashes=1", flaw)
@@ -53,12 +57,12 @@ TWO, THREE = "participants=2 max_crashes=4", "participants=3 max_crashes=4"
 SITES = "sites=3 max_regroupings=4 max_crashes=2 capacity=4"
 WALKS = [
     case(FORWARDING, "participants=3 max_crashes=3", 12, 25),
-    *with_each(THREE_PHASE, TWO, 3, 60, "", *FLAWS),
+    *with_each(THREE_PHASE, TWO, 3, 60, "", *sample(FLAWS, 1)),
     case(f"{THREE_PHASE}/partitions", f"{TWO} partitions=true", 3, 60),
     case(f"{THREE_PHASE}/loss", f"{TWO} lossy=true duplicating=true", 3, 60),
     case(f"{THREE_PHASE}/three", THREE, 3, 60),
     *with_each(THREE_PHASE, f"{THREE} partitions=true duplicating=true", 3, 60, " ".join(FLAWS)),
-    *with_each(QUORUM, SITES, 3, 60, "", "quorum3pc_lost_quorum_blocks"),
+    *with_each(QUORUM, SITES, 3, 60, *["", *when_deep("quorum3pc_lost_quorum_blocks")]),
 ]
 
 
@@ -70,7 +74,7 @@ def test_the_other_cores_follow_random_walks(model, settings, flaws, walks, step
 @pytest.mark.parametrize(
     ("model", "settings", "states", "edges"),
     [
-        (THREE_PHASE, "participants=1 max_crashes=2", 436, 1135),
+        *when_deep((THREE_PHASE, "participants=1 max_crashes=2", 436, 1135)),
         (QUORUM, "sites=2 max_regroupings=1 max_crashes=0 capacity=4", 128, 166),
     ],
 )

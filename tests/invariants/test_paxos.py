@@ -16,6 +16,7 @@ from quorate.language.ir.nodes import PropertyKind
 from quorate.models.paxos.consensus import Value
 from quorate.models.paxos.spec import Accept, Accepted, Paxos, Prepare, Promise
 from quorate.models.paxos.voting import Acceptor, Ballot
+from quorate.tests.depth import sample, when_deep
 
 
 class Renouncing(Paxos):
@@ -141,7 +142,7 @@ WRONG: list[tuple[type[Paxos], set[str]]] = [
         {"P1a", "voters-take-part", "no-vote-is-forgotten", "VotesSafe", "Agreement", "voting"},
     ),
     (Revoking, {"Integrity", "voting"}),
-    (Wary, {"can-choose"}),
+    *when_deep((Wary, {"can-choose"})),
 ]
 
 
@@ -150,7 +151,7 @@ def test_a_wrong_paxos_breaks_the_property(wrong: type[Paxos], broken: set[str])
     outside = registry.find("paxos").outside
     parameters = {"acceptors": 3, "values": 2, "ballots": 2}
     instance = instantiate(wrong, parameters, properties=outside)
-    for name in sorted(broken):
+    for name in sample(sorted(broken), 2):
         result = explore(instance, properties=[name], symmetry=True, max_states=200_000, once=True)
         assert [violation.property for violation in result.violations] == [name]
 

@@ -6,7 +6,7 @@ import pytest
 
 from quorate.cli.catalog import registry
 from quorate.cli.running.instances import build, under_python
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, sample, when_deep
 from quorate.tests.reference_search import reference_search
 
 PAXOS = [name for name, one in registry.manifests().items() if one.path.parent.name == "paxos"]
@@ -59,7 +59,7 @@ COUNTED = [
 ]
 SHORT = [
     *instances(COMMIT[:1], lambda entry: entry.flaws and entry.length and entry.length <= 8),
-    *instances(["distributed-lock"], lambda entry: entry.flaws),
+    *sample(instances(["distributed-lock"], lambda entry: entry.flaws), 1),
     *instances(["lock-service"], named("K02-token-given-twice")),
     *instances(["ring-leader-election"], named("E01-duplicate-ids", "E02-no-comparison")),
 ]
@@ -69,7 +69,7 @@ VIOLATED = instances(
 )
 
 
-@pytest.mark.parametrize(("model", "entry"), COUNTED)
+@pytest.mark.parametrize(("model", "entry"), sample(COUNTED, 8))
 def test_the_reference_search_agrees(model, entry):
     found = searched(model, entry.parameters, entry.flaws)
     counts = (found.distinct, found.generated, found.depth)
@@ -81,7 +81,7 @@ def test_the_reference_search_agrees(model, entry):
 @pytest.mark.parametrize(
     ("name", "entry", "counts"),
     [
-        ("raft-membership", "two-servers", (192, 365, 14)),
+        *when_deep(("raft-membership", "two-servers", (192, 365, 14))),
         ("raft-snapshots", "a-snapshot", (36, 53, 11)),
     ],
 )

@@ -65,18 +65,24 @@ def test_every_flaw_is_found_by_some_instance() -> None:
     assert known - found <= borne
 
 
-def is_small(model: Model, entry: InstanceEntry) -> bool:
-    """`quorate ci` searches the larger ones too, and every run replays their counterexamples."""
-    if entry is model.instances[0]:
-        return True
+def is_small(entry: InstanceEntry) -> bool:
     return entry.distinct < 3000 if entry.distinct else (entry.length or 0) < 12
+
+
+def few(model: Model) -> list[tuple[Model, InstanceEntry]]:
+    """`quorate ci` searches the others too, and every run replays their counterexamples."""
+    first, *others = model.instances
+    small = [entry for entry in others if entry.fast and is_small(entry)]
+    holding = [entry for entry in small if entry.violates is None]
+    violated = [entry for entry in small if entry.violates is not None]
+    return [(model, entry) for entry in (first, *holding[:1], *violated[:1])]
 
 
 @pytest.mark.parametrize(
     ("model", "entry"),
     [
         pytest.param(model, entry, id=f"{model.name}/{entry.name}")
-        for model, entry in by_depth([one for one in FAST if is_small(*one)], FAST)
+        for model, entry in by_depth([one for model in MODELS for one in few(model)], FAST)
     ],
 )
 @pytest.mark.usefixtures("shared_instances")

@@ -25,11 +25,11 @@ from quorate.tests.depth import when_deep
 @pytest.mark.parametrize(
     "options",
     [
-        "--set max_backups=0",
         "--set max_crashes=0",
         "--set workers=1 --set max_backups=0 --set deterministic=false",
         "--set workers=1 --set max_backups=0 --set partitions=2 --set narrow_stage=1",
         *when_deep(
+            "--set max_backups=0",
             "--set max_backups=0 --beyond",
             "--set max_backups=0 --set deterministic=false",
             "--time-limit 600",

@@ -9,6 +9,7 @@ from typer.testing import CliRunner
 
 from quorate.cli.commands.table import app
 from quorate.implementations.etcd.__main__ import record
+from quorate.tests.depth import when_deep
 
 LOGS = Path(__file__).parent / "logs"
 VALID = "paused-holder", "late-unlock", "killed-leader"
@@ -18,9 +19,22 @@ def validate(log, *more):
     return CliRunner().invoke(app, ["validate", str(log), "--model=chubby", "--map=etcd", *more])
 
 
-@pytest.mark.parametrize("name", VALID)
-def test_a_recorded_log_is_valid(name):
-    assert validate(LOGS / f"{name}.ndjson").exit_code == 0
+def recorded(_folder):
+    return LOGS
+
+
+def live(folder):
+    if not (program := shutil.which("etcd")):
+        pytest.skip("etcd is not installed (Debian: etcd-server)")
+    record(program, folder)
+    return folder
+
+
+@pytest.mark.parametrize("logs", [recorded, *when_deep(live)])
+def test_the_logs_of_a_cluster_are_valid_if_writes_are_fenced(logs, tmp_path):
+    folder = logs(tmp_path)
+    statuses = [validate(folder / f"{name}.ndjson").exit_code for name in (*VALID, "no-fencing")]
+    assert statuses == [0, 0, 0, 1]
 
 
 def test_writes_without_a_token_are_a_run_of_k01_only():
@@ -64,10 +78,3 @@ def test_ranks_cannot_hide_the_order_of_tokens(old, new, told, tmp_path):
     found = validate(tmp_path / "log")
     assert found.exit_code == 2
     assert told in found.output
-
-
-@pytest.mark.skipif(not shutil.which("etcd"), reason="etcd is not installed (Debian: etcd-server)")
-def test_a_live_cluster(tmp_path):
-    record(shutil.which("etcd"), tmp_path)
-    statuses = [validate(tmp_path / f"{name}.ndjson").exit_code for name in (*VALID, "no-fencing")]
-    assert statuses == [0, 0, 0, 1]

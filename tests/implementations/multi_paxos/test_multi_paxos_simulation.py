@@ -18,7 +18,7 @@ from quorate.tests.implementations.simulation.deployment import (
     vocabulary,
 )
 
-SEEDS = range(by_depth(30, 60))
+SEEDS = range(by_depth(10, 60))
 
 
 class MultiPaxos(Deployment):
@@ -119,7 +119,7 @@ def test_agreement_order_and_progress(replicas, settings):
 
 
 def test_three_replicas_agree_through_gaps_snapshots_and_leader_changes():
-    runs = [simulated(seed, 3) for seed in SEEDS]
+    runs = [simulated(seed, 3) for seed in range(by_depth(30, 60))]
     assert any(core.Noop() in run.chosen.values() for run in runs)
     assert any(site.core.ledger.checkpoint for run in runs for site in run.running())
     assert any("Snapshot(" in run.result.log() for run in runs)

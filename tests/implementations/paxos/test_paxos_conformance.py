@@ -13,6 +13,7 @@ from quorate.cli.catalog import registry
 from quorate.cli.catalog.built_in import CORPUS
 from quorate.cli.running import replay
 from quorate.cli.running.instances import build
+from quorate.tests.depth import by_depth, sample, when_deep
 from quorate.tests.implementations.conforming import (
     case,
     check_edges,
@@ -41,7 +42,7 @@ GRAPHS = graphs(
     case("multi-paxos/majorities-differ", f"{LOG} slots=1", 3057, 8356),
     case("multi-paxos-disk-loss/correct", f"{DISKS} acceptors=2", 381, 709),
     case("multi-paxos-disk-loss/rejoins", f"{DISKS} ballots=1", 282, 598, flaws=REJOINS),
-    edges=1000,
+    edges=600,
 )
 
 
@@ -54,8 +55,10 @@ def test_the_cores_take_every_edge(model, settings, flaws, states, edges) -> Non
     ("settings", "states", "edges"),
     [
         (f"{COPIES} {CRASH}", 173, 826),
-        (f"{COPIES} proposers=2", 117, 618),
-        (f"{COPIES} proposers=2 acceptors=2 values=2 ballots=1", 69, 372),
+        *when_deep(
+            (f"{COPIES} proposers=2", 117, 618),
+            (f"{COPIES} proposers=2 acceptors=2 values=2 ballots=1", 69, 372),
+        ),
     ],
 )
 def test_the_cores_do_what_the_system_spec_allows_and_nothing_else(settings, states, edges) -> None:
@@ -63,8 +66,9 @@ def test_the_cores_do_what_the_system_spec_allows_and_nothing_else(settings, sta
 
 
 def test_replicas_do_what_the_spec_allows_and_repeat_promises() -> None:
-    found = conform(*pair("multi-paxos", f"{LOG} acceptors=1"), beyond=True)
-    assert (found.driven, found.states) == (315, 156)
+    slots, counts = by_depth((1, (69, 45)), (2, (315, 156)))
+    found = conform(*pair("multi-paxos", f"{LOG} acceptors=1 slots={slots}"), beyond=True)
+    assert (found.driven, found.states) == counts
     # A candidate that misses a promise asks again, and is answered again; the spec has no second
     # request. Its leader leads by then, and needs no promise, or is not the one that is promised.
     assert found.divergences
@@ -104,7 +108,7 @@ LARGE = f"{COPIES} {CRASH} {LOSS} proposers=2 acceptors=3 learners=2 values=2 ba
 LARGE_LOG = f"{LOG} replicas=2 commands=2"
 WALKS = [
     case("paxos-system/correct", f"{LARGE} max_crashes=2", 4, 25),
-    *with_each("paxos-system", LARGE, 4, 25, *registry.find("paxos-system").flaws),
+    *with_each("paxos-system", LARGE, 4, 25, *sample(registry.find("paxos-system").flaws, 4)),
     *with_each("multi-paxos", LARGE_LOG, 4, 25, "", *registry.find("multi-paxos").flaws),
     *with_each("multi-paxos-disk-loss", f"{LOG} commands=2 max_losses=2", 8, 30, "", REJOINS),
 ]

@@ -54,8 +54,7 @@ def parting(more: dict[str, Setting], flaws: tuple[str, ...] = ()) -> str:
     "more",
     [
         {"max_crashes": 1, "connections_break": True},
-        {"max_crashes": 0, "batch": 2},
-        {"max_crashes": 1, "snapshots": True},
+        *when_deep({"max_crashes": 0, "batch": 2}, {"max_crashes": 1, "snapshots": True}),
     ],
 )
 def test_the_library_follows_random_runs(more: dict[str, Setting]) -> None:

@@ -15,7 +15,7 @@ from quorate.language.evaluation.evaluator import Evaluator
 from quorate.language.ir.nodes import Const, Fairness, Kind, Property, PropertyKind
 from quorate.language.ir.types import BOOL
 from quorate.language.values.labels import Label
-from quorate.tests.depth import when_deep
+from quorate.tests.depth import sample, when_deep
 from quorate.tests.implementations.conforming import (
     case,
     check_edges,
@@ -71,7 +71,7 @@ GRAPHS = graphs(
     case("raft-full/lease", f"{FULL} {LEASE} max_log=1", 124, 209),
     case("raft-full/lease-and-change", f"{FULL} {JOINS} {LEASE}", 4400, 13012),
     case("raft-full/joint", f"{FULL} {JOINS} values=3 membership=joint", 1624, 3326),
-    edges=330,
+    edges=200,
 )
 
 
@@ -143,7 +143,7 @@ def test_the_core_refuses_every_step_that_the_spec_forbids() -> None:
     kinds = (Kind.TIMEOUT, Kind.REQUEST, Kind.INTERNAL, Kind.DELIVER)
     steps = {label for label in edges if label.kind in kinds}
     refused, out_of_bounds = set(), set()
-    for state, session, enabled in graph:
+    for state, session, enabled in sample(graph, 150):
         trial = session.fork()
         for label in steps.difference(enabled):
             message = dict(label.parameters).get("message")
@@ -193,21 +193,21 @@ SNAPSHOT_FLAWS = ("snapshot_drops_suffix snapshot_ignores_commit_check", "snapsh
 WALKS = [
     case("raft/three", MEDIUM, 6, 40),
     case("raft/four", f"{LARGE} {ALL_FAULTS} servers=4 values=2 max_messages=9", 6, 40),
-    *with_each("raft", MEDIUM, 2, 40, *BASE_FLAWS),
-    *with_each("raft-prevote", PRE_VOTES, 2, 40, "", *PRE_VOTE_FLAWS),
+    *with_each("raft", MEDIUM, 2, 40, *sample(BASE_FLAWS, 4)),
+    *with_each("raft-prevote", PRE_VOTES, 2, 40, "", *sample(PRE_VOTE_FLAWS, 1)),
     case("raft-reads/read-index", READS, 2, 40),
     case("raft-reads/lease", LEASES, 2, 40),
-    *with_each("raft-reads", READS, 1, 40, *READ_FLAWS),
-    *with_each("raft-reads", LEASES, 1, 40, *LEASE_FLAWS),
+    *with_each("raft-reads", READS, 1, 40, *sample(READ_FLAWS, 1)),
+    *with_each("raft-reads", LEASES, 1, 40, *sample(LEASE_FLAWS, 1)),
     *with_each("raft-sessions", SESSIONS, 3, 60, "", "no_client_dedup"),
-    *with_each("raft-snapshots", SNAPSHOTS, 3, 60, "", *SNAPSHOT_FLAWS),
+    *with_each("raft-snapshots", SNAPSHOTS, 3, 60, "", *sample(SNAPSHOT_FLAWS, 2)),
     case("raft-membership/single", CHANGES, 2, 40),
     case("raft-membership/joint", f"{CHANGES} membership=joint", 2, 40),
     case("raft-membership/at-apply", f"{CHANGES} max_applied=4 max_crashes=0", 2, 40),
-    case("raft-membership/by-log", f"{CHANGES} {BY_LOG}", 2, 40),
-    case("raft-full/lease", f"{EVERYTHING} {LONG_LEASE}", 1, 30),
     case("raft-full/joint", f"{EVERYTHING} {MANY_READS} {JOINT}", 1, 30),
     *when_deep(
+        case("raft-membership/by-log", f"{CHANGES} {BY_LOG}", 2, 40),
+        case("raft-full/lease", f"{EVERYTHING} {LONG_LEASE}", 1, 30),
         case("raft-full/long-read-index", f"{EVERYTHING} {MANY_READS}", 20, 100),
         case("raft-full/long-lease", f"{EVERYTHING} {LONG_LEASE}", 20, 100),
         case("raft-full/long-joint", f"{EVERYTHING} {MANY_READS} {JOINT}", 20, 100),

@@ -10,7 +10,7 @@ import pytest
 from quorate.implementations.raft.adapters.membership import MembershipSession
 from quorate.implementations.raft.rules import Rules
 from quorate.implementations.simulation import SETTLES
-from quorate.tests.depth import by_depth, sample
+from quorate.tests.depth import by_depth, sample, when_deep
 from quorate.tests.implementations.conforming import divergences, violation
 
 AT_APPLY: Any = {"membership": "joint", "max_applied": 3}
@@ -26,9 +26,17 @@ def candidates_wait(patch: pytest.MonkeyPatch) -> None:
     patch.setattr(MembershipSession, "options", lambda s: replace(options(s), elects_by_log=False))
 
 
-def test_nothing_is_found_without_them() -> None:
-    assert divergences("raft-membership", "raft-at-apply") == 0
+def simulation_finds_nothing() -> None:
     assert violation("raft-membership", seeds=by_depth(3, 20), **AT_APPLY) is None
+
+
+def conformance_finds_nothing() -> None:
+    assert divergences("raft-membership", "raft-at-apply") == 0
+
+
+@pytest.mark.parametrize("check", [simulation_finds_nothing, *when_deep(conformance_finds_nothing)])
+def test_nothing_is_found_without_them(check: Any) -> None:
+    check()
 
 
 @pytest.mark.parametrize(

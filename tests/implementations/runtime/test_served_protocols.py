@@ -104,12 +104,12 @@ def validate(path, model, text):
 
 SHORT = "--set=lease=2400", "--set=drift=600"
 CASES = [
-    (locks, "locks", SHORT, "chubby", ('"last":2', '"last":1')),
     (sharding, "sharding", ("--set=arcs=4",), "sharded-store", ('"serial":1', '"serial":2')),
-    (gfs, "gfs", SHORT, "gfs", ('"event":"Write"', '"event":"Append"')),
     (counters, "counters", (), "gossip-counter", ('"amount":1', '"amount":2')),
     (bully, "leader-election", (), "bully", ('"leader":"n2"', '"leader":"n1"')),
     *when_deep(
+        (locks, "locks", SHORT, "chubby", ('"last":2', '"last":1')),
+        (gfs, "gfs", SHORT, "gfs", ('"event":"Write"', '"event":"Append"')),
         (
             counters,
             "counters",

@@ -1,10 +1,12 @@
 """Chord's peers follow both specs, and repair larger simulated rings."""
 
+import pytest
+
 from quorate.checkers.explorer import explore
 from quorate.language import instantiate
 from quorate.models.sharding.chord import Chord
 from quorate.models.sharding.chord_system import ChordSystem
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.implementations.conforming import (
     check_edges,
     check_walks,
@@ -18,8 +20,10 @@ def test_every_edge():
     check_edges(*pair("chord", "ids=4"), 368, 2937)
 
 
-def test_every_edge_with_messages():
-    check_edges(*pair("chord-system", listed("chord-system", "three-ids")), 728, 2527, beyond=True)
+@pytest.mark.parametrize("beyond", [False, *when_deep(True)])
+def test_every_edge_with_messages(beyond):
+    three = pair("chord-system", listed("chord-system", "three-ids"))
+    check_edges(*three, 728, 2527, beyond=beyond)
 
 
 def test_walks_with_copies_and_wrong_doubts():

@@ -19,7 +19,7 @@ from quorate.implementations.sharding import (
     Write,
 )
 from quorate.implementations.simulation import Faults
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.implementations.simulation.deployment import (
     Deployment,
     first_failure,
@@ -156,7 +156,7 @@ def test_histories_are_linearizable_and_keys_end_on_their_holders(copies):
     assert copies == 1 or (seen[Unknown] and any(run.dead for run in runs))
 
 
-@pytest.mark.parametrize("flaw", ["lookup_during_handover", "offer_before_view"])
+@pytest.mark.parametrize("flaw", ["lookup_during_handover", *when_deep("offer_before_view")])
 def test_the_simulation_finds_flaws(flaw):
     def run(seed):
         Cluster.run(seed, 7, FAULTS, copies=2, flawed=[flaw]).verify()

@@ -116,7 +116,13 @@ def test_survivors_decide_alone_and_the_others_agree_once_all_are_back(participa
 
 
 @pytest.mark.parametrize(
-    "flaw", ["backup_skips_phase1", "uncertain_means_commit", "recover_p_commits", "recover_aborts"]
+    "flaw",
+    [
+        "uncertain_means_commit",
+        "recover_p_commits",
+        "recover_aborts",
+        *when_deep("backup_skips_phase1"),
+    ],
 )
 def test_each_flaw_breaks_agreement_in_some_run(flaw):
     reason = first_failure(lambda seed: run(seed, 2, 3, mistakes=[flaw]), range(6000))

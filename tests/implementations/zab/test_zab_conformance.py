@@ -127,7 +127,7 @@ class Compacting(ZabSession):
 def test_snapshots_change_nothing_that_the_spec_sees():
     instance, _ = pair("zab", f"servers=3 {WIDE}")
     Compacting.restored = []
-    check_walks(Calm(instance), sessions.InProcess(Compacting), by_depth(2, 10), 250)
+    check_walks(Calm(instance), sessions.InProcess(Compacting), by_depth(1, 10), 250)
     assert Compacting.restored
 
 

@@ -17,6 +17,7 @@ from quorate.implementations.zookeeper.__main__ import main
 from quorate.implementations.zookeeper.ensemble import SERVERS, missing
 from quorate.implementations.zookeeper.events import extract
 from quorate.implementations.zookeeper.log_map import log_map
+from quorate.tests.depth import when_deep
 
 LOGS = {one: Path(__file__).with_name(f"server{one}.txt").read_text() for one in SERVERS}
 
@@ -32,14 +33,23 @@ def judged(events):
     return validate(instance(), read_log(lines, "log", instance(), log_map), log_map)
 
 
-def assert_valid_and_complete(events):
+def recorded(_log):
+    return extract(LOGS)
+
+
+def live(log):
+    if reason := missing():
+        pytest.skip(reason)
+    main([str(log)])
+    return [json.loads(line) for line in log.read_text().splitlines()]
+
+
+@pytest.mark.parametrize("run", [recorded, *when_deep(live)])
+def test_the_run_of_an_ensemble_is_valid_and_complete(run, tmp_path):
+    events = run(tmp_path / "run.ndjson")
     assert judged(events).verdict is Verdict.VALID
     assert {one["event"] for one in events} == set(log_map.events)
     assert {one["sync"] for one in events if "sync" in one} == {"DIFF", "TRUNC", "SNAP"}
-
-
-def test_the_recorded_run_is_valid():
-    assert_valid_and_complete(extract(LOGS))
 
 
 DOCTORED = {
@@ -154,10 +164,3 @@ def test_the_command_says_what_is_missing(tmp_path, monkeypatch, capsys):
     with pytest.raises(SystemExit, match="2"):
         main([str(tmp_path / "run.ndjson")])
     assert "no.jar is missing" in capsys.readouterr().err
-
-
-@pytest.mark.skipif(bool(missing()), reason=missing())
-def test_a_live_ensemble(tmp_path):
-    log = tmp_path / "run.ndjson"
-    main([str(log)])
-    assert_valid_and_complete([json.loads(line) for line in log.read_text().splitlines()])
