@@ -21,6 +21,7 @@ from quorate.language.base.failures import UsageError
 from quorate.language.ir.capacity import RoomLimitError
 from quorate.language.ir.nodes import Property
 from quorate.language.retries import with_room
+from quorate.tests.depth import by_depth
 from quorate.tests.generated.dicts import dict_source
 from quorate.tests.generated.lists import list_source
 from quorate.tests.generated.sources import instance_of
@@ -29,7 +30,7 @@ from quorate.tests.generated.unguarded import unguarded_source
 from quorate.tests.generated.wild import WithLibrary, wild_source
 from quorate.tests.reference_search import Found, reference_search
 
-SEEDS = range(int(os.environ.get("QUORATE_SPECS", "60")))
+SEEDS = range(int(os.environ.get("QUORATE_SPECS", by_depth(12, 60))))
 MOST = 300
 DEPTH = 4
 ACCEPTED: dict[int, bool] = {}

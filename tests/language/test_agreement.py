@@ -11,12 +11,13 @@ from quorate.language.ir.verifier import verify
 from quorate.language.semantics import Semantics
 from quorate.language.values.core import State
 from quorate.language.values.labels import Transition, Trap, Trapped
+from quorate.tests.depth import by_depth
 
 from .author_spec import Lock
 from .feature_specs import SPECS as FEATURE_SPECS
 from .odd_specs import ODD_SPECS
 
-LIMIT = 400
+LIMIT = by_depth(80, 400)
 LOCK: dict[str, object] = {"sites": 2, "acceptors": 1, "ring": 1}
 SPECS = [*FEATURE_SPECS, *ODD_SPECS, (Lock, LOCK)]
 

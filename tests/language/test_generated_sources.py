@@ -8,6 +8,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from quorate.language.ir.verifier import verify
+from quorate.tests.depth import by_depth
 from quorate.tests.generated.sources import instance_of, spec_source
 
 from .test_agreement import comparable, outcome, reachable
@@ -22,7 +23,7 @@ def sources(draw: st.DrawFn) -> str:
 
 
 @given(sources())
-@settings(max_examples=60)
+@settings(max_examples=by_depth(15, 60))
 def test_cpython_and_ir_agree_on_generated_specs(source: str) -> None:
     instance = instance_of(source)
     assert verify(instance.ir) == []

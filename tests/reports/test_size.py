@@ -22,7 +22,9 @@ def test_the_page_is_small_enough_to_be_mailed(tmp_path: Path) -> None:
     every = manifests()
     names, traces = by_depth((("transaction-commit", "ring-leader-election"), 3), (every, 100))
     configuration = Configuration((), trace_dir=str(tmp_path))
-    effort = Effort(trials=15 if len(names) == len(every) else 0)
+    effort = Effort(
+        max_states=by_depth(500, Effort.max_states), trials=15 if len(names) == len(every) else 0
+    )
     page = render(
         contents(*contents_of([every[name] for name in names], configuration, effort=effort))
     )

@@ -12,7 +12,7 @@ from typer.testing import CliRunner
 from quorate.cli.commands.table import app
 from quorate.tests.checkers.cluster.isolated import ROOT, on_two_nodes, private_folder
 from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST, write
-from quorate.tests.depth import when_deep
+from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.imports import forgetting
 
 CODE = '\n[[implementations]]\nname = "real"\nadapter = "real.adapter:Adapter"\n'
@@ -97,11 +97,12 @@ def test_ci_finds_built_in_models_in_the_installation_of_the_worker():
 )
 @on_two_nodes
 def test_stateful_searches_the_same_with_each_seed(words, status):
-    check = "check", "lock", "--engine", "stateful", "--runs", 20, "--seed", 4, "--seeds", 2
+    runs = by_depth(4, 20)
+    check = "check", "lock", "--engine", "stateful", "--runs", runs, "--seed", 4, "--seeds", 2
     with project():
         found, document, traces = same_on_the_cluster(*check, *words)
     assert found == status
-    assert len(traces) == 1 if status == 1 else document["reach"]["runs"] == 40
+    assert len(traces) == 1 if status == 1 else document["reach"]["runs"] == 2 * runs
 
 
 @pytest.mark.parametrize(

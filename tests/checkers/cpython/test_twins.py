@@ -17,7 +17,7 @@ from quorate.language.handover import under_cpython
 from quorate.tests import reference_python
 from quorate.tests.checkers.cpython.specs import checked, outcome
 from quorate.tests.checkers.explorer.test_progress_twin import differences
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, sample
 from quorate.tests.generated.dicts import dict_source
 from quorate.tests.generated.ir.progress import progress_source
 from quorate.tests.generated.lists import list_source
@@ -67,7 +67,7 @@ def test_the_comparison_finds_the_stores_that_copies_get_wrong():
     assert wrong >= 2
 
 
-@pytest.mark.parametrize("name", manifests())
+@pytest.mark.parametrize("name", sample(manifests(), 10))
 def test_every_model_takes_the_steps_that_cpython_takes(name):
     model = find(name)
     settings = settle(model)

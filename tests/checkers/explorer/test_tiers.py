@@ -25,7 +25,7 @@ from quorate.checkers.explorer.tiers import Upgrade
 from quorate.checkers.result import CheckResult, Verdict
 from quorate.language.instance import Instance
 from quorate.tests.checkers.explorer.bfs.test_search import instance
-from quorate.tests.depth import sample
+from quorate.tests.depth import sample, when_deep
 from quorate.tests.generated.ir.specs import random_spec
 from quorate.tests.two_phase_commit_ir import two_phase_commit
 
@@ -104,8 +104,10 @@ def explored(spec: Instance, at: int, folder: Path, **options: Any) -> tuple[Che
     ("spec", "options"),
     [
         (instance(4), {"properties": ["consistent", "all_commit", "never_reversed", "can_end"]}),
-        (instance(6, wide=True), {"properties": ["consistent", "can_end"], "symmetry": True}),
-        (instance(4), {"deadlock": True, "witness_traces": True}),
+        *when_deep(
+            (instance(6, wide=True), {"properties": ["consistent", "can_end"], "symmetry": True}),
+            (instance(4), {"deadlock": True, "witness_traces": True}),
+        ),
     ],
 )
 def test_a_switch_at_any_time_changes_nothing(

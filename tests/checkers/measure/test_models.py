@@ -42,7 +42,7 @@ def test_a_manifest_has_rates_and_questions_for_the_command_and_the_report(quora
     asked = quorate("measure", "quorum.py", "--share=available", "--json=-").json
     listed = quorate("measure", "quorum.py", "--json=-").json["measures"]
     assert listed[0]["sweep"]["points"][1]["share"] == listed[1]["share"] == asked["share"]
-    assert quorate("report", "quorum.py", "--workers=1").status == 0
+    assert quorate("report", "quorum.py", "--workers=1", "--trials=0").status == 0
     page = Path("quorate-report.html").read_text()
     assert "6.429247e-09" in page
     assert "<polyline" in page

@@ -95,7 +95,7 @@ def test_a_percentile(seed, monkeypatch):
     assert high < low * (1 + 1e-5)
 
 
-@pytest.mark.parametrize("side", [120, *when_deep(775)])
+@pytest.mark.parametrize("side", [50, *when_deep(120, 775)])
 def test_two_queues_without_drift(side, monkeypatch):
     monkeypatch.setattr(stationary, "_FILL", 0)
     line = sparse.diags_array([np.ones(side - 1)] * 2, offsets=[-1, 1])

@@ -22,6 +22,7 @@ from quorate.checkers.mutation.trials import (
 )
 from quorate.language import instantiate
 from quorate.tests.checkers.mutation.test_mutation import Ballot
+from quorate.tests.depth import when_deep
 from quorate.tests.imports import forgetting
 
 BOX = """
@@ -232,7 +233,7 @@ def test_code_that_blocks_on_forbidden_steps_is_mutated_without_them(
 
 @pytest.mark.parametrize(
     ("package", "statement"),
-    [("", "import urn.box"), ("from . import box", "import urn")],
+    [("from . import box", "import urn"), *when_deep(("", "import urn.box"))],
 )
 def test_modules_that_are_reached_through_their_package_are_mutated(
     code: MutationTarget, tmp_path: Path, package: str, statement: str

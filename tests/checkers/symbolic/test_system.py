@@ -200,11 +200,11 @@ def walked(formulas: Formulas, python: Semantics, steps: int) -> list[State]:
 LARGE = (
     *("pysyncobj", "raft-full", "three-phase-commit-late", "three-phase-commit-quorum"),
     *("paxos-progress", "raft-progress", "three-phase-commit-progress"),
-    *("zab", "zab-zookeeper"),
+    *("zab", "zab-zookeeper", "batch-spark", "bully"),
     *(name for name in manifests() if name.endswith("-forever")),
 )
 """Models whose formulas take long; the parts of their specs stand in others, too."""
-MODELS = by_depth([name for name in manifests() if name not in LARGE][::2], [*manifests()])
+MODELS = by_depth([name for name in manifests() if name not in LARGE][::6], [*manifests()])
 
 
 @pytest.mark.parametrize("name", MODELS)

@@ -21,6 +21,7 @@ from quorate.tests.checkers.validation.desk import Desk
 from quorate.tests.checkers.validation.logs import random_log
 from quorate.tests.checkers.validation.plain import Line, Plain, ends
 from quorate.tests.checkers.validation.talk import Bounded, Counting, Fifo, Unordered
+from quorate.tests.depth import sample
 from quorate.traces import LogMap, TraceError
 
 LOGS = int(os.environ.get("QUORATE_LOGS", "25"))
@@ -40,7 +41,7 @@ NETWORKS: dict[str, tuple[type[Spec], dict[str, Any]]] = {
 }
 
 
-@pytest.mark.parametrize("name", NETWORKS)
+@pytest.mark.parametrize("name", sample(NETWORKS, 3))
 def test_logs_are_judged_as_by_the_plain_validator(
     name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:

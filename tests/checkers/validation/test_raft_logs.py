@@ -17,6 +17,7 @@ from quorate.cli.catalog.registry import find
 from quorate.cli.running.instances import build
 from quorate.implementations.raft import Flaw
 from quorate.language.instance import Instance
+from quorate.tests.depth import sample, when_deep
 from quorate.tests.implementations.raft.logged import event_log
 
 EVENTS = 1500
@@ -39,7 +40,7 @@ def validated(lines: tuple[str, ...] | list[str], order: Order | None = Order.LO
     return validate(instance(), events, LOG_MAP, order=order)
 
 
-@pytest.mark.parametrize("seed", range(1, 5))
+@pytest.mark.parametrize("seed", sample(range(1, 5), 1))
 def test_the_log_of_correct_servers_is_that_of_a_run(seed: int) -> None:
     found = validated(log(seed))
     assert (found.verdict, found.passed, len(found.states)) == (Verdict.VALID, EVENTS, 1)
@@ -56,18 +57,30 @@ def test_the_logs_of_the_servers_may_be_joined_in_any_order() -> None:
     ("flaw", "seed", "action", "difference"),
     [
         (Flaw.VOTE_NOT_RECORDED, 1, "receive_request_vote", "voted_for"),
-        (Flaw.FOLLOWER_CLEARS_VOTE_ON_LEADER_DISCOVERY, 1, "receive_append_entries", "voted_for"),
-        (Flaw.TERM_BUMP_KEEPS_VOTE, 4, "receive_append_entries_reply", "voted_for"),
-        (Flaw.LEADER_SELF_VOTE_LOST, 3, "restart_node", "voted_for"),
         (Flaw.ACK_BEFORE_FSYNC, 3, "restart_node", "log"),
-        (Flaw.TRUNCATE_UNCONDITIONALLY, 1, "receive_append_entries", "log"),
-        (Flaw.COMMIT_ANY_TERM, 2, "receive_append_entries_reply", "commit_index"),
-        (Flaw.COMMIT_NOT_MONOTONIC, 1, "receive_append_entries", "commit_index"),
-        (Flaw.COMMIT_SCAN_BREAKS_ON_OLD_TERM, 1, "receive_append_entries_reply", "commit_index"),
-        (Flaw.MATCH_NOT_MONOTONIC, 1, "receive_append_entries_reply", "match_index"),
         (Flaw.ACK_OWN_LAST_INDEX, 1, "receive_append_entries", "network"),
-        (Flaw.NACK_ADVANCES_MATCH, 1, "receive_append_entries", "network"),
-        (Flaw.STALE_TERM_APPEND_ACCEPTED, 4, "receive_append_entries", "commit_index"),
+        *when_deep(
+            (
+                Flaw.FOLLOWER_CLEARS_VOTE_ON_LEADER_DISCOVERY,
+                1,
+                "receive_append_entries",
+                "voted_for",
+            ),
+            (Flaw.TERM_BUMP_KEEPS_VOTE, 4, "receive_append_entries_reply", "voted_for"),
+            (Flaw.LEADER_SELF_VOTE_LOST, 3, "restart_node", "voted_for"),
+            (Flaw.TRUNCATE_UNCONDITIONALLY, 1, "receive_append_entries", "log"),
+            (Flaw.COMMIT_ANY_TERM, 2, "receive_append_entries_reply", "commit_index"),
+            (Flaw.COMMIT_NOT_MONOTONIC, 1, "receive_append_entries", "commit_index"),
+            (
+                Flaw.COMMIT_SCAN_BREAKS_ON_OLD_TERM,
+                1,
+                "receive_append_entries_reply",
+                "commit_index",
+            ),
+            (Flaw.MATCH_NOT_MONOTONIC, 1, "receive_append_entries_reply", "match_index"),
+            (Flaw.NACK_ADVANCES_MATCH, 1, "receive_append_entries", "network"),
+            (Flaw.STALE_TERM_APPEND_ACCEPTED, 4, "receive_append_entries", "commit_index"),
+        ),
     ],
     ids=lambda value: value.value if isinstance(value, Flaw) else "",
 )

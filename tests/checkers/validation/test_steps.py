@@ -14,9 +14,10 @@ from quorate.language.ir.nodes import SpecIR
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Transition, Trap
 from quorate.language.values.universe import Universe
+from quorate.tests.depth import by_depth
 from quorate.tests.generated.ir.specs import random_spec
 
-SEEDS = 80
+SEEDS = by_depth(25, 80)
 STATES = 15
 
 
@@ -72,4 +73,4 @@ def agree(ir: SpecIR) -> int:
 @pytest.mark.parametrize("many", [64, 1], ids=["as they are", "all collections shared"])
 def test_generated_specs_take_the_same_steps(many: int, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(sharing, "MANY", many)
-    assert sum(agree(random_spec(seed)) for seed in range(SEEDS)) > 2000
+    assert sum(agree(random_spec(seed)) for seed in range(SEEDS)) > 25 * SEEDS

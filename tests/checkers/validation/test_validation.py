@@ -35,6 +35,7 @@ from quorate.tests.checkers.validation.brute import (
     scattered,
     walk,
 )
+from quorate.tests.depth import sample
 from quorate.traces import LogMap
 
 Case = tuple[type[Spec], dict[str, Any], frozenset[str]]
@@ -79,7 +80,7 @@ def in_depth(instance: Instance, events: Sequence[Event], log_map: LogMap) -> Va
         return validate(instance, events, log_map, limits=FAR)
 
 
-@pytest.mark.parametrize("name", CASES)
+@pytest.mark.parametrize("name", sample(CASES, 3))
 def test_it_gets_as_far_as_the_twin(name: str) -> None:
     instance, unlogged = built(name), CASES[name][2]
     twin, log_map = Twin(instance, unlogged), LogMap(unlogged=tuple(unlogged))

@@ -12,6 +12,7 @@ from quorate.tests.cli.commands.test_check import COUNTER
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST, write
 from quorate.tests.cli.terminal.test_interrupts import interrupted, long_search
+from quorate.tests.depth import when_deep
 
 
 def test_a_counterexample_is_a_trace_like_any_other(quorate: Quorate, lock: str) -> None:
@@ -144,7 +145,7 @@ def test_a_manifest_says_what_is_inductive(quorate: Quorate, tmp_path: Path) -> 
     assert "held (sometimes) is not an invariant" in quorate(*words).err
 
 
-@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+@pytest.mark.parametrize("number", [signal.SIGINT, *when_deep(signal.SIGTERM)])
 def test_an_interrupt_while_the_solver_works(tmp_path: Path, number: int) -> None:
     searching = long_search(tmp_path)
     words = ["check", "counter.py:Many", "--set", "nodes=12", "--engine", "bmc", "--json", "-"]

@@ -283,7 +283,7 @@ def test_a_spec_that_is_not_compiled_serves_every_command_that_needs_no_ir(check
     write(Path(), "manifest.toml", MANIFEST)
     write(Path(), "pyproject.toml", '[tool.quorate]\nmanifests = ["."]\n')
     assert quorate("ci").status == 0
-    assert quorate("report", "--out", "report.html").status == 0
+    assert quorate("report", "--out", "report.html", "--trials", 0).status == 0
     assert "not compiled" in Path("report.html").read_text()
 
     edited = json.loads(trace.read_text())

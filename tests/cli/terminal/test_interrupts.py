@@ -16,6 +16,7 @@ import pytest
 
 from quorate.tests.cli.commands.test_check import COUNTER, KEYS
 from quorate.tests.cli.specs import write
+from quorate.tests.depth import when_deep
 
 PROGRAM = Path(sys.executable).parent / "quorate"
 SAID = "interrupted: inconclusive\n"
@@ -90,7 +91,7 @@ def inconclusive(text: str) -> None:
     assert found["distinct_states"] == 0
 
 
-@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+@pytest.mark.parametrize("number", [signal.SIGTERM, *when_deep(signal.SIGINT)])
 def test_while_modules_load(tmp_path: Path, number: int) -> None:
     folder = tmp_path / "modules"
     folder.mkdir()

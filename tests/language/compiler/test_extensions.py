@@ -7,6 +7,7 @@ import sys
 
 import pytest
 
+from quorate.cli.catalog.registry import manifests
 from quorate.language import SpecErrors
 from quorate.language.base.hooks import Hook, load
 from quorate.language.compiler import extensions
@@ -17,6 +18,7 @@ from quorate.language.compiler.functions import signatures
 from quorate.language.ir.text.printer import print_ir
 from quorate.language.ir.types import IntType, SetType
 from quorate.language.syntax import nodes, rewrites
+from quorate.tests.depth import sample
 from quorate.tests.generated.sources import instance_of
 
 PREFIX = f"{extensions.__name__}."
@@ -36,7 +38,7 @@ def loaded():
 MODELS = """
 from quorate.cli.catalog import registry
 from quorate.cli.running.instances import build
-for model in map(registry.find, registry.manifests()):
+for model in map(registry.find, {names}):
     entry = model.instances[0]
     assert build(model, entry.parameters, entry.flaws).compiled
 loaded()
@@ -65,7 +67,7 @@ def home(handler):
 
 
 def test_the_core_translates_every_built_in_model():
-    assert output_of(MODELS) == ["[]"]
+    assert output_of(MODELS.format(names=sample(manifests(), 8))) == ["[]"]
 
 
 def test_an_extension_is_imported_when_a_spec_uses_it():

@@ -10,6 +10,7 @@ from quorate.language.evaluation.evaluator import Evaluator
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import PropertyKind
 from quorate.language.values.labels import Trap, Trapped
+from quorate.tests.depth import by_depth
 from quorate.tests.generated.ir.specs import random_spec
 from quorate.tests.reference_search import Found, always_possible, reference_search
 
@@ -104,7 +105,7 @@ def compare(instance: Instance, found: Found, result: CheckResult) -> None:
             assert verdict is PropertyVerdict.HOLDS
 
 
-@pytest.mark.parametrize("seed", range(120))
+@pytest.mark.parametrize("seed", range(by_depth(25, 120)))
 def test_generated_specs(seed: int) -> None:
     ir = random_spec(seed)
     instance = Instance.from_ir(ir)

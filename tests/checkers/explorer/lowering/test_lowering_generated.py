@@ -11,10 +11,11 @@ from quorate.language.values.labels import Trap
 from quorate.language.values.universe import Universe
 from quorate.tests.checkers.explorer.agreement import Agreement, narrow_layouts
 from quorate.tests.checkers.explorer.native_calls import Calls
+from quorate.tests.depth import sample
 from quorate.tests.generated.ir.specs import random_spec
 
 
-@pytest.mark.parametrize("start", range(0, 50, 10))
+@pytest.mark.parametrize("start", sample(range(0, 50, 10), 2))
 def test_compiled_specs_step_as_the_evaluator_says(start: int) -> None:
     left_out = 0
     for seed in range(start, start + 10):
@@ -24,7 +25,7 @@ def test_compiled_specs_step_as_the_evaluator_says(start: int) -> None:
     assert left_out > 0
 
 
-@pytest.mark.parametrize(("small", "dense"), [(2, 0), (4, 2), (8, 3), (14, 6), (24, 10)])
+@pytest.mark.parametrize(("small", "dense"), sample([(2, 0), (4, 2), (8, 3), (14, 6), (24, 10)], 2))
 def test_wide_and_sparse_layouts_mean_the_same(small: int, dense: int) -> None:
     reached = 0
     with narrow_layouts(small, dense):
@@ -37,10 +38,10 @@ def test_wide_and_sparse_layouts_mean_the_same(small: int, dense: int) -> None:
 
 
 def test_optimised_code_means_the_same() -> None:
-    for seed in range(200, 212):
+    for seed in sample(range(200, 212), 3):
         Agreement(random_spec(seed), optimise=2).check(limit=15)
     with narrow_layouts(10, 4):
-        for seed in range(212, 220):
+        for seed in sample(range(212, 220), 2):
             Agreement(random_spec(seed), optimise=2).check(limit=15)
 
 

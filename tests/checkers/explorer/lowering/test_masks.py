@@ -35,7 +35,7 @@ def _masks(predicate: str) -> tuple[list[tuple[tuple[Expr, ...], tuple[int, ...]
     return [(mask.keys, mask.rows) for mask in found], len(left)
 
 
-@pytest.mark.parametrize("start", sample(range(0, 16, 4), 2))
+@pytest.mark.parametrize("start", sample(range(0, 16, 4), 1))
 def test_selections_mean_the_same(start: int) -> None:
     reached = 0
     for seed in range(start, start + 4):

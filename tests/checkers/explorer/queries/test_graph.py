@@ -26,6 +26,7 @@ from quorate.language import (
 )
 from quorate.language.instance import Instance
 from quorate.language.values.labels import Trap
+from quorate.tests.depth import by_depth
 from quorate.tests.generated.ir.specs import random_spec
 from quorate.tests.language.feature_specs import SPECS
 from quorate.tests.reference_search import reference_search
@@ -66,7 +67,7 @@ def test_specs_of_every_feature(spec: type[Spec], parameters: dict[str, object])
     compare(instantiate(spec, parameters))
 
 
-@pytest.mark.parametrize("seed", range(60))
+@pytest.mark.parametrize("seed", range(by_depth(15, 60)))
 def test_generated_specs(seed: int) -> None:
     compare(Instance.from_ir(random_spec(seed)))
 

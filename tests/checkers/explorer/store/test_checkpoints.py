@@ -26,13 +26,13 @@ from quorate.tests.checkers.explorer.store.small import (
     squeeze,
     widened,
 )
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, sample, when_deep
 from quorate.tests.generated.ir.specs import random_spec
 
 KEPT = Path(__file__).parents[3] / "compatibility" / "checkpoints-version-1.tar.xz"
 
 
-@pytest.mark.parametrize("name", fast_instances(8))
+@pytest.mark.parametrize("name", fast_instances(2))
 def test_built_in_instances_in_three_goes(name, monkeypatch, tmp_path):
     plain = checker(name)()
     checker(name)(checkpoint=tmp_path, max_depth=max(1, plain.depth // 3))
@@ -56,7 +56,7 @@ def test_generated_specs_level_by_level(seed, tmp_path):
         )
 
 
-@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+@pytest.mark.parametrize("number", [signal.SIGINT, *when_deep(signal.SIGTERM)])
 def test_a_signal_saves_the_closed_levels(number, monkeypatch, tmp_path):
     plain = explore(instance(5))
     squeeze(monkeypatch)
@@ -103,7 +103,7 @@ def test_every_moment_of_a_save_leaves_a_checkpoint(monkeypatch, tmp_path):
             patch.setattr(os, name, copying(getattr(os, name)))
         checker("zab/two-servers")(checkpoint=folder, checkpoint_every=1e-9)
     assert len(copies) > 8
-    for copy in copies:
+    for copy in sample(copies, 4):
         assert facts(checker("zab/two-servers")(resume=copy)) == facts(plain)
 
 

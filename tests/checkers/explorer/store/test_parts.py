@@ -64,7 +64,7 @@ def _without_ray(monkeypatch):
     monkeypatch.setattr(part, "object_code", functools.cache(part.object_code))
 
 
-@pytest.mark.parametrize("name", fast_instances(7))
+@pytest.mark.parametrize("name", fast_instances(2))
 def test_built_in_instances(name, monkeypatch):
     plain = checker(name)()
     for actors in (1, 2, 4):

@@ -34,7 +34,7 @@ from quorate.language import (
     invariant,
     require,
 )
-from quorate.tests.depth import when_deep
+from quorate.tests.depth import sample, when_deep
 
 Make = Callable[[Mapping[str, Any], Mapping[str, Any]], Instance]
 
@@ -167,9 +167,8 @@ def learnt(name: str, template: Template) -> tuple[Make, Grammar, Truth, list[Cl
 @pytest.mark.parametrize(
     "name",
     [
-        "two-phase-commit",
         "distributed-lock",
-        *when_deep("raft-election"),
+        *when_deep("two-phase-commit", "raft-election"),
     ],
 )
 def test_candidates_are_what_the_reference_finds_true_and_no_shorter_clause_is(name: str) -> None:
@@ -196,7 +195,7 @@ def test_no_clause_is_forgotten() -> None:
         if len(at) == len(pattern.holes)
     ]
     every = [Clause(("rms",), (one,)) for one in atoms]
-    every += [Clause(("rms",), pair) for pair in combinations(sorted(atoms), 2)]
+    every += [Clause(("rms",), pair) for pair in sample(combinations(sorted(atoms), 2), 100)]
     holds = _true_everywhere(make, grammar, truth, every)
     true = [clause for clause, is_true in zip(every, holds, strict=True) if is_true]
     known = [set(clause.literals) for clause in found]

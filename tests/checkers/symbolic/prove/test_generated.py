@@ -27,7 +27,7 @@ from quorate.tests.depth import by_depth
 from quorate.tests.generated.any_size import spec_source
 from quorate.tests.reference_search import reference_search
 
-SEEDS = int(os.environ.get("QUORATE_SPECS", by_depth(20, 140)))
+SEEDS = int(os.environ.get("QUORATE_SPECS", by_depth(8, 140)))
 STATES = 60
 """States of an instance that are looked at, about."""
 
@@ -79,7 +79,7 @@ def test_what_is_proved_holds_in_small_sizes(
     first: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     proved = 0
-    for seed in range(first, first + 20):
+    for seed in range(first, min(first + 20, SEEDS)):
         spec = spec_of(seed, tmp_path, monkeypatch)
 
         def build(sizes: Mapping[str, Any], spec: type[Spec] = spec, seed: int = seed) -> Instance:

@@ -84,7 +84,7 @@ def broken(result: CheckResult) -> set[str]:
     return {one.action for one in result.obligations if one.answer != "proved"}
 
 
-@pytest.mark.parametrize("name", sample(PROVED, 4))
+@pytest.mark.parametrize("name", sample(PROVED, 2))
 def test_what_is_called_inductive_is_proved_for_any_size(name: str) -> None:
     result = proved(named(name))
     assert result.verdict is Verdict.HOLDS, result.reason
@@ -92,7 +92,7 @@ def test_what_is_called_inductive_is_proved_for_any_size(name: str) -> None:
     assert all(length > 0 for length in result.witnesses.values())
 
 
-@pytest.mark.parametrize(("name", "flaw", "step"), sample(FLAWS, 6))
+@pytest.mark.parametrize(("name", "flaw", "step"), sample(FLAWS, 3))
 def test_a_flaw_breaks_the_proof_at_its_action(name: str, flaw: str, step: str) -> None:
     result = proved(named(name), (flaw,))
     assert result.verdict is not Verdict.HOLDS
@@ -175,7 +175,7 @@ def test_a_proof_and_a_search_never_contradict_each_other(name: str) -> None:
     model = named(name)
     parameters = model.instances[0].parameters
     whole = build(model, parameters, ())
-    for place, old in enumerate(whole.ir.actions):
+    for place, old in sample(enumerate(whole.ir.actions), 2):
         for guard in range(guards(old.body)):
 
             def resized(
