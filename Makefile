@@ -38,6 +38,7 @@ pytest: bytecode
 # The same tests with all their seeds and sizes, and those that need TLC.
 test-deep: bytecode browser $(if $(QUORATE_TLC),,$(TLC))
 	@sh .ci/system-package java default-jre-headless
+	@sh .ci/system-package etcd etcd-server
 	if command -v java >/dev/null; then export QUORATE_TLC="$${QUORATE_TLC:-$(CURDIR)/$(TLC)}"; fi; \
 		$(BIN)/python -m pytest -n 2 --dist worksteal -rfEs --deep
 

@@ -30,8 +30,8 @@ def hash_by_number() -> None:
         cls.__hash__ = _hash_of(cls, classes)
 
 
-def _subclasses(base: type) -> Iterator[type]:
-    for one in type.__subclasses__(base):
+def _subclasses(base: type) -> Iterator[Any]:
+    for one in list[Any](type.__subclasses__(base)):
         if one.__base__ is base:
             yield from (one, *_subclasses(one))
 

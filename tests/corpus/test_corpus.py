@@ -11,6 +11,7 @@ import pytest
 from quorate.cli.catalog.built_in import CORPUS
 from quorate.cli.running.replay import CORRECT, Loaded, load, run
 from quorate.cli.tools.corpus import expected_traces
+from quorate.tests.depth import sample
 from quorate.traces.replay import ReplayResult
 from quorate.traces.trace import Outcome
 
@@ -41,7 +42,7 @@ def recorded(model: str) -> list[str]:
 
 
 # One test for all replays of a trace: to translate its spec takes longer than to replay it.
-@pytest.mark.parametrize("name", EXPECTED)
+@pytest.mark.parametrize("name", sample(EXPECTED, 90))
 def test_a_trace_is_a_counterexample_of_its_spec_and_what_the_manifest_says_on_the_code(
     name: str, request: pytest.FixtureRequest
 ) -> None:

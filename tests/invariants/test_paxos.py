@@ -16,7 +16,7 @@ from quorate.language.ir.nodes import PropertyKind
 from quorate.models.paxos.consensus import Value
 from quorate.models.paxos.spec import Accept, Accepted, Paxos, Prepare, Promise
 from quorate.models.paxos.voting import Acceptor, Ballot
-from quorate.tests.depth import sample, when_deep
+from quorate.tests.depth import sample
 
 
 class Renouncing(Paxos):
@@ -142,7 +142,7 @@ WRONG: list[tuple[type[Paxos], set[str]]] = [
         {"P1a", "voters-take-part", "no-vote-is-forgotten", "VotesSafe", "Agreement", "voting"},
     ),
     (Revoking, {"Integrity", "voting"}),
-    *when_deep((Wary, {"can-choose"})),
+    (Wary, {"can-choose"}),
 ]
 
 

@@ -257,7 +257,7 @@ def test_right_code_conforms_though_it_sleeps_and_relies_on_a_guard(conform, nam
     ],
 )
 def test_wrong_code_diverges_and_its_trace_shows_it_again(conform, quorate, name, reason):
-    ran = conform(name, runs=400)
+    ran = conform(name, runs=by_depth(60, 400))
     group = ran.json["groups"][0]
     assert (ran.status, reason in group["reason"]) == (1, True), group["reason"]
     again = quorate("replay", group["trace"], "--against", f"seats.py:{name}")

@@ -139,7 +139,7 @@ def test_a_run_ends_at_its_limit_and_says_if_it_showed_nothing(quorate):
     assert (ran.status, ran.out.splitlines()[1][:15]) == (3, "showed nothing:")
 
 
-@pytest.mark.parametrize("name", ["raft", "etcd", *when_deep("zookeeper")])
+@pytest.mark.parametrize("name", ["raft", *when_deep("etcd", "zookeeper")])
 def test_a_cluster_survives_a_kill_and_a_partition(name):
     if reason := {"etcd": not shutil.which("etcd") and "no etcd", "zookeeper": missing()}.get(name):
         pytest.skip(reason)
