@@ -166,7 +166,9 @@ class _Attempt:
         self.let_go()
         tasks = [task for _, task in self.processes.values()]
         await self.driver.finished(tasks)
-        return not all(one.done() for one in tasks) and not self.loop.deadlines()
+        waiting = [party for party, task in self.processes.values() if not task.done()]
+        self.is_cut = any(map(self.loop.deadlines, waiting))  # one polls, and may yet go on
+        return bool(waiting) and not self.is_cut
 
     def let_go(self) -> None:
         """Hold no process any longer."""
@@ -203,10 +205,8 @@ class Scheduled:
         processes: Sequence[ProcessTable],
     ) -> None:
         self._start = partial(Driver.start, adapter=adapter, parameters=parameters, flaws=flaws)
-        self._tables, self._learnt = (
-            processes,
-            _learnt.setdefault(type(adapter), {}),
-        )
+        self._tables = processes
+        self._learnt = _learnt.setdefault(type(adapter), {})
         self._steps: list[_Taken] = []
         self._initial: Named = {}
         self._first_try: tuple[int, ...] = ()

@@ -337,3 +337,69 @@ def test_ci_and_the_report_show_a_race_with_the_line_of_the_code(conform, quorat
     page = Path("quorate-report.html").read_text()
     assert "has a race: book(" in page
     assert "await asyncio.sleep(30)\n" in page
+
+
+TWO_LOCKS = """
+import asyncio
+from quorate.language import Spec, point, process
+from quorate.traces import Control
+
+class TwoLocks(Spec):
+    a: bool = False
+    b: bool = False
+
+    @process
+    async def one(self) -> None:
+        await point("a", until=lambda: not self.a)
+        self.a = True
+        await point("b", until=lambda: not self.b)
+        self.a = False
+
+    @process
+    async def other(self) -> None:
+        await point("b", until=lambda: not self.b)
+        self.b = True
+        await point("a", until=lambda: not self.a)
+        self.b = False
+
+class Crossed:
+    control = Control.SCHEDULED
+
+    def start(self, parameters, flaws):
+        return type(self)()
+
+    def begin(self, initial):
+        self.a, self.b, self.beat = asyncio.Lock(), asyncio.Lock(), asyncio.create_task(self.tick())
+
+    async def tick(self):
+        while True:
+            await asyncio.sleep(60)
+
+    async def both(self, first, second):
+        async with first:
+            await asyncio.sleep(0)
+            async with second:
+                pass
+
+    async def one(self):
+        await self.both(self.a, self.b)
+
+    async def other(self):
+        await self.both(self.b, self.a)
+
+    def project(self):
+        return {"a": self.a.locked(), "b": self.b.locked()}
+
+class BacksOff(Crossed):
+    async def other(self):
+        async with self.b:
+            await asyncio.sleep(0)
+"""
+
+
+@pytest.mark.parametrize(("name", "status"), [("Crossed", 0), ("BacksOff", 1)])
+def test_a_deadlock_is_looked_for_in_the_code_beside_a_heartbeat(quorate, name, status):
+    Path("locks.py").write_text(TWO_LOCKS)
+    assert quorate("check", "locks.py:TwoLocks", "--property", "deadlock").status == 1
+    ran = quorate("replay", "quorate-traces", "--against", f"locks.py:{name}")
+    assert ran.status == status, ran.out
