@@ -28,10 +28,11 @@ class Standing(Enum):
 
 @dataclass(frozen=True)
 class SourceLine:
-    """A source location. Project files have relative paths."""
+    """A source location. Project files have relative paths. `text` is the line, if it is quoted."""
 
     file: str
     line: int
+    text: str = field(default="", compare=False)
 
 
 @dataclass(frozen=True)
@@ -64,7 +65,8 @@ class Judged:
     If `implementation` is set, the result is for that code, and `engine` is `conform` or `replay`.
     `document` then holds that command's JSON; a replay has it with and without the flaw. `readings`
     interpret the replays, first without the flaw. `expected` is `right`, or `wrong` for a known
-    bug.
+    bug. `breaks` has the claims that are false of the code's state where it diverges, each with the
+    hidden variables that were taken from the spec.
     """
 
     model: str
@@ -88,6 +90,7 @@ class Judged:
     readings: tuple[Reading, ...] = ()
     unsaved: str = ""
     in_memory: Mapping[str, Document] = field(default_factory=dict)
+    breaks: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
     @property
     def counterexamples(self) -> Mapping[str, Path | Document]:

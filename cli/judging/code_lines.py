@@ -2,24 +2,16 @@
 
 from __future__ import annotations
 
-import sys
-from collections.abc import Awaitable, Mapping
-from contextlib import suppress
-from types import FrameType, ModuleType
-from typing import TYPE_CHECKING, Any
+from types import ModuleType
+from typing import TYPE_CHECKING
 
-from ...checkers.mutation.trials import implementation_modules
-from ...language.base.failures import UsageError
 from ...language.instance import Instance
-from ...language.values.labels import Label
 from ...reports.judged import SourceLine
-from ...traces.adapter import Adapter, Control, Named, Session
 from ...traces.display.events import derive
-from ...traces.replay import follow
-from ...traces.trace import Setting, Trace
+from ...traces.trace import Trace
 from ..catalog.registry import Model
-from ..terminal.outputs import stdout_is_ours
-from .locations import place_of, relative
+from ..running.causes import Cause, cause_of
+from .locations import relative
 
 if TYPE_CHECKING:
     from ...checkers.interleaving import Interleaving
@@ -38,17 +30,15 @@ def code_lines(
 ) -> tuple[tuple[SourceLine, ...], ...]:
     """List the functions called in each step, in order.
 
-    `flaws` defaults to those of the trace. Empty if the code cannot be loaded or profiled.
+    `flaws` defaults to those of the trace. Empty if the code cannot be loaded.
     """
-    try:
-        module = model.adapter_module(implementation)
-        files = {sys.modules[name].__file__ for name in implementation_modules(module)}
-        watched = _Watched(model.adapter(implementation), files)
-        with stdout_is_ours():
-            follow(trace, watched, ir=instance.ir, flaws=flaws)
-    except UsageError:
-        return ()
-    return tuple(tuple(step) for step in watched.steps)
+    chosen = trace.meta.flaws if flaws is None else flaws
+    return lines_in(cause_of(model, implementation, instance, trace, chosen))
+
+
+def lines_in(cause: Cause) -> tuple[tuple[SourceLine, ...], ...]:
+    """The functions of each step, as places."""
+    return tuple(tuple(SourceLine(x.file, x.line) for x in step[:_MOST]) for step in cause.steps)
 
 
 def raced_lines(
@@ -67,47 +57,3 @@ def raced_lines(
         lines = dict.fromkeys(SourceLine(relative(one.file), one.line) for one in own)
         found.append(tuple(lines)[-_MOST:])
     return tuple(found)
-
-
-class _Watched:
-    """An adapter whose sessions record the calls into `files` during each step."""
-
-    def __init__(self, adapter: Adapter, files: set[str | None]) -> None:
-        self.steps: list[dict[SourceLine, None]] = []
-        self._adapter, self._files = adapter, files
-
-    @property
-    def control(self) -> Control:
-        """See `Adapter`."""
-        return self._adapter.control
-
-    def start(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> Session:
-        """See `Adapter`."""
-        session = self._adapter.start(parameters, flaws)
-        apply: Any = getattr(session, "apply", None)
-
-        def watched(label: Label, before: Named, after: Named) -> Any:
-            self.steps.append({})
-            sys.setprofile(self._note)
-            try:
-                found = apply(label, before, after)
-            finally:
-                sys.setprofile(None)
-            return self._awaited(found) if isinstance(found, Awaitable) else found
-
-        with suppress(AttributeError):  # a session with slots cannot be patched
-            session.apply = watched  # type: ignore[method-assign]
-        return session
-
-    async def _awaited(self, step: Awaitable[Any]) -> Any:
-        sys.setprofile(self._note)
-        try:
-            return await step
-        finally:
-            sys.setprofile(None)
-
-    def _note(self, frame: FrameType, event: str, _: Any) -> None:
-        code, step = frame.f_code, self.steps[-1]
-        named = not code.co_name.startswith(("<", "__")) and code.co_name != "apply"
-        if event == "call" and named and code.co_filename in self._files and len(step) < _MOST:
-            step[place_of(code)] = None

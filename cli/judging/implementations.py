@@ -29,11 +29,12 @@ from ..catalog.named_code import replay_command
 from ..catalog.registry import Model, from_manifest
 from ..catalog.settings import assignments, settle
 from ..running import conform, replay
+from ..running.causes import cause_of
 from ..running.engines import EXPLORE, Limits
 from ..running.instances import CORRECT
 from ..running.lifts import lift_of
 from ..running.saving import in_memory
-from .code_lines import code_lines, raced_lines
+from .code_lines import lines_in, raced_lines
 from .locations import entry_in
 from .specs import actions
 
@@ -304,10 +305,16 @@ def _surprises(
 def _with_lines(
     judged: Judged, model: Model, case: CodeCase, instance: Instance, trace: Trace
 ) -> Judged:
-    """Attach the run's source lines, and locate the result at the function of its last step."""
-    code = code_lines(model, case.code.name, instance, trace, flaws=())
-    last = next(iter(code[-1]), None) if code else None
-    return replace(judged, actions=actions(model), code={case.code.name: code}, place=last)
+    """Attach the run's source lines, the one to look at first, and the claims that break."""
+    cause = cause_of(model, case.code.name, instance, trace)
+    line = cause.line
+    return replace(
+        judged,
+        actions=actions(model),
+        code={case.code.name: lines_in(cause)},
+        place=line and SourceLine(line.file, line.line, line.text),
+        breaks={one.name: one.assumed for one in cause.broken},
+    )
 
 
 def _judged(case: CodeCase, **found: Any) -> Judged:

@@ -81,10 +81,20 @@ def state_differences(left: Named, right: Named) -> tuple[Difference, ...]:
 
 def first_text(value: object) -> str | None:
     """Find the first string in a projected value."""
+    return next((one for one in _parts(value) if isinstance(one, str)), None)
+
+
+def hides_anything(value: object) -> bool:
+    """True if a projected value is, or has, a sentinel."""
+    return any(one is IGNORE or isinstance(one, AnyOf) for one in _parts(value))
+
+
+def _parts(value: object) -> Iterator[object]:
+    yield value
     inner: Iterable[object] = ()
     match value:
         case str():
-            return value
+            return
         case AnyOf(values):
             inner = values
         case Mapping():
@@ -93,7 +103,8 @@ def first_text(value: object) -> str | None:
             inner = value
         case _:
             inner = (one for _, one in record_fields(value))
-    return next((text for one in inner if (text := first_text(one)) is not None), None)
+    for one in inner:
+        yield from _parts(one)
 
 
 def unified(found: Sequence[Difference], left: str, right: str) -> tuple[str, ...]:

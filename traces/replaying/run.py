@@ -395,6 +395,11 @@ class Run:
         return self._calls("violates", lambda: session.violates(name))
 
     @property
+    def has_session(self) -> bool:
+        """True once `start` has made a session, even if its state is not the initial one."""
+        return self._session is not None
+
+    @property
     def forks(self) -> bool:
         """True if the session can be copied."""
         return isinstance(self._session, Forks)

@@ -136,7 +136,7 @@ def test_a_divergence_is_told_everywhere_with_its_run(quorate: Quorate) -> None:
     assert diff in (case.findtext("failure") or "")
     (result,) = json.loads(Path("out.sarif").read_text())["runs"][0]["results"]
     place = result["locations"][0]["physicalLocation"]
-    assert place["artifactLocation"]["uri"].endswith("specs/manifest.toml")  # no function is called
+    assert place["artifactLocation"]["uri"].endswith("specs/real.py")
     steps = [step for flow in result["codeFlows"][0]["threadFlows"] for step in flow["locations"]]
     assert [step["location"]["message"]["text"] for step in steps if not step["nestingLevel"]] == [
         "take(client1)",

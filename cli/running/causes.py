@@ -1,0 +1,183 @@
+"""Explains a divergence: the user's line behind it, and the claims that the code's state breaks."""
+
+from __future__ import annotations
+
+import inspect
+import linecache
+import re
+import sys
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from functools import cache
+from itertools import pairwise
+from types import CodeType
+
+from ...checkers.mutation.trials import implementation_modules
+from ...language.base.failures import UsageError
+from ...language.base.files import from_here
+from ...language.base.source_maps import original_line
+from ...language.instance import Instance
+from ...language.runtime.frozen import freeze
+from ...language.values.core import FrozenBag, FrozenMap, Value
+from ...language.values.frozen_dicts import FrozenDict
+from ...traces.adapter import IGNORE
+from ...traces.claims.verification import variables_read
+from ...traces.replaying.compare import differences, hides_anything, state_differences
+from ...traces.replaying.watching import How, Visit, Watched, watch
+from ...traces.scheduling.frames import is_own
+from ...traces.trace import Trace
+from ..catalog.registry import Model
+from ..terminal.outputs import stdout_is_ours
+from .instances import CORRECT, implementation
+
+_CHANGES = "append|add|pop|remove|discard|clear|update|extend|insert|setdefault"
+_WRITE = r"\.(?:{})\b(?:\[.*\]|\.\w+)*(?:\s*(?:[-+*|&^]?=(?!=)|\.(?:" + _CHANGES + r")\w*\())"
+"""An attribute with one of some names, or a part of it, that is assigned or changed."""
+
+
+@dataclass(frozen=True)
+class CodeLine:
+    """A line of an implementation, with its function and its text. `file` is relative if it can."""
+
+    file: str
+    line: int
+    function: str
+    text: str
+
+    def __str__(self) -> str:
+        return f"{self.file}:{self.line}, in {self.function}"
+
+
+@dataclass(frozen=True)
+class Broken:
+    """A claim that is false of the code's state.
+
+    `assumed` are the variables that it reads and the adapter hides. They have the spec's values.
+    """
+
+    name: str
+    text: str
+    assumed: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True)
+class Cause:
+    """The `line` to look at first, the claims that break, and the functions that each step runs."""
+
+    line: CodeLine | None = None
+    broken: tuple[Broken, ...] = ()
+    steps: tuple[tuple[CodeLine, ...], ...] = ()
+
+
+def cause_of(
+    model: Model, against: str, instance: Instance, trace: Trace, flaws: tuple[str, ...] = ()
+) -> Cause:
+    """Run a trace again, up to the step at which the code leaves it, and watch that step.
+
+    `against` and `flaws` are as on the command line. Nothing is found for steps that overlapped,
+    whose table has their lines, and no line for code that runs in another process.
+    """
+    if trace.meta.overlap is not None:
+        return Cause()
+    try:
+        adapter, flaws = implementation(model, against, flaws)
+        module = model.adapter_module(against.removesuffix(CORRECT))
+    except UsageError:
+        return Cause()
+    files = {sys.modules[name].__file__ for name in implementation_modules(module)}
+    with stdout_is_ours():
+        seen = watch(trace, adapter, instance.ir, flaws, cache(lambda f: f in files or is_own(f)))
+    steps = [_of_the_code(visits, module.__file__) for visits in seen.visits]
+    line = _suspect(steps[-1], seen) if steps else None
+    return Cause(
+        line and _line(line), tuple(_broken(model, instance, seen)), tuple(map(_entered, steps))
+    )
+
+
+def _of_the_code(visits: Sequence[Visit], adapter: str | None) -> Sequence[Visit]:
+    """Leave out the adapter's lines, as far as that leaves any: code may be in the same file."""
+    others = [one for one in visits if one.code.co_filename != adapter]
+    return (
+        others or [one for one in visits if one.code.co_name not in ("apply", "project")] or visits
+    )
+
+
+def _suspect(visits: Sequence[Visit], seen: Watched) -> Visit | None:
+    """Choose the line that raised, else the last that wrote to a name that differs.
+
+    Else it is the line at which the step went on after an await, or the function that it called.
+    """
+    raised = [one for one in visits if one.how is How.RAISED]
+    if seen.has_failed and raised:
+        return raised[-1]
+    fields = [one.field for one in state_differences(seen.expected, seen.shown)]
+    if names := {name for field in fields for name in re.findall(r"(?:^|\.)(\w+)", field)}:
+        writes = re.compile(_WRITE.format("|".join(f"_?{name}" for name in sorted(names))))
+        for one in reversed(visits):
+            if one.how is How.RAN and writes.search(_text(one.code, one.line)):
+                return one
+    entries = [one for one in visits if _is_named(one.code)]
+    resumed = [one for one in entries if one.how is How.RESUMED]
+    if resumed and entries[0] is resumed[0]:
+        # Coroutines resume from the outside in.
+        return next((a for a, b in pairwise(entries) if b.how is not a.how), entries[-1])
+    action = seen.label.action if seen.label else ""
+    return next((one for one in entries if action in one.code.co_name), next(iter(entries), None))
+
+
+def _is_named(code: CodeType) -> bool:
+    return not code.co_name.startswith(("<", "__"))
+
+
+def _entered(visits: Sequence[Visit]) -> tuple[CodeLine, ...]:
+    entries = (one for one in visits if one.how in (How.CALLED, How.RESUMED))
+    return tuple(map(_line, dict.fromkeys(one for one in entries if _is_named(one.code))))
+
+
+def _line(visit: Visit) -> CodeLine:
+    code, number = visit.code, visit.line
+    while visit.how is How.CALLED and _text(code, number).startswith("@"):
+        number += 1
+    file, line = original_line(code.co_filename, number)
+    return CodeLine(from_here(file), line, code.co_name, _text(code, number))
+
+
+def _text(code: CodeType, line: int) -> str:
+    return linecache.getline(code.co_filename, line).strip()
+
+
+def _broken(model: Model, instance: Instance, seen: Watched) -> Iterator[Broken]:
+    """Yield the invariants and claims on steps that hold in the spec, but not in the code."""
+    semantics, before = instance.evaluator(), tuple(seen.before.values())
+    for item in instance.ir.properties:
+        if item.kind.value not in ("always", "step"):
+            continue
+        # The code's values need not fit the spec's types, so anything may be raised.
+        with suppress(Exception):
+            ours = tuple(seen.expected.values())
+            theirs = tuple(_filled(v, seen.shown.get(n, IGNORE)) for n, v in seen.expected.items())
+            first = (before,) if item.kind.of_steps else ()
+            if semantics.holds(item.name, *first, ours) > semantics.holds(
+                item.name, *first, theirs
+            ):
+                read = variables_read(item.name, instance.ir)
+                hidden = (n for n in seen.expected if seen.shown.get(n, IGNORE) is IGNORE)
+                text = (inspect.getdoc(model.definition(item.name)) or "").split("\n\n")[0]
+                yield Broken(
+                    item.name, " ".join(text.split()), tuple(n for n in hidden if n in read)
+                )
+
+
+def _filled(ours: Value, theirs: Value) -> Value:
+    """The code's value in the spec's form, with the spec's parts where its own are hidden."""
+    if not any(differences(ours, theirs, "")):
+        return ours
+    if isinstance(ours, Mapping) and isinstance(theirs, Mapping):
+        items = {freeze(k): _filled(ours.get(k, IGNORE), v) for k, v in theirs.items()}
+        if isinstance(ours, FrozenDict):
+            return ours.of(items)
+        return FrozenBag(items) if isinstance(ours, FrozenBag) else FrozenMap({**ours, **items})
+    if hides_anything(theirs):
+        raise TypeError("a part of the value is not known")
+    return freeze(theirs)

@@ -1,0 +1,98 @@
+"""The line of the user's code behind a divergence, and the claims that its state breaks."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from quorate.cli.running import replay
+from quorate.cli.running.causes import cause_of
+from quorate.tests.cli.specs import edited, write
+
+SPEC = '''
+from quorate.language import Spec, invariant, request
+
+
+class Seats(Spec):
+    sold: int = 0
+    open: bool = True
+    most: int = 1
+
+    @request
+    def sell(self) -> None:
+        if self.sold < self.most:
+            self.sold += 1
+
+    @invariant
+    def never_oversold(self) -> bool:
+        """No more seats are sold than there are."""
+        return self.sold <= self.most
+'''
+CODE = """
+import asyncio
+
+
+class Office:
+    sold, open = 0, True
+
+    def log(self):
+        pass
+
+    async def sell(self):
+        self.log()
+        await asyncio.sleep(0)
+        if self.sold < 1:
+            self.sold += 1
+        self.log()
+"""
+ADAPTER = """
+from office import Office
+from quorate.traces import Control
+
+
+class Adapter:
+    control = Control.IN_PROCESS
+
+    def start(self, parameters, flaws):
+        return Session()
+
+
+class Session:
+    def __init__(self):
+        self.office = Office()
+
+    async def apply(self, label, before, after):
+        self.prepare()
+        await self.office.sell()
+
+    def prepare(self):
+        self.open = True
+
+    def project(self):
+        return {"sold": self.office.sold, "open": self.office.open}
+
+    def close(self):
+        pass
+"""
+
+
+@pytest.mark.parametrize(
+    ("change", "text", "broken"),
+    [
+        (("< 1", "< 2"), "self.sold += 1", [("never_oversold", ("most",))]),
+        (("< 1", "< 0"), "async def sell(self):", []),
+        (("pass", "self.open = False"), "self.open = False", []),
+        (("pass", "raise KeyError(1)"), "raise KeyError(1)", []),
+    ],
+    ids=["a wrong write", "no write", "in a helper", "an exception"],
+)
+def test_a_divergence_has_the_users_line(quorate, tmp_path, change, text, broken):
+    write(tmp_path, "office.py", edited(CODE, change))
+    against = f"{write(tmp_path, 'adapter.py', ADAPTER)}:Adapter"
+    ran = quorate("conform", write(tmp_path, "seats.py", SPEC), "--against", against, "--json", "-")
+    loaded = replay.load(Path(ran.json["groups"][0]["trace"]), anywhere=True)
+    cause = cause_of(loaded.model, against, loaded.instance, loaded.trace)
+    assert (Path(cause.line.file).name, cause.line.text) == ("office.py", text)
+    assert [(one.name, one.assumed) for one in cause.broken] == broken
+    assert all(one.text == "No more seats are sold than there are." for one in cause.broken)
