@@ -22,6 +22,8 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
+from quorate.cli.catalog.schema import descriptions
+
 PAGES = sorted(Path(__file__).resolve().with_name("reference").glob("*.md"))
 REGION = re.compile(r"(<!-- (reference|keys): ([^>]*?) -->\n)(.*?)(<!-- end -->)", re.DOTALL)
 
@@ -132,13 +134,11 @@ def _constant(module: ModuleType, name: str) -> Iterator[str]:
 
 def _keys(entry: Any) -> Iterator[str]:
     """The table of a manifest's entry: a row for each field of its dataclass."""
-    node = _definition(entry)
-    assert isinstance(node, ast.ClassDef)
-    texts = {_target(member): text for member, text in _documented(node.body)}
+    texts = descriptions(entry)
     yield "| key | type | default | meaning |"
     yield "| --- | --- | --- | --- |"
     for field in dataclasses.fields(entry):
-        if not texts[field.name]:
+        if field.name not in texts:
             raise LookupError(f"{entry.__name__}.{field.name} has no docstring")
         kind = _TOML_TYPES.get(re.split(r"\W", str(field.type))[0], "table")
         yield f"| `{field.name}` | {kind} | {_default(field)} | {texts[field.name]} |"

@@ -312,6 +312,21 @@ class MeasureEntry:
     """If false, the report has it only with `--slow`."""
 
 
+FAMILIES: dict[str, type] = {
+    "properties": PropertyEntry,
+    "instances": InstanceEntry,
+    "implementations": ImplementationEntry,
+    "out_of_reach": OutOfReachEntry,
+    "logs": LogEntry,
+    "runs": RunEntry,
+    "defects": DefectEntry,
+    "survivors": SurvivorEntry,
+    "lifts": LiftEntry,
+    "measures": MeasureEntry,
+}
+"""The arrays of tables in a manifest, each with the class whose fields are its keys."""
+
+
 @dataclass(frozen=True)
 class Manifest:
     """A validated manifest. The code it names has not been imported.
@@ -425,38 +440,21 @@ def load(path: Path) -> Manifest:
 def _manifest(path: Path, text: str) -> Manifest:
     """Parse a manifest. Cached, because each replayed trace looks manifests up."""
     table = _table(path, text)
-    families = (
-        "properties",
-        "instances",
-        "implementations",
-        "out_of_reach",
-        "logs",
-        "runs",
-        "defects",
-        "survivors",
-        "lifts",
-        "measures",
-    )
-    _known(table, ("model", "flaws", "no_code", *families, *RATE_TABLES), f"{path}")
+    _known(table, ("model", "flaws", "no_code", *FAMILIES, *RATE_TABLES), f"{path}")
     model = table.get("model")
     if not isinstance(model, dict):
         raise ManifestError(f"{path}: no [model] table")
-    about = entry_of(model, _ModelEntry, f"{path}: [model]")
+    about = entry_of(model, ModelEntry, f"{path}: [model]")
+    entries: dict[str, Any] = {
+        family: _entries(table, family, kind, path) for family, kind in FAMILIES.items()
+    }
+    entries["implementations"] = _with_adapters(entries["implementations"], about.name, path)
     manifest = Manifest(
         path=path,
         **dataclasses.asdict(about),
-        properties=_entries(table, "properties", PropertyEntry, path),
-        instances=_entries(table, "instances", InstanceEntry, path),
-        implementations=_implementations(table, about.name, path),
+        **entries,
         flaws=_by_flaw(table, "flaws", "source", path),
         no_code=_by_flaw(table, "no_code", "reason", path),
-        lifts=_entries(table, "lifts", LiftEntry, path),
-        measures=_entries(table, "measures", MeasureEntry, path),
-        out_of_reach=_entries(table, "out_of_reach", OutOfReachEntry, path),
-        logs=_entries(table, "logs", LogEntry, path),
-        runs=_entries(table, "runs", RunEntry, path),
-        defects=_entries(table, "defects", DefectEntry, path),
-        survivors=_entries(table, "survivors", SurvivorEntry, path),
     )
     _targets(manifest)
     if manifest.instances and manifest.instances[0].flaws:
@@ -466,8 +464,8 @@ def _manifest(path: Path, text: str) -> Manifest:
 
 
 @dataclass(frozen=True)
-class _ModelEntry:
-    """The table `[model]`."""
+class ModelEntry:
+    """The spec that the manifest is about."""
 
     name: str
     """The name in commands."""
@@ -494,11 +492,10 @@ class _ModelEntry:
     """If true, `--flaw` takes no parameters from the instances of base specs."""
 
 
-def _implementations(
-    table: Mapping[str, Any], model: str, path: Path
+def _with_adapters(
+    listed: tuple[ImplementationEntry, ...], model: str, path: Path
 ) -> tuple[ImplementationEntry, ...]:
-    """Read `[[implementations]]`. The adapter of a built-in model is found without an entry."""
-    listed = _entries(table, "implementations", ImplementationEntry, path)
+    """Add the adapter of a built-in model, which is found without an entry."""
     found = adapter_of(model) if is_built_in(path) else None
     if found is None:
         return listed
