@@ -14,6 +14,7 @@ from ...language.version import VERSION
 from ..terminal.status import Status, outcome, prepare_process, quit_with, say
 
 _COMMANDS = {
+    "init": ("init", "Write a small project."),
     "list": ("listing", "List the models, or describe one."),
     "check": ("check", "Check the properties of a model."),
     "infer": ("infer", "Find invariants that make a property inductive."),

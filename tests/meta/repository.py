@@ -77,6 +77,7 @@ HANDLER = re.compile(
 )
 CLAIM = re.compile(r" *@(invariant|step_property|always_\w+|eventually\w*|leads_to)\b")
 NOT_SHIPPED = {"tests", "benchmarks", "docs"}
+TEMPLATE = ("cli", "starting", "template")  # a user's project, not modules of ours
 
 # In pieces, so that this file does not contain what it looks for.
 MACHINE_PATH = re.compile(
@@ -104,7 +105,7 @@ def python_files(root: Path) -> list[Path]:
 def _counts(root: Path, path: Path) -> bool:
     parts = path.relative_to(root).parts
     hidden = any(p.startswith(".") or p == "__pycache__" for p in parts)
-    return parts[0] not in ("build", "out") and not hidden
+    return parts[0] not in ("build", "out") and not hidden and parts[:3] != TEMPLATE
 
 
 def module_name(root: Path, path: Path) -> str:

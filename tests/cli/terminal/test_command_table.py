@@ -15,6 +15,7 @@ from quorate.cli.commands import (
     histories,
     importing,
     infer,
+    init,
     interleave,
     listing,
     measure,
@@ -31,6 +32,7 @@ from quorate.cli.commands.table import load_command
 from quorate.tests.cli.conftest import Quorate
 
 MODULES = (
+    init,
     listing,
     check,
     infer,

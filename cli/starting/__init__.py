@@ -1,0 +1,1 @@
+"""`quorate init`: the example project in `template/`, and how it is written."""

@@ -1,0 +1,139 @@
+"""Plans the files of a new project, and writes all of them or none."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import tomllib
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from ...language.base.failures import UsageError
+from ..catalog.configuration import configured
+from ..catalog.loading import PROJECT
+from ..catalog.manifest import read_table
+from ..catalog.schema import schema_text
+from . import requirement
+
+TEMPLATE = Path(__file__).with_name("template")
+_COPIED = {
+    "specs/election.py": ("election.py", "the spec: servers elect a leader"),
+    "specs/server.py": ("server.py", "asyncio code that implements it"),
+    "specs/adapter.py": ("adapter.py", "makes the code take the spec's steps"),
+    "specs/manifest.toml": ("manifest.toml", "what to check, and what to expect"),
+    "specs/README.md": ("guide.md", "what to try"),
+    "tests/test_election.py": ("test_election.py", "the same checks for pytest"),
+    ".github/workflows/quorate.yml": ("workflow.yml", "and for every push"),
+}
+"""The template and the purpose of each file."""
+_CONFIGURATION = '[tool.quorate]\nmanifests = ["specs"]\n'
+_REQUIREMENTS = "specs/requirements.txt"
+
+
+@dataclass(frozen=True)
+class File:
+    """A new file, or text that is `appended` to one that exists."""
+
+    name: str
+    text: str
+    about: str
+    appended: bool = False
+
+
+@dataclass
+class Plan:
+    """The files for a folder, and notes on what is left to the user."""
+
+    folder: Path
+    files: list[File] = field(default_factory=list)
+    notes: list[str] = field(default_factory=list)
+
+
+def planned(folder: Path) -> Plan:
+    """Decide what to write. Raises UsageError if one of the example's names is taken."""
+    plan = Plan(folder)
+    for name, (template, about) in _COPIED.items():
+        plan.files.append(File(name, _template(template), about))
+    plan.files.append(File("specs/manifest.schema.json", schema_text(), "for your editor"))
+    _require_quorate(plan)
+    if taken := [one.name for one in plan.files if os.path.lexists(folder / one.name)]:
+        raise UsageError(
+            f"nothing was written: {folder} already has {', '.join(taken)}\n"
+            "  `quorate init FOLDER` writes the example into another folder"
+        )
+    _configure(plan)
+    if not os.path.lexists(folder / ".gitignore"):
+        plan.files.append(File(".gitignore", _template("gitignore"), "leaves out results"))
+    else:
+        plan.notes.append("counterexamples go to quorate-traces/, which .gitignore can leave out")
+    return plan
+
+
+def _template(name: str) -> str:
+    return (TEMPLATE / name).read_text(encoding="utf-8")
+
+
+def _require_quorate(plan: Plan) -> None:
+    url = requirement.address()
+    text = "# Quorate is not in the package index: the `quorate` there is another program.\n"
+    if not requirement.is_remote(url):
+        text += f"# For GitHub, write the address of a repository: {requirement.UNKNOWN}\n"
+        plan.notes.append(f"for the workflow, put Quorate's repository into {_REQUIREMENTS}")
+    text += f"{requirement.DISTRIBUTION}[pytest] @ {url}\n"
+    plan.files.append(File(_REQUIREMENTS, text, "what the workflow installs"))
+
+
+def _configure(plan: Plan) -> None:
+    """Plan `[tool.quorate]`. A project's own settings stay as they are."""
+    file = plan.folder / PROJECT
+    if not os.path.lexists(file):
+        plan.files.append(File(PROJECT, _CONFIGURATION, "says where the manifests are"))
+    elif (own := configured(file)) is not None:
+        if not {Path("specs"), Path()} & {Path(one) for one in own.manifests}:
+            plan.notes.append(f'first add "specs" to `manifests` in {PROJECT}')
+    elif _takes_configuration(file):
+        plan.files.append(File(PROJECT, f"\n{_CONFIGURATION}", "added [tool.quorate]", True))
+    else:
+        plan.notes.append(f'first set tool.quorate.manifests = ["specs"] in {PROJECT}')
+
+
+def _takes_configuration(file: Path) -> bool:
+    """Return True if the table can be appended. An inline `tool = {...}` rules that out."""
+    try:
+        table = tomllib.loads(f"{file.read_text(encoding='utf-8-sig')}\n{_CONFIGURATION}")
+    except ValueError:
+        return False
+    return table != read_table(file) and isinstance(table["tool"], dict)
+
+
+def write(plan: Plan) -> None:
+    """Write the files. After a failure or an interrupt, all is as before. Raises UsageError."""
+    with contextlib.ExitStack() as undo:
+        for one in plan.files:
+            path = plan.folder / one.name
+            try:
+                _make_folder(path.parent, undo)
+                _write(one, path, undo)
+            except OSError as error:
+                where = error.filename or path
+                raise UsageError(f"nothing was written: {where}: {error.strerror}") from None
+        undo.pop_all()
+
+
+def _make_folder(folder: Path, undo: contextlib.ExitStack) -> None:
+    for one in (*reversed(folder.parents), folder):
+        if not os.path.lexists(one):
+            one.mkdir()
+            undo.callback(one.rmdir)
+
+
+def _write(file: File, path: Path, undo: contextlib.ExitStack) -> None:
+    text = file.text
+    if file.appended and b"\r\n" in path.read_bytes():
+        text = text.replace("\n", "\r\n")
+    with path.open("ab" if file.appended else "xb") as stream:
+        if file.appended:
+            undo.callback(os.truncate, path, stream.tell())
+        else:
+            undo.callback(path.unlink)
+        stream.write(text.encode())

@@ -1,0 +1,54 @@
+"""Finds the address from which a project can install the Quorate that is running."""
+
+from __future__ import annotations
+
+import importlib.metadata
+import json
+import re
+import subprocess
+from urllib.parse import urlsplit
+
+from ..catalog.built_in import SUITE
+
+DISTRIBUTION = "quorate-protocol-checker"
+UNKNOWN = "git+https://HOST/PATH.git@COMMIT"
+
+
+def address() -> str:
+    """The URL of the clone's origin, or else the one that the installer recorded, or `UNKNOWN`."""
+    try:
+        record = importlib.metadata.distribution(DISTRIBUTION).read_text("direct_url.json")
+    except importlib.metadata.PackageNotFoundError:
+        record = None
+    installed = json.loads(record or "{}")
+    url: str = installed.get("url", UNKNOWN)
+    if control := installed.get("vcs_info"):
+        return f"{control['vcs']}+{_without_secrets(url)}@{control['commit_id']}"
+    return _origin() or _without_secrets(url)
+
+
+def is_remote(url: str) -> bool:
+    """Return True if another machine can install from the address."""
+    return url != UNKNOWN and not urlsplit(url).scheme.endswith("file")
+
+
+def _origin() -> str | None:
+    """The repository that the running clone came from, at the last commit that both have."""
+    if not (SUITE / ".git").exists():
+        return None
+    try:
+        url, commit = _git("remote", "get-url", "origin"), _git("merge-base", "HEAD", "origin/HEAD")
+    except (OSError, subprocess.SubprocessError):
+        return None
+    url = re.sub(r"^([\w.-]+@[\w.-]+):/?", r"ssh://\1/", url)
+    return f"git+{_without_secrets(url)}@{commit}" if urlsplit(url).netloc else None
+
+
+def _git(*words: str) -> str:
+    command = ["git", "-C", str(SUITE), *words]
+    return subprocess.check_output(command, text=True, stderr=subprocess.DEVNULL, timeout=5).strip()
+
+
+def _without_secrets(url: str) -> str:
+    """Drop a password or token: the address goes into a file that is committed."""
+    return re.sub(r"^(https?://)[^/]*@", r"\1", url)
