@@ -18,6 +18,12 @@ _M_ARENA_MAX = -8  # of mallopt
 
 def main() -> None:
     """Run the command and end the process with its status."""
+    if shell := os.environ.get("_QUORATE_COMPLETE"):
+        signal.signal(signal.SIGINT, signal.SIG_DFL)
+        from .completing.answer import answer
+
+        answer(shell, " ".join(sys.argv[1:]))
+        return
     hold()
     gc.set_threshold(20_000)  # imports and translation make many objects, but few cycles
     limited = True
@@ -70,3 +76,7 @@ def _native_code(*, limited: bool) -> Iterator[None]:
         library["__cxa_finalize"](hook)
         if limited:
             library.signal(signal.SIGABRT, None)
+
+
+if __name__ == "__main__":
+    main()

@@ -49,7 +49,7 @@ def select(
     set_, flaws, properties = set_ or (), flaws or (), properties or ()
     names = dict.fromkeys([*(text.partition("=")[0].strip() for text in set_), *flaws])
     missing = [name for name in names if not _has(model, name)]
-    family = [model, *_layers(model)] if missing else [model]
+    family = [model, *layers_of(model)] if missing else [model]
     # An unknown name is left to `settle`, which suggests the options of the best layer.
     layer = _smallest(family, [n for n in missing if any(_has(one, n) for one in family)])
     named, narrowed = None, bool(properties)
@@ -89,7 +89,8 @@ def counterpart(against: str, model: Model, layer: Model) -> str:
     return against
 
 
-def _layers(model: Model) -> Iterator[Model]:
+def layers_of(model: Model) -> Iterator[Model]:
+    """Yield the layers of a model."""
     if model.manifest is None:
         return
     folder = model.manifest.path.parent

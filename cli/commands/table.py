@@ -5,40 +5,77 @@ from __future__ import annotations
 import functools
 import importlib
 import io
-from typing import Annotated, Any
+import itertools
+from pathlib import Path
+from typing import Annotated, Any, NamedTuple
 
 import typer
 from typer.core import TyperCommand, TyperGroup
 
 from ...language.version import VERSION
 from ..terminal.status import Status, outcome, prepare_process, quit_with, say
+from ..watching.option import with_watch
 
-_COMMANDS = {
-    "init": ("init", "Write a small project."),
-    "list": ("listing", "List the models, or describe one."),
-    "check": ("check", "Check the properties of a model."),
-    "infer": ("infer", "Find invariants that make a property inductive."),
-    "conform": ("conform", "Test an implementation against a model's state graph."),
-    "interleave": ("interleave", "Find races in asyncio code by trying many schedules."),
-    "mutate": ("mutate", "Run mutation tests on a spec or an implementation."),
-    "review": ("review", "Find empty claims, and parts of a spec that no instance uses."),
-    "ci": ("ci", "Check everything in a project's manifests."),
-    "replay": ("replay", "Replay traces on a spec and an implementation."),
-    "validate": ("validate", "Validate an implementation's log against a spec."),
-    "histories": ("histories", "Check that clients' histories are linearizable."),
-    "serve": ("serve", "Run one node of a protocol."),
-    "cluster": ("cluster", "Run a cluster of nodes on this machine."),
-    "resolve": ("resolve", "Finish the database transactions that a crash left in doubt."),
-    "stress": ("stress", "Run a system as real processes under faults."),
-    "measure": ("measure", "Compute availability, times and costs from rates."),
-    "report": ("report", "Write an HTML report."),
-    "explore": ("explore", "Step through a model or a trace in a browser."),
-    "bisect": ("bisect", "Find the package versions that have a bug."),
-    "export": ("export", "Export a model to TLA+, or a trace to another format."),
-    "import": ("importing", "Import a trace from Apalache, Quint or TLC."),
+
+class Command(NamedTuple):
+    """A command. The function `command` of its module declares the options, all but `--watch`."""
+
+    module: str
+    summary: str
+    watches: bool = False
+
+
+_GROUPS = {
+    "Start": {
+        "init": Command("init", "write a small project"),
+        "list": Command("listing", "list or describe models", True),
+        "explore": Command("explore", "take steps in a browser"),
+    },
+    "Check a spec": {
+        "check": Command("check", "check its properties", True),
+        "review": Command("review", "find empty claims", True),
+        "mutate": Command("mutate", "plant mistakes in it", True),
+        "infer": Command("infer", "find inductive invariants", True),
+        "measure": Command("measure", "compute times and costs", True),
+    },
+    "Automate and share": {
+        "ci": Command("ci", "check a whole project", True),
+        "report": Command("report", "write an HTML report", True),
+        "export": Command("export", "write TLA+, or a trace", True),
+        "import": Command("importing", "read another tool's trace"),
+    },
+    "Check code": {
+        "conform": Command("conform", "test it against a spec", True),
+        "replay": Command("replay", "replay traces on it", True),
+        "interleave": Command("interleave", "find races in asyncio code", True),
+        "validate": Command("validate", "check its log against a spec", True),
+        "bisect": Command("bisect", "find the versions with a bug"),
+    },
+    "Run a system": {
+        "serve": Command("serve", "run one node of a protocol"),
+        "cluster": Command("cluster", "run a local cluster"),
+        "stress": Command("stress", "run processes under faults"),
+        "histories": Command("histories", "check linearizability", True),
+        "resolve": Command("resolve", "finish transactions in doubt"),
+    },
 }
-"""The module and summary of each command. The module's function `command` declares the options."""
+COMMANDS = {name: command for group in _GROUPS.values() for name, command in group.items()}
 
+_LEFT = 3  # groups in the left column
+_SHELLS = ("bash", "zsh", "fish")
+_OVERVIEW = """\
+Usage: quorate COMMAND [ARGS]...  or  quorate --version
+Check distributed protocols, and the code that implements them, from one spec.
+
+{commands}
+
+Exit status: 0 as expected, 1 violated or diverged, 2 usage or spec error,
+3 inconclusive, 4 internal error.
+"""
+_OPTIONS = {
+    "COMMAND --help": "show its options",
+    "--completion SHELL": "print Tab completion",
+}
 _HELP = {"help_option_names": ["-h", "--help"]}
 
 
@@ -46,10 +83,31 @@ _HELP = {"help_option_names": ["-h", "--help"]}
 def load_command(name: str) -> Any:
     """Import a command's module and build its parser."""
     single = typer.Typer(add_completion=False, rich_markup_mode=None)
-    module = importlib.import_module(f".{_COMMANDS[name][0]}", __package__)
+    module = importlib.import_module(f".{COMMANDS[name].module}", __package__)
     epilog = getattr(module, "EPILOG", None)
-    single.command(name, epilog=epilog, context_settings=_HELP)(module.command)
+    function = with_watch(module.command) if COMMANDS[name].watches else module.command
+    single.command(name, epilog=epilog, context_settings=_HELP)(function)
     return typer.main.get_command(single)
+
+
+def _overview() -> str:
+    """The program's help, in two columns so that it fits a screen of 24 lines."""
+    groups = [
+        (title, {name: one.summary for name, one in group.items()})
+        for title, group in _GROUPS.items()
+    ]
+    left, right = _column(groups[:_LEFT]), _column([*groups[_LEFT:], ("Options", _OPTIONS)])
+    width = max(map(len, left))
+    rows = itertools.zip_longest(left, right, fillvalue="")
+    return _OVERVIEW.format(commands="\n".join(f"{a:{width}}  {b}".rstrip() for a, b in rows))
+
+
+def _column(groups: list[tuple[str, dict[str, str]]]) -> list[str]:
+    lines = []
+    for title, rows in groups:
+        width = max(map(len, rows))
+        lines += ["", title, *(f"  {name:{width}}  {about}" for name, about in rows.items())]
+    return lines[1:]
 
 
 class _LazyGroup(TyperGroup):
@@ -57,8 +115,11 @@ class _LazyGroup(TyperGroup):
 
     def __init__(self, **options: Any) -> None:
         super().__init__(**options)
-        for name, (_, summary) in _COMMANDS.items():
-            self.add_command(TyperCommand(name, help=summary))
+        for name in COMMANDS:
+            self.add_command(TyperCommand(name))
+
+    def format_help(self, ctx: Any, formatter: Any) -> None:
+        formatter.write(_overview())
 
     def resolve_command(self, ctx: Any, args: list[str]) -> tuple[str | None, Any, list[str]]:
         name, _, rest = super().resolve_command(ctx, args)
@@ -72,9 +133,6 @@ app = typer.Typer(
     pretty_exceptions_enable=False,
     rich_markup_mode=None,
     context_settings=_HELP,
-    help="Check distributed protocols, and the code that implements them, from one spec.",
-    epilog="Exit status: 0 as expected, 1 violated or diverged, 2 usage or spec error, "
-    "3 inconclusive, 4 internal error.",
 )
 
 
@@ -84,11 +142,30 @@ def _version(wanted: bool) -> None:
         raise typer.Exit
 
 
+def _completion(shell: str | None) -> None:
+    if shell is None:
+        return
+    if shell not in _SHELLS:
+        raise typer.BadParameter(f"{shell!r} is not one of {', '.join(_SHELLS)}")
+    script = Path(__file__).parents[1] / "completing" / "scripts" / f"quorate.{shell}"
+    typer.echo(script.read_text(encoding="utf-8"), nl=False)
+    raise typer.Exit
+
+
 @app.callback()
 def _common(
     version: Annotated[
         bool, typer.Option("--version", callback=_version, is_eager=True, help="Show the version.")
     ] = False,
+    completion: Annotated[
+        str | None,
+        typer.Option(
+            metavar="|".join(_SHELLS),
+            callback=_completion,
+            is_eager=True,
+            help="Print the script with which a shell completes commands and names.",
+        ),
+    ] = None,
 ) -> None:
     pass
 

@@ -4,12 +4,9 @@ from __future__ import annotations
 
 import contextlib
 import multiprocessing
-import os
 import subprocess
 import sys
-import sysconfig
 import threading
-from collections.abc import Iterable
 from multiprocessing.connection import Connection
 from typing import Any
 
@@ -17,12 +14,11 @@ from ...checkers.errors import SpecProblem
 from ...language.base.diagnostics import SpecErrors
 from ...language.base.failures import UsageError
 from ...language.ir.capacity import LimitError
-from ..catalog.built_in import SUITE
+from ..watching.files import SOURCES, Stamp, Use, drop_bytecode, record, saved, stamp
 from .questions import Options, Question
 
 _PATIENCE = 120.0
 """Seconds beyond the time limit after which a process is taken to hang."""
-_Stamp = tuple[int, int] | None
 
 
 class Worker:
@@ -32,27 +28,28 @@ class Worker:
         self._options = options
         self._lock = threading.Lock()
         self._running: tuple[subprocess.Popen[bytes], Connection] | None = None
-        self._loaded: tuple[int, dict[str, _Stamp]] = 0, {}
+        self._loaded: tuple[int, dict[str, Stamp]] = 0, {}
         """The number of the spec's version, and its files as they were."""
 
     @property
     def version(self) -> int:
         """A number that grows when a file is saved."""
         number, stamps = self._loaded
-        return number + (stamps != _stamps(stamps))
+        return number + bool(saved(stamps))
 
     def ask(self, question: Question) -> dict[str, Any]:
         """The answer of the spec as it is on disk, with its `version`; it may be an `error`."""
         with self._lock:
-            if self.version != self._loaded[0]:
-                self.close()
-                self._loaded = self._loaded[0] + 1, _stamps(self._loaded[1])
-            answer, files = self._exchange(question)
             number, stamps = self._loaded
-            self._loaded = number, _stamps(files) | stamps
+            if changed := saved(stamps):
+                self.close()
+                number, stamps = self._loaded = number + 1, {path: stamp(path) for path in stamps}
+                drop_bytecode(changed)
+            answer, files = self._exchange(question)
+            self._loaded = number, files | stamps
             return answer | {"version": number}
 
-    def _exchange(self, question: Question) -> tuple[dict[str, Any], list[str]]:
+    def _exchange(self, question: Question) -> tuple[dict[str, Any], dict[str, Stamp]]:
         pipe = (self._running or self._start())[1]
         with contextlib.suppress(EOFError, OSError):
             pipe.send((self._options, question))
@@ -60,14 +57,13 @@ class Worker:
                 answer, files = pipe.recv()
                 return answer, files
         self.close()
-        return {"error": "the process of the spec has ended, or did not answer"}, []
+        return {"error": "the process of the spec has ended, or did not answer"}, {}
 
     def _start(self) -> tuple[subprocess.Popen[bytes], Connection]:
         ours, theirs = multiprocessing.Pipe()
         with theirs:
-            # No bytecode: it would be taken for current after two saves within a second.
             process = subprocess.Popen(
-                [sys.executable, "-B", "-P", "-m", __name__, str(theirs.fileno())],
+                [sys.executable, "-P", "-m", __name__, str(theirs.fileno())],
                 pass_fds=[theirs.fileno()],
                 stdin=subprocess.DEVNULL,
                 stdout=subprocess.DEVNULL,
@@ -85,28 +81,12 @@ class Worker:
             running[1].close()
 
 
-def _stamps(files: Iterable[str]) -> dict[str, _Stamp]:
-    found: dict[str, _Stamp] = dict.fromkeys(files)
-    for file in found:
-        with contextlib.suppress(OSError):
-            status = os.stat(file)
-            found[file] = status.st_mtime_ns, status.st_size
-    return found
-
-
-def _authors_files() -> list[str]:
-    """The imported files, without those of Python, of installed packages and of Quorate's tools."""
-    libraries = [sysconfig.get_path(kind) for kind in ("stdlib", "purelib", "platlib")]
-    specs = tuple(f"{SUITE / folder}{os.sep}" for folder in ("models", "invariants"))
-    others = tuple(f"{folder}{os.sep}" for folder in (SUITE, *libraries))
-    files = (getattr(one, "__dict__", {}).get("__file__") for one in list(sys.modules.values()))
-    return [one for one in files if one and (one.startswith(specs) or not one.startswith(others))]
-
-
 def _serve(pipe: Connection) -> None:
     """Answer questions until the server is gone."""
     from .session import Session
 
+    uses: list[Use] = []
+    record(uses.append)
     session = None
     while True:
         options, question = pipe.recv()
@@ -115,8 +95,8 @@ def _serve(pipe: Connection) -> None:
             answer = session.answer(question)
         except (UsageError, SpecErrors, SpecProblem, LimitError) as error:
             answer = {"error": str(error)}
-        manifest = session.model.nearest if session else None
-        pipe.send((answer, _authors_files() + ([str(manifest.path)] if manifest else [])))
+        read = (one for one in uses if one.path.endswith(SOURCES) and not one.written)
+        pipe.send((answer, {one.path: one.stamp for one in read}))
 
 
 if __name__ == "__main__":

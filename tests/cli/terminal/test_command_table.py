@@ -28,38 +28,49 @@ from quorate.cli.commands import (
     stress,
     validate,
 )
-from quorate.cli.commands.table import load_command
+from quorate.cli.commands.table import COMMANDS, load_command
 from quorate.tests.cli.conftest import Quorate
 
 MODULES = (
-    init,
-    listing,
-    check,
-    infer,
-    conform,
-    interleave,
-    mutate,
-    review,
-    ci,
-    replay,
-    validate,
-    histories,
-    serve,
-    cluster,
-    resolve,
-    stress,
-    measure,
-    report,
-    explore,
     bisect,
+    check,
+    ci,
+    cluster,
+    conform,
+    explore,
     export,
+    histories,
     importing,
+    infer,
+    init,
+    interleave,
+    listing,
+    measure,
+    mutate,
+    replay,
+    report,
+    resolve,
+    review,
+    serve,
+    stress,
+    validate,
 )
 
 
-def test_every_listed_command_has_its_own_help(quorate: Quorate) -> None:
-    listed = re.findall(r"^  ([a-z]+)  +(.*)", quorate("--help").out, re.MULTILINE)
-    for (name, summary), module in zip(listed, MODULES, strict=True):
-        assert not summary.endswith("...")
-        assert module.command.__doc__ in " ".join(quorate(name, "-h").out.split())
+def test_every_command_has_its_own_help(quorate: Quorate) -> None:
+    modules = {module.__name__.rpartition(".")[2]: module for module in MODULES}
+    for name, command in COMMANDS.items():
+        own = " ".join(quorate(name, "-h").out.split())
+        assert modules.pop(command.module).command.__doc__ in own
+        assert ("--watch" in own) == command.watches
         assert all(option.help for option in load_command(name).params)
+    assert not modules
+
+
+def test_the_help_is_one_screen(quorate: Quorate) -> None:
+    text = quorate("--help").out
+    assert len(text.splitlines()) <= 24
+    assert max(map(len, text.splitlines())) <= 80
+    for name, command in COMMANDS.items():
+        assert re.search(rf"  {name}  +{re.escape(command.summary)}", text)
+    assert re.search(r"Exit status: 0 .* 1 .* 2 .*\n3 .* 4 ", text)

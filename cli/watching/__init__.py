@@ -1,0 +1,1 @@
+"""Follows the files that a command reads, for `--watch` and `quorate explore`."""

@@ -1,0 +1,142 @@
+"""`--watch`: runs a command in a new process whenever a file that it has read is saved."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import signal
+import subprocess
+import tempfile
+import time
+from collections.abc import Iterator
+from pathlib import Path
+
+from ...checkers import lifeline
+from ...language.base.files import from_here
+from ..terminal.status import Status, say
+from .files import SOURCES, Stamp, Use, drop_bytecode, record, saved, stamp
+
+_FOLDER = "_QUORATE_WATCHED"
+"""Marks a run's process, and names its temporary folder."""
+_USES = "uses.jsonl"
+_LOOK = 0.1  # seconds between two looks at the files
+_GRACE = 3.0  # seconds in which a run can stop what it has started
+
+
+def joined() -> bool:
+    """Return True if this process is one run of a watcher, which then hears of its files."""
+    folder = os.environ.get(_FOLDER)
+    if folder is not None:
+        log = os.open(Path(folder, _USES), os.O_WRONLY | os.O_APPEND)
+
+        def report(use: Use) -> None:
+            os.write(log, f"{json.dumps(use)}\n".encode())
+
+        record(report, folder)
+    return folder is not None
+
+
+def watch(words: list[str]) -> Status:
+    """Run `quorate WORDS` after each save. At Ctrl-C, return the status of the last run."""
+    known: list[str] = []
+    status = Status.INCONCLUSIVE
+    with contextlib.suppress(KeyboardInterrupt):
+        while True:
+            status = Status.INCONCLUSIVE
+            with _started(words, known) as run:
+                ended = run.end()
+            if ended is not None:
+                status = ended
+                say("\nWaiting for a file to be saved. Ctrl-C ends.")
+            changed = _next_save(run.stamps)
+            drop_bytecode(changed)
+            known = list(run.stamps)
+            names = [from_here(one) for one in changed if not os.path.isdir(one)] or ["a folder"]
+            say(f"\n--- {time.strftime('%X')}  {', '.join(names[:3])} changed: running again\n")
+    return status
+
+
+def _next_save(stamps: dict[str, Stamp]) -> list[str]:
+    """Wait for a change, and then for quiet: an editor may save in steps, or several files."""
+    while not (changed := saved(stamps)):
+        time.sleep(_LOOK)
+    while True:
+        seen = {path: stamp(path) for path in stamps}
+        time.sleep(_LOOK)
+        if not saved(seen):
+            return saved(stamps) or changed
+
+
+class _Run:
+    """A process of the command, and the stamps of the files that it, or an earlier one, has read.
+
+    Earlier ones count, since a run that fails at a syntax error or a missing file reads few.
+    """
+
+    def __init__(self, process: subprocess.Popen[bytes], log: Path, stamps: dict[str, Stamp]):
+        self._process, self._log, self._position = process, log, 0
+        self._written: set[str] = set()
+        self.stamps = stamps
+
+    def end(self) -> Status | None:
+        """Wait for the run's status; None if a source is saved first.
+
+        Other files count only from the end of the run, as a process that it starts may write them.
+        """
+        while True:
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                self._process.wait(_LOOK)
+            self._hear()
+            sources = {path: one for path, one in self.stamps.items() if path.endswith(SOURCES)}
+            if saved(sources):
+                return None
+            if (code := self._process.returncode) is not None:
+                self.stamps = {path: stamp(path) for path in self.stamps} | sources
+                if code not in list(Status):
+                    say(f"the run was killed, or ended by itself with status {code}")
+                    return Status.INCONCLUSIVE
+                return Status(code)
+
+    def _hear(self) -> None:
+        with self._log.open("rb") as log:
+            log.seek(self._position)
+            lines = [line for line in log if line.endswith(b"\n")]
+        self._position += sum(map(len, lines))
+        for use in (Use(*json.loads(line)) for line in lines):
+            if use.written:
+                self._written.add(use.path)
+                self.stamps.pop(use.path, None)
+            elif use.path not in self._written:
+                self.stamps.setdefault(use.path, use.stamp)
+
+
+@contextlib.contextmanager
+def _started(words: list[str], known: list[str]) -> Iterator[_Run]:
+    """Start a run. Afterwards its processes and temporary files are gone."""
+    stamps = {path: stamp(path) for path in known}
+    with tempfile.TemporaryDirectory(prefix="quorate-", ignore_cleanup_errors=True) as folder:
+        log = Path(folder, _USES)
+        log.touch()
+        python, *command = lifeline.command("quorate.cli.main", *words)
+        process = subprocess.Popen(
+            [python, "-P", *command],
+            env={**os.environ, _FOLDER: folder, "TMPDIR": folder},
+            pass_fds=lifeline.passed(),
+            stdin=subprocess.DEVNULL,
+            start_new_session=True,
+        )
+        try:
+            yield _Run(process, log, stamps)
+        finally:
+            with lifeline.blocked(lifeline.INTERRUPTS):
+                _stop(process)
+
+
+def _stop(process: subprocess.Popen[bytes]) -> None:
+    process.terminate()
+    with contextlib.suppress(subprocess.TimeoutExpired):
+        process.wait(_GRACE)
+    with contextlib.suppress(ProcessLookupError, PermissionError):
+        os.killpg(process.pid, signal.SIGKILL)
+    process.wait()
