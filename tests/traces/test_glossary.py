@@ -5,12 +5,15 @@ from __future__ import annotations
 from dataclasses import replace
 from enum import Enum
 
-from quorate.language import Node, Nodes, Spec, action, drop
+import pytest
+
+from quorate.language import Node, Nodes, Spec, action, crash, drop
 from quorate.language.ir.nodes import Kind
 from quorate.language.ir.types import Sort
 from quorate.language.values.labels import Label
 from quorate.traces.display.events import events_of
 from quorate.traces.display.glossary import attribute_meanings, roles_of
+from quorate.traces.formatting import step_text
 from quorate.traces.trace import Trace, TraceMeta
 
 
@@ -58,6 +61,41 @@ def test_a_role_takes_the_steps_of_its_subject_and_those_of_nobody() -> None:
     named = replace(trace, meta=replace(trace.meta, roles=roles_of(Shop)))
     keeper = "shop keeper"
     assert [one.target for one in events_of(named)] == [keeper, keeper, "buyer1", keeper]
+
+
+class TokenRing(Spec):
+    @action
+    def found(self) -> None:
+        pass
+
+    @action
+    def inspect(self) -> None:
+        """An auditor counts the tokens."""
+
+    @crash
+    def fail(self, station: int) -> None:
+        """A station fails."""
+
+
+class Lease(Spec):
+    """A server lends a lock."""
+
+
+@pytest.mark.parametrize(
+    ("spec", "label", "name"),
+    [
+        (TokenRing, Label("found", Kind.INTERNAL), "token ring"),
+        (TokenRing, Label("inspect", Kind.INTERNAL), "auditor"),
+        (TokenRing, Label("fail", Kind.CRASH, (("station", 2),)), "station 2"),
+        (TokenRing, Label("heal", Kind.HEAL), "network"),
+        (Lease, Label("give_up", Kind.TIMEOUT), "server"),
+        (Lease, Label("store", Kind.INTERNAL, (("value", Node(Sort("value", 1), 0)),)), "server"),
+    ],
+)
+def test_every_step_has_a_named_life_line(spec, label, name) -> None:
+    trace = Trace((), ((), ()), (label,), TraceMeta("any", roles=roles_of(spec)))
+    (event,) = events_of(trace)
+    assert (event.target, event.text) == (name, step_text(label))
 
 
 def test_a_variable_means_its_comment_its_group_or_its_type() -> None:

@@ -9,16 +9,16 @@ from dataclasses import dataclass, replace
 from ...language.ir.nodes import Kind
 from ...language.values.core import FrozenBag, Node, Text, Value
 from ...language.values.labels import Label
-from ..formatting import is_record, record_fields, record_name, show, step_text
+from ..formatting import GenericRecord, is_record, record_fields, record_name, show, step_text
 from ..trace import Trace
-from .glossary import ANY_STEP, RECEIVERS
+from .glossary import ANY_STEP, NUMBERED, OF_THE_NETWORK, RECEIVERS
 
 SYSTEM = "system"
-"""The process of a step that names none, where no docstring of the spec names a role."""
+"""The process of a step that names none, until the roles of its spec are known."""
 
 _SENDERS = ("source", "sender", "src", "origin", "from_")
-_CONTENTS = ("value", "command")
-"""Message fields whose nodes are payload, not sender or receiver."""
+_CONTENTS = ("value", "val", "command")
+"""Parameters and message fields whose nodes are payload, not sender or receiver."""
 _MESSAGES = (Kind.DELIVER, Kind.DROP, Kind.DUPLICATE)
 
 
@@ -50,19 +50,38 @@ def events_of(trace: Trace, participants: Participants | None = None) -> list[Ev
     trace's roles take the place of the system.
     """
     labels = [*trace.labels, *([] if trace.meta.trap is None else [trace.meta.trap.label])]
-    found = events(labels, participants)
     roles = trace.meta.roles
+    numbered = roles.get(NUMBERED, "")
+    found = events(labels if participants else (_named(x, numbered) for x in labels), participants)
     anyone = roles.get(ANY_STEP, SYSTEM)
     sent = sent_in(trace, labels) if any(one.source == SYSTEM for one in found) else None
     for at, (label, event) in enumerate(zip(labels, found, strict=True)):
         source, target = event.source, event.target
-        if target == SYSTEM or (source is None and not participants):
+        if roles and target == SYSTEM and label.kind in OF_THE_NETWORK and not message_of(label):
+            target = "network"
+        elif target == SYSTEM or (source is None and not (participants or numbered)):
             target = roles.get(label.action, anyone if target == SYSTEM else target)
         if source == SYSTEM:
             step = sent[at] if sent and not _route(label) else None
             source = anyone if step is None else found[step - 1].target
-        found[at] = replace(event, source=None if source == target else source, target=target)
+        text = event.text if participants else step_text(label)
+        found[at] = Event(target, text, event.kind, None if source == target else source)
     return found
+
+
+def _named(label: Label, role: str) -> Label:
+    """A label with names such as "node 3" for numbered processes, and without its payload."""
+
+    def named(name: str, value: Value) -> tuple[str, Value]:
+        if role and type(value) is int and name in (role, *_SENDERS, *RECEIVERS):
+            return name, f"{role} {value}"
+        if role and is_record(value):
+            fields = tuple(named(*one) for one in record_fields(value))
+            return name, GenericRecord(record_name(value), fields)
+        return name, value
+
+    kept = (one for one in label.parameters if one[0] not in _CONTENTS or is_record(one[1]))
+    return replace(label, parameters=tuple(named(*one) for one in kept))
 
 
 def sent_in(trace: Trace, labels: Sequence[Label]) -> list[int | None]:
@@ -112,7 +131,7 @@ def _names_of_processes(labels: Iterable[Label]) -> set[str]:
 
 
 def lanes(found: Iterable[Event]) -> list[str]:
-    """The processes that take part: the system, roles, then nodes with their numbers in order."""
+    """The processes that take part: roles, then nodes with their numbers in order."""
     names = {name for one in found for name in (one.source, one.target) if name is not None}
     return sorted(names, key=lambda name: (name != SYSTEM, name[-1:].isdigit(), _natural(name)))
 

@@ -17,18 +17,22 @@ from typing import Annotated, Any, get_args, get_origin
 from ...language.base.kinds import Kind
 from ...language.declare.declarations import is_spec_itself, mark_of
 from ...language.declare.parts import Part
-from ...language.values.core import Node
+from ...language.values.core import Node, singular
 
 ANY_STEP = ""
 """The key of the role that takes all steps which have no role of their own."""
 
+NUMBERED = "#"
+"""The key of the name that parameters have whose numbers stand for processes."""
+
 RECEIVERS = ("target", "receiver", "destination", "recipient", "dest", "dst", "to")
 """The names of a message's field that holds its receiver."""
 
-_SUBJECT = re.compile(r"The ((?:[\w-]+ )??[\w-]+)(?:'s\b|,| (?:\w+s|of|may|can|must)\b)")
-"""The subject of a sentence: one or two words between "The" and the verb, or "of"."""
+OF_THE_NETWORK = (Kind.DROP, Kind.DUPLICATE, Kind.PARTITION, Kind.HEAL)
+
+_SUBJECT = re.compile(r"(The|An?) ((?:[\w-]+ )??[\w-]+)(?:'s\b|,| (?:\w+s|of|may|can|must)\b)")
+"""The subject of a sentence: one or two words between the article and the verb, or "of"."""
 _LIBRARIES = ("quorate.language", "collections", "typing", "builtins")
-_OF_THE_NETWORK = (Kind.DROP, Kind.DUPLICATE, Kind.PARTITION, Kind.HEAL)
 
 
 def _actions(spec: type) -> dict[str, list[Any]]:
@@ -56,21 +60,52 @@ def step_meanings(spec: type) -> dict[str, str]:
 
 
 def roles_of(spec: type) -> dict[str, str]:
-    """The role that takes a step, by action and for `ANY_STEP`: a participant that is no node.
+    """The names of participants that are no nodes: by action, for `ANY_STEP` and for `NUMBERED`.
 
     A role is the subject of a docstring, as in "The coordinator decides", of an action that names
-    no node. It takes all steps whose docstrings have this subject.
+    no node. It takes all steps whose docstrings have this subject, and the most common role takes
+    those of nobody. Without any, they go to the subject of the spec's docstring, or to its name.
     """
-    subjects, roles, kinds = {}, set(), step_kinds(spec)
+    kinds, definite, roles = step_kinds(spec), {}, {}
     for name, functions in _actions(spec).items():
-        kind = kinds[name]
-        found = (_SUBJECT.match(_summary(one.__doc__ or "")) for one in functions)
-        if kind not in _OF_THE_NETWORK and (subject := next(filter(None, found), None)):
-            subjects[name] = subject[1]
-            if not _names_nodes(inspect.unwrap(functions[0])):
-                roles.add(subject[1])
-    own = {name: role for name, role in subjects.items() if role in roles}
-    return own | {ANY_STEP: Counter(own.values()).most_common(1)[0][0]} if own else {}
+        found = next(filter(None, map(_subject, functions)), None)
+        if found is None or kinds[name] in OF_THE_NETWORK:
+            continue
+        if found[1] == "The":
+            definite[name] = found[2]
+        is_nobodys = not _names_nodes(inspect.unwrap(functions[0]))
+        if is_nobodys and (name in definite or kinds[name] is not Kind.DELIVER):
+            roles[name] = found[2]
+    known = {role for name, role in roles.items() if name in definite}
+    own = {name: role for name, role in definite.items() if role in known}
+    anyone = Counter(own.values()).most_common(1)[0][0] if own else _whole(spec)
+    for name, role in roles.items():  # "A new master" is the master
+        own.setdefault(name, next((one for one in known if role.endswith(f" {one}")), role))
+    return own | {ANY_STEP: anyone} | _numbered(spec)
+
+
+def _subject(described: Any) -> re.Match[str] | None:
+    return _SUBJECT.match(_summary(described.__doc__ or ""))
+
+
+def _whole(spec: type) -> str:
+    """The subject of a spec's docstring, unless that may be a node; else the name in words."""
+    nodes = {singular(name) for one in spec.__mro__ for name in inspect.get_annotations(one)}
+    nodes |= set(re.findall(r"\w+", " ".join(step_meanings(spec).values())))
+    found = _subject(spec)
+    if found and found[1] != "The" and found[2].isalpha() and found[2] not in nodes:
+        return found[2]
+    return re.sub(r"(?<=[a-z])(?=[A-Z])", " ", spec.__name__).lower()
+
+
+def _numbered(spec: type) -> dict[str, str]:
+    """The parameter of a crash that is no node. What crashes is a process, even as a number."""
+    for name, kind in step_kinds(spec).items():
+        function = inspect.unwrap(_actions(spec)[name][0])
+        parameters = list(inspect.signature(function).parameters)[1:]
+        if kind is Kind.CRASH and parameters and not _names_nodes(function):
+            return {NUMBERED: parameters[0]}
+    return {}
 
 
 def _names_nodes(function: Any) -> bool:
