@@ -75,8 +75,8 @@ class TwoPhaseCommitForwarding(Spec):
     participants: Nodes
     max_crashes: int = parameter(1, at_least=0, at_most=15)
 
-    network: Set[Message] = empty()
-    crashes: Annotated[int, between(0, "max_crashes")] = 0
+    network: Set[Message] = empty()  # the messages sent
+    crashes: Annotated[int, between(0, "max_crashes")] = 0  # crashes so far
 
     # The coordinator: phase, votes received, decision.
     coordinator: CoordinatorPhase = CoordinatorPhase.IDLE

@@ -14,7 +14,7 @@ from .spec import Batch
 class RestartingBatch(Batch):
     """The master crashes any number of times. Workers go on meanwhile."""
 
-    master_up: bool = True
+    master_up: bool = True  # the master is running
 
     @crash
     def crash_master(self) -> None:

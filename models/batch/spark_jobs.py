@@ -88,9 +88,9 @@ class SparkJobs(Spec):
     registered: Set[Task] = empty()  # the maps that succeeded since the last fault
     contested: Set[Task] = empty()  # have had a backup
     supplied: Set[SetNumber] = empty()  # were submitted while all their inputs were there
-    lost: Set[Node] = empty()
-    submitted: Annotated[int, between(0, "task_sets")] = 0
-    started: Annotated[int, between(0, "attempts")] = 0
+    lost: Set[Node] = empty()  # workers that are lost
+    submitted: Annotated[int, between(0, "task_sets")] = 0  # task sets so far
+    started: Annotated[int, between(0, "attempts")] = 0  # attempts so far
 
     @action
     def stage_submitted(self, task_set: TaskSet) -> None:

@@ -63,10 +63,10 @@ class Batch(UnorderedNetwork[Message], CrashRestart):
     in_progress: Set[Attempt] = empty()  # the master's tables (3.2)
     completed: dict[Task, Attempt] = {}
     authorised: dict[Task, Attempt] = {}
-    lost: Set[Node] = empty()
+    lost: Set[Node] = empty()  # workers that the master has given up on
     private: Annotated[Set[File], _ATTEMPTS] = empty()  # see `is_readable`
     output: dict[Task, File] = {}  # the final names in the global file system
-    backups: Annotated[int, between(0, "max_backups")] = 0
+    backups: Annotated[int, between(0, "max_backups")] = 0  # backup attempts so far
 
     @action
     def assign(self, task: Task, worker: Node) -> None:

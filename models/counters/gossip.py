@@ -57,8 +57,8 @@ class GossipCounter(BoundedNetwork[Gossip], CrashRestart, Incarnations):
     p: Map[Node, Vector] = durable(each(each(each(0))))  # the increments that a replica knows
     n: Map[Node, Vector] = durable(each(each(each(0))))  # and the decrements
     increments: Count = 0  # history: all that were made
-    decrements: Count = 0
-    disks_lost: Annotated[int, between(0, "max_crashes")] = 0
+    decrements: Count = 0  # decrements so far
+    disks_lost: Annotated[int, between(0, "max_crashes")] = 0  # losses of a disk so far
 
     @request
     def increment(self, replica: Node) -> None:

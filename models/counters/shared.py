@@ -75,12 +75,12 @@ class SharedCounter(UnorderedNetwork[Read | Value | Write | Written], CrashResta
     clients: Nodes
     max_increments: int = parameter(1, at_least=1)  # of each client
 
-    server_up: bool = True
-    value: Count = durable(0)
+    server_up: bool = True  # the server is running
+    value: Count = durable(0)  # the counter
     applied: Map[Node, Serial] = durable(each(0))  # the server's last write for each client
     answer: Map[Node, Count] = durable(each(0))  # and the value that it stored
     begun: Map[Node, Serial] = durable(each(0))  # increments, at their client
-    finished: Map[Node, Serial] = durable(each(0))
+    finished: Map[Node, Serial] = durable(each(0))  # each client's last request that was answered
     result: Map[Node, Count] = durable(each(0))  # of the last finished increment
 
     @request

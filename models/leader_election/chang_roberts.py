@@ -53,9 +53,9 @@ class ChangRoberts(UnorderedNetwork[Token | Elected], CrashRestart):
     resends: bool = parameter(True)  # the paper needs no timers: its network loses nothing
 
     initiators: Set[Node] = empty()  # those that are configured to stand for election
-    awake: Map[Node, bool] = volatile(each(False))
+    awake: Map[Node, bool] = volatile(each(False))  # the process has joined the election
     standing: Map[Node, bool] = volatile(each(False))  # an initiator that has seen no higher one
-    leader: Map[Node, Node | None] = volatile(each(None))
+    leader: Map[Node, Node | None] = volatile(each(None))  # the winner, once it is known
 
     @start
     def configure(self, initiators: Set[Node]) -> None:

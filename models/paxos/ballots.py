@@ -41,7 +41,7 @@ class Ballots(Spec):
     values: Nodes[Value]
     ballots: int = parameter(2, at_least=1, at_most=8)
 
-    opened: Set[Ballot] = empty()
+    opened: Set[Ballot] = empty()  # ballots for which promises were asked
     reports: Set[Report] = empty()
     proposals: Set[Vote] = empty()  # the votes that leaders have asked for
     votes: Map[Acceptor, Set[Vote]] = each(empty())

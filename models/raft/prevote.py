@@ -77,7 +77,7 @@ class RaftPreVote(Raft):
     pre_votes: Map[Node, Set[Node]] = volatile(each(empty()))
     hears_leader: Map[Node, bool] = volatile(each(False))
 
-    polls: Annotated[Set[PreVoteMessage], at_most("max_pre_votes")] = empty()
+    polls: Annotated[Set[PreVoteMessage], at_most("max_pre_votes")] = empty()  # pre-votes in flight
 
     @timeout
     def time_out(self, server: Node) -> None:

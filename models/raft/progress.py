@@ -49,7 +49,7 @@ class RaftProgress(RaftPreVote):
 
     deaf: Node | None = None  # the server that receives nothing
     together: Set[Node] = empty()  # without `spread`: those that have timed out at this moment
-    early: Annotated[int, between(0, "max_early")] = 0
+    early: Annotated[int, between(0, "max_early")] = 0  # time-outs so far that came too early
 
     messages_arrive = weak_fairness(deliver, "renumber")
     # Strong fairness, because every message in flight disables the timers.

@@ -141,7 +141,7 @@ class RaftReads(Raft):
     known: Index = 0
     answer: Answer | None = None
 
-    exchanges: Annotated[Set[Exchange], at_most("max_calls")] = empty()
+    exchanges: Annotated[Set[Exchange], at_most("max_calls")] = empty()  # heartbeats in flight
 
     @request
     def read(self, server: Node) -> None:

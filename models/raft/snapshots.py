@@ -91,7 +91,7 @@ class RaftSnapshots(Raft):
     # Persistent state on all servers: the snapshot's lastIncludedIndex
     snapshot_index: Map[Node, Annotated[int, between(0, "max_compacted")]] = durable(each(0))
 
-    transfers: Annotated[Set[Transfer], at_most("max_transfers")] = empty()
+    transfers: Annotated[Set[Transfer], at_most("max_transfers")] = empty()  # snapshots in flight
 
     @action
     def compact(self, server: Node) -> None:

@@ -41,9 +41,9 @@ class Chord(Spec):
     length: int = parameter(2, at_least=1)  # Of a successor list.
     spares_successors: bool = parameter(True)  # No failure takes a node's last live successor.
 
-    members: Set[Id] = empty()
-    successors: Map[Id, Successors] = each(empty())
-    predecessor: Map[Id, Id] = each(0)
+    members: Set[Id] = empty()  # the live nodes of the ring
+    successors: Map[Id, Successors] = each(empty())  # the next nodes clockwise, as far as known
+    predecessor: Map[Id, Id] = each(0)  # the node before, as far as known
     candidate: Map[Id, Id | None] = each(None)  # A better successor, not yet queried.
 
     @request

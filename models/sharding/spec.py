@@ -58,10 +58,10 @@ class Sharding(UnorderedNetwork[Transfer | Taken], CrashRestart[Node]):
     max_moves: int = parameter(2, at_least=1)
     max_writes: int = parameter(1, at_least=1)
 
-    owns: Map[Node, bool] = durable(each(False))
+    owns: Map[Node, bool] = durable(each(False))  # the node takes itself for the shard's owner
     serves: Map[Node, bool] = durable(each(False))  # It answers clients while it is up.
     epoch: Map[Node, Epoch] = durable(each(0))  # The latest hand-over that a node took part in.
-    data: Map[Node, Data] = durable(each(0))
+    data: Map[Node, Data] = durable(each(0))  # the node's copy of the shard
     heir: Map[Node, Node | None] = durable(each(None))  # Set until the heir has answered.
     writes: Data = 0  # History: the acknowledged writes.
 

@@ -72,10 +72,10 @@ class Election(BoundedNetwork[Notification | Leading]):
     max_round: int = parameter(1, at_least=1)
 
     own: Map[Node, Vote | None] = each(None)  # its vote for itself, once it has started
-    round: Map[Node, Round] = each(0)
+    round: Map[Node, Round] = each(0)  # the round of the election that the server is in
     vote: Map[Node, Vote | None] = each(None)  # None unless it is looking
     agreeing: Map[Node, Set[Node]] = each(empty())  # those with the same round and vote
-    elected: Map[Node, Node | None] = each(None)
+    elected: Map[Node, Node | None] = each(None)  # the leader on which the server has settled
 
     @request
     def look(self, server: Node, epoch: Epoch, zxid: Zxid) -> None:

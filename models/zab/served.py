@@ -49,13 +49,13 @@ class ZabServed(Spec):
     max_epoch: int = parameter(2, at_least=1)
     max_counter: int = parameter(1, at_least=1)
 
-    accepted_epoch: Map[Node, Epoch] = each(0)
-    current_epoch: Map[Node, Epoch] = each(0)
+    accepted_epoch: Map[Node, Epoch] = each(0)  # the last epoch that the server has promised
+    current_epoch: Map[Node, Epoch] = each(0)  # the last epoch whose history it has taken
     saved: Map[Node, Zxid] = each(Zxid(0, 0))  # the history on the disk
     delivered: Map[Node, Zxid] = each(Zxid(0, 0))  # since the last restart
 
     promises: Map[Epoch, dict[Node, Promise]] = each({})
-    leader: Map[Epoch, Node | None] = each(None)
+    leader: Map[Epoch, Node | None] = each(None)  # the leader of each epoch
     initial: Map[Epoch, Zxid] = each(Zxid(0, 0))
     history: Map[Epoch, Map[Epoch, Counter]] = each(each(0))  # its leader's, as counts by epoch
     acked: Map[Epoch, dict[Node, Zxid]] = each({})  # saved while that epoch was current

@@ -59,7 +59,7 @@ class Zab(Connections[m.Message], CrashRestart):
     history: Map[Node, m.History] = durable(each(empty()))  # h_f: the accepted transactions
     delivered: Map[Node, m.History] = durable(each(empty()))  # the application has these
     phase: Map[Node, Phase] = volatile(each(Phase.ELECTION))
-    leader: Map[Node, Node | None] = volatile(each(None))
+    leader: Map[Node, Node | None] = volatile(each(None))  # the leader that the server has chosen
     writes: Map[Node, m.Writes] = volatile(each(empty()))  # waiting for the disk, oldest first
     memory: Map[Node, m.History] = volatile(each(empty()))  # the history with these writes
 
