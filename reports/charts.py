@@ -12,6 +12,7 @@ from ..language.base.plurals import counted
 
 WIDTH = 430
 _HEIGHT, _BASE, _TOP = 150, 130, 16
+_CURVE = 220
 _ROW, _BAR = 22, 14
 _NAMES = 170
 """Room for the names of instances."""
@@ -71,22 +72,36 @@ def by_size(sizes: Sequence[tuple[str, int]]) -> Chart:
     return _chart([_bars(bars), *drawn], _ROW * len(ordered), text)
 
 
-def curve(title: str, points: Sequence[tuple[str, str, float, float]]) -> Chart:
-    """A line through points: each has a name, a text, and the two ends of its height, 0 to 1."""
-    step, drawn, line = WIDTH / len(points), [], []
-    every = math.ceil(len(points) / 7)  # labels that fit
-    for number, (name, text, low, high) in enumerate(points):
-        x, (below, above) = (number + 0.5) * step, (_BASE - (_BASE - _TOP) * y for y in (low, high))
+def curve(
+    text: str,
+    across: str,
+    points: Sequence[tuple[str, str, float, float]],
+    ticks: Sequence[tuple[str, float]],
+) -> Chart:
+    """A line through points over an axis called `across`. Heights go from 0 to 1.
+
+    A point has a name, a text and the two ends of its height; a tick has a text and a height.
+    """
+    left = 14 + 7 * max(len(name) for name, _ in ticks)
+    step, base, drawn, line = (WIDTH - left) / len(points), _CURVE - 38, [], []
+    for name, height in ticks:
+        y = base - (base - 8) * height
+        drawn.append(f'<line class="axis" x1="{left}" x2="{WIDTH}" y1="{y:.1f}" y2="{y:.1f}"/>')
+        drawn.append(_text(left - 6, y + 4, name, "end"))
+    drawn.append(f'<path class="frame" d="M{left} 4V{base}H{WIDTH}"/>')
+    every = math.ceil(7 * (1 + max(len(one[0]) for one in points)) / step)  # labels that fit
+    for number, (name, value, low, high) in enumerate(points):
+        x, (below, above) = (
+            left + (number + 0.5) * step,
+            (base - (base - 8) * y for y in (low, high)),
+        )
         line.append(f"{x:.1f},{(below + above) / 2:.1f}")
-        drawn.append(_bars([f"M{x - 2.5:.1f} {above - 2.5:.1f}h5v{below - above + 5:.1f}h-5z"]))
+        mark = _bars([f"M{x - 3:.1f} {above - 3:.1f}h6v{below - above + 6:.1f}h-6z"])
+        drawn.append(f"<g><title>{escape(f'{name}: {value}')}</title>{mark}</g>")
         if number % every == 0:
-            drawn.append(_text(x, _HEIGHT - 4, name, "middle"))
-        if number in (0, len(points) - 1):
-            edge = (WIDTH, "end") if number else (0, "start")
-            drawn.append(_text(edge[0], above - 6, text, edge[1]))
-    axis = f'<line class="axis" x1="0" x2="{WIDTH}" y1="{_BASE}" y2="{_BASE}"/>'
-    through = f'<polyline class="axis" fill="none" points="{" ".join(line)}"/>'
-    return _chart([axis, through, *drawn], _HEIGHT, f"The {title}.")
+            drawn.append(_text(x, base + 16, name, "middle"))
+    drawn.append(f'<polyline class="line" points="{" ".join(line)}"/>')
+    return _chart([*drawn, _text((left + WIDTH) / 2, _CURVE - 4, across, "middle")], _CURVE, text)
 
 
 def _chart(parts: Sequence[str], height: int, text: str) -> Chart:

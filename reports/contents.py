@@ -69,7 +69,7 @@ class Conformed:
     """A conformance result: `driven` of the instance's `edges` agreed.
 
     `answer` is the verdict, `notes` list differences and omissions, and `shown` is the shortest run
-    to a divergence.
+    to a divergence. `overlapped` is true if races were tried, too.
     """
 
     implementation: str
@@ -79,6 +79,7 @@ class Conformed:
     driven: int
     notes: tuple[str, ...]
     shown: Counterexample | None = None
+    overlapped: bool = False
 
 
 @dataclass(frozen=True)
@@ -146,6 +147,22 @@ class Protocol:
     def found(self) -> tuple[Case, ...]:
         """The instances that a counterexample is expected of, or was found in."""
         return tuple(one for one in self.cases if one.is_broken)
+
+    @property
+    def mistakes(self) -> dict[str, list[Case]]:
+        """The instances with flaws, by the claim that they break."""
+        found: dict[str, list[Case]] = {}
+        for case in self.cases:
+            if case.flaws and case.shown:
+                found.setdefault(case.shown.property, []).append(case)
+        return found
+
+    def blamed(self, address: str) -> Judged | None:
+        """The result of the code whose line is quoted beside the run that has this address."""
+        for one in (one for code in self.code for one in code.judged if one.place):
+            if address == (one.instance if one.readings else f"code/{one.implementation}"):
+                return one
+        return None
 
     @property
     def clean(self) -> tuple[Case, ...]:

@@ -19,7 +19,7 @@ from .contents import Case, Contents, Protocol, states
 from .counterexample import FALSE, Counterexample, Step
 from .judged import Standing
 from .measures import dependency_rows, method_text
-from .problems import assurance, problems, promise
+from .problems import assurance, broken_by_code, problems, promise
 
 PAGE = Path(__file__).parent / "page"
 PACKAGE = Path(__file__).parents[1]
@@ -102,6 +102,8 @@ def _environment() -> Environment:
         promise=promise,
         file=_file,
         between_tags=_between_tags,
+        prose=_prose,
+        broken_by_code=broken_by_code,
         sentence=lambda text: text[:1].upper() + text[1:],
     )
     return environment
@@ -134,6 +136,11 @@ def _file(name: str) -> str:
 def _between_tags(text: str) -> Markup:
     """Escape text that is in no attribute. Its quotes can stay, and source code has many."""
     return Markup(html.escape(text, quote=False))
+
+
+def _prose(text: str) -> Markup:
+    """Escape text, and set what it has in backticks as code."""
+    return Markup(re.sub(r"`([^`]+)`", r"<code>\1</code>", html.escape(text, quote=False)))
 
 
 def _figure(number: int | None) -> str:

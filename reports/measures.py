@@ -140,6 +140,21 @@ def aligned(rows: Sequence[tuple[str, str]]) -> list[str]:
     return [f"{title:<{width}}  {text}".rstrip() for title, text in rows]
 
 
+def _decades(least: float, most: float) -> list[float]:
+    """At most seven powers of ten, evenly apart, around a range."""
+    first, last = math.floor(math.log10(least)), math.ceil(math.log10(most))
+    step = math.ceil((last - first) / 6)
+    return [10.0**power for power in range(first, last + step, step)]
+
+
+def _round_steps(most: float) -> list[float]:
+    """Round numbers from 0 up to the first that is not below `most`."""
+    most = most if 0 < most < math.inf else 1.0
+    unit = 10.0 ** math.floor(math.log10(most / 5))
+    step = next(unit * one for one in (1, 2, 5, 10) if 5 * unit * one >= most)
+    return [step * number for number in range(math.ceil(most / step) + 1)]
+
+
 @dataclass(frozen=True)
 class Point:
     """A measurement, with the value of what is swept; "" without a sweep."""
@@ -179,28 +194,31 @@ class Measurement:
             for line, at in found.items()
         ]
 
-    def _curve(self) -> tuple[str, list[tuple[str, str, float, float]]]:
-        """The title of the headline and, for each point with one, its texts and its two heights."""
+    def _curve(self) -> tuple[str, list[tuple[str, str, float, float]], list[tuple[str, float]]]:
+        """The headline's title, each point's texts and two heights, and the ticks of the scale."""
         first = next((one.found for one in self.points if one.found.headline), None)
         if not self.swept or first is None or (name := first.headline) is None:
-            return "", []
+            return "", [], []
         title, shown = title_of(first, name)
         known = [(p.value, p.found.figures[name]) for p in self.points if name in p.found.figures]
         least, most = min(one.low for _, one in known), max(one.high for _, one in known)
-        logarithmic = least > 0 and most > 30 * least
+        logarithmic = least > 0 and 30 * least < most < math.inf
+        ticks = _decades(least, most) if logarithmic else _round_steps(most)
 
         def height(value: float) -> float:
             if logarithmic:
-                return 0.05 + 0.95 * math.log(value / least) / math.log(most / least)
-            return value / most if most else 0.0
+                return math.log(value / ticks[0]) / math.log(ticks[-1] / ticks[0])
+            return min(1.0, value / ticks[-1])
 
         title += f" by {self.swept}" + ", on a logarithmic scale" * logarithmic
-        return title, [(at, text_of(f, shown), height(f.low), height(f.high)) for at, f in known]
+        points = [(at, text_of(f, shown), height(f.low), height(f.high)) for at, f in known]
+        return title, points, [(shown(one, 2), height(one)) for one in ticks]
 
     def chart(self) -> Chart | None:
         """The curve of a sweep."""
-        title, points = self._curve()
-        return curve(title, points) if points else None
+        title, points, ticks = self._curve()
+        text = f"The {title}.".replace(f" by {self.swept}", f", for each value of {self.swept}")
+        return curve(text, self.swept, points, ticks) if points else None
 
     def lines(self) -> Iterator[str]:
         """The text for a terminal."""
@@ -210,7 +228,7 @@ class Measurement:
             yield from [""] * bool(self.swept) + [heading + method_text(point.found)]
             yield from [""] * (not self.swept and bool(point.found.figures))
             yield from aligned(rows_of(point.found))
-        title, points = self._curve()
+        title, points, _ = self._curve()
         yield from ["", title] if points else ()
         drawn = []
         for at, text, low, high in points:

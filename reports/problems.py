@@ -9,6 +9,7 @@ from typing import Any
 from ..checkers.review.result import Kind
 from ..language.base.plurals import counted
 from ..traces.judgement import Mark
+from ..traces.replaying.compare import Difference
 from .contents import Case, Protocol
 from .counterexample import Counterexample
 from .judged import Judged, SourceLine, Standing
@@ -148,10 +149,38 @@ def _of_code(protocol: Protocol) -> Iterator[Problem]:
                 told = f"{subject} could not be compared with the design: {judged.problem}"
                 yield Problem(WRONG, told, link, judged.place)
             elif judged.standing is Standing.INCONCLUSIVE:
-                told = f"{subject} was compared only in part: {judged.document['reason']}."
-                yield Problem(OPEN, told, link)
+                yield Problem(OPEN, _undecided(protocol, judged, subject), link)
             elif judged.surprises or judged.expected == "wrong":
                 yield _wrong_code(protocol, judged, subject)
+
+
+def _case_of(protocol: Protocol, judged: Judged) -> Case | None:
+    return next((one for one in protocol.cases if one.judged.instance == judged.instance), None)
+
+
+def _undecided(protocol: Protocol, judged: Judged, subject: str) -> str:
+    reason, case = judged.document["reason"], _case_of(protocol, judged)
+    if not (judged.readings and case and case.flaws):
+        return f"{subject} was compared only in part: {reason}."
+    why = reason.partition(": ")[2] or reason
+    return f"It cannot be told if t{subject[1:]} makes t{_mistake(case)[1:]}: {why}."
+
+
+def _follows(judged: Judged) -> bool:
+    """True if code without flaws follows a counterexample to its end."""
+    mistaken = judged.document.get("verdict") == "mistaken" and judged.readings[0].mark is Mark.BAD
+    return mistaken and judged.document["without_flaws"]["outcome"] == "reproduced"
+
+
+def broken_by_code(protocol: Protocol) -> dict[str, str]:
+    """The claims that an implementation breaks, each with the address of a run that shows it."""
+    found: dict[str, str] = {}
+    for judged in (judged for code in protocol.code for judged in code.judged):
+        run = judged.instance if judged.readings else f"code/{judged.implementation}"
+        case = _case_of(protocol, judged)
+        names = [case.judged.violates or ""] if case and _follows(judged) else judged.breaks
+        found |= dict.fromkeys(names, f"{protocol.name}/{run}")
+    return found
 
 
 def _wrong_code(protocol: Protocol, judged: Judged, subject: str) -> Problem:
@@ -161,14 +190,14 @@ def _wrong_code(protocol: Protocol, judged: Judged, subject: str) -> Problem:
     )
     if not judged.readings and (shown := next(driven, None)):
         told = f"{subject} does not do what the design says{_parting(shown)}."
+        if names := [promise(protocol, name) for name in judged.breaks]:
+            told += f" That breaks the promise {' and '.join(names)}."
         if (race := judged.document.get("overlaps")) and race["table"]:
             told = f"{subject} has a race: {race['reason']}."
         link = f"{protocol.name}/code/{judged.implementation}"
         return Problem(weight, told, link, judged.place, has_run=True)
-    case = next((one for one in protocol.cases if one.judged.instance == judged.instance), None)
-    link = f"{protocol.name}/{judged.instance}"
-    mistaken = judged.document["verdict"] == "mistaken" and judged.readings[0].mark is Mark.BAD
-    if mistaken and case and judged.document["without_flaws"]["outcome"] == "reproduced":
+    case, link = _case_of(protocol, judged), f"{protocol.name}/{judged.instance}"
+    if case and _follows(judged):
         told = f"{subject} breaks the promise {promise(protocol, case.judged.violates or '')}"
         told += "".join(f": {one.text}" for one in case.flaws)
         return Problem(weight, f"{told}.", link, judged.place, has_run=case.shown is not None)
@@ -184,9 +213,14 @@ def _parting(shown: Counterexample) -> str:
         return ""
     step = shown.steps[min(lane.parts, len(shown.steps) - 1)]
     where = f"in step {lane.parts}, {step.text}" if lane.parts else "at the very start"
-    values = [
-        f"{one.field} is {one.right[0]} where it should be {one.left[0]}"
-        for one in lane.differences
-        if one.left and one.right and not one.elements
-    ]
-    return f": {where}, {' and '.join(values[:2]) or lane.reason.removesuffix('.')}"
+    values = [_difference(one) for one in lane.differences]
+    reason = lane.reason.removesuffix(".")
+    return f": {where}, {', and '.join(values[:2]) or reason}"
+
+
+def _difference(one: Difference) -> str:
+    ours, theirs = ", ".join(one.left), ", ".join(one.right)
+    if one.elements:
+        parts = [f"lacks {ours}"] * bool(ours) + [f"also has {theirs}"] * bool(theirs)
+        return f"{one.field} {' and '.join(parts)}"
+    return f"{one.field} is {theirs or 'missing'} where it should be {ours or 'absent'}"

@@ -61,9 +61,9 @@ def _of_verdict(entry: InstanceEntry, result: CheckResult) -> list[str]:
         # Random runs need not come to a shortest one; without a trace there is no length.
         longer = _is_random(result) and (length is None or length > entry.length)
         if length != entry.length and not longer:
-            found.append(
-                f"{entry.violates}: expected {counted(entry.length, 'state')}, got {length}"
-            )
+            wanted = f"{counted(entry.length - 1, 'step')} (length = {entry.length})"
+            got = "no run" if length is None else length - 1
+            found.append(f"{entry.violates}: expected {wanted}, got {got}")
     return found
 
 

@@ -221,9 +221,14 @@ def chosen(model: Model, parameters: Mapping[str, Setting]) -> dict[str, Setting
     return {name: value for name, value in parameters.items() if value != usual.get(name)}
 
 
+class UnlistedInstance(InstanceEntry):
+    """An instance that no manifest has, so that `--instance` cannot name it."""
+
+
 def instance_options(settings: Settings, parameters: Mapping[str, Setting]) -> list[str]:
     """The options that select the same instance again."""
-    entry, given = settings.entry, settings.given
+    entry = None if isinstance(settings.entry, UnlistedInstance) else settings.entry
+    given = settings.given
     words = [] if entry is None else ["--instance", entry.name]
     # Values from the first instance are spelled out, because the manifest may be reordered.
     said = settings.parameters if entry is None else given.parameters

@@ -29,6 +29,7 @@ from ...reports.judged import Judged, Standing
 from ..catalog.configuration import Configuration, changed, manifests_of, read_configuration
 from ..catalog.manifest import MANIFEST, Manifest, ManifestError, load
 from ..catalog.registry import find
+from ..judging.implied import implied
 from ..judging.locations import relative
 from ..judging.report_data import Effort, protocol_of, without_more
 from ..judging.revisions import Copy, Revision
@@ -39,6 +40,7 @@ from ..terminal.options import (
     CacheOption,
     ConfigOption,
     JobsOption,
+    SetOption,
     SlowOption,
     int_option,
     path_option,
@@ -59,6 +61,7 @@ def command(
         list[str] | None,
         typer.Argument(metavar="[MODEL]...", help=f"{MODEL_HELP} Default: the same as `ci`."),
     ] = None,
+    set_: SetOption = None,
     out: Annotated[Path | None, path_option("FILE.html", f"Default: {DEFAULT_OUT}")] = None,
     config: ConfigOption = None,
     slow: SlowOption = None,
@@ -76,7 +79,8 @@ def command(
         configuration, folder = read_configuration(config)
     configuration = changed(configuration, slow=slow, workers=workers)
     out, effort = out or DEFAULT_OUT, Effort(trials=trials, slow=configuration.slow)
-    return report(models or (), configuration, folder, out, cache=cache, since=since, effort=effort)
+    about = models or (), configuration, folder, out
+    return report(*about, cache=cache, since=since, effort=effort, set_=set_ or ())
 
 
 def report(
@@ -88,6 +92,7 @@ def report(
     cache: bool = True,
     since: str | None = None,
     effort: Effort | None = None,
+    set_: Sequence[str] = (),
 ) -> Status:
     """Judge `models`, or else the configured manifests, and write the page.
 
@@ -95,7 +100,12 @@ def report(
     judged.
     """
     output = Output(str(out), "--out")
-    manifests = _named(models) if models else _configured(configuration, folder)
+    manifests = _named(models, set_) if models else _configured(configuration, folder)
+    unlisted = [one.name for one in manifests if one.path.suffix == ".py"]
+    if set_ and not unlisted:
+        raise UsageError("--set is for a spec without a manifest; others have [[instances]]")
+    if since and unlisted:
+        raise UsageError(f"--since compares instances, but {unlisted[0]} has no {MANIFEST}")
     revision = None if since is None else Revision.named(since)
     protocols = contents_of(manifests, configuration, effort=effort, cache=cache)
     from ...reports.html import render
@@ -167,17 +177,14 @@ def _tell_facts(exchange: Path) -> Status:
     return Status.HOLDS
 
 
-def _named(models: Sequence[str]) -> list[Manifest]:
+def _named(models: Sequence[str], set_: Sequence[str]) -> list[Manifest]:
     """The manifests of models, each once."""
-    found: dict[Path, Manifest] = {}
+    found: dict[tuple[Path, str], Manifest] = {}
     for name in models:
-        manifest = find(name).manifest
-        if manifest is None:
-            raise UsageError(
-                f"{name}: a report needs instances, but there is no {MANIFEST} beside the spec"
-            )
+        model = find(name)
+        manifest = model.manifest or implied(model, set_)
         place = Path(relative(str(manifest.path)))  # as commands are given from here
-        found[place] = replace(manifest, path=place)
+        found[place, manifest.spec] = replace(manifest, path=place)
     return list(found.values())
 
 

@@ -197,9 +197,9 @@ def _driven(case: CodeCase, model: Model, limits: Limits, trace_dir: Path) -> Ju
     reason = "; ".join(result.reasons or gaps)
     document = {**conform.document(report), "reason": reason}
     if document["verdict"] == "error":
-        return case.failed(f"the adapter failed: {result.groups[0].first.reason}")
+        return case.failed(result.groups[0].first.reason)
     if document["verdict"] == "inconclusive":
-        wanted = counted(result.wanted, "step was driven", "steps were driven")
+        wanted = counted(result.wanted, "step was tried", "steps were tried")
         left = f"{result.covered:,} of {wanted}"
         reasons = [*result.reasons, *(group.first.reason for group in result.groups)]
         if not result.groups:  # else it is the code that keeps steps from being judged
@@ -263,7 +263,7 @@ def _replayed(case: CodeCase, model: Model, trace: Path | Document) -> Judged:
     }
     broken = [one.reason for one in (correct, flawed) if one.outcome is Outcome.ADAPTER_ERROR]
     if broken:
-        return case.failed(f"the adapter failed: {broken[0]}")
+        return case.failed(broken[0])
     surprises = tuple(dict.fromkeys(_surprises(case, readings, flawed, correct)))
     undecided = [one.text for one in readings if one.mark is Mark.OPEN]
     wrong = any(one.mark is Mark.BAD for one in readings)  # expected or not
@@ -312,7 +312,7 @@ def _with_lines(
         judged,
         actions=actions(model),
         code={case.code.name: lines_in(cause)},
-        place=line and SourceLine(line.file, line.line, line.text),
+        place=SourceLine(line.file, line.line, line.text) if line else None,
         breaks={one.name: one.assumed for one in cause.broken},
     )
 

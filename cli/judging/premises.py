@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import inspect
 import tempfile
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -16,6 +17,7 @@ from ...language.base.diagnostics import SpecErrors
 from ...language.base.failures import UsageError
 from ...language.instance import Instance
 from ...language.ir.capacity import LimitError
+from ...language.ir.nodes import Kind
 from ...language.progress import is_bound, without
 from ...reports.contents import Case, Premise, states
 from ...reports.counterexample import counterexample
@@ -28,6 +30,9 @@ from ..running.instances import runnable
 
 MOST_STATES = 1_000_000
 """States of one search without an assumption."""
+FAULT_SWITCHES = {"lossy": Kind.DROP, "duplicating": Kind.DUPLICATE}
+"""The parameters with which Quorate's networks allow a fault. One that is on assumes nothing."""
+_NOTHING_BREAKS = "nothing breaks."
 
 _Search = Callable[[Limits], tuple[Instance, CheckResult]]
 
@@ -38,13 +43,20 @@ def premises(
     """The assumptions under which claims hold. All searches together take about `seconds`."""
     holding = [one for one in cases if one.holds and not (one.flaws or one.is_proof)]
     trials = _Trials(model, time.monotonic() + seconds, seconds / 3)
-    limits = dict(_limits(cases, holding))
+    limits = list(_limits(cases, holding, meanings, trials))
     found = [
-        *limits.values(),
+        *(premise for _, premise in limits),
+        *_of_flaws(holding, trials),
         *_of_progress([one for one in cases if not one.flaws], meanings, trials),
-        *_of_settings(holding, {name for names in limits for name in names}, meanings, trials),
+        *_of_settings(holding, {name for names, _ in limits for name in names}, meanings, trials),
     ]
-    return tuple(sorted(found, key=lambda one: not one.breaks))
+    once: dict[str, Premise] = {}
+    for one in sorted(found, key=lambda one: not one.breaks):
+        first = once.setdefault(one.text, one)
+        if one is not first and one.breaks:
+            claims = tuple(dict.fromkeys((*first.claims, *one.claims)))
+            once[one.text] = replace(first, claims=claims)
+    return tuple(once.values())
 
 
 def _parameters(case: Case) -> Mapping[str, Any]:
@@ -56,8 +68,12 @@ def _settings(case: Case, names: Sequence[str]) -> str:
     return ", ".join(assignments({name: _parameters(case).get(name, "") for name in names}))
 
 
+def _meant(names: Sequence[str], meanings: Mapping[str, str]) -> str:
+    return "; ".join(f"{n}: {meanings[n].removesuffix('.')}" for n in names if n in meanings)
+
+
 def _limits(
-    cases: Sequence[Case], holding: Sequence[Case]
+    cases: Sequence[Case], holding: Sequence[Case], meanings: Mapping[str, str], trials: _Trials
 ) -> Iterator[tuple[tuple[str, ...], Premise]]:
     """The parameters that set each instance which breaks a claim apart from one that keeps it."""
     for case in cases:
@@ -70,10 +86,38 @@ def _limits(
             if name in one.judged.document["properties"]
         ]
         nearest, names = min(differences, key=lambda one: len(one[1]), default=(case, ()))
-        if names:
+        alone = [_alone(key, nearest, case, name, trials) for key in names if names[1:]]
+        if any(one.breaks for one in alone):
+            for key, one in zip(names, alone, strict=True):
+                if one.breaks or not one.told.endswith(_NOTHING_BREAKS):
+                    yield (key,), replace(one, meaning=_meant([key], meanings))
+        elif names:
             tried = f"With {_settings(case, names)}"
-            found = Premise(_settings(nearest, names), "", (name,), tried, breaks=name)
-            yield (*names, case.judged.instance), replace(found, instance=case.judged.instance)
+            found = Premise(_settings(nearest, names), _meant(names, meanings), (name,), tried)
+            yield names, replace(found, breaks=name, instance=case.judged.instance)
+
+
+def _alone(name: str, keeps: Case, breaks: Case, claim: str, trials: _Trials) -> Premise:
+    """Try a claim where it holds, with one parameter of the instance in which it fails."""
+    other = _settings(breaks, [name])
+    search = partial(
+        _changed, trials.model, keeps.judged.instance, set_=[other], properties=[claim]
+    )
+    return trials.tried(
+        Premise(_settings(keeps, [name]), "", (claim,)), keeps, search, f" with {other}"
+    )
+
+
+def _of_flaws(holding: Sequence[Case], trials: _Trials) -> Iterator[Premise]:
+    """The spec's own flaws of which the manifest says nothing, tried on the first instance."""
+    model = trials.model
+    told = {flaw for one in model.instances for flaw in one.flaws}
+    told |= {one.name for one in model.nearest.out_of_reach} if model.nearest else set()
+    for flaw, text in model.flaws.items() if holding else ():
+        if flaw not in told and flaw in inspect.get_annotations(model.spec):
+            search = partial(_changed, model, holding[0].judged.instance, flaws=[flaw])
+            found = Premise(f"The mistake {flaw} is not made", text)
+            yield trials.tried(found, holding[0], search, " with this mistake")
 
 
 def _of_progress(
@@ -131,17 +175,18 @@ def _of_settings(
     """The switches, and the numbers that are 0, on which all instances that hold agree."""
     for name, value in _parameters(holding[0]).items() if holding else ():
         fixed = all(_parameters(one).get(name) == value for one in holding)
-        if fixed and name not in shown and (isinstance(value, bool) or value == 0):
+        assumes = value == 0 or (value is True and name not in FAULT_SWITCHES)
+        if fixed and assumes and name not in shown:
             other = assignments({name: not value if isinstance(value, bool) else 1})
-            found = Premise(_settings(holding[0], [name]), meanings.get(name, ""))
-            search = partial(_changed, trials.model, holding[0].judged.instance, other)
+            found = Premise(_settings(holding[0], [name]), _meant([name], meanings))
+            search = partial(_changed, trials.model, holding[0].judged.instance, set_=other)
             yield trials.tried(found, holding[0], search, f" with {other[0]}")
 
 
 def _changed(
-    model: Model, entry: str, given: Sequence[str], limits: Limits
+    model: Model, entry: str, limits: Limits, **changes: Any
 ) -> tuple[Instance, CheckResult]:
-    settings = settle(model, instance=entry, set_=given)
+    settings = settle(model, instance=entry, **changes)
     with tempfile.TemporaryDirectory() as folder:
         report = run(model, settings, limits=limits, trace_dir=Path(folder), quiet=True)
     return report.instance, report.result
@@ -164,7 +209,7 @@ class _Trials:
         except (UsageError, SpecErrors, SpecProblem, LimitError) as error:
             return replace(premise, told=f"{where}, it cannot be tried: {error}")
         if result.verdict is Verdict.HOLDS:
-            return replace(premise, told=f"{where}, nothing breaks.")
+            return replace(premise, told=f"{where}, {_NOTHING_BREAKS}")
         violation = next((one for one in result.violations if one.trace), None)
         if violation is None or violation.trace is None:
             why = result.reason or "; ".join(one.message for one in result.violations)

@@ -17,17 +17,19 @@ from ...checkers.result import PYTHON
 from ...checkers.review.result import Review
 from ...language import Spec
 from ...language.base.failures import UsageError
+from ...language.base.plurals import counted
 from ...language.instance import Instance
 from ...language.ir.capacity import RoomLimitError
 from ...language.ir.nodes import Kind
 from ...reports.contents import Case, Conformed, Fault, Flaw, Glossary, OutOfReach, Protocol
-from ...reports.counterexample import Counterexample, counterexample
+from ...reports.counterexample import STILL_RUNNING, Counterexample, counterexample
 from ...reports.implementations import implementations, instances
 from ...reports.judged import Judged, Standing
 from ...reports.listing import Listing, listing
-from ...traces.display.glossary import attribute_meanings, step_kinds, step_meanings
+from ...traces.display.glossary import attribute_meanings, step_kinds, step_meanings, summary
 from ...traces.itf.document import Document
 from ...traces.judgement import of_correct, reading, same_end
+from ...traces.replaying.coverage import unshown_lines
 from ..catalog.flaws import named, source_of
 from ..catalog.manifest import Manifest
 from ..catalog.registry import Model, from_manifest, manifests
@@ -39,7 +41,7 @@ from ..running.instances import runnable
 from ..running.measure import for_report
 from .implementations import REPLAY
 from .locations import relative
-from .premises import premises
+from .premises import FAULT_SWITCHES, premises
 from .reviewing import subject_of
 from .specs import claims
 
@@ -123,10 +125,14 @@ def _review(model: Model, cases: Iterable[Case], seconds: float) -> Review | Non
 def glossary_of(model: Model, instance: Instance) -> Glossary:
     """The author's words on a model. An action that a flaw overrides keeps its own."""
     meanings = attribute_meanings(model.flawed)
-    return Glossary(
-        steps=step_meanings(model.flawed) | step_meanings(model.spec),
-        variables={one.name: meanings.get(one.name, "") for one in instance.ir.variables},
-    )
+    steps = step_meanings(model.flawed) | step_meanings(model.spec)
+    for process in instance.processes:
+        steps |= dict.fromkeys(
+            process.actions, summary(getattr(model.spec, process.name).__doc__ or "")
+        )
+        meanings |= {process.variable(one): f"a local of {process.name}" for one in process.locals}
+        meanings[process.variable()] = f"the point at which {process.name} waits"
+    return Glossary(steps, {one.name: meanings.get(one.name, "") for one in instance.ir.variables})
 
 
 def _source(function: Callable[..., Any]) -> str:
@@ -214,7 +220,7 @@ def _shown(trace: Path | Document, implementation: str | None) -> Counterexample
     return replace(shown, implementation=implementation or "")
 
 
-def _faults(model: Model, cases: Iterable[Case]) -> Iterator[Fault]:
+def _faults(model: Model, cases: Sequence[Case]) -> Iterator[Fault]:
     """The kinds of environment steps that were taken in instances without flaws."""
     taken = {
         action
@@ -223,19 +229,26 @@ def _faults(model: Model, cases: Iterable[Case]) -> Iterator[Fault]:
         for action, times in one.judged.document.get("coverage", {}).items()
         if times
     }
+    given = (one.judged.document.get("parameters", {}) for one in cases if not one.flaws)
+    switched = {name for parameters in given for name, value in parameters.items() if value is True}
     for kind in _FAULTS:
         actions = [name for name, own in step_kinds(model.spec).items() if own is kind]
-        if taken & set(actions):
-            yield Fault(kind.value, tuple(name for name in actions if name in taken))
+        switches = [f"{name}=true" for name in switched if FAULT_SWITCHES.get(name) is kind]
+        if found := [name for name in actions if name in taken] or switches:
+            yield Fault(kind.value, tuple(found))
 
 
 def _conformed(judged: Judged) -> Conformed:
     """An implementation that was driven through a state graph, with the run to a difference."""
     name, document = judged.implementation, judged.document
     if judged.problem:
-        return Conformed(name, judged.instance, "not driven", 0, 0, (judged.problem,))
-    notes = [f"{group['count']} × {group['reason']}" for group in document.get("groups", ())]
-    notes += [document["reason"]] if document["reason"] else []
+        return Conformed(name, judged.instance, "not compared", 0, 0, (judged.problem,))
+    notes = [
+        f"in {counted(one['count'], 'step')}, {one['reason'].partition(STILL_RUNNING)[0]}"
+        for one in document.get("groups", ())
+    ]
+    gaps = [*document["reasons"], *unshown_lines(document["never_shown"])] if notes else ()
+    notes += gaps if document["verdict"] == "diverged" else filter(None, [document["reason"]])
     trace = judged.counterexamples.get(name)
     return Conformed(
         implementation=name,
@@ -245,6 +258,7 @@ def _conformed(judged: Judged) -> Conformed:
         driven=document.get("edges_driven", 0),
         notes=tuple(notes),
         shown=None if trace is None else _shown(trace, name),
+        overlapped=document.get("steps_overlapped", False),
     )
 
 

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import inspect
 import linecache
 import re
 import sys
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
-from functools import cache
+from functools import cache, partial
 from itertools import pairwise
 from types import CodeType
 
@@ -23,6 +22,7 @@ from ...language.values.core import FrozenBag, FrozenMap, Value
 from ...language.values.frozen_dicts import FrozenDict
 from ...traces.adapter import IGNORE
 from ...traces.claims.verification import variables_read
+from ...traces.display.glossary import summary
 from ...traces.replaying.compare import differences, hides_anything, state_differences
 from ...traces.replaying.watching import How, Visit, Watched, watch
 from ...traces.scheduling.frames import is_own
@@ -157,16 +157,12 @@ def _broken(model: Model, instance: Instance, seen: Watched) -> Iterator[Broken]
         with suppress(Exception):
             ours = tuple(seen.expected.values())
             theirs = tuple(_filled(v, seen.shown.get(n, IGNORE)) for n, v in seen.expected.items())
-            first = (before,) if item.kind.of_steps else ()
-            if semantics.holds(item.name, *first, ours) > semantics.holds(
-                item.name, *first, theirs
-            ):
+            holds = partial(semantics.holds, item.name, *[before] * item.kind.of_steps)
+            if holds(ours) and not holds(theirs):
                 read = variables_read(item.name, instance.ir)
                 hidden = (n for n in seen.expected if seen.shown.get(n, IGNORE) is IGNORE)
-                text = (inspect.getdoc(model.definition(item.name)) or "").split("\n\n")[0]
-                yield Broken(
-                    item.name, " ".join(text.split()), tuple(n for n in hidden if n in read)
-                )
+                text = summary(model.definition(item.name).__doc__ or "")
+                yield Broken(item.name, text, tuple(n for n in hidden if n in read))
 
 
 def _filled(ours: Value, theirs: Value) -> Value:

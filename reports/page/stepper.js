@@ -13,7 +13,7 @@ class Stepper {
       "div",
       { class: "stepper", style: `--lanes:${this.trace.processes.length};--marks:${this.trace.lanes.length}` },
       this.toolbar(),
-      make("div", { class: "run" }, this.head(), this.list),
+      make("div", { class: "run" }, make("div", { class: "names" }, this.head()), this.list),
       this.panel,
     );
     article.querySelector("table.steps").before(this.element);

@@ -77,7 +77,9 @@ def test_each_instance_is_a_test(project: pytest.Pytester) -> None:
     manifest.write_text(WITH_ADAPTER.replace("length = 3", "length = 4"))
     result = project.runpytest_inprocess()
     result.assert_outcomes(passed=1, failed=1)
-    result.stdout.fnmatch_lines(["lock/stolen", "exclusive: expected 4 states, got 3", "*take(*"])
+    result.stdout.fnmatch_lines(
+        ["lock/stolen", "exclusive: expected 3 steps (length = 4), got 2", "*take(*"]
+    )
 
 
 def test_a_corpus_is_replayed(project: pytest.Pytester) -> None:

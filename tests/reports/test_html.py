@@ -59,7 +59,7 @@ def test_what_was_claimed_judged_and_left_out_is_told(page: str) -> None:
         "a client takes the lock while another holds it",
         "liveness: that something happens in the end",
         "held ",
-        "≠ diverges at step 2",
+        "does not have it leaves the run at step 2",
         "States of three by depth: 4 at 2 depths",
     ):
         assert told in text, told
@@ -120,8 +120,13 @@ def test_what_is_wrong_with_code_is_red_and_what_is_not_is_green(tmp_path: Path)
     assert '<b class="bad">✗</b> the code has this mistake: it follows the flawed' in has_it
     assert (
         "wrong The code (real) breaks the promise “Never two holders” (exclusive): a client takes "
-        "the lock while another holds it. See it step by step"
+        "the lock while another holds it. "
     ) in opening(has_it)
+
+    assert "adapter.py:11 def take(self, client): See it step by step" in opening(has_it)
+    assert '✗ but <a href="#lock/stolen">the code breaks it</a>' in has_it
+    assert "the code breaks it" not in right
+    assert "A known mistake is not made" in right
 
     keeps = ADAPTER.replace("self.lock.holders.remove(client)", "None")
     differs = render(contents(lock(tmp_path / "keeps", code=keeps)))
@@ -133,7 +138,7 @@ def test_what_is_wrong_with_code_is_red_and_what_is_not_is_green(tmp_path: Path)
     run = differs[differs.index('id="lock/code/real"') :]
     run = run[: run.index("</article>")]
     assert "release(client1)" in run
-    assert "At step 2, the code diverges from the spec." in run
+    assert "At step 2, the code diverges from the design." in run
 
 
 HOSTILE = "</script><script>alert(1)</script><img src=x onerror=alert(2)>"

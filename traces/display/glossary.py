@@ -55,7 +55,7 @@ def step_meanings(spec: type) -> dict[str, str]:
     found = {}
     for name, functions in _actions(spec).items():
         text = next((one.__doc__ for one in reversed(functions) if one.__doc__), "")
-        found[name] = _summary(text)
+        found[name] = summary(text)
     return found
 
 
@@ -85,7 +85,7 @@ def roles_of(spec: type) -> dict[str, str]:
 
 
 def _subject(described: Any) -> re.Match[str] | None:
-    return _SUBJECT.match(_summary(described.__doc__ or ""))
+    return _SUBJECT.match(summary(described.__doc__ or ""))
 
 
 def _whole(spec: type) -> str:
@@ -165,7 +165,7 @@ def _meanings(owner: type) -> Iterator[tuple[str, str]]:
         end = node.end_lineno or node.lineno
         own = " ".join(comments.get(at, "") for at in range(node.lineno, end + 1)).strip()
         if isinstance(below, ast.Expr) and isinstance(below.value, ast.Constant):
-            own = _summary(str(below.value.value))
+            own = summary(str(below.value.value))
         target = node.target if isinstance(node, ast.AnnAssign) else node.targets[0]
         if text := own or group or _of_type(node, names):
             yield ast.unparse(target).removeprefix("self."), text
@@ -183,9 +183,10 @@ def _of_type(node: ast.stmt, names: Mapping[str, Any]) -> str:
         ours = getattr(kind, "__module__", "").startswith(_LIBRARIES)
         text = vars(kind).get("__doc__") if isinstance(kind, type) and not ours else None
         if text and not text.startswith((f"{name}(", "An enumeration")):  # those are generated
-            return _summary(text)
+            return summary(text)
     return ""
 
 
-def _summary(docstring: str) -> str:
+def summary(docstring: str) -> str:
+    """The first paragraph of a docstring, in one line."""
     return " ".join(inspect.cleandoc(docstring).split("\n\n")[0].split())

@@ -46,6 +46,7 @@ def test_a_manifest_has_rates_and_questions_for_the_command_and_the_report(quora
     page = Path("quorate-report.html").read_text()
     assert "6.429247e-09" in page
     assert "<polyline" in page
+    assert 'text-anchor="end">1e-09</text>' in page  # on the y axis
     assert "availability of &lt;b&gt;" in page
 
 

@@ -141,13 +141,13 @@ def test_random_runs_need_not_find_a_shortest_one() -> None:
         return dataclasses.replace(result(length), distinct_states=None, events=100)
 
     assert surprises(EXPECTED, drawn(4)) == []
-    assert surprises(EXPECTED, drawn(2)) == ["p: expected 3 states, got 2"]
+    assert surprises(EXPECTED, drawn(2)) == ["p: expected 2 steps (length = 3), got 1"]
 
 
 @pytest.mark.parametrize(
     ("change", "surprise"),
     [
-        ({"length": 4}, "p: expected 4 states, got 3"),
+        ({"length": 4}, "p: expected 3 steps (length = 4), got 2"),
         ({"violates": "q"}, "expected a violation of q, got one of p (q was not checked)"),
         ({"expected": "holds", "violates": None}, "expected holds, got violated"),
         ({"distinct": 11}, "distinct states: expected 11 (by hand), got 10"),

@@ -239,7 +239,7 @@ def test_an_instance_that_is_not_as_its_manifest_says(
     ran = quorate("check", lock, "--instance", "stolen")
     assert ran.status == 1
     assert "as the manifest expects" not in ran.out
-    assert "not as the manifest says: exclusive: expected 9 states, got 3" in ran.out
+    assert "not as the manifest says: exclusive: expected 8 steps (length = 9), got 2" in ran.out
     ran = quorate("check", lock, "--instance", "stolen", "--max-states", "2")
     assert (ran.status, "not as the manifest says" in ran.out) == (3, False)
 

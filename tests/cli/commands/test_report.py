@@ -20,10 +20,10 @@ def test_a_report_tells_what_is_not_as_expected(quorate: Quorate, lock: str) -> 
     write(folder, "manifest.toml", MANIFEST.replace("length = 3", "length = 4"))
     ran = quorate("report", lock, "--out", "page.html", "--no-cache", *QUICK)
     assert ran.status == 1
-    surprise = "surprising: lock/stolen: exclusive: expected 4 states, got 3"
+    surprise = "surprising: lock/stolen: exclusive: expected 3 steps (length = 4), got 2"
     assert ran.out.splitlines() == [surprise, "page.html"]
     page = Path("page.html").read_text(encoding="utf-8")
-    assert "exclusive: expected 4 states, got 3" in page
+    assert "exclusive: expected 3 steps (length = 4), got 2" in page
 
 
 def test_what_cannot_be_loaded_is_on_the_page_too(
@@ -110,7 +110,7 @@ MAIL = """
 from quorate.language import *
 
 class Mail(Spec):
-    twice: bool = parameter(False)  # a letter may come again
+    twice: bool = parameter(False)  # it may come again
     got: int = 0
     waves: bool = False
 
@@ -145,8 +145,40 @@ def test_each_assumption_stands_once_with_what_breaks_without_it(quorate: Quorat
     assert ran.status == 0
     assert [one.removesuffix(". See how") for one in rows(ran.out, "assumptions")[:3]] == [
         "arrives weak fairness of arrive delivered ✗ In a, the design breaks delivered",
-        "twice=false a letter may come again once ✗ In a with twice=true, the design breaks once",
+        "twice=false twice: it may come again once ✗ In a with twice=true, the design breaks once",
         "greets weak fairness of wave delivered In a, nothing breaks. In b, nothing breaks.",
     ]
     assert ran.out.count("weak fairness of wave") == 1
     assert 'id="mail/without/2"' in ran.out
+
+
+def test_a_spec_without_a_manifest_is_tried_with_its_flaws(quorate: Quorate, lock: str) -> None:
+    own = Path(lock.partition(":")[0])
+    own.write_text(edited(LOCK, ("    reentrant: bool = parameter(False)\n", "")))
+    ran = quorate("report", lock, "--set", "clients=3", "--out", "-", "--trials", "600")
+    assert ran.status == 0
+    first = rows(ran.out, "assumptions")[0]
+    assert first.startswith("The mistake steal is not made a client takes the lock while")
+    assert "✗ In clients-3 with this mistake, the design breaks" in first
+    command = re.search("<code>quorate (check .*?)</code>", ran.out)
+    assert quorate(*command[1].split()).status == 1
+
+
+def test_the_parameter_that_matters_is_told_apart_from_the_others(quorate: Quorate) -> None:
+    write(Path(), "mail.py", edited(MAIL, ("    got:", "    stamps: int = parameter(1)\n    got:")))
+    manifest = """
+        model = { name = "mail", title = "Mail", spec = "mail:Mail" }
+        [[instances]]
+        name = "a"
+        parameters = {}
+        properties = ["once"]
+        [[instances]]
+        name = "b"
+        parameters = { twice = true, stamps = 2 }
+        properties = ["once"]
+        expected = "violated"
+        violates = "once"
+    """
+    write(Path(), "manifest.toml", manifest)
+    ran = quorate("report", "mail.py", "--out", "-", "--workers", "1", "--trials", "600")
+    assert [one.split()[0] for one in rows(ran.out, "assumptions")] == ["twice=false", "No"]

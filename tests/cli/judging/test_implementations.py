@@ -160,7 +160,7 @@ def test_what_time_does_not_suffice_for_is_skipped_and_never_green(quorate: Quor
     cases = {one.get("name"): one for one in ElementTree.parse("out.xml").iter("testcase")}
     skipped = cases["real (conform)"].find("skipped")
     assert skipped is not None
-    assert "steps were driven" in (skipped.get("message") or "")
+    assert "steps were tried" in (skipped.get("message") or "")
     assert "a smaller `instance`" in ran.out
 
 

@@ -62,7 +62,7 @@ def test_another_verdict_than_expected_is_a_surprise(tmp_path: Path) -> None:
     wrong = MANIFEST.replace("length = 3", "length = 4").replace("distinct = 4", "distinct = 5")
     found = judged(cases(tmp_path, manifest=wrong), tmp_path)
     assert {one.standing for one in found.values()} == {Standing.SURPRISING}
-    assert found["stolen"].surprises == ("exclusive: expected 4 states, got 3",)
+    assert found["stolen"].surprises == ("exclusive: expected 3 steps (length = 4), got 2",)
 
 
 def test_an_unexpected_counterexample_runs_through_the_code(tmp_path: Path) -> None:
