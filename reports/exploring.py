@@ -11,6 +11,7 @@ from urllib.parse import urlencode
 from ..checkers.walking.guards import forbidden
 from ..checkers.walking.walker import Walker, Way
 from ..language.base.files import from_here
+from ..language.declare.processes import ALL_ENDED
 from ..language.values.labels import Trap
 from ..traces.formatting import show_briefly
 from ..traces.replaying.compare import Difference
@@ -85,7 +86,9 @@ def next_part(
         total=len(walker.moves(state)),
         starts=_starts(walker, trace, link) if at == 0 else (),
         goes_on=goes_on,
-        forbidden=list(forbidden(walker, state)) if goes_on else (),
+        forbidden=[one for one in forbidden(walker, state) if one[0] != ALL_ENDED]
+        if goes_on
+        else (),
         graph=picture(walker, way.first(at), trace.states[: at + 1]),
         link=link,
         from_here=from_here,
@@ -107,7 +110,7 @@ def _moves(
         now = walker.violated([trace.states[at], step.target])
         violated = tuple(name for name in now if name not in already)
         found.append(move._replace(changes=changes, violated=violated))
-    return found
+    return sorted(found, key=lambda one: not (one.changes or one.failure))
 
 
 def _starts(walker: Walker, trace: Trace, link: Callable[[Way], str]) -> list[tuple[str, str]]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-import textwrap
+import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from itertools import groupby, islice, pairwise, takewhile
@@ -14,7 +14,8 @@ from ..language.values.core import State
 WIDTH = 720
 NEAR = 36
 """States after the current one, at most, in the picture of a graph that is not drawn whole."""
-_RADIUS, _ROW, _MARGIN = 7, 30, 16
+_RADIUS, _ROW, _LINE = 7, 26, 12
+_LINES = 3  # of a label
 _LETTER = 6.7  # pixels of a label
 _BEFORE = 2  # steps of the path
 
@@ -49,24 +50,35 @@ def picture(walker: Walker, way: Way, states: Sequence[State]) -> Picture:
         ways = _around(walker, way, states)
     ordered = sorted(ways, key=lambda state: len(ways[state].steps))
     columns = [list(one) for _, one in groupby(ordered, key=lambda state: len(ways[state].steps))]
-    height = _ROW * max(3, *map(len, columns)) + _MARGIN
-    gap = (WIDTH - 2 * _MARGIN) / len(columns)
+    gap = WIDTH / len(columns)
+    labels = {state: _label(own, int(gap / _LETTER) - 1) for state, own in ways.items()}
+    below = _LINE * max(map(len, labels.values()))
+    height = (_ROW + below) * max(2, *map(len, columns))
     places = {
-        state: (round(_MARGIN + gap * x), round(height * (y + 0.5) / len(column)))
+        state: (round(gap * (x + 0.5)), round(height * (y + 0.5) / len(column) - below / 2))
         for x, column in enumerate(columns)
         for y, state in enumerate(column)
     }
-    letters = int((gap - 3 * _RADIUS) / _LETTER)
     dots = []
     for state, own in ways.items():
-        name = own.steps[-1] if own.steps else "start"
-        label = textwrap.wrap(name, letters) if letters > 9 else []
-        if label[2:]:
-            label = [label[0], label[1][: letters - 1] + "…"]
         marks = "here" if state == states[-1] else "walked" * (state in states)
-        dots.append(Dot(*places[state], own, label, marks, tuple(walker.violated([state]))))
+        dots.append(Dot(*places[state], own, labels[state], marks, tuple(walker.violated([state]))))
     lines = _lines(walker, places, states)
     return Picture(tuple(dots), lines, height, ways is walker.whole)
+
+
+def _label(way: Way, letters: int) -> list[str]:
+    """The last step in lines, broken between words; only its action if the rest has no room."""
+    step = way.steps[-1] if way.steps else "start"
+    for text in (step, step.partition("(")[0]):
+        lines = [""]
+        for word in re.split(r"(?<=[_( =])", text):
+            if len((lines[-1] + word).rstrip()) > letters:
+                lines.append("")
+            lines[-1] += word
+        if len(lines) <= _LINES and all(len(one.rstrip()) <= letters for one in lines):
+            return lines
+    return []
 
 
 def _around(walker: Walker, way: Way, states: Sequence[State]) -> dict[State, Way]:
