@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import ast
 import dataclasses
+import functools
 import inspect
 import itertools
 import json
 import types
 import typing
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from typing import Any
 
 from ...traces.trace import Outcome
@@ -109,7 +110,8 @@ def schema_text() -> str:
     return json.dumps(schema(), indent=2) + "\n"
 
 
-def descriptions(kind: type) -> dict[str, str]:
+@functools.cache
+def descriptions(kind: type) -> Mapping[str, str]:
     """The docstring below each field of a dataclass, in one line; under "" that of the class."""
     node = ast.parse(inspect.getsource(kind)).body[0]
     assert isinstance(node, ast.ClassDef)

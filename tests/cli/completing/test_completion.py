@@ -35,7 +35,7 @@ def project(quorate):
         ("check raft --wa", "--watch"),
         ("ci --no", "--no-cache"),
         ("check ele", "election"),
-        ("check --workers 2 --symmetry multi-pa", "multi-paxos*"),
+        ("check --workers 2 --symmetry two-phase-commit-forw", "two-phase-commit-forwarding"),
         ("report election ele", "election"),
         ("check specs/", FILES),
         ("explore ele", f"election {FILES}"),
@@ -62,11 +62,7 @@ def project(quorate):
     ],
 )
 def test_a_line_is_completed(line, words):
-    found = set(completions(f"quorate {line}"))
-    if words.endswith("*"):
-        assert words[:-1] in found
-    else:
-        assert found == set(words.split())
+    assert set(completions(f"quorate {line}")) == set(words.split())
 
 
 def test_files_that_are_being_edited_give_what_is_left(capsys):
