@@ -150,10 +150,12 @@ class Protocol:
 
     @property
     def mistakes(self) -> dict[str, list[Case]]:
-        """The instances with flaws, by the claim that they break."""
+        """The first instance of each flaw, by the claim that it breaks."""
         found: dict[str, list[Case]] = {}
+        seen = set()
         for case in self.cases:
-            if case.flaws and case.shown:
+            if case.flaws and case.shown and case.flaws not in seen:
+                seen.add(case.flaws)
                 found.setdefault(case.shown.property, []).append(case)
         return found
 

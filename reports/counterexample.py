@@ -14,6 +14,7 @@ from ..language.values.universe import Universe
 from ..traces.adapter import Named
 from ..traces.claims.properties import Truth, truths
 from ..traces.display.events import SYSTEM, Event, events_of, lanes, message_text, sent_in
+from ..traces.display.glossary import ANY_STEP
 from ..traces.formatting import move_text, show, sorted_values, step_text
 from ..traces.judgement import Reading
 from ..traces.replay import IMPLEMENTATION, PARTED, ReplayResult
@@ -114,7 +115,7 @@ def counterexample(
         claim=trace.claim,
         flaws=trace.meta.flaws,
         command=trace.meta.command,
-        processes=tuple(lanes(found)) or (SYSTEM,),
+        processes=tuple(lanes(found)) or (trace.meta.roles.get(ANY_STEP, SYSTEM),),
         nodes=tuple(
             dict.fromkeys(one for at in range(len(trace)) for one in _nodes(trace.named(at)))
         ),

@@ -55,9 +55,10 @@ class ReportedFinding:
         """The counterexample, as far as it can be read without its spec."""
         try:
             document = self.in_memory if self.path is None else read_document(self.path)
-            return None if document is None else as_trace(document)
+            trace = None if document is None else as_trace(document)
         except TraceError:
             return None
+        return trace and replace(trace, meta=replace(trace.meta, roles=self.judged.roles))
 
 
 def findings(judged: Iterable[Judged]) -> Iterator[ReportedFinding]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import functools
 import html
 import re
+import textwrap
 from collections.abc import Iterator
 from pathlib import Path
 from types import SimpleNamespace
@@ -103,6 +104,7 @@ def _environment() -> Environment:
         file=_file,
         between_tags=_between_tags,
         prose=_prose,
+        body=_body,
         broken_by_code=broken_by_code,
         sentence=lambda text: text[:1].upper() + text[1:],
     )
@@ -141,6 +143,11 @@ def _between_tags(text: str) -> Markup:
 def _prose(text: str) -> Markup:
     """Escape text, and set what it has in backticks as code."""
     return Markup(re.sub(r"`([^`]+)`", r"<code>\1</code>", html.escape(text, quote=False)))
+
+
+def _body(definition: str) -> str:
+    """The statements of a function, or the expression that it returns."""
+    return textwrap.dedent(definition.partition(":\n")[2]).removeprefix("return ")
 
 
 def _figure(number: int | None) -> str:

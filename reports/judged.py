@@ -60,7 +60,7 @@ class Judged:
 
     `traces` has the counterexample files by property. Those that could not be saved are
     `in_memory`, with the reason in `unsaved`. `actions` locates the spec's actions, and `code` the
-    implementation's functions for each step of each counterexample.
+    implementation's functions for each step of each counterexample. `roles` name its life lines.
 
     If `implementation` is set, the result is for that code, and `engine` is `conform` or `replay`.
     `document` then holds that command's JSON; a replay has it with and without the flaw. `readings`
@@ -90,6 +90,7 @@ class Judged:
     readings: tuple[Reading, ...] = ()
     unsaved: str = ""
     in_memory: Mapping[str, Document] = field(default_factory=dict)
+    roles: Mapping[str, str] = field(default_factory=dict)
     breaks: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
     @property

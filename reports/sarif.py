@@ -17,7 +17,7 @@ from typing import Any
 from urllib.parse import quote
 
 from ..language.version import VERSION
-from ..traces.display.events import events, lanes
+from ..traces.display.events import events_of, lanes
 from ..traces.formatting import show
 from ..traces.trace import Trace
 from .findings import ReportedFinding, findings
@@ -124,7 +124,7 @@ def _fingerprint(finding: ReportedFinding, trace: Trace | None) -> str:
 
 def _flows(finding: ReportedFinding, trace: Trace) -> Iterator[Json]:
     """A thread for each process that takes part, its steps numbered in the order of all."""
-    found = events(trace.labels)
+    found = events_of(trace)[: len(trace.labels)]
     for name in lanes(found):
         steps = [
             step

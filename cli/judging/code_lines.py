@@ -54,6 +54,6 @@ def raced_lines(
     found: list[tuple[SourceLine, ...]] = [()] * start
     for label in trace.labels[start:]:
         own = [one for one in rows if derive(label).target in one.who] or rows
-        lines = dict.fromkeys(SourceLine(relative(one.file), one.line) for one in own)
+        lines = dict.fromkeys(SourceLine(relative(x.file), x.line, x.text) for x in own)
         found.append(tuple(lines)[-_MOST:])
     return tuple(found)

@@ -17,6 +17,7 @@ from ...language.instance import Instance
 from ...language.ir.capacity import RoomLimitError
 from ...reports.judged import Judged, SourceLine, Standing
 from ...traces.adapter import Control
+from ...traces.display.glossary import roles_of
 from ...traces.formatting import step_text
 from ...traces.itf.document import Document
 from ...traces.judgement import Mark, Reading, of_correct, reading
@@ -220,6 +221,7 @@ def _driven(case: CodeCase, model: Model, limits: Limits, trace_dir: Path) -> Ju
         surprises=() if case.code.expected == "diverges" else tuple(differs(report)),
         traces={} if saved is None else {case.code.name: saved},
         unsaved=unsaved,
+        roles=roles_of(model.spec),
         in_memory={case.code.name: in_memory(group.trace, instance)} if saved is None else {},
     )
     if group.race is None:
@@ -277,6 +279,7 @@ def _replayed(case: CodeCase, model: Model, trace: Path | Document) -> Judged:
         traces={name: trace} if surprises and isinstance(trace, Path) else {},
         in_memory={name: trace} if surprises and isinstance(trace, Document) else {},
         readings=tuple(readings),
+        roles=about.roles,
     )
     if not surprises:
         return found

@@ -143,7 +143,7 @@ def _of_progress(
         for case, own, names in used:
             verdicts = case.judged.document["properties"]
             if not (names := [name for name in names if verdicts.get(name) == "holds"]):
-                told.append(f"In {case.judged.instance}, nothing holds even with it.")
+                told.append(f"In the instance {case.judged.instance}, nothing holds even with it.")
                 continue
             search = partial(_without, trials.model, case.judged.instance, own, names)
             answer = trials.tried(found, case, search)
@@ -200,10 +200,10 @@ class _Trials:
 
     def tried(self, premise: Premise, case: Case, search: _Search, change: str = "") -> Premise:
         """The premise with the result of a search; unchanged if no time is left."""
-        left = min(self._deadline - time.monotonic(), self._each)
+        left = round(min(self._deadline - time.monotonic(), self._each), 1)
         if left <= 0:
             return premise
-        where = f"In {case.judged.instance}{change}"
+        where = f"In the instance {case.judged.instance}{change}"
         try:
             instance, result = search(Limits(max_states=MOST_STATES, time_limit=left))
         except (UsageError, SpecErrors, SpecProblem, LimitError) as error:

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from ...checkers.errors import SpecProblem
+from ...checkers.interleaving.table import Row, table_lines
 from ...checkers.result import PYTHON
 from ...checkers.review.result import Review
 from ...language import Spec
@@ -47,6 +48,7 @@ from .specs import claims
 
 FLAWED, CORRECT, CODE = "code with the flaw", "code without the flaw", "code"
 """Lanes beside a counterexample: the last where the code has no switch for the flaw."""
+_WIDE = 400  # columns of a race's table: a page wraps its lines, so none is cut
 _FAULTS = (
     Kind.CRASH,
     Kind.RESTART,
@@ -250,6 +252,11 @@ def _conformed(judged: Judged) -> Conformed:
     gaps = [*document["reasons"], *unshown_lines(document["never_shown"])] if notes else ()
     notes += gaps if document["verdict"] == "diverged" else filter(None, [document["reason"]])
     trace = judged.counterexamples.get(name)
+    shown = None if trace is None else _shown(trace, name)
+    if shown and (race := document.get("overlaps")) and race["table"]:
+        table = table_lines([Row(**one) for one in race["table"]], _WIDE)
+        lanes = (replace(one, notes=(*race["decisions"], *table)) for one in shown.lanes)
+        shown = replace(shown, lanes=tuple(lanes))
     return Conformed(
         implementation=name,
         instance=judged.instance,
@@ -257,7 +264,7 @@ def _conformed(judged: Judged) -> Conformed:
         edges=document.get("edges", 0),
         driven=document.get("edges_driven", 0),
         notes=tuple(notes),
-        shown=None if trace is None else _shown(trace, name),
+        shown=shown,
         overlapped=document.get("steps_overlapped", False),
     )
 

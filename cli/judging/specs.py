@@ -16,6 +16,7 @@ from ...language.base.failures import UsageError
 from ...language.declare.declarations import mark_of
 from ...language.instance import Instance
 from ...reports.judged import Claim, Judged, SourceLine
+from ...traces.display.glossary import roles_of
 from ...traces.itf.document import Document
 from ..cache.verdicts import (
     Known,
@@ -191,6 +192,7 @@ def _told(case: Case, question: Question, known: Known, surprises: tuple[str, ..
         case,
         claims=claims(question.model, question.settings),
         actions=actions(question.model),
+        roles=roles_of(question.model.spec),
         document=known.document,
         surprises=surprises,
         traces=dict(known.traces),

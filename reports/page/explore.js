@@ -45,6 +45,8 @@ async function show(anew = false) {
   // The server has escaped all text, and the page's policy runs no other script.
   moves.innerHTML = answer.next;
   moves.removeAttribute("aria-busy");
+  const [picture, here] = [".picture", ".graph .here circle"].map((one) => moves.querySelector(one));
+  if (here) picture.scrollLeft = here.getBoundingClientRect().x - innerWidth / 2;
   if (chose) moves.querySelector("a")?.focus({ preventScroll: true });
 }
 

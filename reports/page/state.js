@@ -7,7 +7,7 @@ function drawState(trace, number, article) {
   const parts = [make("h5", {}, make("span", { class: "number" }, String(number)), " ", make("code", {}, ...breakable(title)))];
   if (trace.actions.get(step.action)) parts.push(make("p", { class: "meaning" }, trace.actions.get(step.action)));
   if (step.move) parts.push(make("p", {}, step.move));
-  const parting = [...article.querySelectorAll(".parting")].filter((one) => Number(one.dataset.step) === number);
+  const parting = [...article.querySelectorAll(":scope > .parting")].filter((one) => Number(one.dataset.step) === number);
   parts.push(...parting.map((one) => one.cloneNode(true)));
   if (step.truth === "") {
     const why = article.querySelector(".trapped");

@@ -140,6 +140,19 @@ def test_nothing_is_cut_off(page: Any, address: str, width: int) -> None:
     assert len(page.evaluate(CUT_OFF)) == 1
 
 
+@pytest.mark.parametrize("width", [1280, 390])
+def test_a_divergence_stands_once_and_fits(page: Any, address: str, width: int) -> None:
+    page.set_viewport_size({"width": width, "height": 800})
+    page.goto(address)
+    step = page.locator("[id='commit/C07'] > .parting").get_attribute("data-step")
+    long = "(one) => (one.textContent = 'RequestVoteReply(sender=server1,'.repeat(2))"
+    page.locator("[id='commit/C07'] > .parting td code").first.evaluate(long)
+    for _ in range(2):
+        page.evaluate("(place) => { location.hash = place; follow(); }", f"{STEP}{step}")
+    assert page.locator(".parting:visible").count() == 1
+    assert page.evaluate(CUT_OFF) == []
+
+
 def test_links_lead_to_what_they_name(page: Any, address: str) -> None:
     page.goto(address)
     headings = page.locator("h2:visible")

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from enum import Enum
 
 import pytest
 
-from quorate.language import Node, Nodes, Spec, action, crash, drop
+from quorate.language import Node, Nodes, Spec, action, crash, deliver, drop
 from quorate.language.ir.nodes import Kind
 from quorate.language.ir.types import Sort
 from quorate.language.values.labels import Label
@@ -106,3 +106,30 @@ def test_a_variable_means_its_comment_its_group_or_its_type() -> None:
         "owed": "The books.",
         "sign": "The text at the door.",
     }
+
+
+@dataclass(frozen=True)
+class Deposit:
+    payment: Node
+
+
+class Transfer(Spec):
+    @action
+    def pay(self, payment: Node) -> None:
+        """The first bank pays."""
+
+    @deliver
+    def book(self, message: Deposit) -> None:
+        """The other bank books it."""
+
+
+def test_a_message_comes_from_the_role_that_sent_it() -> None:
+    payment = Node(Sort("payment", 1), 0)
+    labels = (
+        Label("pay", Kind.INTERNAL, (("payment", payment),)),
+        Label("book", Kind.DELIVER, (("message", Deposit(payment)),)),
+    )
+    states = tuple((frozenset(one),) for one in ((), [Deposit(payment)], ()))
+    trace = Trace(("network",), states, labels, TraceMeta("any", roles=roles_of(Transfer)))
+    ends = [(one.source, one.target) for one in events_of(trace)]
+    assert ends == [(None, "first bank"), ("first bank", "other bank")]

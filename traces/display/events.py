@@ -54,19 +54,26 @@ def events_of(trace: Trace, participants: Participants | None = None) -> list[Ev
     numbered = roles.get(NUMBERED, "")
     found = events(labels if participants else (_named(x, numbered) for x in labels), participants)
     anyone = roles.get(ANY_STEP, SYSTEM)
-    sent = sent_in(trace, labels) if any(one.source == SYSTEM for one in found) else None
+    sent = sent_in(trace, labels) if any(one.source for one in found) else [None] * len(labels)
     for at, (label, event) in enumerate(zip(labels, found, strict=True)):
         source, target = event.source, event.target
         if roles and target == SYSTEM and label.kind in OF_THE_NETWORK and not message_of(label):
             target = "network"
         elif target == SYSTEM or (source is None and not (participants or numbered)):
             target = roles.get(label.action, anyone if target == SYSTEM else target)
+        step = None if _route(label) else sent[at]
         if source == SYSTEM:
-            step = sent[at] if sent and not _route(label) else None
             source = anyone if step is None else found[step - 1].target
+        elif source and step and not (participants or numbered or _has_sender(label)):
+            # The node in the message may be its subject, such as a payment.
+            source = roles.get(labels[step - 1].action, source)
         text = event.text if participants else step_text(label)
         found[at] = Event(target, text, event.kind, None if source == target else source)
     return found
+
+
+def _has_sender(label: Label) -> bool:
+    return any(name in _SENDERS for name, _ in (*label.parameters, *_fields(message_of(label))))
 
 
 def _named(label: Label, role: str) -> Label:

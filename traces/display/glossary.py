@@ -77,7 +77,8 @@ def roles_of(spec: type) -> dict[str, str]:
         if is_nobodys and (name in definite or kinds[name] is not Kind.DELIVER):
             roles[name] = found[2]
     known = {role for name, role in roles.items() if name in definite}
-    own = {name: role for name, role in definite.items() if role in known}
+    nouns = {role.rpartition(" ")[2] for role in known}  # "the first bank" is as "the other bank"
+    own = {name: role for name, role in definite.items() if role.rpartition(" ")[2] in nouns}
     anyone = Counter(own.values()).most_common(1)[0][0] if own else _whole(spec)
     for name, role in roles.items():  # "A new master" is the master
         own.setdefault(name, next((one for one in known if role.endswith(f" {one}")), role))

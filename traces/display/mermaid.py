@@ -7,7 +7,8 @@ import re
 from ...language.base.plurals import counted
 from ...language.ir.nodes import Kind
 from ..trace import Trace
-from .events import Event, Participants, events_of, lanes
+from .events import SYSTEM, Event, Participants, events_of, lanes
+from .glossary import ANY_STEP
 
 LIMIT = 60
 """Arrows and notes that a reader, and GitHub, can take in."""
@@ -23,7 +24,7 @@ def mermaid(trace: Trace, *, participants: Participants | None = None, limit: in
     The last step, or the loop of a lasso, is in a red box with the trace's claim.
     """
     found = events_of(trace, participants)
-    names = lanes(found) or ["system"]
+    names = lanes(found) or [trace.meta.roles.get(ANY_STEP, SYSTEM)]
     keys = {name: f"p{position}" for position, name in enumerate(names)}
     across = f"{keys[names[0]]},{keys[names[-1]]}" if len(names) > 1 else keys[names[0]]
     lines = ["sequenceDiagram"]

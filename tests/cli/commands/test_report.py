@@ -143,7 +143,8 @@ def test_each_assumption_stands_once_with_what_breaks_without_it(quorate: Quorat
     write(Path(), "manifest.toml", model + instances + instances.replace('"a"', '"b"'))
     ran = quorate("report", "mail.py", "--out", "-", "--workers", "1", "--trials", "600")
     assert ran.status == 0
-    assert [one.removesuffix(". See how") for one in rows(ran.out, "assumptions")[:3]] == [
+    told = [one.replace(" the instance", "") for one in rows(ran.out, "assumptions")[:3]]
+    assert [one.removesuffix(". See how") for one in told] == [
         "arrives weak fairness of arrive delivered ✗ In a, the design breaks delivered",
         "twice=false twice: it may come again once ✗ In a with twice=true, the design breaks once",
         "greets weak fairness of wave delivered In a, nothing breaks. In b, nothing breaks.",
@@ -159,7 +160,7 @@ def test_a_spec_without_a_manifest_is_tried_with_its_flaws(quorate: Quorate, loc
     assert ran.status == 0
     first = rows(ran.out, "assumptions")[0]
     assert first.startswith("The mistake steal is not made a client takes the lock while")
-    assert "✗ In clients-3 with this mistake, the design breaks" in first
+    assert "✗ In the instance clients-3 with this mistake, the design breaks" in first
     command = re.search("<code>quorate (check .*?)</code>", ran.out)
     assert quorate(*command[1].split()).status == 1
 
