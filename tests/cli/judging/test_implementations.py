@@ -65,7 +65,7 @@ DIFFERS = "real differs from the spec on"
         (KEEPS, 'expected = "diverges"\nbecause = "it never lets go"', 0, "has only the bugs", ""),
         (ADAPTER, 'expected = "diverges"\nbecause = "it was new"', 1, "is not as", "real conforms"),
         ("import nowhere\n", "", 2, "cannot be judged", "No module named 'nowhere'"),
-        (ADAPTER.replace("def project", "def no_project"), "", 2, "cannot be", "the adapter"),
+        (ADAPTER.replace("def project", "def no_project"), "", 2, "cannot be", "has no project"),
     ],
 )
 def test_code_is_judged(
