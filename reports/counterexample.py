@@ -33,7 +33,7 @@ class Lane:
 
     `parts` is the step at which it diverged. `differences` has the spec's values on the left and
     the code's on the right. `reading` interprets the outcome: diverging from a flawed design is
-    correct.
+    correct. `allowed` is as in `ReplayResult`.
     """
 
     title: str
@@ -44,6 +44,7 @@ class Lane:
     differences: tuple[Difference, ...]
     notes: tuple[str, ...]
     reading: Reading | None = None
+    allowed: bool = False
 
     def mark(self, number: int) -> str:
         """The status of a step in this replay: `same`, `parts`, or `none` if it was not reached."""
@@ -240,4 +241,5 @@ def _lane(title: str, result: ReplayResult, told: Reading | None) -> Lane:
         differences=result.differences,
         notes=result.notes,
         reading=told,
+        allowed=result.allowed,
     )

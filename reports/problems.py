@@ -199,6 +199,9 @@ def _wrong_code(protocol: Protocol, judged: Judged, subject: str) -> Problem:
     case, link = _case_of(protocol, judged), f"{protocol.name}/{judged.instance}"
     if case and _follows(judged):
         told = f"{subject} breaks the promise {promise(protocol, case.judged.violates or '')}"
+        if judged.document.get("fails_without_flaws"):  # the design's own problem says it all
+            name = case.judged.violates or ""
+            return Problem(weight, f"{told}, as does the design.", link, claim=name)
         told += "".join(f": {one.text}" for one in case.flaws)
         return Problem(weight, f"{told}.", link, judged.place, has_run=case.shown is not None)
     why = judged.surprises or [one.text for one in judged.readings] or ["it differs"]

@@ -67,6 +67,9 @@ def of_correct(about: TraceMeta, result: ReplayResult, *, accepted: bool = False
     if reproduced and accepted and not about.flaws:
         told = "reproduced, as it should be: a limit of the protocol, and so of the code"
         return Reading(Mark.GOOD, told)
+    if reproduced and result.allowed:
+        told = f"the code follows the run to where {about.property} fails"
+        return Reading(Mark.BAD, f"{told}, but so does the design without the flaw")
     if reproduced:
         design = "flawed design" if about.flaws else "design"
         told = f"the code has this mistake: it follows the {design} to where {about.property} fails"

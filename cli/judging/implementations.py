@@ -269,7 +269,9 @@ def _replayed(case: CodeCase, model: Model, trace: Path | Document) -> Judged:
     surprises = tuple(dict.fromkeys(_surprises(case, readings, flawed, correct)))
     undecided = [one.text for one in readings if one.mark is Mark.OPEN]
     wrong = any(one.mark is Mark.BAD for one in readings)  # expected or not
-    document["verdict"] = "differs" if correct.allowed else "mistaken" if wrong else "correct"
+    parts = correct.allowed and correct.outcome is not Outcome.REPRODUCED
+    document["fails_without_flaws"] = correct.allowed and not parts
+    document["verdict"] = "differs" if parts else "mistaken" if wrong else "correct"
     if undecided and not surprises and _said(case.entry, case.code) != "inconclusive":
         document |= {"verdict": "inconclusive", "reason": undecided[0]}
     found = _judged(

@@ -20,6 +20,7 @@ from ...language.instance import Instance
 from ...language.runtime.frozen import freeze
 from ...language.values.core import FrozenBag, FrozenMap, Value
 from ...language.values.frozen_dicts import FrozenDict
+from ...language.values.labels import Trap
 from ...traces.adapter import IGNORE
 from ...traces.claims.verification import variables_read
 from ...traces.display.glossary import summary
@@ -29,7 +30,7 @@ from ...traces.scheduling.frames import is_own
 from ...traces.trace import Trace
 from ..catalog.registry import Model
 from ..terminal.outputs import stdout_is_ours
-from .instances import CORRECT, implementation
+from .instances import CORRECT, implementation, without_flaws
 
 _CHANGES = "append|add|pop|remove|discard|clear|update|extend|insert|setdefault"
 _WRITE = r"\.(?:{})\b(?:\[.*\]|\.\w+)*(?:\s*(?:[-+*|&^]?=(?!=)|\.(?:" + _CHANGES + r")\w*\())"
@@ -89,10 +90,26 @@ def cause_of(
     with stdout_is_ours():
         seen = watch(trace, adapter, instance.ir, flaws, cache(lambda f: f in files or is_own(f)))
     steps = [_of_the_code(visits, module.__file__) for visits in seen.visits]
-    line = _suspect(steps[-1], seen) if steps else None
+    at, wrong = len(steps), seen
+    if trace.meta.flaws and not (seen.has_failed or state_differences(seen.expected, seen.shown)):
+        at, wrong = _flawed_step(trace, without_flaws(model, instance)) or (at, wrong)
+    line = _suspect(steps[at - 1], wrong) if 0 < at <= len(steps) else None
     return Cause(
         line and _line(line), tuple(_broken(model, instance, seen)), tuple(map(_entered, steps))
     )
+
+
+def _flawed_step(trace: Trace, correct: Instance) -> tuple[int, Watched] | None:
+    """The first step that differs without the flaws: code that follows the trace errs there."""
+    semantics = correct.evaluator()
+    for at, label in enumerate(trace.labels, start=1):
+        before = trace.states[at - 1]
+        targets = [one.target for one in semantics.taken(before, label)]
+        if trace.states[at] not in targets:
+            right = next((one for one in targets if not isinstance(one, Trap)), before)
+            expected = dict(zip(trace.variables, right, strict=True))
+            return at, Watched(label=label, expected=expected, shown=trace.named(at))
+    return None
 
 
 def _of_the_code(visits: Sequence[Visit], adapter: str | None) -> Sequence[Visit]:

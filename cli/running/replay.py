@@ -146,7 +146,9 @@ def _run(loaded: Loaded, against: str | None) -> ReplayResult:
         if about.property_kind in OF_RUNS and about.flaws and followed:
             result = _gone_on(loaded, adapter, result)
         if about.flaws and result.outcome is Outcome.REPRODUCED:
-            return replace(result, blind=_correct(loaded, partial(_blind, loaded.trace, result)))
+            blind = _correct(loaded, partial(_blind, loaded.trace, result))
+            same = not blind and about.property_kind in _OF_STATES and _allowed(loaded, result.step)
+            return replace(result, blind=blind, allowed=same)
         if about.flaws and result.outcome in PARTED:
             return replace(result, allowed=_allowed(loaded, result.step))
         return result

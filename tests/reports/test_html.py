@@ -176,3 +176,12 @@ def test_no_page_names_the_folders_of_the_machine_for_what_comes_with_quorate(
     page = render(contents(dataclasses.replace(first, cases=(case,))))
     assert f"<small>x.py:{claim.line}<" in page
     assert str(PACKAGE) not in page
+
+
+def test_code_is_not_blamed_for_a_flaw_that_plays_no_part(tmp_path: Path) -> None:
+    spec = edited(LOCK, ("require(self.steal or not any(", "require(True or not any("))
+    steals = ADAPTER.replace('"steal" in flaws', "True")
+    page = render(contents(lock(tmp_path, spec=spec, code=steals)))
+    assert opening(page).startswith("✗ One thing is wrong The design breaks its promise")
+    assert "but so does the design without the flaw" in page
+    assert "the code has this mistake: it follows the flawed" not in page

@@ -96,3 +96,20 @@ def test_a_divergence_has_the_users_line(quorate, tmp_path, change, text, broken
     assert (Path(cause.line.file).name, cause.line.text) == ("office.py", text)
     assert [(one.name, one.assumed) for one in cause.broken] == broken
     assert all(one.text == "No more seats are sold than there are." for one in cause.broken)
+
+
+def test_code_that_follows_a_flawed_design_errs_where_the_flaw_acts(quorate, tmp_path):
+    flawed = edited(
+        SPEC,
+        ("invariant, request", "flaw, invariant, request"),
+        ("    most:", '    closes: bool = flaw("it closes after each sale")\n    most:'),
+        ("self.sold += 1", "self.sold += 1\n            self.open = not self.closes"),
+        ("self.most:", "self.most or not self.open:"),
+    )
+    code = edited(CODE, ("< 1:", "< 1 or not self.open:"), ("pass", "self.open = not self.sold"))
+    write(tmp_path, "office.py", code)
+    against = f"{write(tmp_path, 'adapter.py', ADAPTER)}:Adapter"
+    quorate("check", write(tmp_path, "seats.py", flawed), "--flaw", "closes")
+    loaded = replay.load(next(Path().rglob("*.itf.json")), anywhere=True)
+    cause = cause_of(loaded.model, against, loaded.instance, loaded.trace)
+    assert (len(cause.steps), cause.line.text) == (2, "self.open = not self.sold")
