@@ -17,6 +17,7 @@ from ...language.base.failures import UsageError
 from ...language.base.files import from_here
 from ...language.base.source_maps import original_line
 from ...language.instance import Instance
+from ...language.retries import with_room
 from ...language.runtime.frozen import freeze
 from ...language.values.core import FrozenBag, FrozenMap, Value
 from ...language.values.frozen_dicts import FrozenDict
@@ -92,7 +93,8 @@ def cause_of(
     steps = [_of_the_code(visits, module.__file__) for visits in seen.visits]
     at, wrong = len(steps), seen
     if trace.meta.flaws and not (seen.has_failed or state_differences(seen.expected, seen.shown)):
-        at, wrong = _flawed_step(trace, without_flaws(model, instance)) or (at, wrong)
+        correct = without_flaws(model, instance)
+        at, wrong = with_room(correct, partial(_flawed_step, trace, correct)) or (at, wrong)
     line = _suspect(steps[at - 1], wrong) if 0 < at <= len(steps) else None
     return Cause(
         line and _line(line), tuple(_broken(model, instance, seen)), tuple(map(_entered, steps))
@@ -174,8 +176,8 @@ def _broken(model: Model, instance: Instance, seen: Watched) -> Iterator[Broken]
         with suppress(Exception):
             ours = tuple(seen.expected.values())
             theirs = tuple(_filled(v, seen.shown.get(n, IGNORE)) for n, v in seen.expected.items())
-            holds = partial(semantics.holds, item.name, *[before] * item.kind.of_steps)
-            if holds(ours) and not holds(theirs):
+            steps = [(before, one) if item.kind.of_steps else (one, None) for one in (ours, theirs)]
+            if [semantics.holds(item.name, *one) for one in steps] == [True, False]:
                 read = variables_read(item.name, instance.ir)
                 hidden = (n for n in seen.expected if seen.shown.get(n, IGNORE) is IGNORE)
                 text = summary(model.definition(item.name).__doc__ or "")
