@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from itertools import count, islice
 from typing import Any
 
+from ....language.base.failures import UsageError
 from ....language.declare.processes import ALL_ENDED
 from ....language.instance import Instance
 from ....language.ir.nodes import Kind
@@ -17,12 +18,14 @@ from ....traces.formatting import show
 from ....traces.replaying.compare import differences, state_differences
 from ...histories.deciding import Judge
 from ...histories.history import Operation
-from ...histories.limits import Budget
+from ...histories.limits import Budget, Undecided
 from ...histories.models import NOTHING, Outcome
 from ...histories.specs import SpecModel
 
 REFUSED = object()
 """The result of a step that the code refuses or blocks, or that the spec forbids."""
+_BEYOND = object()
+"""The result of a step that leaves the spec's types, and the state after it: it fits anything."""
 _MOST = 20_000  # states in which processes are followed
 _NEAR = 100
 
@@ -43,7 +46,7 @@ class Oracle(SpecModel):
     def __init__(self, instance: Instance) -> None:
         assert instance.spec is not None
         super().__init__(instance.spec, instance.parameters, instance.flaws)
-        self._strict = True
+        self._strict, self._has_left = True, False
         self._steps: dict[Hashable, list[Outcome]] = {}
         self._successors: dict[Any, list[tuple[str, Any]]] = {}
         self._own = {name for table in instance.processes for name in table.actions}
@@ -51,14 +54,17 @@ class Oracle(SpecModel):
         self._unseen = {*self._own, *timeouts, ALL_ENDED} & set(self.names)
 
     def explains(self, calls: Sequence[Call], *, strict: bool) -> bool:
-        """True if the calls are linearizable."""
+        """True if the calls are linearizable. Raises UsageError if the spec cannot tell."""
         self._strict = strict
         operations = [
             Operation(at, "step", None, one, one.began, one.ended, one.ended, "ok", one)
             for at, one in enumerate(sorted(calls, key=lambda one: one.began))
         ]
         with self._machine.entered():
-            return not Judge(self, Budget()).refute(operations)
+            try:
+                return not Judge(self, Budget()).refute(operations)
+            except Undecided as error:
+                raise UsageError(str(error)) from None
 
     def returns(self, action: str) -> bool:
         """True if an action has a result."""
@@ -70,6 +76,8 @@ class Oracle(SpecModel):
 
     def outcomes(self, state: Any, one: Operation) -> list[Outcome]:
         """The steps of the call's action; or the state itself, if it is as the call saw it."""
+        if state is _BEYOND:
+            return [(_BEYOND, _BEYOND)]
         return [found for start in self._closure(state) for found in self._after(start, one.value)]
 
     def _after(self, state: Any, call: Call) -> list[Outcome]:
@@ -80,9 +88,16 @@ class Oracle(SpecModel):
             arguments = self._machine.arguments(self._rules[label.action])
             bindings = arguments.binding_of([value for _, value in label.parameters])
             rule = self._telling[label.action]
+            self._has_left = False
             found = [one for binding in bindings for one in self._taken(rule, state, binding)]
+            found += [(_BEYOND, _BEYOND)] * self._has_left
             self._steps[key] = found or [(REFUSED, state)]
         return self._steps[key]
+
+    def _is_state(self, target: Any) -> bool:
+        # The code knows no `within`, so steps in another order may go beyond what was checked.
+        self._has_left |= isinstance(target, Trap)
+        return not isinstance(target, Trap)
 
     def _shows(self, state: Any, shown: Named) -> bool:
         machine = self._machine
@@ -92,6 +107,8 @@ class Oracle(SpecModel):
     def fits(self, one: Operation, result: Any) -> bool:
         """True if the code has answered as the spec does."""
         theirs = one.result.result
+        if result is _BEYOND:
+            return True
         if result is REFUSED or theirs is REFUSED:
             return theirs is result or (result is REFUSED and not self._strict)
         if result is NOTHING or theirs == self.answer(result):  # a node may go by its name
