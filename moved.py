@@ -70,7 +70,7 @@ cli.commands.check > cli.catalog.settings cli.running.check cli.running.result_j
 cli.commands.check:Report = cli.running.results:CheckReport
 cli.commands.validate:Report = cli.commands.validate:ValidationReport
 cli.judging > cli.judging.specs
-cli.running.conform > cli.commands.conform
+cli.running.conform > cli.commands.conform cli.running.divergences
 cli.running.conform:Report = cli.running.conform:ConformanceReport
 cli.running.replay > cli.commands.replay
 cli.running.saving > cli.terminal.outputs

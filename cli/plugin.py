@@ -148,14 +148,14 @@ def check_spec(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..., 
 @pytest.fixture
 def check_code(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..., Conformance]:
     """`check_code(SPEC, against=NAME, ...)` fails if the code diverges from the spec on any
-    step.
+    step. A model with one implementation needs no `against`.
     """
     from .testing import conformed
 
     def check(
         spec: type[Spec] | str,
         *,
-        against: str,
+        against: str | None = None,
         instance: str | None = None,
         parameters: Mapping[str, Setting] | None = None,
         flaws: Sequence[str] = (),
@@ -163,7 +163,7 @@ def check_code(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..., 
     ) -> Conformance:
         return conformed(
             _found(request.config, spec) if isinstance(spec, str) else spec,
-            against=_found(request.config, against),
+            against=against and _found(request.config, against),
             instance=instance,
             parameters=parameters or {},
             flaws=flaws,

@@ -26,10 +26,11 @@ from .catalog.layers import counterpart, select
 from .catalog.named_code import replay_command
 from .catalog.registry import find, from_class
 from .catalog.settings import assignments
-from .judging.implementations import differs
 from .judging.specs import Case, judge
 from .running import conform, replay
+from .running.causes import cause_of
 from .running.check import run
+from .running.divergences import cause_lines, differs
 from .running.engines import Limits
 from .running.instances import CORRECT
 from .running.results import CheckReport
@@ -75,7 +76,7 @@ def checked(
 def conformed(
     spec: type[Spec] | str,
     *,
-    against: str,
+    against: str | None,
     instance: str | None,
     parameters: Mapping[str, Setting],
     flaws: Sequence[str],
@@ -89,6 +90,7 @@ def conformed(
     """
     named = find(spec) if isinstance(spec, str) else from_class(spec)
     model, settings = select(named, instance, assignments(parameters), flaws)
+    against = against or named.only_implementation()
     asked = conform.Asked(counterpart(against, named, model), time_limit=time_limit)
     report, _ = conform.run(model, settings, asked, trace_dir, quiet=True)
     if conform.status_of(report.result) is not Status.HOLDS:
@@ -104,8 +106,11 @@ def _parted(report: conform.ConformanceReport) -> Iterator[str]:
     yield f"{report.asked.against} is expected to do what {report.model.name} does"
     if result.groups:
         yield from differs(report)
+        if report.instance is not None:
+            about = report.model, report.asked.against, report.instance
+            yield from cause_lines(cause_of(*about, result.groups[0].trace, report.settings.flaws))
         yield diagram_text(result.groups[0].trace)
-    yield from (f"not all was driven: {reason}" for reason in result.reasons)
+    yield from (f"not all was tried: {reason}" for reason in result.reasons)
     yield f"check again: {report.command}"
     if result.groups and (again := report.replayed(0)) is not None:
         yield f"replay: {again}"

@@ -89,8 +89,17 @@ def _of_code(judged: Judged) -> Iterator[ReportedFinding]:
             reason = f"inconclusive: {judged.document['reason']}"
             yield ReportedFinding(judged, name, reason, judged.place, open=True)
         case Standing.SURPRISING:
-            told = "\n".join(judged.surprises)
+            told = "\n".join([*judged.surprises, *_cause(judged)])
             yield _shown_by(name, ReportedFinding(judged, name, told, judged.place))
+
+
+def _cause(judged: Judged) -> Iterator[str]:
+    """The claims that the code's state breaks, and the line of code."""
+    for name, assumed in judged.breaks.items():
+        hidden = f" (with {', '.join(assumed)} as in the spec)" if assumed else ""
+        yield f"the code violates {name}{hidden}"
+    if judged.place is not None and judged.place.text:
+        yield f"{judged.place.file}:{judged.place.line}: {judged.place.text}"
 
 
 def _surprising(judged: Judged) -> Iterator[ReportedFinding]:
@@ -99,7 +108,7 @@ def _surprising(judged: Judged) -> Iterator[ReportedFinding]:
     unexpected = [v for v in judged.document["violations"] if v["property"] != judged.violates]
     for violation in unexpected:
         name, length = violation["property"], violation["length"]
-        text = violation["message"] + (f" ({counted(length, 'state')})" if length else "")
+        text = violation["message"] + (f" ({counted(length - 1, 'step')})" if length else "")
         text = "\n".join([text, *judged.premises.get(name, ())])
         yield _shown_by(
             name, ReportedFinding(judged, name, f"{text}\n{details}", _place(judged, name))

@@ -32,14 +32,14 @@ def headline(judged: Sequence[Judged]) -> str:
     verb = "is" if len(specs) == 1 and not code else "are"
     told = [f"{good:,} of {counted(len(specs), 'instance')}{also} {verb} as expected"]
     counts = Counter([one.standing for one in specs] + [one.standing for one in code])
-    told += [f"{counts[one]:,} {one.value}" for one in _WRONG if counts[one]]
+    told += [f"{counts[one]:,} {word}" for one, word in _OPEN.items() if counts[one]]
     if silent := sum(one.claims_nothing for one in specs):
         told.append(f"{silent:,} without a property that was judged")
     cached = sum(one.cached for one in specs)
     return ", ".join(told) + (f" ({cached:,} from earlier runs)" if cached else "")
 
 
-_WRONG = (Standing.SURPRISING, Standing.FAILED, Standing.INCONCLUSIVE)
+_OPEN = {Standing.FAILED: "could not be checked", Standing.INCONCLUSIVE: "inconclusive"}
 
 
 def _head(judged: Sequence[Judged]) -> Iterator[str]:

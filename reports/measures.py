@@ -194,6 +194,18 @@ class Measurement:
             for line, at in found.items()
         ]
 
+    @property
+    def answer(self) -> str:
+        """The first figure, at each point."""
+        rows = self.table() or [(a, [b]) for a, b in dependency_rows(self.wholes, self.start_order)]
+        if not rows:
+            return method_text(self.points[0].found) if self.points else self.setting
+        title, texts = rows[0]
+        if not self.swept:
+            return f"{title}: {texts[0]}"
+        ends = [(self.points[at].value, texts[at]) for at in sorted({0, len(texts) - 1})]
+        return f"{title}: " + " to ".join(f"{text} at {self.swept} = {at}" for at, text in ends)
+
     def _curve(self) -> tuple[str, list[tuple[str, str, float, float]], list[tuple[str, float]]]:
         """The headline's title, each point's texts and two heights, and the ticks of the scale."""
         first = next((one.found for one in self.points if one.found.headline), None)

@@ -34,6 +34,10 @@ os.environ.setdefault("QUORATE_CACHE", str(Path(__file__).parent.parent / ".pyte
 # Most checks here are about something else, and would each spend up to a second on it.
 os.environ.setdefault("QUORATE_CONFIRM", "none")
 
+# Output is fitted to the window, and that of the person who runs the tests must not matter.
+for _name in ("COLUMNS", "LINES"):
+    os.environ.pop(_name, None)
+
 # A shell starts background jobs with SIGINT ignored. Commands that tests interrupt would inherit
 # that, and never end.
 if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:

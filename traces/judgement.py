@@ -59,7 +59,7 @@ def of_correct(about: TraceMeta, result: ReplayResult, *, accepted: bool = False
     reproduced = result.outcome is Outcome.REPRODUCED
     if not about.property:
         if reproduced:
-            return Reading(Mark.GOOD, "nothing is wrong here: the code does what the spec does")
+            return Reading(Mark.GOOD, "the code does what the spec does in every step")
         return Reading(Mark.BAD, f"the code differs from the spec {_place(result)}")
     if reproduced and about.flaws and result.blind:
         told = "reproduced, which proves nothing"
@@ -92,7 +92,7 @@ _UNTOLD = (Outcome.INCONCLUSIVE, Outcome.ADAPTER_ERROR, Outcome.DIVERGED_ON_SPEC
 def _untold(result: ReplayResult) -> Reading:
     match result.outcome:
         case Outcome.ADAPTER_ERROR:
-            return Reading(Mark.BAD, f"the adapter failed {_place(result)}: {result.reason}")
+            return Reading(Mark.BAD, f"error at step {result.step}: {result.reason}")
         case Outcome.RAISED:
             return Reading(Mark.BAD, f"the code failed {_place(result)}: {result.reason}")
         case Outcome.DIVERGED_ON_SPEC:

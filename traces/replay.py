@@ -45,6 +45,7 @@ IMPLEMENTATION = "implementation"
 ANYWHERE = "inductive"
 """The kind of property whose traces start in a state that need not be reachable."""
 
+ALL_AGREE = "all steps agree"
 NOTHING_SHOWN = "all steps were taken, but the adapter shows nothing to compare"
 
 PARTED = (Outcome.STATE_MISMATCH, Outcome.STEP_REFUSED, Outcome.UNEXPECTED_EFFECT, Outcome.RAISED)
@@ -110,7 +111,7 @@ class ReplayResult:
     def lines(self) -> tuple[str, ...]:
         """The result as text."""
         place = f"at step {self.step}" + (f", {step_text(self.label)}" if self.label else "")
-        told = [f"{self.outcome.value.replace('_', ' ')} on the {self.on} {place}: {self.reason}"]
+        told = [f"{self.outcome.words} on the {self.on} {place}: {self.reason}"]
         told += self.diff
         if self.why_not is not None:
             told += self.why_not.lines()
@@ -400,7 +401,7 @@ class _Implementation:
             )
             return self._agreed(Outcome.INCONCLUSIVE, last, reason)
         if not about.property:
-            return self._agreed(Outcome.REPRODUCED, last, "all steps agree")
+            return self._agreed(Outcome.REPRODUCED, last, ALL_AGREE)
         if about.property_kind in OF_RUNS:
             return self._for_ever(run, shown, last)
         try:

@@ -79,6 +79,11 @@ class Outcome(Enum):
     ADAPTER_ERROR = "adapter_error"
     DIVERGED_ON_SPEC = "diverged_on_spec"
 
+    @property
+    def words(self) -> str:
+        """The outcome for a person. An error need not be the adapter's, so it blames nobody."""
+        return self.value.removeprefix("adapter_").removesuffix("_on_spec").replace("_", " ")
+
 
 @dataclass(frozen=True)
 class TrapStep:

@@ -219,6 +219,18 @@ class Model:
         """The `module:name` of each implementation's adapter."""
         return {e.name: e.adapter for e in self.nearest.implementations} if self.nearest else {}
 
+    def only_implementation(self) -> str:
+        """The implementation that is meant where none is named. Raises UsageError."""
+        if len(self.adapters) == 1:
+            return next(iter(self.adapters))
+        if self.adapters:
+            names = ", ".join(self.adapters)
+            raise UsageError(f"{self.name} has several implementations, for --against: {names}")
+        raise UsageError(
+            f"{self.name} lists no implementation: name an adapter with --against FILE.py:NAME, "
+            f"or under [[implementations]] in a {MANIFEST}"
+        )
+
     def adapter(self, name: str) -> Adapter:
         """The adapter for an implementation: a name of the manifest, or `module:name`.
 

@@ -17,8 +17,9 @@ from ..catalog.packages import versions
 from ..running.replay import Loaded, load, run
 from ..terminal.options import JsonOption, TracedOption, path_argument, text_option
 from ..terminal.outputs import JsonOutput
-from ..terminal.status import Status, guarded, tell, unread
-from ..terminal.status import say as warn
+from ..terminal.progress import Progress
+from ..terminal.screen import show, verdict
+from ..terminal.status import Status, guarded, say
 from ..terminal.suggest import unknown
 
 _UNDECIDED = (Outcome.ADAPTER_ERROR, Outcome.INCONCLUSIVE, Outcome.RAISED)
@@ -129,30 +130,30 @@ def bisect(
     Raises UsageError.
     """
     output = JsonOutput(json)
-    say = (lambda line: None) if output.on_stdout else _print
     loaded = load(path, model)
     implementation = _implementation(loaded, package)
     known = versions(package)
 
-    def attempt(version: str) -> Tried:
-        tried = _attempt(loaded, f"{implementation}@{version}")
-        say(f"  {version:8} {tried.outcome.value.replace('_', ' ')}{tried.reason}")
-        return tried
+    progress = Progress(quiet=output.on_stdout)
 
-    say(f"{path} on {package}")
+    def attempt(version: str) -> Tried:
+        progress.say(f"trying {package} {version}")
+        return _attempt(loaded, f"{implementation}@{version}")
+
     search = Search(known, attempt)
     try:
-        first_bad, first_good, high = _borders(search, package, good, bad)
+        with progress:
+            first_bad, first_good, high = _borders(search, package, good, bad)
     except KeyboardInterrupt:
-        warn("interrupted: inconclusive")
+        say("interrupted: inconclusive")
         output.write(_document(path, package, search, Status.INCONCLUSIVE, reason=INTERRUPTED))
         return Status.INCONCLUSIVE
-    say(f"first bad:  {first_bad or 'none that was tried'}{_before(search, first_bad)}")
-    if first_bad is not None:
-        say(f"first good: {first_good or f'none up to {high}'}")
-    if not search.monotonic:
-        say("bad and good versions alternate: other ranges may be affected too")
     status = Status.HOLDS if first_bad is not None else _none_bad(search)
+    told = f"{first_bad or 'none that was tried'}{_before(search, first_bad)}"
+    if first_bad is not None:
+        told += f"; first good: {first_good or f'none up to {high}'}"
+    if not output.on_stdout:
+        show([verdict("first bad", status, told), f"{path} on {package}", *_versions(search)])
     output.write(_document(path, package, search, status, first_bad, first_good))
     return status
 
@@ -228,7 +229,7 @@ def _range(search: Search, package: str, good: str | None, bad: str | None) -> t
             raise unknown(f"version of {package}", version, search.versions)
         given.append(search.versions.index(version))
         if search.bad(given[-1]) is not wanted:
-            told = search.tried[given[-1]].outcome.value.replace("_", " ")
+            told = search.tried[given[-1]].outcome.words
             raise UsageError(f"{package} {version} is not {'bad' if wanted else 'good'}: {told}")
     return (min(given), max(given)) if len(given) == 2 else (0, len(search.versions) - 1)
 
@@ -255,6 +256,8 @@ def _attempt(loaded: Loaded, against: str) -> Tried:
     return Tried(result.outcome is Outcome.REPRODUCED, result.outcome, place)
 
 
-def _print(line: str) -> None:
-    with unread():
-        tell(line)
+def _versions(search: Search) -> Iterator[str]:
+    for index, one in sorted(search.tried.items()):
+        yield f"  {search.versions[index]:8} {one.outcome.words}{one.reason}"
+    if not search.monotonic:
+        yield "bad and good versions alternate: other ranges may be affected too"

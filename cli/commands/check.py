@@ -38,7 +38,7 @@ from ..terminal.options import (
     text_option,
 )
 from ..terminal.outputs import JsonOutput, require_trace_dir
-from ..terminal.status import Status, guarded, unread
+from ..terminal.status import Status, guarded
 
 _ENGINE_HELP = (
     "explore: every reachable state. python: the same, under CPython alone. "
@@ -154,8 +154,7 @@ def check(
     if not output.on_stdout:
         from ..running.present import present
 
-        with unread():
-            present(report, sys.stdout)
+        present(report, sys.stdout)
     output.write(document(report))
     say_unsaved(report.unsaved, trace_dir)
     return status_of(report.result)

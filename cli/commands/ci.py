@@ -8,6 +8,7 @@ import sys
 import time
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from typing import IO, Annotated, Any
 
@@ -15,14 +16,16 @@ from rich.text import Text
 
 from ...checkers.processes import Pool
 from ...language.base.failures import UsageError
+from ...language.base.plurals import counted
 from ...reports.annotations import in_github, without_commands, workflow_commands
-from ...reports.findings import ReportedFinding, findings
+from ...reports.findings import findings
 from ...reports.implementations import implementations, instances
 from ...reports.judged import Judged, Standing
 from ...reports.junit import junit
 from ...reports.markdown import headline, markdown
 from ...reports.sarif import sarif
-from ...traces.display.render import console_for, render
+from ...traces.display.diagram import sketch
+from ...traces.display.render import trace_lines
 from ..catalog.configuration import Configuration, changed, manifests_of, read_configuration
 from ..catalog.manifest import Manifest
 from ..judging.implementations import CodeCase, code_cases
@@ -30,6 +33,7 @@ from ..judging.parallel import AnyCase, Budget, judge_all
 from ..judging.specs import Case, cases_of, unreadable
 from ..running.saving import say_unsaved
 from ..running.spreading import pool_for_manifests, require_one_of
+from ..terminal.detail import is_verbose
 from ..terminal.options import (
     CacheOption,
     ClusterOption,
@@ -42,6 +46,8 @@ from ..terminal.options import (
 )
 from ..terminal.outputs import DEFAULT_TRACE_DIR, JsonOutput, Output, require_writable, warned
 from ..terminal.progress import Progress
+from ..terminal.screen import Part as Piece
+from ..terminal.screen import more, show, to_copy, verdict, window
 from ..terminal.status import Status, gravest, guarded, say, unread
 from ..terminal.suggest import brief
 
@@ -53,6 +59,8 @@ STATUS_OF = {
 }
 
 
+_MODELS = 12
+"""Models that are listed although nothing is wrong with them."""
 _COLOURS = {
     Standing.EXPECTED: "green",
     Standing.SURPRISING: "red",
@@ -125,7 +133,7 @@ class Part:
         return cls(int(found[1]), int(found[2]))
 
 
-@guarded(doing="judging instances")
+@guarded(doing="checking instances")
 def command(
     config: ConfigOption = None,
     slow: SlowOption = None,
@@ -183,11 +191,11 @@ def ci(
             began=began,
             cluster=pool,
         )
+    status = gravest([STATUS_OF[one.standing] for one in judged])
     if not writers.on_stdout:
         with unread(), without_commands(sys.stdout):
-            _print(judged, time.perf_counter() - began)
+            show(_parts(judged, status, time.perf_counter() - began))
     _tell_github(judged, sys.stderr if writers.on_stdout else sys.stdout)
-    status = gravest([STATUS_OF[one.standing] for one in judged])
     writers.write(judged, status)
     return status
 
@@ -296,13 +304,44 @@ def _key(case: AnyCase) -> tuple[str, ...]:
     return case.manifest.name, case.entry.name, case.engine, code
 
 
-def _print(judged: Sequence[Judged], seconds: float) -> None:
-    """Print a line per model, the findings and the first counterexample."""
-    console = console_for(sys.stdout)
+def _parts(judged: Sequence[Judged], status: Status, seconds: float) -> Iterator[Piece]:
+    """The verdict, the findings with one counterexample, and a line for each model."""
+    found = sorted(findings(judged), key=lambda one: (one.open, not one.judged.problem))
+    if found:
+        others = f"; and {counted(len(found) - 1, 'more finding')}" * (len(found) > 1)
+        first = found[0].text.partition("\n")[0].removeprefix("inconclusive: ")
+        word = "inconclusive" if found[0].open else "failed"
+        where = found[0].title.removesuffix(f": {found[0].about}" * (found[0].about in first))
+        yield verdict(word, status, f"{where}: {first}{others}")
+        yield f"{headline(judged)}, {seconds:.1f} s"
+    else:
+        yield verdict("passed", status, f"{headline(judged)}, {seconds:.1f} s")
+    yield from _models(judged)
+    drawn = False
+    for finding in found:
+        yield Text(f"\n{finding.title}", style="bold yellow" if finding.open else "bold red")
+        yield from (f"  {line}" for line in finding.text.splitlines())
+        trace = None if drawn else finding.trace()
+        if trace is not None and is_verbose():
+            yield ""
+            yield from trace_lines(trace, window().width)
+        elif trace is not None:
+            yield partial(sketch, trace, fails=True)
+        drawn |= trace is not None
+        if finding.command:
+            yield to_copy("  check again:", finding.command)
+        if finding.path is not None and is_verbose():
+            yield Text(f"  trace:       {finding.path}", no_wrap=True)
+
+
+def _models(judged: Sequence[Judged]) -> Iterator[Text]:
+    """A line for each model; of many, only for those with a finding."""
     models = list(dict.fromkeys(one.model for one in judged))
-    width = max(map(len, models), default=0)
+    wrong = {one.model for one in judged if one.standing is not Standing.EXPECTED}
+    shown = [one for one in models if is_verbose() or len(models) <= _MODELS or one in wrong]
+    width = max(map(len, shown), default=0)
     code = implementations(judged)
-    for model in models:
+    for model in shown:
         own = [one for one in instances(judged) if one.model == model]
         good = sum(one.standing is Standing.EXPECTED for one in own)
         line = Text(f"{model:<{width}}  ")
@@ -310,27 +349,9 @@ def _print(judged: Sequence[Judged], seconds: float) -> None:
         line.append(told, style="green" if good == len(own) else "red")
         for one in (one for one in code if one.model == model):
             line.append(f", {one.name} {one.word}", style=_COLOURS[one.standing])
-        console.print(line)
-    shown = False
-    for finding in findings(judged):
-        console.print(
-            Text(f"\n{finding.title}", style="bold yellow" if finding.open else "bold red")
-        )
-        for line_ in _told(finding):
-            console.print(Text(f"  {line_}"))
-        trace = None if shown else finding.trace()
-        if trace is not None:
-            render(trace, console)
-            shown = True
-    console.print(Text(f"\n{headline(judged)}, {seconds:.1f} s", style="bold"))
-
-
-def _told(finding: ReportedFinding) -> Iterator[str]:
-    yield from finding.text.splitlines()
-    if finding.command:
-        yield f"check again: {finding.command}"
-    if finding.path is not None:
-        yield f"trace:       {finding.path}"
+        yield line
+    if len(shown) < len(models):
+        yield from more(f"all {len(models)} models")
 
 
 def _tell_github(judged: Sequence[Judged], stream: IO[str]) -> None:

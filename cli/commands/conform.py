@@ -12,7 +12,8 @@ from ..catalog.layers import counterpart, select
 from ..catalog.manifest import ImplementationEntry
 from ..catalog.registry import Model, find
 from ..catalog.settings import Settings
-from ..running.conform import Asked, document, present, run, status_of
+from ..running.conform import Asked, document, run, status_of
+from ..running.divergences import present
 from ..running.instances import CORRECT
 from ..running.saving import say_unsaved
 from ..terminal.options import (
@@ -30,20 +31,21 @@ from ..terminal.options import (
     text_option,
 )
 from ..terminal.outputs import JsonOutput, require_trace_dir
-from ..terminal.status import Status, guarded, unread
+from ..terminal.status import Status, guarded
 
+_AGAINST_HELP = f"{AGAINST_HELP} Default: the only one."
 _COVER_HELP = "edges: every transition. actions: every action once. paths: every pair of steps."
 _SCHEDULES_HELP = "Runs with overlapping steps, on the scheduled loop. Default: 1,000."
 
 
-def _on_interrupt(model: str, against: str, cover: str, **options: Any) -> None:
-    interrupted(model, Asked(against, cover), options["json"])
+def _on_interrupt(model: str, against: str | None, cover: str, **options: Any) -> None:
+    interrupted(model, Asked(against or "", cover), options["json"])
 
 
-@guarded(interrupted=_on_interrupt, doing="driving the implementation")
+@guarded(interrupted=_on_interrupt, doing="running the code")
 def command(
     model: ModelArgument,
-    against: Annotated[str, text_option("NAME", AGAINST_HELP)],
+    against: Annotated[str | None, text_option("NAME", _AGAINST_HELP)] = None,
     cover: Annotated[str, text_option("WHAT", _COVER_HELP)] = "edges",
     instance: InstanceOption = None,
     set_: SetOption = None,
@@ -59,6 +61,7 @@ def command(
 ) -> Status:
     """Drive an implementation through a model's state graph and compare states after each step."""
     named = find(model)
+    against = against or named.only_implementation()
     by_itself = not (instance or set_)
     if by_itself and set(flaw or ()) <= set(named.flaws):  # a layer's flaw needs its option on
         instance = small_instance(named, against)
@@ -78,8 +81,7 @@ def conform(
     require_trace_dir(trace_dir)
     report, problem = run(model, settings, asked, trace_dir, quiet=output.on_stdout)
     if not output.on_stdout:
-        with unread():
-            present(report)
+        present(report)
     output.write(document(report))
     say_unsaved(problem, trace_dir, "traces")
     return status_of(report.result)

@@ -3,10 +3,8 @@
 from __future__ import annotations
 
 import json as json_text
-import shutil
-import sys
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Annotated, Any
 
@@ -19,6 +17,9 @@ from ...checkers.histories.limits import Budget
 from ...checkers.histories.models import MODELS, Model
 from ...checkers.result import Verdict
 from ...language.base.failures import UsageError
+from ...language.base.plurals import counted
+from ...traces.display.fitting import Line
+from ..terminal.detail import is_verbose
 from ..terminal.options import (
     FlawOption,
     InstanceOption,
@@ -30,7 +31,8 @@ from ..terminal.options import (
     text_option,
 )
 from ..terminal.outputs import JsonOutput, Output, stdout_is_ours
-from ..terminal.status import Status, gravest, guarded, say, tell, unread
+from ..terminal.screen import more, show, verdict, window
+from ..terminal.status import Status, gravest, guarded, say
 from ..terminal.suggest import unknown
 
 EPILOG = (
@@ -42,9 +44,9 @@ _FILES = "JSON lines, EDN or Jepsen's log; - for stdin."
 _MODEL = f"{', '.join(MODELS)}; or a spec, as path/to/file.py[:Class]."
 _ORDER = "lines or time. Default: time, if every event has one and the lines are not in that order."
 _STATUS = {
-    Verdict.HOLDS: (Status.HOLDS, "green"),
-    Verdict.VIOLATED: (Status.VIOLATED, "red"),
-    Verdict.INCONCLUSIVE: (Status.INCONCLUSIVE, "yellow"),
+    Verdict.HOLDS: Status.HOLDS,
+    Verdict.VIOLATED: Status.VIOLATED,
+    Verdict.INCONCLUSIVE: Status.INCONCLUSIVE,
 }
 
 
@@ -91,6 +93,7 @@ def command(
         chosen = _model(model, _initial(initial), instance, set_, flaw, unlogged)
     quiet, statuses = data.on_stdout or page.on_stdout, list[Status]()
     documents, drawn = list[dict[str, Any]](), list[Any]()
+    told: list[tuple[Status, list[Line]]] = []
     for file in files:
         try:
             found = judge_history(
@@ -107,16 +110,20 @@ def command(
             statuses.append(Status.USAGE)
             documents.append({"file": file, "verdict": "error", "error": str(error)})
             continue
-        statuses.append(_STATUS[found.verdict][0])
+        statuses.append(_STATUS[found.verdict])
         documents.append(found.document())
         if page.wanted:
             from ...reports.histories import drawing
 
             drawn.append(drawing(found))
-        if not quiet:
-            _print(found)
+        told.append((statuses[-1], [_headline(found), *found.lines(window().width)]))
         del found  # before the next file is read
-    _finish(documents, drawn, page, quiet=quiet)
+    if told and not quiet:
+        show(_lines(told, documents, gravest(statuses)))
+    if drawn:
+        from ...reports.histories import render
+
+        page.write_text(render(drawn))
     worst = statuses.index(gravest(statuses))
     data.write({"verdict": documents[worst]["verdict"], "histories": documents})
     return statuses[worst]
@@ -162,21 +169,26 @@ def _model(
     return model_of(spec_model(name, instance, set_, flaws, unlogged or ()), initial)
 
 
-def _print(found: Judgement) -> None:
-    with unread():
-        tell(found.headline, fg=_STATUS[found.verdict][1], bold=True)
-        for line in found.lines(shutil.get_terminal_size().columns if sys.stdout.isatty() else 100):
-            tell(line)
+def _headline(found: Judgement) -> Line:
+    size = counted(len(found.history.operations), "operation")
+    about = f"{found.history.name} ({found.model}, {size}, {found.seconds:.2f} s)"
+    return verdict(found.word, _STATUS[found.verdict], about)
 
 
-def _finish(
-    documents: Sequence[dict[str, Any]], drawn: Sequence[Any], page: Output, *, quiet: bool
-) -> None:
-    if len(documents) > 1 and not quiet:
-        counts = Counter(one["verdict"].replace("error", "not read") for one in documents)
-        with unread():
-            tell(f"\n{', '.join(f'{count:,} {word}' for word, count in sorted(counts.items()))}")
-    if drawn:
-        from ...reports.histories import render
-
-        page.write_text(render(drawn))
+def _lines(
+    told: Sequence[tuple[Status, list[Line]]], documents: Sequence[dict[str, Any]], status: Status
+) -> Iterator[Line]:
+    """One history in full. Of several, the counts, and the first that is wrong in full."""
+    if len(documents) == 1:
+        yield from told[0][1]
+        return
+    counts = Counter(one["verdict"].replace("error", "not read") for one in documents)
+    yield verdict(", ".join(f"{n:,} {word}" for word, n in sorted(counts.items())), status)
+    wrong = next((one for one in told if one[0] is Status.VIOLATED), None)
+    for one in told:
+        if is_verbose() or one is wrong or one[0] is not Status.VIOLATED:
+            yield from one[1]
+        else:
+            yield one[1][0]
+    if sum(one[0] is Status.VIOLATED for one in told) > 1:
+        yield from more("the conflict in each history")

@@ -4,15 +4,14 @@ from __future__ import annotations
 
 import re
 import shlex
-import sys
 from pathlib import Path
 from typing import Annotated
 
-from ...language.base.escaping import plain
 from ...language.base.failures import UsageError
 from ...language.base.plurals import counted
 from ...language.retries import with_room
 from ...traces import itf
+from ...traces.display.fitting import Line
 from ...traces.interchange.reading import read_foreign
 from ...traces.interchange.recognising import broken_earlier, recognised
 from ...traces.trace import OF_RUNS, TraceMeta
@@ -33,7 +32,8 @@ from ..terminal.options import (
     path_option,
 )
 from ..terminal.outputs import DEFAULT_TRACE_DIR, Output, require_writable
-from ..terminal.status import Status, guarded, unread
+from ..terminal.screen import show, to_copy
+from ..terminal.status import Status, guarded
 
 
 @guarded(doing="importing")
@@ -72,15 +72,12 @@ def import_trace(path: Path, model: Model, settings: Settings, out: Path | None)
         return Status.HOLDS if output.write_text(text) else Status.USAGE
     require_writable(target.parent, f"--out {target}", create=True)
     itf.write(trace, target, instance.ir, instance.universe)
-    with unread():
-        claim = f"; {trace.claim}" if trace.claim else ""
-        sys.stdout.write(
-            plain(f"{target}: {counted(len(trace), 'state')} of {model.name}{claim}\n")
-        )
-        if trace.is_lasso and trace.meta.property_kind not in OF_RUNS:
-            told = "refutes no claim of progress under that claim's assumptions"
-            sys.stdout.write(f"the run {trace.ending}, but {told}\n")
-        for name, index in broken_earlier(trace, instance).items():
-            sys.stdout.write(plain(f"{name} is violated at state {index}, before the end\n"))
-        sys.stdout.write(plain(f"replay: {replay_command(target, model.name)}\n"))
+    claim = f"; {trace.claim}" if trace.claim else ""
+    told: list[Line] = [f"{target}: {counted(len(trace.labels), 'step')} of {model.name}{claim}"]
+    if trace.is_lasso and trace.meta.property_kind not in OF_RUNS:
+        refutes = "refutes no claim of progress under that claim's assumptions"
+        told.append(f"the run {trace.ending}, but {refutes}")
+    for name, index in broken_earlier(trace, instance).items():
+        told.append(f"{name} is violated after {counted(index, 'step')}, before the end")
+    show([*told, to_copy("replay:", replay_command(target, model.name))])
     return Status.HOLDS

@@ -4,12 +4,10 @@ from __future__ import annotations
 
 import dataclasses
 import shlex
-import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
 
-from ...language.base.escaping import plain
 from ...language.base.failures import UsageError
 from ...language.base.files import read_text, write_whole
 from ...language.ir.nodes import PropertyKind
@@ -20,9 +18,11 @@ from ..catalog.settings import Settings, instance_options
 from ..running.engines import Limits
 from ..running.instances import build
 from ..running.opinions import require_same
+from ..running.present import parts_of
 from ..running.result_json import document
 from ..running.results import CheckReport, finished, status_of
 from ..running.saving import say_unsaved
+from ..terminal.detail import is_quiet
 from ..terminal.options import (
     InstanceOption,
     JsonOption,
@@ -36,7 +36,8 @@ from ..terminal.options import (
 )
 from ..terminal.outputs import JsonOutput, require_trace_dir, require_writable, warned
 from ..terminal.progress import Progress
-from ..terminal.status import Status, guarded, say, unread
+from ..terminal.screen import Part, show
+from ..terminal.status import Status, guarded, say, tell, unread
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -119,8 +120,10 @@ def infer(
             say(f"error: --out {out}: not written: {error.strerror}")
             out = None  # then they are printed
     if not output.on_stdout:
-        with unread():
-            _present(report, found, out)
+        show(_parts(report, found, out))
+        if found.found.names and out is None and not is_quiet():
+            with unread():  # source, which is neither wrapped nor shortened
+                tell(f"\n{found.found.text}", nl=False)
     lemmas = {"learnt": found.learnt, "lemmas": list(found.found.names), "source": found.found.text}
     output.write({**document(report), **lemmas})
     say_unsaved(report.unsaved, trace_dir)
@@ -193,12 +196,9 @@ def _command(model: Model, settings: Settings, template: Template) -> str:
     return shlex.join(words)
 
 
-def _present(report: CheckReport, found: Inference, out: Path | None) -> None:
-    from ..running.present import present
-
-    present(report, sys.stdout)
+def _parts(report: CheckReport, found: Inference, out: Path | None) -> Iterator[Part]:
+    yield from parts_of(report)
     if found.learnt:
-        sys.stdout.write(f"\nlearnt from {found.learnt}\n")
-    if found.found.names:
-        text = f"\n{found.found.text}" if out is None else f"the invariants are in {out}\n"
-        sys.stdout.write(plain(text))
+        yield f"\nlearnt from {found.learnt}"
+    if found.found.names and out is not None:
+        yield f"the invariants are in {out}"

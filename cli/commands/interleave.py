@@ -6,8 +6,8 @@ import inspect
 import os
 import re
 import shlex
-import shutil
 import sys
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Annotated, Any
 
@@ -18,6 +18,7 @@ from ...checkers.interleaving.result import Saved
 from ...checkers.interleaving.running import Program
 from ...checkers.interleaving.search import TIME_LIMIT
 from ...language.base.failures import UsageError
+from ...traces.display.fitting import Line
 from ..catalog.loading import load_module, member, split
 from ..catalog.packages import installed
 from ..terminal.interrupts import ours
@@ -31,7 +32,8 @@ from ..terminal.options import (
 )
 from ..terminal.outputs import DEFAULT_TRACE_DIR, JsonOutput, require_trace_dir
 from ..terminal.progress import Progress
-from ..terminal.status import Status, guarded, say, tell, unread
+from ..terminal.screen import show, to_copy, verdict, window
+from ..terminal.status import Status, guarded, say
 
 EPILOG = "Exit status: 1 a failure was found, 2 wrong input, 3 none was, or it cannot be scheduled."
 
@@ -83,8 +85,7 @@ def command(
         )
     path = schedule or _save(found, program, trace_dir or DEFAULT_TRACE_DIR)
     if not output.on_stdout:
-        with unread():
-            _print(found, [program, *(f"--with={one}" for one in with_ or ())], path)
+        show(_lines(found, [program, *(f"--with={one}" for one in with_ or ())], path))
     kept = str(path) if path and found.failure else None
     output.write({"program": program, **found.document(), "saved": kept})
     return Status.VIOLATED if found.failure else Status.INCONCLUSIVE
@@ -134,11 +135,11 @@ def _save(found: Interleaving, program: str, folder: Path) -> Path | None:
     return path
 
 
-def _print(found: Interleaving, words: list[str], path: Path | None) -> None:
-    tell(" ".join(words))
-    tell(found.verdict, fg="red" if found.failure else "yellow", bold=True, nl=False)
-    tell(f": {found.reason}")
-    for line in found.lines(shutil.get_terminal_size().columns if sys.stdout.isatty() else 120):
-        tell(line)
+def _lines(found: Interleaving, words: list[str], path: Path | None) -> Iterator[Line]:
+    status = Status.VIOLATED if found.failure else Status.INCONCLUSIVE
+    yield verdict(found.verdict, status, found.reason)
+    yield " ".join(words)
+    yield from found.lines(window().width)
     if found.failure is not None and path is not None:
-        tell(f"again: {shlex.join(['quorate', 'interleave', *words, '--schedule', str(path)])}")
+        again = ["quorate", "interleave", *words, "--schedule", str(path)]
+        yield to_copy("again:", shlex.join(again))

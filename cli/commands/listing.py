@@ -3,19 +3,26 @@
 from __future__ import annotations
 
 import dataclasses
+from collections.abc import Iterator
+from functools import partial
 from typing import Annotated, Any
 
 import typer
+from rich.text import Text
 
 from ...language.base.diagnostics import SpecErrors
 from ...language.base.failures import UsageError
 from ...language.base.plurals import counted
-from ..catalog.manifest import InstanceEntry
+from ...traces.display.fitting import Line, first_that_fits
+from ..catalog.built_in import is_built_in
+from ..catalog.manifest import InstanceEntry, Manifest
 from ..catalog.registry import Model, find, registered
 from ..catalog.settings import assignments, stored
+from ..terminal.detail import is_verbose
 from ..terminal.options import MODEL_HELP, JsonOption
 from ..terminal.outputs import JsonOutput
-from ..terminal.status import Status, guarded, say, tell, unread
+from ..terminal.screen import heading, more, show
+from ..terminal.status import Status, guarded, say
 
 
 @guarded()
@@ -30,7 +37,7 @@ def command(
 
 
 def list_models(*, json: str | None = None) -> Status:
-    """Print a line per model: the project's, then the built-in ones.
+    """Print the models by protocol: the project's, then the built-in ones.
 
     A broken model is reported without hiding the others. Specs are loaded only for JSON output.
     """
@@ -43,8 +50,8 @@ def list_models(*, json: str | None = None) -> Status:
         except (UsageError, SpecErrors) as error:
             problems.append(f"{name}: {error}")
     if not output.on_stdout:
-        with unread():
-            print_models([{"name": name, "title": one.title} for name, one in known.items()])
+        listed = known.items()
+        print_models([{"name": n, "title": m.title, "protocol": _protocol(m)} for n, m in listed])
     output.write({"models": documents})
     for problem in problems:
         say(f"error: {problem}")
@@ -56,8 +63,7 @@ def list_model(name: str, *, json: str | None = None) -> Status:
     output = JsonOutput(json)
     document = describe(find(name))
     if not output.on_stdout:
-        with unread():
-            print_model(document)
+        print_model(document)
     output.write({"models": [document]})
     return Status.HOLDS
 
@@ -99,42 +105,70 @@ def _fairness(model: Model) -> list[dict[str, str]]:
     return [{"name": name, "text": described(as_written(name, one))} for name, (one, _) in found]
 
 
+def _protocol(manifest: Manifest) -> str:
+    """The name of a built-in model's folder; empty for a model of the project."""
+    return manifest.path.parent.name.replace("_", " ") if is_built_in(manifest.path) else ""
+
+
 def print_models(documents: list[dict[str, Any]]) -> None:
-    """A line for each model: its name and its title."""
-    width = max((len(model["name"]) for model in documents), default=0)
-    for model in documents:
-        tell(f"{model['name']:<{width}}  {model['title']}".rstrip())
-    tell("\nquorate list MODEL shows its instances, properties, flaws and implementations")
+    """Print the names of models by protocol; with titles for a project's own, or under `-v`."""
+    show(_models(documents), whole=True)
+
+
+def _models(documents: list[dict[str, Any]]) -> Iterator[Line]:
+    groups: dict[str, list[dict[str, Any]]] = {}
+    for one in sorted(documents, key=lambda one: one.get("protocol", "")):
+        groups.setdefault(one.get("protocol", ""), []).append(one)
+    own = groups.pop("", [])
+    built_in = f"{len(documents) - len(own)} built-in models of {counted(len(groups), 'protocol')}"
+    first = f"{counted(len(own), 'model')} in this project, and " * bool(own)
+    yield Text(first + built_in, style="bold")
+    if own:
+        yield from _table("this project", [(one["name"], one["title"]) for one in own])
+    yield from [""] * (not is_verbose())
+    width = max(map(len, groups), default=0)
+    for protocol, models in groups.items():
+        if is_verbose():
+            yield from _table(protocol, [(one["name"], one["title"]) for one in models])
+        else:
+            names = ", ".join(one["name"] for one in models)
+            yield Text.assemble((protocol.ljust(width), "bold"), f"  {names}")
+    titles = "" if is_verbose() else "-v shows their titles; "
+    yield Text(f"\n{titles}quorate list MODEL describes one", style="dim")
+
+
+def _table(title: str, rows: list[tuple[str, str]]) -> Iterator[Line]:
+    width = max(len(name) for name, _ in rows)
+    yield heading(title)
+    yield from (f"  {name:<{width}}  {text}".rstrip() for name, text in rows)
 
 
 def print_model(model: dict[str, Any]) -> None:
-    """Print a model's description, including the allowed values of its parameters."""
-    _head(model)
-    _section("source", [(model["source"], "")] if model["source"] else [])
-    _section("spec", [(model["spec"], "")])
-    _section("parameters", [(_parameter(p), _range(p)) for p in model["parameters"]])
-    _rest(model)
+    """Print a model's description, or only the names in it where the window is too small."""
+    sections = {
+        "source": [(model["source"], "")] if model["source"] else [],
+        "spec": [(model["spec"], "")],
+        "parameters": [(_parameter(p), _range(p)) for p in model["parameters"]],
+        "properties": [(p["name"], _property(p)) for p in model["properties"]],
+        "fairness": [(f["name"], f["text"]) for f in model["fairness"]],
+        "flaws": [(f["name"], f["text"]) for f in model["flaws"]],
+        "instances": [(i["name"], _instance(i)) for i in model["instances"]],
+        "implementations": [(name, "") for name in model["implementations"]],
+        "logs": [(name, "") for name in model["logs"]],
+    }
+    sections = {title: rows for title, rows in sections.items() if rows}
 
+    def names(most: int | None) -> Iterator[Line]:
+        for title, rows in sections.items():
+            shown = [name for name, _ in rows[:most]]
+            rest = f" and {len(rows) - len(shown)} more" * (len(shown) < len(rows))
+            yield Text.assemble((f"{title:<15}", "bold"), f"  {', '.join(shown)}{rest}")
+        yield from more("all, each with its meaning")
 
-def _head(model: dict[str, Any]) -> None:
-    tell(model["name"], bold=True, nl=False)
-    tell(f"  {model['title']}".rstrip())
-
-
-def _rest(model: dict[str, Any]) -> None:
-    _section("properties", [(p["name"], _property(p)) for p in model["properties"]])
-    _section("fairness", [(f["name"], f["text"]) for f in model["fairness"]])
-    _section("flaws", [(f["name"], f["text"]) for f in model["flaws"]])
-    _section("instances", [(i["name"], _instance(i)) for i in model["instances"]])
-    _section("implementations", [(name, "") for name in model["implementations"]])
-    _section("logs", [(name, "") for name in model["logs"]])
-
-
-def _section(title: str, rows: list[tuple[str, str]]) -> None:
-    width = max((len(name) for name, _ in rows), default=0)
-    for number, (name, text) in enumerate(rows):
-        head = f"  {title:<16}" if number == 0 else " " * 18
-        tell(f"{head}{name:<{width}}  {text}".rstrip())
+    whole = [line for title, rows in sections.items() for line in _table(title, rows)]
+    forms = whole, *map(names, (None, 20, 12, 6, 3))
+    title = Text.assemble((model["name"], "bold"), f"  {model['title']}".rstrip())
+    show([title, partial(first_that_fits, forms)])
 
 
 def _parameter(document: dict[str, Any]) -> str:
@@ -179,6 +213,6 @@ def expectation(entry: InstanceEntry) -> str:
     """Summarise the expected verdict of an instance."""
     if entry.violates is None:
         return "holds"
-    length = f" in {counted(entry.length, 'state')}" if entry.length is not None else ""
-    loop = "" if entry.loop is None else f", for ever from state {entry.loop} on"
-    return f"violates {entry.violates}{length}{loop}"
+    steps = None if entry.length is None else counted(entry.length - 1, "step")
+    loop = "" if entry.loop is None else f", for ever after the first {entry.loop}"
+    return f"violates {entry.violates}" + (f" in {steps}" if steps else "") + loop

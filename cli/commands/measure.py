@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
 import typer
+from rich.text import Text
 
 from ...language.base.failures import UsageError
 from ...reports.measures import Measurement
+from ...traces.display.fitting import Line
 from ..catalog.layers import select
 from ..catalog.manifest import MeasureEntry
 from ..catalog.registry import find
@@ -23,6 +26,7 @@ from ..running.measure import (
     require_no_variation,
     run,
 )
+from ..terminal.detail import is_verbose
 from ..terminal.options import (
     MODEL_HELP,
     FlawOption,
@@ -35,7 +39,8 @@ from ..terminal.options import (
     text_option,
 )
 from ..terminal.outputs import JsonOutput, Output
-from ..terminal.status import Status, guarded, tell, unread
+from ..terminal.screen import heading, more, show, verdict
+from ..terminal.status import Status, guarded
 
 if TYPE_CHECKING:  # it needs SciPy
     from ...checkers.measure.chain import Chain
@@ -91,15 +96,34 @@ def command(
         found = [_without_model(rates, asked)]
     else:
         found = _measurements(model, asked, rates, set_ or [], flaw or [], limits)
-    with unread():
-        for number, one in enumerate([] if output.on_stdout else found):
-            tell("\n" * bool(number) + f"{one.name}\n" * bool(one.name) + "\n".join(one.lines()))
+    refused = any(point.found.refusals for one in found for point in one.points)
+    status = Status.INCONCLUSIVE if refused else Status.HOLDS
+    if not output.on_stdout:
+        show(_lines(found, status))
     every = [document(one) for one in found]
     output.write({"measures": every} if found[0].name else every[0])
     if exporter and not exporter.written:
         raise UsageError(f"--export {export}: no chain was written")
-    refused = any(point.found.refusals for one in found for point in one.points)
-    return Status.INCONCLUSIVE if refused else Status.HOLDS
+    return status
+
+
+def _lines(found: Sequence[Measurement], status: Status) -> Iterator[Line]:
+    """The first answer, or refusal; then each measurement, of several only in brief."""
+    refusals = (text for one in found for point in one.points for text in point.found.refusals)
+    if refusal := next(refusals, ""):
+        yield verdict("inconclusive", status, refusal)
+    else:
+        yield Text(found[0].answer, style="bold")
+    if len(found) > 1 and not is_verbose():
+        yield found[0].setting
+        for one in found:
+            yield heading(one.name)
+            yield from (f"  {line}" for line in (one.answer, *one.remarks()))
+        yield from more("every figure and curve")
+        return
+    for one in found:
+        yield from [heading(one.name)] if one.name else ()
+        yield from one.lines()
 
 
 def _is_question(asked: MeasureEntry) -> bool:

@@ -4,26 +4,27 @@ from __future__ import annotations
 
 import dataclasses
 import os
-import sys
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Annotated, Any
 
-from ...language.base.escaping import plain
 from ...language.base.failures import UsageError
 from ...language.base.files import from_here
 from ...language.base.plurals import counted
+from ...traces.display.fitting import Line
 from ..catalog.manifest import InstanceEntry
 from ..catalog.registry import Model, find, inherited_files
 from ..catalog.settings import settle
 from ..catalog.survivors import Score, reasons, score
 from ..running.instances import build
 from ..running.opinions import require_same
+from ..terminal.detail import is_verbose
 from ..terminal.options import JobsOption, JsonOption, ModelArgument, int_option, text_option
 from ..terminal.outputs import JsonOutput
 from ..terminal.progress import Progress
-from ..terminal.status import Status, guarded, say, unread
+from ..terminal.screen import heading, more, show, verdict
+from ..terminal.status import Status, guarded, say
 
 if TYPE_CHECKING:
     from ...checkers.mutation.judging import Expected, Judged
@@ -62,10 +63,13 @@ def command(
     json: JsonOption = None,
 ) -> Status:
     """Introduce mistakes one at a time and report those that no check detects."""
+    found = find(model)
     if against is None and (most or tests or workers):
-        raise UsageError("--most, --tests and --workers apply to code only: add --against")
+        if len(found.adapters) != 1 or not (most or tests):
+            raise UsageError("--most, --tests and --workers apply to code only: add --against")
+        against = found.only_implementation()
     of_code = None if against is None else OfCode(against, most, tuple(tests or ()), workers)
-    return mutate(find(model), instances=instance or (), of_code=of_code, json=json)
+    return mutate(found, instances=instance or (), of_code=of_code, json=json)
 
 
 def mutate(
@@ -91,9 +95,7 @@ def mutate(
     whole = not (stopped or instances or (of_code and of_code.most))
     result = score(judged, reasons(model, against), whole=whole)
     if not output.on_stdout:
-        with unread():
-            lines = _lines(against or model.name, entries, result)
-            sys.stdout.write(plain("\n".join(lines)) + "\n")
+        show(_lines(against or model.name, entries, result, stopped=stopped))
     output.write(_document(model.name, against, entries, judged, result, interrupted=stopped))
     if stopped:
         say("interrupted: inconclusive")
@@ -204,31 +206,44 @@ def _expected(model: Model, entry: InstanceEntry) -> Expected:
     )
 
 
-def _lines(what: str, entries: Sequence[InstanceEntry], result: Score) -> Iterator[str]:
+def _lines(
+    what: str, entries: Sequence[InstanceEntry], result: Score, *, stopped: bool
+) -> Iterator[Line]:
     made, seen = result.mistakes, len(result.noticed)
-    noticed = counted(made, "mistake is noticed", "mistakes are noticed")
-    yield f"{what}: {seen} of {noticed} ({seen / (made or 1):.0%})"
+    noticed = f"{seen} of {counted(made, 'mistake is noticed', 'mistakes are noticed')}"
+    noticed += f" ({seen / made:.0%})" if made else ""
+    status = Status.VIOLATED if result.left or result.stale else Status.HOLDS
+    survive = counted(len(result.left), "mistake survives", "mistakes survive")
+    stale = counted(len(result.stale), "reason is stale", "reasons are stale")
+    word = survive if result.left else stale if result.stale else "no mistake survives unexplained"
+    if stopped or not made:
+        word, status = "interrupted" if stopped else "nothing to mutate", Status.INCONCLUSIVE
+    yield verdict(word, status, noticed)
     if result.explained:
         yield f"{len(result.explained)} survive for a reason, {len(result.left)} for none"
-    yield f"in {', '.join(entry.name for entry in entries)}"
+    yield f"{what}, in {', '.join(entry.name for entry in entries)}"
+    if result.left:
+        yield heading("survive")
+    for one in result.left:
+        yield from _survivor(one, one.hint)
+    if result.stale:
+        yield heading("stale reasons: these mutants are now detected or no longer exist")
+    for entry in result.stale:
+        yield f"  {entry.within}: {entry.mistake or 'any mistake'}: {entry.text}"
+    yield from _noticed(result) if is_verbose() else more("what notices them, and the reasons")
+
+
+def _noticed(result: Score) -> Iterator[Line]:
     by = Counter(name for one in result.noticed for name in one.noticed)
     if by:
-        yield "\nnoticed by"
+        yield heading("noticed by")
         width = max(map(len, by))
         for name, times in by.most_common():
             yield f"  {name:<{width}}  {times}"
     if result.explained:
-        yield "\nsurvive for a reason"
+        yield heading("survive for a reason")
     for one, reason in result.explained:
         yield from _survivor(one, reason.because)
-    if result.left:
-        yield "\nsurvive"
-    for one in result.left:
-        yield from _survivor(one, one.hint)
-    if result.stale:
-        yield "\nstale reasons: these mutants are now detected or no longer exist"
-    for entry in result.stale:
-        yield f"  {entry.within}: {entry.mistake or 'any mistake'}: {entry.text}"
 
 
 def _survivor(one: Judged, why: str) -> Iterator[str]:

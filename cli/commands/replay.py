@@ -10,19 +10,16 @@ import typer
 
 from ...language.base.diagnostics import SpecErrors
 from ...language.base.failures import UsageError
-from ...language.base.plurals import counted
-from ...traces.display.printing import printed
-from ...traces.formatting import step_text
 from ...traces.judgement import Mark, Reading
 from ...traces.replay import ReplayResult
 from ...traces.trace import Outcome
-from ..catalog.settings import assignments, chosen
 from ..running.instances import CORRECT
-from ..running.replay import Loaded, describe, files_of, load, read, run, status_of
+from ..running.replay import describe, files_of, load, read, run, status_of
+from ..running.replayed import Replayed, Replays
 from ..terminal.options import AGAINST_HELP, JsonOption, TracedOption, path_argument, text_option
 from ..terminal.outputs import JsonOutput
 from ..terminal.stages import shown
-from ..terminal.status import Status, gravest, guarded, say, tell, unread
+from ..terminal.status import Status, gravest, guarded, say
 
 
 def _on_interrupt(
@@ -42,12 +39,13 @@ In both cases: 2 for a wrong command, trace or adapter, 3 inconclusive, 4 intern
 """
 
 _FIXED_HELP = "Fail if the code has a trace's mistake. Flaws stay switched off."
+_AGAINST_HELP = f"{AGAINST_HELP} Default: none, or with --fixed the only one."
 
 
 @guarded(interrupted=_on_interrupt, doing="replaying")
 def command(
     traces: Annotated[list[Path], path_argument("TRACE...", "Traces (*.itf.json) or folders.")],
-    against: Annotated[str | None, text_option("NAME", AGAINST_HELP)] = None,
+    against: Annotated[str | None, text_option("NAME", _AGAINST_HELP)] = None,
     model: TracedOption = None,
     fixed: Annotated[bool, typer.Option("--fixed", help=_FIXED_HELP)] = False,
     json: JsonOption = None,
@@ -65,22 +63,20 @@ def replay_all(
     fixed: bool = False,
 ) -> Status:
     """Replay every trace, even if some are unusable. Return the worst status. Raises UsageError."""
-    if fixed:
-        if against is None:
-            raise UsageError("--fixed judges an implementation: name it with --against")
-        against = f"{against.removesuffix(CORRECT)}{CORRECT}"
     output = JsonOutput(json)
     paths = list(files_of(traces))
     documents: list[dict[str, Any]] = []
     statuses = []
     said: set[str] = set()
+    replays = Replays(len(paths), fixed=fixed)
     for number, path in enumerate(paths):
         if number:
             shown(f"replaying trace {number + 1} of {len(paths)}", read=False)
         try:
             loaded = load(path, model)
-            result = run(loaded, against)
-            told = read(loaded, result, against)
+            code = _corrected(against or loaded.model.only_implementation()) if fixed else against
+            result = run(loaded, code)
+            told = read(loaded, result, code)
         except KeyboardInterrupt:
             say("interrupted: inconclusive")
             documents += _unfinished(paths[number:])
@@ -93,16 +89,22 @@ def replay_all(
             statuses.append(Status.USAGE)
             documents.append({"trace": str(path), "outcome": "error", "reason": str(error)})
             continue
-        if not output.on_stdout:
-            with unread():
-                _print(loaded, result, against, told)
         statuses.append(_status_if_fixed(result, told) if fixed else status_of(result))
+        if not output.on_stdout:
+            replays.add(Replayed(loaded, result, code, told, statuses[-1]))
         about = {"code": None if told is None else told.mark.value}
         about["reading"] = None if told is None else told.text
-        documents.append(describe(loaded, result, against) | about)
+        documents.append(describe(loaded, result, code) | about)
     status = gravest(statuses)
-    output.write(_document(documents, against, status))
+    replays.show(status)
+    output.write(
+        _document(documents, _corrected(against) if fixed and against else against, status)
+    )
     return status
+
+
+def _corrected(against: str) -> str:
+    return f"{against.removesuffix(CORRECT)}{CORRECT}"
 
 
 def interrupted(traces: Iterable[Path], against: str | None, json: str | None) -> None:
@@ -129,32 +131,3 @@ def _status_if_fixed(result: ReplayResult, told: Reading | None) -> Status:
     if told is None or told.mark is Mark.OPEN:  # None: it ended on the spec, before the code ran
         return Status.INCONCLUSIVE
     return Status.HOLDS if told.mark is Mark.GOOD else Status.VIOLATED
-
-
-_COLOURS = {Mark.GOOD: "green", Mark.BAD: "red", Mark.OPEN: "yellow"}
-
-
-def _print(loaded: Loaded, result: ReplayResult, against: str | None, told: Reading | None) -> None:
-    meta = loaded.trace.meta
-    settings = assignments(chosen(loaded.model, meta.parameters))
-    about = " ".join([meta.model, *settings, *(f"+{flaw}" for flaw in meta.flaws)])
-    claim = f": {meta.property} ({meta.property_kind})" if meta.property else ""
-    colour = {Status.HOLDS: "green", Status.INCONCLUSIVE: "yellow"}.get(status_of(result), "red")
-    word = result.outcome.value.replace("_", " ")
-    tell(f"{loaded.path}\n  {about}{claim}, {counted(len(loaded.trace), 'state')}")
-    for step, lines in printed(loaded.trace, loaded.instance).items():
-        for line in lines if step <= result.step + 1 else ():
-            tell(f"  {step:>3} > {line}")
-    for line in result.lifted.lines(loaded.trace) if result.lifted else ():
-        tell(f"  {line}")
-    tell(f"  {word}", fg=colour if told is None else None, bold=True, nl=False)
-    # The recorded outcome applies only to code with the trace's flaws switched on.
-    correct = against is not None and against.endswith(CORRECT)
-    expected = "" if result.as_expected or correct else f" (expected: {result.expected.value})"
-    side = against if against is not None and result.on == "implementation" else result.on
-    place = f" at step {result.step}" + (f", {step_text(result.label)}" if result.label else "")
-    tell(f" on {side}{place}{expected}\n    {result.reason}")
-    for line in (*result.diff, *(result.why_not.lines() if result.why_not else ()), *result.notes):
-        tell(f"    {line}")
-    if told is not None:
-        tell(f"  {told.text}", fg=_COLOURS[told.mark], bold=True)

@@ -10,22 +10,22 @@ import shlex
 import subprocess
 import sys
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Annotated
 
 import typer
+from rich.text import Text
 
 from ...checkers.processes import ProcessDied, apart
 from ...language.base.diagnostics import SpecErrors
-from ...language.base.escaping import plain
 from ...language.base.failures import UsageError
 from ...language.version import VERSION
 from ...reports.changes import Facts, changes, facts_of
 from ...reports.contents import Contents, Protocol
-from ...reports.findings import findings
-from ...reports.judged import Judged, Standing
+from ...reports.judged import Judged
+from ...reports.problems import KNOWN, assurance, problems
 from ..catalog.configuration import Configuration, changed, manifests_of, read_configuration
 from ..catalog.manifest import MANIFEST, Manifest, ManifestError, load
 from ..catalog.registry import find
@@ -48,7 +48,8 @@ from ..terminal.options import (
 )
 from ..terminal.outputs import Output
 from ..terminal.progress import Progress
-from ..terminal.status import Status, gravest, guarded, outcome, quit_with, unread
+from ..terminal.screen import show, verdict
+from ..terminal.status import Status, gravest, guarded, outcome, quit_with
 from .ci import STATUS_OF, judge_cases, judge_implementations
 
 DEFAULT_OUT = Path("quorate-report.html")
@@ -120,13 +121,13 @@ def report(
         found = changes(before, facts_of(protocols))
         contents = replace(contents, since=revision.title, changes=found)
     written = output.write_text(render(contents))
-    stream = sys.stderr if output.on_stdout else sys.stdout
-    with unread():
-        for line in _surprises(protocols):
-            stream.write(plain(f"{line}\n"))
-        if written and not output.on_stdout:
-            stream.write(plain(f"{out}\n"))
     status = gravest([STATUS_OF[protocol.standing] for protocol in protocols])
+    told = [one.text for one in problems(protocols) if one.weight != KNOWN]
+    if not output.on_stdout:
+        first, *others = told or [assurance(protocols)]
+        show([verdict(first, status), *others, *[Text(str(out), no_wrap=True)] * written])
+    elif told:
+        show(told, sys.stderr)
     return Status.USAGE if status is Status.HOLDS and not written else status
 
 
@@ -234,21 +235,6 @@ def _shown(given: tuple[Manifest, Sequence[Judged]], effort: Effort) -> Protocol
         return protocol_of(manifest, judged, effort)
     except (UsageError, SpecErrors) as error:
         return without_more(manifest, judged, str(error))
-
-
-def _surprises(protocols: Sequence[Protocol]) -> Iterator[str]:
-    """Yield a line for each unexpected result."""
-    for protocol in protocols:
-        for case in protocol.cases:
-            one = case.judged
-            if one.standing is Standing.EXPECTED:
-                continue
-            why = one.problem or "; ".join(one.surprises) or one.document["reason"]
-            yield f"{one.standing.value}: {protocol.name}/{one.instance}: {why}"
-        for code in protocol.code:
-            for finding in findings(code.judged):
-                told = finding.text.partition("\n")[0]
-                yield f"{finding.judged.standing.value}: {finding.title}: {told}"
 
 
 if __name__ == "__main__":

@@ -13,7 +13,8 @@ from ...language.base.plurals import counted
 from ..running.serving import needing_the_runtime
 from ..terminal.options import JsonOption, path_option, text_option
 from ..terminal.outputs import JsonOutput
-from ..terminal.status import Status, guarded, tell, unread
+from ..terminal.screen import show, verdict
+from ..terminal.status import Status, guarded
 
 EPILOG = "Exit status: 0 none is left in doubt, 1 logs contradict each other, 3 some are in doubt."
 
@@ -37,14 +38,13 @@ def command(
         found = asyncio.run(resolve(database, data or (), dry_run=dry_run))
     outcomes = [one.outcome for one in found]
     left = outcomes.count(Outcome.IN_DOUBT) + outcomes.count(Outcome.CONTRADICTION)
+    status = Status.INCONCLUSIVE if left else Status.HOLDS
+    status = Status.VIOLATED if Outcome.CONTRADICTION in outcomes else status
     if not output.on_stdout:
-        with unread():
-            for one in found:
-                tell(f"database {one.database}  {one.gid}\n  {one.outcome.value}: {one.reason}")
-            done = f"{len(found) - left} {'can be ' * dry_run}resolved"
-            tell(f"{counted(len(found), 'prepared transaction')}: {done}, {left} left", bold=True)
+        done = f"{len(found) - left} {'can be ' * dry_run}resolved, {left} left"
+        each = [f"database {x.database}  {x.gid}\n  {x.outcome.value}: {x.reason}" for x in found]
+        first = verdict(counted(len(found), "prepared transaction"), status, done)
+        show([first, *each], whole=True)  # a second run could not show the rest
     listed = [asdict(one) | {"outcome": one.outcome.value} for one in found]
     output.write({"dry_run": dry_run, "transactions": listed})
-    if Outcome.CONTRADICTION in outcomes:
-        return Status.VIOLATED
-    return Status.INCONCLUSIVE if left else Status.HOLDS
+    return status

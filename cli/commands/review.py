@@ -3,19 +3,15 @@
 from __future__ import annotations
 
 import dataclasses
-import shutil
-import sys
-import textwrap
 from collections.abc import Iterator
 from typing import Annotated, Any
 
-import typer
-
 from ...checkers.review.result import Finding, Kind, Review, Worth
-from ...language.base.escaping import plain
+from ...traces.display.fitting import Line
 from ..catalog.registry import find
 from ..judging.reviewing import subject_of
 from ..running.opinions import require_same
+from ..terminal.detail import is_verbose
 from ..terminal.options import (
     JsonOption,
     ModelArgument,
@@ -27,12 +23,13 @@ from ..terminal.options import (
 )
 from ..terminal.outputs import JsonOutput
 from ..terminal.progress import Progress
-from ..terminal.status import Status, guarded, say, unread
+from ..terminal.screen import heading, show, verdict
+from ..terminal.status import Status, guarded, say
 
 SECONDS = 45.0
 """The default time limit. With the start of the program, a review ends within a minute."""
 
-_SHOWN = 8
+_SHOWN = 3
 """Lines of each list, without `--verbose`."""
 
 
@@ -53,9 +50,6 @@ def command(
         float | None, seconds_option(f"Stop after this time. Default: {SECONDS:.0f}.")
     ] = None,
     workers: WorkersOption = 1,
-    verbose: Annotated[
-        bool, typer.Option("--verbose", "-v", help="Show all findings, and what tests each claim.")
-    ] = False,
     json: JsonOption = None,
 ) -> Status:
     """Find claims that cannot fail, and parts of a spec that no instance uses."""
@@ -70,8 +64,7 @@ def command(
         seconds = time_limit or SECONDS
         result = review(subject, time_limit=seconds, workers=workers, progress=progress.say)
     if not output.on_stdout:
-        with unread():
-            sys.stdout.write(plain("\n".join(_lines(result, verbose=verbose))) + "\n")
+        show(_lines(result, verbose=is_verbose()))
     output.write(dataclasses.asdict(result))
     if result.interrupted:
         say("interrupted: inconclusive")
@@ -84,21 +77,21 @@ def _status(result: Review) -> Status:
     return Status.INCONCLUSIVE if result.interrupted or result.unknown else Status.HOLDS
 
 
-def _lines(result: Review, *, verbose: bool) -> Iterator[str]:
-    yield from _wrapped(f"{result.model}: {result.summary}", "")
-    yield from _wrapped(result.tally, "")
+def _lines(result: Review, *, verbose: bool) -> Iterator[Line]:
+    yield verdict(result.summary, _status(result))
+    yield f"{result.model}: {result.tally}"
     for kind, findings in result.by_kind.items():
-        yield from ("", kind.heading)
+        yield heading(kind.heading)
         yield from _listed([_told(one) for one in findings], every=verbose or kind.is_empty)
-        yield from _wrapped(kind.advice, "  → ")
+        yield f"  → {kind.advice}"
     if verbose and result.claims(Worth.TESTED):
-        yield from ("", "Claims that can fail")
+        yield heading("Claims that can fail")
         tested = (one for one in result.ratings if one.worth is Worth.TESTED)
         yield from _listed([f"{r.claim} in {r.instance}: by {r.why}" for r in tested], every=True)
     if result.unfinished:
-        yield from ("", "Not finished")
+        yield heading("Not finished")
         yield from _listed(list(result.unfinished), every=verbose)
-        yield from _wrapped("Raise --time-limit, or choose an --instance.", "  → ")
+        yield "  → Raise --time-limit, or choose an --instance."
 
 
 def _told(finding: Finding) -> str:
@@ -107,19 +100,6 @@ def _told(finding: Finding) -> str:
 
 def _listed(texts: list[str], *, every: bool) -> Iterator[str]:
     shown = texts if every or len(texts) <= _SHOWN + 1 else texts[:_SHOWN]
-    for text in shown:
-        yield from _wrapped(text, "  ")
+    yield from (f"  {text}" for text in shown)
     if len(shown) < len(texts):
         yield f"  and {len(texts) - len(shown)} more, which -v shows"
-
-
-def _wrapped(text: str, indent: str) -> list[str]:
-    width = max(shutil.get_terminal_size((100, 24)).columns, 40)
-    return textwrap.wrap(
-        text,
-        width,
-        initial_indent=indent,
-        subsequent_indent="    ",
-        break_long_words=False,
-        break_on_hyphens=False,
-    )

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import shlex
 import time
+from collections.abc import Iterator
 from itertools import count
 from pathlib import Path
 from typing import Annotated, Any
@@ -19,8 +20,10 @@ from ...implementations.stress.workloads import WORKLOADS
 from ...language.base.failures import UsageError
 from ...language.base.plurals import counted
 from ...reports.timeline import page, timeline
+from ...traces.display.fitting import Line
 from ..catalog.targets import faults_named, find_target, with_settings
 from ..terminal import interrupts, stages
+from ..terminal.detail import is_verbose
 from ..terminal.options import (
     FlawOption,
     JsonOption,
@@ -38,7 +41,8 @@ from ..terminal.outputs import (
     require_writable,
     stdout_is_ours,
 )
-from ..terminal.status import Status, guarded, tell, unread
+from ..terminal.screen import more, show, to_copy, verdict, window
+from ..terminal.status import Status, guarded
 
 EPILOG = "Exit status: 1 violated, 2 wrong input, 3 no violation found or nothing shown."
 
@@ -107,8 +111,7 @@ def command(
     title = " ".join([chosen.name, *(set_ or ()), *(f"+{x}" for x in flaw or ()), f"seed={seed}"])
     (report if report.wanted else Output(html, "--html")).write_text(_page(found, chosen, title))
     if not (data.on_stdout or report.on_stdout):
-        with unread():
-            _print(found, chosen, title, where)
+        show(_lines(found, chosen, title, where), whole=True)  # no two runs are alike
     if data.wanted:
         known = {"target": chosen.name, "seed": seed, "nodes": chosen.nodes, "rates": chosen.rates}
         known |= {"report": html, "commands": [shlex.join(one) for one in again.values()]}
@@ -155,49 +158,48 @@ def _page(found: Found, target: Target, title: str) -> str:
     )
 
 
-def _print(found: Found, target: Target, title: str, where: dict[str, str]) -> None:
+def _lines(found: Found, target: Target, title: str, where: dict[str, str]) -> Iterator[Line]:
     first, least = found.first, found.shrunk or found.first
-    tell(title)
-    tell(summary.headline(first), fg="red" if first.violated else "yellow", bold=True)
-    _table([*summary.facts(first, target), *[("note", "interrupted")] * first.interrupted], "  ")
+    status = Status.VIOLATED if first.violated else Status.INCONCLUSIVE
+    yield verdict(summary.headline(first), status)
+    yield title
+    facts = [*summary.facts(first, target), *[("note", "interrupted")] * first.interrupted]
+    facts = [one for one in facts if is_verbose() or one[0] not in target.nodes]
+    width = max(len(label) for label, _ in facts)
+    yield from (f"  {label:<{width}}  {text}" for label, text in facts)
     if first.violated:
-        _print_faults(found)
-        _print_violation(least)
+        yield from _faults(found)
+        yield from _violation(least)
     if least.validated and least.validated.verdict != "valid" and least.validated.command:
         where = {"validate": least.validated.command, **where}
     model = least.judgement is not None and least.judgement.model
     judge = f"quorate histories {shlex.quote(str(least.history))} --model {model}"
-    tell()
-    _table(
-        [(f"{a}:", b) for a, b in {"history": judge if model else least.history, **where}.items()]
-    )
+    where = {"history": judge if model else str(least.history), **where}
+    width = max(map(len, where)) + 2
+    yield ""
+    for label, text in where.items():
+        named = f"{label}:".ljust(width)
+        yield to_copy(named, text) if text.startswith("quorate ") else f"{named} {text}"
+    yield from more("the memory and disk of each node") if first.usage else ()
 
 
-def _table(rows: list[tuple[str, Any]], indent: str = "") -> None:
-    width = max(len(label) for label, _ in rows)
-    for label, text in rows:
-        tell(f"{indent}{label:<{width}}  {text}")
-
-
-def _print_faults(found: Found) -> None:
+def _faults(found: Found) -> Iterator[str]:
     size, runs = len(found.faults), counted(found.runs, "run")
     if not size:
-        tell("\nit needs no fault")
+        yield "\nit needs no fault"
     elif found.minimal:
-        tell(f"\n{counted(size, 'fault')} to show it; in {runs}, it never showed with fewer")
+        yield f"\n{counted(size, 'fault')} to show it; in {runs}, it never showed with fewer"
     else:
-        tell(f"\n{counted(size, 'fault')} to show it; fewer may do")
+        yield f"\n{counted(size, 'fault')} to show it; fewer may do"
     for one in found.faults[-_MOST_FAULTS:]:
         lasts = f", for {one.lasts:.1f} s" if one.nodes and one.lasts else ""
-        tell(f"  {one.number:>3}  {one}{lasts}")
+        yield f"  {one.number:>3}  {one}{lasts}"
 
 
-def _print_violation(outcome: Outcome) -> None:
-    tell()
-    for text in outcome.complaints:
-        tell(f"  {text}")
+def _violation(outcome: Outcome) -> Iterator[str]:
+    yield ""
+    yield from (f"  {text}" for text in outcome.complaints)
     if outcome.judgement is not None and outcome.judgement.conflict:
-        for line in outcome.judgement.lines():
-            tell(line)
+        yield from outcome.judgement.lines(window().width)
     if not outcome.is_wrong:
-        tell((outcome.folder / "events.txt").read_text(encoding="utf-8", errors="replace")[:4000])
+        yield (outcome.folder / "events.txt").read_text(encoding="utf-8", errors="replace")[:4000]

@@ -13,12 +13,15 @@ import typer
 from typer.core import TyperCommand, TyperGroup
 
 from ...language.version import VERSION
+from ..terminal.options import with_detail
 from ..terminal.status import Status, outcome, prepare_process, quit_with, say
 from ..watching.option import with_watch
 
 
 class Command(NamedTuple):
-    """A command. The function `command` of its module declares the options, all but `--watch`."""
+    """A command. The function `command` of its module declares the options, but for those
+    that many share: `--watch`, `-v` and `-q`.
+    """
 
     module: str
     summary: str
@@ -76,6 +79,7 @@ _OPTIONS = {
     "COMMAND --help": "show its options",
     "--completion SHELL": "print Tab completion",
 }
+_WITHOUT_VERDICT = ("init", "serve", "cluster", "explore", "export")
 _HELP = {"help_option_names": ["-h", "--help"]}
 
 
@@ -85,7 +89,8 @@ def load_command(name: str) -> Any:
     single = typer.Typer(add_completion=False, rich_markup_mode=None)
     module = importlib.import_module(f".{COMMANDS[name].module}", __package__)
     epilog = getattr(module, "EPILOG", None)
-    function = with_watch(module.command) if COMMANDS[name].watches else module.command
+    function = module.command if name in _WITHOUT_VERDICT else with_detail(module.command)
+    function = with_watch(function) if COMMANDS[name].watches else function
     single.command(name, epilog=epilog, context_settings=_HELP)(function)
     return typer.main.get_command(single)
 

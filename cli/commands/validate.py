@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Annotated, Any
 
@@ -25,6 +25,7 @@ from ...language.base.failures import UsageError
 from ...language.base.plurals import counted
 from ...language.instance import Instance
 from ...traces.claims.lassos import unjudged
+from ...traces.display.fitting import Line
 from ...traces.log_map import LogMap
 from ...traces.trace import Setting
 from ..catalog.layers import select
@@ -32,6 +33,7 @@ from ..catalog.registry import Model, find
 from ..catalog.settings import Settings, assignments, chosen, stored
 from ..running.instances import build
 from ..running.opinions import require_same
+from ..terminal.detail import is_verbose
 from ..terminal.options import (
     FlawOption,
     InstanceOption,
@@ -43,7 +45,8 @@ from ..terminal.options import (
     text_option,
 )
 from ..terminal.outputs import JsonOutput, stdout_is_ours
-from ..terminal.status import Status, guarded, say, tell, unread
+from ..terminal.screen import heading, more, show, verdict
+from ..terminal.status import Status, guarded, say
 from ..terminal.suggest import unknown
 
 STATES = 3
@@ -59,7 +62,6 @@ _STATUS = {
     Verdict.INVALID: Status.VIOLATED,
     Verdict.INCONCLUSIVE: Status.INCONCLUSIVE,
 }
-_COLOURS = {Verdict.VALID: "green", Verdict.INVALID: "red", Verdict.INCONCLUSIVE: "yellow"}
 
 
 @dataclass(frozen=True)
@@ -146,8 +148,7 @@ def validate_log(
         found = validate(instance, events, log_map, order=options.order, limits=options.limits)
     report = ValidationReport(log, model, instance, found, time.perf_counter() - begin)
     if not output.on_stdout:
-        with unread():
-            _print(report)
+        show(_lines(report))
     output.write(document(report))
     return _STATUS[found.verdict]
 
@@ -220,45 +221,45 @@ def _not_checked(report: ValidationReport) -> list[str]:
     return said + unjudged(report.instance.ir)
 
 
-def _print(report: ValidationReport) -> None:
-    found = report.found
-    settings = assignments(chosen(report.model, report.parameters))
-    flaws = [f"+{flaw}" for flaw in report.instance.flaws]
-    tell(" ".join([report.model.name, *settings, *flaws]))
+def _lines(report: ValidationReport) -> Iterator[Line]:
+    found, stuck = report.found, report.found.stuck
     word = {Verdict.VALID: "valid", Verdict.INVALID: "not valid"}.get(found.verdict)
+    event = stuck and f"{report.log}:{stuck.line}, {stuck.name}"
+    event = event and event + (f" at {stuck.node}" if stuck and stuck.node else "")
+    reason = f"the spec cannot follow {event}" if event else "the log is a run of the spec"
+    reason = reason if word and (event or found.verdict is Verdict.VALID) else found.limit
+    yield verdict(word or "inconclusive", _STATUS[found.verdict], reason or "")
+    settings = assignments(chosen(report.model, report.parameters))
+    yield " ".join([report.model.name, *settings, *(f"+{one}" for one in report.instance.flaws)])
     if found.unlogged:
-        tell(f"unlogged steps are inferred: {', '.join(found.unlogged)}")
-    tell(word or f"inconclusive: {found.limit}", fg=_COLOURS[found.verdict], bold=True)
+        yield f"unlogged steps are inferred: {', '.join(found.unlogged)}"
     rate = found.passed / max(report.seconds, 1e-9)
-    tell(
+    yield (
         f"{found.passed:,} of "
         f"{counted(found.events, 'event is the log of a run', 'events are the log of a run')}"
         f", {report.seconds:.2f} s ({rate:,.0f}/s)"
     )
-    if found.stuck is not None:
-        where = f" at {found.stuck.node}" if found.stuck.node else ""
-        tell(f"\nnext is {report.log}:{found.stuck.line}, {found.stuck.name}{where}")
-        for reason in found.reasons:
-            for line in reason.lines():
-                tell(f"  {line}")
-        _print_states(_states(report), len(found.states))
+    if stuck is not None:
+        yield heading(f"next is {event}")
+        yield from (f"  {line}" for one in found.reasons for line in one.lines())
+        if is_verbose() or not found.states:
+            yield from _possible(_states(report), len(found.states))
     if notes := _not_checked(report):
-        tell("\nnot checked")
-        for note in notes:
-            tell(f"  {note}")
+        yield heading("not checked")
+        yield from (f"  {note}" for note in notes)
+    if stuck is not None and found.states:
+        yield from more("the states that are possible there")
 
 
-def _print_states(states: Sequence[Mapping[str, str]], count: int) -> None:
-    """Print the possible states, shared variables first."""
+def _possible(states: Sequence[Mapping[str, str]], count: int) -> Iterator[Line]:
+    """The possible states, shared variables first."""
     if not states:
-        tell("\nthe spec has no initial state")
+        yield "\nthe spec has no initial state"
         return
-    tell(f"\n{count:,} state{'s are' if count > 1 else ' is'} possible there")
+    yield heading(f"{count:,} state{'s are' if count > 1 else ' is'} possible there")
     width = max(map(len, states[0]), default=0)
     common = [name for name in states[0] if len({state[name] for state in states}) == 1]
-    for name in common:
-        tell(f"  {name:<{width}}  {states[0][name]}")
+    yield from (f"  {name:<{width}}  {states[0][name]}" for name in common)
     for number, state in enumerate(states if len(common) < len(states[0]) else (), 1):
-        tell(f"  state {number}")
-        for name in (one for one in state if one not in common):
-            tell(f"    {name:<{width}}  {state[name]}")
+        yield f"  state {number}"
+        yield from (f"    {name:<{width}}  {state[name]}" for name in state if name not in common)

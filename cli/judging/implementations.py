@@ -18,7 +18,6 @@ from ...language.ir.capacity import RoomLimitError
 from ...reports.judged import Judged, SourceLine, Standing
 from ...traces.adapter import Control
 from ...traces.display.glossary import roles_of
-from ...traces.formatting import step_text
 from ...traces.itf.document import Document
 from ...traces.judgement import Mark, Reading, of_correct, reading
 from ...traces.replay import ReplayResult
@@ -31,6 +30,7 @@ from ..catalog.registry import Model, from_manifest
 from ..catalog.settings import assignments, settle
 from ..running import conform, replay
 from ..running.causes import cause_of
+from ..running.divergences import differs, summary
 from ..running.engines import EXPLORE, Limits
 from ..running.instances import CORRECT
 from ..running.lifts import lift_of
@@ -198,7 +198,7 @@ def _driven(case: CodeCase, model: Model, limits: Limits, trace_dir: Path) -> Ju
     reason = "; ".join(result.reasons or gaps)
     document = {**conform.document(report), "reason": reason}
     if document["verdict"] == "error":
-        return case.failed(result.groups[0].first.reason)
+        return case.failed(summary(report))
     if document["verdict"] == "inconclusive":
         wanted = counted(result.wanted, "step was tried", "steps were tried")
         left = f"{result.covered:,} of {wanted}"
@@ -229,20 +229,6 @@ def _driven(case: CodeCase, model: Model, limits: Limits, trace_dir: Path) -> Ju
     code = raced_lines(group.race, group.trace, model.adapter_module(case.code.name))
     last = next((step[-1] for step in reversed(code) if step), None)
     return replace(found, actions=actions(model), code={case.code.name: code}, place=last)
-
-
-def differs(report: conform.ConformanceReport) -> Iterator[str]:
-    """Describe the divergences from the spec, shortest first."""
-    result = report.result
-    yield conform.difference(report)
-    for number, group in enumerate(result.groups):
-        first = group.first
-        what = first.outcome.value.replace("_", " ") if group.race is None else "a race"
-        where = "the start" if first.label is None else step_text(first.label)
-        yield f"{what} at {where}: {first.reason}"
-        if number == 0:
-            yield from first.diff
-        yield from filter(None, () if group.race is None else group.race.course())
 
 
 # -- tried on the counterexamples of flaws --------------------------------------------------------

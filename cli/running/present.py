@@ -1,87 +1,94 @@
-"""Prints a finished check: verdict, figures, properties, coverage and counterexamples."""
+"""Prints a finished check: verdict, counterexamples, properties, figures and limits."""
 
 from __future__ import annotations
 
+import re
 import shlex
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
+from functools import partial
 from typing import IO
 
-from rich.console import Console
 from rich.text import Text
 
 from ...checkers.growth import keeps_growing
 from ...checkers.memory import size
-from ...checkers.result import CheckResult, Reach, Verdict, Violation, premises
-from ...language.base.escaping import plain
+from ...checkers.result import CheckResult, PropertyVerdict, Reach, Verdict, Violation, premises
 from ...language.base.plurals import counted
+from ...traces.claims.verification import variables_read
+from ...traces.display.diagram import sketch
+from ...traces.display.fitting import Line
 from ...traces.display.printing import printed
-from ...traces.display.render import console_for, render
-from ...traces.trace import Setting
+from ...traces.display.render import trace_lines
+from ...traces.trace import OF_RUNS, Setting, Trace
 from ..catalog.expectations import surprises
 from ..catalog.named_code import replay_command
 from ..catalog.registry import Model
-from ..catalog.settings import Settings, chosen
+from ..catalog.settings import Settings, assignments, chosen
+from ..terminal.detail import is_verbose
 from ..terminal.progress import not_reduced
-from .results import CheckReport, left_out_by_refinements, standing
+from ..terminal.screen import Part, heading, more, show, to_copy, verdict, window
+from ..terminal.status import Status
+from .results import CheckReport, left_out_by_refinements, standing, status_of
 
-_STYLE = {
-    Verdict.HOLDS: "bold green",
-    Verdict.VIOLATED: "bold red",
-    Verdict.INCONCLUSIVE: "bold yellow",
-    Verdict.ERROR: "bold magenta",
-}
 _BOUNDS_PAY = 100_000  # states
 _GOOD = {"holds", "reached"}
+_SHORT_NOTE = 45  # characters
 
 
 def present(report: CheckReport, file: IO[str]) -> None:
     """Print the report. Colours only on a terminal."""
-    console = console_for(file)
+    show(parts_of(report), file)
+
+
+def parts_of(report: CheckReport) -> Iterator[Part]:
+    """The report, for `show`."""
     result = report.result
-    console.print(title(report.model, report.settings, report.parameters))
-    console.print(_verdict(report))
+    failures = *result.violations, *result.unproved
+    yield _verdict(report)
+    for one in () if is_verbose() else failures:
+        yield from _claimed(report, one, named=len(failures) > 1)
+    yield title(report.model, report.settings, report.parameters)
+    yield from _evidence(report, sparse=bool(failures) and not is_verbose())
+    if is_verbose():
+        yield from _everything(report)
+    elif failures:
+        several = sum(one.answer != "proved" for one in result.obligations) > 1
+        yield from _obligations(result, every=False) if several else ()
+        yield from _first_failure(report, failures)
+    else:
+        yield from _brief_verdicts(report)
+
+
+def _evidence(report: CheckReport, *, sparse: bool) -> Iterator[Line]:
+    """The figures, and the doubts. With `sparse`, the doubts alone."""
+    result = report.result
+    is_cut = result.second_opinion is not None and result.second_opinion.obstacle
     for note in standing(result):
-        console.print(Text(plain(note), style="" if note.startswith("confirmed") else "yellow"))
-    for note in left_out_by_refinements(report.model, result):
-        console.print(Text(note, style="yellow"))
-    console.print(Text(figures(result)))
-    for note in _stores(result):
-        console.print(Text(note))
-    for note in result.unreduced:
-        console.print(Text(not_reduced(note), style="yellow"))
+        if is_cut or not (sparse and note.startswith("confirmed")):
+            yield Text(note, style="" if note.startswith("confirmed") else "yellow")
+    if not sparse:
+        yield figures(result, brief=not is_verbose())
+        yield from _savings(result)
+    doubts = [*left_out_by_refinements(report.model, result), *map(not_reduced, result.unreduced)]
     if result.unskipped:
-        console.print(Text(f"partial order reduction not used: {result.unskipped}", style="yellow"))
-    elif result.skipped_steps is not None:
-        steps = counted(sum(result.coverage.values()), "step")
-        saving = f"skipped {result.skipped_steps:,} of {steps} out of the visited states"
-        console.print(Text(f"partial order reduction {saving}"))
+        doubts.append(f"partial order reduction not used: {result.unskipped}")
     if result.growing:
-        console.print(Text(keeps_growing(result.growing, result.growth_limits), style="yellow"))
-    for lines in (_properties(report), _coverage(result), _bounds(result)):
-        for line in lines:
-            console.print(line)
-    for line in _obligations(result):
-        console.print(line)
-    if result.assumptions:
-        console.print(Text("\nassumptions and evidence", style="bold"))
-        for assumption in result.assumptions:
-            console.print(Text(f"  {assumption}"))
-    for violation in (*result.unproved, *result.violations):
-        _counterexample(report, violation, console)
-    if report.not_checked:
-        console.print(Text("\nnot checked", style="bold"))
-        for note in report.not_checked:
-            console.print(Text(f"  {note}"))
+        doubts.append(keeps_growing(result.growing, result.growth_limits))
+    yield from (Text(one, style="yellow") for one in doubts)
+    if result.resumable:
+        yield f"to go on, run this check with --resume {shlex.quote(result.resumable)}"
 
 
-def _stores(result: CheckResult) -> Iterator[str]:
+def _savings(result: CheckResult) -> Iterator[str]:
     if result.disk_bytes:
         yield f"{size(result.disk_bytes)} of states went to disk"
     if result.exchanged_bytes:
         yield f"{size(result.exchanged_bytes)} of states went from one actor to another"
-    if result.resumable:
-        yield f"to go on, run this check with --resume {shlex.quote(result.resumable)}"
+    if result.skipped_steps is not None and not result.unskipped:
+        steps = counted(sum(result.coverage.values()), "step")
+        saving = f"skipped {result.skipped_steps:,} of {steps} out of the visited states"
+        yield f"partial order reduction {saving}"
 
 
 def title(model: Model, settings: Settings, parameters: Mapping[str, Setting]) -> Text:
@@ -99,25 +106,36 @@ def title(model: Model, settings: Settings, parameters: Mapping[str, Setting]) -
 
 
 def _verdict(report: CheckReport) -> Text:
+    """The verdict, with all that it must not be read without."""
     result = report.result
-    text = Text(result.verdict.value, style=_STYLE[result.verdict])
-    match result.verdict:
-        case Verdict.HOLDS if not result.properties:
-            text = Text(result.covered, style=_STYLE[Verdict.INCONCLUSIVE])
-        case Verdict.HOLDS:
-            text.append(f": {result.covered}", style="default not bold")
-        case Verdict.ERROR:
-            text.append(f": {result.reason}", style="not bold")
-        case Verdict.VIOLATED:
-            broken = ", ".join(dict.fromkeys(v.property for v in result.violations))
-            text.append(f": {broken}", style="not bold")
-            if _expected(report):
-                text.append(", as the manifest expects", style="default not bold")
-        case Verdict.INCONCLUSIVE:
-            text.append(f": {result.reason}", style="default not bold")
+    word, status, reason = result.verdict.value, status_of(result), result.reason
+    if result.verdict is Verdict.HOLDS and not result.properties:
+        word, status, reason = result.covered, Status.INCONCLUSIVE, ""
+    elif result.verdict is Verdict.HOLDS:
+        felt = sum(map(bool, result.left_out.values()))
+        reason = result.covered + f", within {counted(felt, 'bound')}" * bool(felt)
+    elif result.verdict is Verdict.VIOLATED:
+        reason = ", ".join(dict.fromkeys(v.property for v in result.violations))
+        if len(result.violations) == 1 and (trace := result.violations[0].trace):
+            reason += f" {when(trace)}"
+        reason += ", as the manifest expects" * _expected(report)
+    text = verdict(word, status, reason)
     for surprise in _surprises(report):
         text.append(f"\nnot as the manifest says: {surprise}", style="bold yellow")
     return text
+
+
+def when(trace: Trace) -> str:
+    """The place at which a counterexample fails, to follow the name of its property."""
+    if trace.stops:
+        return f"by a run that stops {_after(len(trace.labels))}"
+    if trace.is_lasso:
+        return f"by a run that {trace.ending}"
+    return _after(len(trace.labels) + (trace.meta.trap is not None))
+
+
+def _after(steps: int) -> str:
+    return f"after {counted(steps, 'step')}" if steps else "at the start"
 
 
 def _expected(report: CheckReport) -> bool:
@@ -142,16 +160,16 @@ def _surprises(report: CheckReport) -> list[str]:
     return surprises(entry, report.result)
 
 
-def figures(result: CheckResult) -> str:
-    """The figures of a search as one line."""
+def figures(result: CheckResult, *, brief: bool = False) -> str:
+    """The figures of a search as one line; `brief` leaves out the costs of runs and queries."""
     if result.reach is not None:
-        return _drawn(result, result.reach)
+        return _drawn(result, result.reach, brief=brief)
     if result.events is not None:
         rate = result.events / result.seconds if result.seconds > 0 else 0
         told = f"{counted(result.events, 'event')}, {result.seconds:.2f} s ({rate:,.0f}/s)"
         return f"{told}, {size(result.peak_memory_bytes)}"
     if result.distinct_states is None or result.generated_states is None:
-        return _queried(result)
+        return _queried(result, brief=brief)
     rate = result.distinct_states / result.seconds if result.seconds > 0 else 0
     return (
         f"{counted(result.distinct_states, 'distinct state')}, "
@@ -160,7 +178,7 @@ def figures(result: CheckResult) -> str:
     )
 
 
-def _drawn(result: CheckResult, reach: Reach) -> str:
+def _drawn(result: CheckResult, reach: Reach, *, brief: bool) -> str:
     """The figures of an engine that takes random runs."""
     rate = reach.steps / result.seconds if result.seconds > 0 else 0
     taken = reach.branches - len(reach.missed)
@@ -168,17 +186,16 @@ def _drawn(result: CheckResult, reach: Reach) -> str:
         f"{counted(reach.runs, 'run')}, {counted(reach.steps, 'step')}, "
         f"{counted(reach.states, 'abstract state')}, "
         f"{taken} of {counted(reach.branches, 'branch', 'branches')}, "
-        f"{result.seconds:.2f} s ({rate:,.0f}/s), "
-        f"{size(result.peak_memory_bytes)}"
-    )
+        f"{result.seconds:.2f} s"
+    ) + f" ({rate:,.0f}/s), {size(result.peak_memory_bytes)}" * (not brief)
 
 
-def _queried(result: CheckResult) -> str:
+def _queried(result: CheckResult, *, brief: bool) -> str:
     """The figures of an engine that asks a solver."""
     told = [f"{counted(len(result.queries), 'query', 'queries')}", f"{result.seconds:.2f} s"]
     if result.depth:
         told.insert(0, f"depth {result.depth}")
-    if result.queries:
+    if result.queries and not brief:
         asked = sum(query.seconds for query in result.queries)
         slowest = max(result.queries, key=lambda query: query.seconds)
         told[-1] += f" ({asked:.2f} s in the solver"
@@ -186,19 +203,100 @@ def _queried(result: CheckResult) -> str:
     return ", ".join([*told, size(result.peak_memory_bytes)])
 
 
+def _claimed(report: CheckReport, violation: Violation, *, named: bool) -> Iterator[Line]:
+    """The author's words for a violated property, and the reason if its name is not enough."""
+    info = report.model.properties.get(violation.property)
+    if info is not None and info.text:
+        yield f"  {violation.property}: {info.text}" if named else f"  {info.text}"
+    is_plain = violation.trace is not None and violation.kind in ("always", "step", *OF_RUNS)
+    if not is_plain and violation.message not in report.result.reason:
+        yield Text(f"  {violation.message}", style="red")
+
+
+def _first_failure(report: CheckReport, failures: tuple[Violation, ...]) -> Iterator[Part]:
+    """The first counterexample, and the commands that replay all."""
+    result = report.result
+    first = next((one for one in failures if one.trace is not None), None)
+    if first is not None and (trace := first.trace) is not None:
+        yield heading(f"{first.property}, {when(trace)}") if len(failures) > 1 else ""
+        if trace.meta.parameters != report.parameters:  # the prover tries other sizes
+            yield f"with {', '.join(assignments(trace.meta.parameters))}"
+        read = variables_read(first.property, report.instance.ir)
+        focus = read or (trace.variables if first.kind == "deadlock" else ())
+        focus = () if first.kind == "inductive" else focus  # its first state is shown in full
+        yield partial(sketch, trace, focus=focus, printed=_printed(report, trace))
+        yield from [trace.meta.note] * (trace.meta.note not in first.message)
+        yield from (f"assumes: {one}" for one in result.assumed.get(first.property, ()))
+    yield ""
+    for violation in failures:
+        yield from _replay(report, violation, "replay:")
+    yield from more("every change of state, the figures, and what was not checked")
+
+
+def _brief_verdicts(report: CheckReport) -> Iterator[Part]:
+    """The properties by verdict, with assumptions, warnings and limits."""
+    result = report.result
+    rows = {
+        one.value: ", ".join(name for name, found in result.properties.items() if found is one)
+        for one in PropertyVerdict
+    }
+    assumed = dict.fromkeys(text for texts in result.assumed.values() for text in texts)
+    rows["assumes"] = "; ".join(assumed)
+    unknown = [name for name in result.assumed if name not in result.fair_runs]
+    rows["not known"] = ", ".join(unknown) + ": if a run satisfies the assumptions" * bool(unknown)
+    rows["evidence"] = "\n".join(result.assumptions)
+    rows["warning"] = "\n".join(_warnings(result))
+    notes = (one for one in report.not_checked if not one.startswith("actions never taken"))
+    rows["not checked"] = "; ".join(dict.fromkeys(map(_brief, notes)))
+    rows = {name: text for name, text in rows.items() if text}
+    width = max(map(len, rows), default=0)
+    yield ""
+    for name, text in rows.items():
+        style = (
+            "green" if name in _GOOD else "bold" if name in ("assumes", "evidence") else "yellow"
+        )
+        for number, line in enumerate(text.split("\n")):
+            yield Text.assemble((("" if number else name).ljust(width), style), "  ", line)
+    yield from _obligations(result, every=False)
+    if (result.distinct_states or 0) >= _BOUNDS_PAY:
+        yield from _bounds(result)
+    yield from more("each property, the steps taken, and these limits in full")
+
+
+def _brief(note: str) -> str:
+    """A note on what was not checked, without its details if they are long."""
+    return note if len(note) <= _SHORT_NOTE else re.split(r": | than ", note)[0]
+
+
+def _everything(report: CheckReport) -> Iterator[Line]:
+    result = report.result
+    yield from _properties(report)
+    yield from _coverage(result)
+    yield from _bounds(result)
+    yield from _obligations(result, every=True)
+    if result.assumptions:
+        yield heading("assumptions and evidence")
+        yield from (f"  {one}" for one in result.assumptions)
+    for violation in (*result.unproved, *result.violations):
+        yield from _counterexample(report, violation)
+    if report.not_checked:
+        yield heading("not checked")
+        yield from (f"  {note}" for note in report.not_checked)
+
+
 def _properties(report: CheckReport) -> Iterator[Text]:
     found = report.result.properties
-    lengths = dict(report.result.witnesses)
-    lengths |= {v.property: len(v.trace) for v in report.result.violations if v.trace}
+    places = {name: _after(length - 1) for name, length in report.result.witnesses.items()}
+    places |= {v.property: when(v.trace) for v in report.result.violations if v.trace}
     width = max((len(name) for name in found), default=0)
     if found:
-        yield Text("\nproperties", style="bold")
-    for name, verdict in found.items():
+        yield heading("properties")
+    for name, answer in found.items():
         info = report.model.properties.get(name)
         line = Text(f"  {name:<{width}}  ")
-        line.append(verdict.value, style="green" if verdict.value in _GOOD else "red")
-        if name in lengths:
-            line.append(f" in {counted(lengths[name], 'state')}")
+        line.append(answer.value, style="green" if answer.value in _GOOD else "red")
+        if name in places:
+            line.append(f" {places[name]}")
         if info is not None and info.text:
             line.append(f"  {info.text}", style="dim")
         yield line
@@ -207,12 +305,13 @@ def _properties(report: CheckReport) -> Iterator[Text]:
                 yield Text(f"    {text}")
 
 
-def _obligations(result: CheckResult) -> Iterator[Text]:
-    """List the conjuncts of a proof, with the actions that fail to preserve each."""
-    if not result.obligations:
+def _obligations(result: CheckResult, *, every: bool) -> Iterator[Text]:
+    """List the conjuncts of a proof, or the unproved ones, with the actions that break each."""
+    listed = [one for one in result.obligations if every or one.answer != "proved"]
+    if not listed:
         return
-    yield Text("\nconjuncts", style="bold")
-    conjuncts = dict.fromkeys((one.property, one.conjunct, one.place) for one in result.obligations)
+    yield heading("conjuncts")
+    conjuncts = dict.fromkeys((one.property, one.conjunct, one.place) for one in listed)
     width = max(len(name) for name, _, _ in conjuncts)
     for key in conjuncts:
         of_it = [o for o in result.obligations if (o.property, o.conjunct, o.place) == key]
@@ -244,43 +343,42 @@ def _bounds(result: CheckResult) -> Iterator[Text]:
 def _coverage(result: CheckResult) -> Iterator[Text]:
     if not result.coverage:
         return
-    heading = "steps enabled in the visited states" if result.skipped_steps else "steps taken"
-    yield Text(f"\n{heading}", style="bold")
+    yield heading("steps enabled in the visited states" if result.skipped_steps else "steps taken")
     width = max(len(name) for name in result.coverage)
     digits = max(len(f"{times:,}") for times in result.coverage.values())
     for name, times in result.coverage.items():
         yield Text(f"  {name:<{width}}  {times:>{digits},}")
-    idle = result.never_taken()
-    if idle and not result.skipped_steps:
-        actions = idle[0] if len(idle) == 1 else f"{len(idle)} actions"
-        yield Text(f"  warning: {actions} never taken", style="yellow")
-    for warning in result.reach.warnings if result.reach is not None else ():
-        yield Text(f"  warning: {warning}", style="yellow")
+    yield from (Text(f"  warning: {one}", style="yellow") for one in _warnings(result))
 
 
-def _counterexample(report: CheckReport, violation: Violation, console: Console) -> None:
-    console.print()
-    if violation.trace is None:
-        console.print(Text(f"{violation.property}: {violation.message}", style="bold red"))
+def _warnings(result: CheckResult) -> Iterator[str]:
+    if (idle := result.never_taken()) and not result.skipped_steps:
+        yield f"never taken: {', '.join(idle)}"
+    yield from result.reach.warnings if result.reach is not None else ()
+
+
+def _counterexample(report: CheckReport, violation: Violation) -> Iterator[Line]:
+    trace = violation.trace
+    if trace is None:
+        yield Text(f"\n{violation.property}: {violation.message}", style="bold red")
         return
+    yield ""
+    yield from trace_lines(trace, window().width, printed=_printed(report, trace))
+    if not trace.claim:
+        yield Text(f"\n{violation.message}", style="bold red")
+    yield ""
+    yield to_copy("check again:", report.command)
+    if violation.property in report.saved:
+        yield Text(f"trace:       {report.saved[violation.property]}", no_wrap=True)
+    yield from _replay(report, violation, "replay:     ")
+
+
+def _printed(report: CheckReport, trace: Trace) -> dict[int, list[str]]:
     # States of an implementation may be none of the spec's.
-    own = report.limits.against is None
-    render(
-        violation.trace, console, printed=printed(violation.trace, report.instance) if own else None
-    )
-    if not violation.trace.claim:
-        console.print(Text(f"\n{violation.message}", style="bold red"))
-    for line in _next(report, violation):
-        console.print(Text(line))
+    return printed(trace, report.instance) if report.limits.against is None else {}
 
 
-def _next(report: CheckReport, violation: Violation) -> Iterable[str]:
-    """Yield the path of a counterexample and the commands that reproduce it."""
-    path = report.saved.get(violation.property)
-    yield f"\ncheck again: {report.command}"
-    if path is None:
-        return
-    yield f"trace:       {path}"
-    known = report.model.adapters
-    name = report.limits.against or next(iter(known), None)
-    yield f"replay:      {replay_command(path, report.model.name, name)}"
+def _replay(report: CheckReport, violation: Violation, label: str) -> Iterator[Text]:
+    if (path := report.saved.get(violation.property)) is not None:
+        name = report.limits.against or next(iter(report.model.adapters), None)
+        yield to_copy(label, replay_command(path, report.model.name, name))

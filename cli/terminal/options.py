@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import functools
+import inspect
 import math
 import re
 from collections.abc import Callable
@@ -10,6 +12,7 @@ from typing import Annotated, Any
 
 import typer
 
+from .detail import Detail, detailed
 from .suggest import brief
 
 
@@ -101,6 +104,36 @@ def parse_confirm(text: str) -> float:
         return _seconds(text)
     except typer.BadParameter as error:
         raise typer.BadParameter(f"{error.message}, `all` or `none`") from None
+
+
+def with_switches(
+    command: Callable[..., None], run: Callable[..., None], **switches: Any
+) -> Callable[..., None]:
+    """Make `run` the function of a command that has these switches after its own options."""
+    own, kind = inspect.signature(command, eval_str=True), inspect.Parameter.KEYWORD_ONLY
+    added = (
+        inspect.Parameter(name, kind, default=False, annotation=Annotated[bool, option])
+        for name, option in switches.items()
+    )
+    signature = own.replace(parameters=[*own.parameters.values(), *added])
+    run = functools.wraps(command)(run)
+    run.__annotations__ = {name: one.annotation for name, one in signature.parameters.items()}
+    run.__dict__["__signature__"] = signature
+    return run
+
+
+def with_detail(command: Callable[..., None]) -> Callable[..., None]:
+    """Add `-v` and `-q` to a command, which finds them in `detail.py`."""
+
+    def run(*, verbose: bool, quiet: bool, **given: Any) -> None:
+        if verbose and quiet:
+            raise typer.BadParameter("-q and -v exclude each other")
+        with detailed(Detail.FULL if verbose else Detail.QUIET if quiet else Detail.BRIEF):
+            command(**given)
+
+    more = typer.Option("--verbose", "-v", help="Print everything, not only what fits the window.")
+    less = typer.Option("--quiet", "-q", help="Print one line: the verdict.")
+    return with_switches(command, run, verbose=more, quiet=less)
 
 
 MODEL_HELP = "A name from `quorate list`, path/to/file.py[:Class] or package.module:Class."

@@ -18,6 +18,7 @@ from ...language.base.escaping import plain
 from ...language.base.failures import UsageError
 from ...language.base.files import write_whole
 from .interrupts import answered
+from .stages import erase
 from .status import result_is_in, say, unread
 
 DEFAULT_TRACE_DIR = Path("quorate-traces")
@@ -70,6 +71,7 @@ class Output:
         """Write the text. On failure, report the error and return False."""
         answered()
         if self.on_stdout:
+            erase()
             with unread():
                 sys.stdout.write(plain(text) if sys.stdout.isatty() else text)
         elif self._path is not None:

@@ -16,7 +16,8 @@ from ...checkers.growth import keeps_growing
 from ...checkers.memory import machine_memory, size
 from ...language.base.escaping import plain
 from ...language.base.files import from_here
-from .stages import shown, speaks
+from .detail import is_quiet
+from .stages import erase, shown, speaks
 
 if TYPE_CHECKING:
     from ...checkers.explorer.bfs.search import Progress as Figures
@@ -32,11 +33,11 @@ _LOG = logging.getLogger("quorate")
 
 
 class Progress:
-    """Shows figures on stderr; `quiet` shows none outside a terminal."""
+    """Shows figures on stderr; `quiet` shows none outside a terminal, and `-q` none at all."""
 
     def __init__(self, *, quiet: bool = False) -> None:
         self._terminal = sys.stderr.isatty()
-        self._silent = quiet and not self._terminal
+        self._silent = is_quiet() or (quiet and not self._terminal)
         self._said = time.perf_counter()
         self._width = 0
         self._noted = False
@@ -92,6 +93,7 @@ class Progress:
                 shown(text, read=True)
 
     def _clear(self) -> None:
+        erase()
         if self._width:
             sys.stderr.write("\r" + " " * self._width + "\r")
             sys.stderr.flush()
@@ -124,6 +126,7 @@ class Progress:
     def _write(self, text: str) -> None:
         if self._terminal:
             text = text[: shutil.get_terminal_size().columns - 1]  # a wrapped line stays behind
+            erase()
             sys.stderr.write("\r" + text.ljust(self._width))
             sys.stderr.flush()
             self._width = len(text)

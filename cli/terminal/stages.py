@@ -9,6 +9,7 @@ from __future__ import annotations
 import _thread
 import contextlib
 import os
+import shutil
 import signal
 import sys
 import time
@@ -33,7 +34,7 @@ class _Stage:
 
 _stages: list[_Stage] = []  # nested, outermost first
 _shown = _began = 0.0
-_speaks = False
+_speaks = _on_screen = False
 
 
 def begin(stage: str, since: float | None = None) -> None:
@@ -62,6 +63,15 @@ def end() -> None:
     """Stop reporting stages."""
     global _speaks
     _speaks = False
+    erase()
+
+
+def erase() -> None:
+    """Take the last stage off a terminal, before something else is written there."""
+    global _on_screen
+    if _on_screen:
+        _on_screen = False
+        _put("\r\x1b[K")
 
 
 @contextlib.contextmanager
@@ -108,9 +118,23 @@ def _current(now: float) -> _Stage | None:
 
 
 def _write(text: str) -> None:
+    global _on_screen
     with contextlib.suppress(OSError, ValueError):  # stderr may be closed
-        above = "\r\x1b[K" if sys.stderr.isatty() else ""  # figures that are overwritten
-        os.write(sys.stderr.fileno(), f"{above}{text}\n".encode())
+        if sys.stderr.isatty():
+            _on_screen = True  # until it is overwritten, so that a result begins with its verdict
+            _put(f"\r\x1b[K{text[: shutil.get_terminal_size().columns - 1]}\r")
+        else:
+            _put(f"{text}\n")
 
 
-os.register_at_fork(after_in_child=end)
+def _put(text: str) -> None:
+    with contextlib.suppress(OSError, ValueError):
+        os.write(sys.stderr.fileno(), text.encode())
+
+
+def _forked() -> None:
+    global _speaks, _on_screen
+    _speaks = _on_screen = False
+
+
+os.register_at_fork(after_in_child=_forked)

@@ -18,8 +18,9 @@ from ...language.base.diagnostics import SpecErrors
 from ...language.base.escaping import plain
 from ...language.base.failures import UsageError
 from ...language.ir.capacity import LimitError, OutOfRoom
+from .detail import is_quiet
 from .interrupts import answered, began, ours, release
-from .stages import begin, end, seen
+from .stages import begin, end, erase, seen
 
 P = ParamSpec("P")
 
@@ -45,6 +46,7 @@ _FULL = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.EIO, errno.EROFS)
 
 def say(text: str) -> None:
     """Print a message on stderr."""
+    erase()
     with contextlib.suppress(OSError):  # the exit status still reports the outcome
         sys.stderr.write(plain(text.rstrip("\n")) + "\n")
 
@@ -55,6 +57,7 @@ def tell(
     """Print part of the result on stdout, in colour on a terminal."""
     import typer
 
+    erase()
     typer.secho(plain(text), fg=fg, bold=bold, nl=nl)
     if sys.stdout.isatty():
         seen()
@@ -129,13 +132,14 @@ def guarded(
     """Decorate a command so that it always exits with a `Status`.
 
     `interrupted` receives the command's arguments if an interrupt leaves no result. `doing` is the
-    progress text; it is suppressed if a result goes to stdout and stderr is not a terminal.
+    progress text; `-q` suppresses it, as does a result on stdout where stderr is not a terminal.
     """
 
     def guard(command: Callable[P, Status]) -> Callable[P, None]:
         @functools.wraps(command)
         def run(*args: P.args, **kwargs: P.kwargs) -> None:
-            if doing and ours() and (sys.stderr.isatty() or "-" not in kwargs.values()):
+            wanted = sys.stderr.isatty() or "-" not in kwargs.values()
+            if doing and ours() and wanted and not is_quiet():
                 begin(doing, began())
 
             def heard() -> Status:

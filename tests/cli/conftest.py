@@ -57,6 +57,7 @@ def quorate(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Quorate:
     here.mkdir()
     write(tmp_path, "pyproject.toml", "")  # what a test writes is code of one project
     monkeypatch.chdir(here)
+    monkeypatch.setenv("COLUMNS", "1000")  # tests of wording do not depend on where lines break
     monkeypatch.setattr(progress, "_PLAIN_EVERY", math.inf)  # a slow machine says no more
     monkeypatch.setattr(progress, "_LONG", math.inf)
 

@@ -51,13 +51,13 @@ def test_every_edge_is_driven_as_the_page_says(quorate: Quorate) -> None:
     assert (ran.status, without_times(ran.out)) == (0, without_times(output))
     beyond = quorate("conform", *words.split(), "--beyond")
     assert beyond.status == 1
-    assert "a step that the spec does not allow at write()" in beyond.out
+    assert "the spec does not allow write() here" in beyond.out
 
 
 def test_a_server_in_a_process_of_its_own_is_waited_for(quorate: Quorate) -> None:
     ran = quorate("conform", *TURNS)
     assert ran.status == 0, ran.out
-    assert "30 of 30 edges driven" in ran.out
+    assert "30 of the spec's 30 transitions" in ran.out
 
 
 def test_without_quiet_it_is_asked_too_early(quorate: Quorate) -> None:
@@ -91,7 +91,7 @@ def test_the_example_is_simulated(quorate: Quorate) -> None:
     assert quorate(*correct, "--max-depth", "50").status == 3  # nothing found
     found = quorate(*flawed)
     assert found.status == 1
-    assert "4 states; safe_is_on_disk is violated" in found.out
+    assert "violated: safe_is_on_disk after 3 steps" in found.out
     done = subprocess.run([sys.executable, name], capture_output=True, text=True, check=True)
     assert "write()" in done.stdout
 

@@ -29,7 +29,7 @@ def test_a_flaw_is_found_and_replayed(
     (trace,) = tmp_path.glob("*.itf.json")
     assert "two-phase-commit           rms-3                  288 states" in shown
     assert "0 not as expected" in shown
-    assert "violated: ElectionSafety, as the manifest expects" in shown
+    assert "violated: ElectionSafety after 6 steps, as the manifest expects" in shown
     assert "reproduced on raft at step 6" in shown
     assert "state mismatch on raft/correct at step 2" in shown
     assert f"replay {trace} --against raft" in shown

@@ -14,6 +14,7 @@ from quorate.cli import testing  # noqa: F401 - else the inner run imports it, a
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.documents import ROOT, block
 from quorate.tests.cli.specs import write
+from quorate.tests.docs.test_pages import same
 
 pytest_plugins = "pytester"
 
@@ -41,7 +42,7 @@ def test_the_output_in_the_document(project: Quorate) -> None:
     words, output = block("output", "ci", CI)
     ran = project(words, "--no-cache")
     assert ran.status == 0
-    assert ran.out.startswith(output.rstrip("\n"))
+    assert same(output, ran.out)
 
 
 def strings(item: Any) -> Iterator[str]:

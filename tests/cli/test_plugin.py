@@ -124,10 +124,8 @@ def test_code_does_what_its_spec_does(project: pytest.Pytester) -> None:
     result.stdout.fnmatch_lines(
         [
             "specs/wrong.py:Adapter is expected to do what specs/lock.py:Lock does",
-            "specs/wrong.py:Adapter differs from the spec on * steps",
-            "state mismatch at release(client1): the states differ in holds*client1*",
-            "- False",
-            "+ True",
+            "specs/wrong.py:Adapter differs from the spec at step 2, release(client1)",
+            "holds*client1*  is True in the code, but False in the spec",
             "  1 *take(client1)",
             "  2 *release(client1)",
             "check again: quorate conform specs/lock.py:Lock *--against specs/wrong.py:Adapter",

@@ -17,6 +17,7 @@ def without_measurements(text: str) -> str:
 
 def test_the_spec_and_its_counterexample(quorate: Quorate, monkeypatch) -> None:
     monkeypatch.delenv("QUORATE_CONFIRM")
+    monkeypatch.delenv("COLUMNS")
     name, spec = block("spec")
     write(Path(), name, spec)
     words, output = block("output")
@@ -37,16 +38,16 @@ def test_the_adapter_and_the_manifest(quorate: Quorate) -> None:
     assert quorate("check", *block("output")[0].split()).status == 1
     words, output = block("output of replay")
     ran = quorate("replay", *words.split())
-    assert (ran.status, ran.out) == (1, output)
+    assert (ran.status, ran.out.partition("\n\n")[0] + "\n") == (1, output)
     flawed = quorate("replay", *words.removesuffix("/correct").split())
     assert (flawed.status, flawed.err) == (0, "")
     assert "reproduced on my_adapter.py:Adapter" in flawed.out
 
     write(Path(), *block("file", "manifest.toml"))
     ran = quorate("check", "lease.py:Lease", "--instance", "impatient")
-    assert "violated: exclusive, as the manifest expects" in ran.out
+    assert "violated: exclusive after 3 steps, as the manifest expects" in ran.out
     assert quorate("check", "lease.py:Lease").status == 0
-    assert quorate("check", "lease").out.startswith("lease clients=3  (instance three-clients)\n")
+    assert "\nlease clients=3  (instance three-clients)\n" in quorate("check", "lease").out
     assert quorate("check", "lease", "--flaw", "impatient").status == 1
     (trace,) = Path("quorate-traces").glob("lease.Lease.impatient.*.itf.json")
     assert quorate("replay", trace, "--against", "lock-server").status == 0

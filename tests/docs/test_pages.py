@@ -8,6 +8,7 @@ differ from run to run are not compared, and a command that does not end with st
 from __future__ import annotations
 
 import io
+import linecache
 import re
 import runpy
 import shlex
@@ -43,6 +44,7 @@ def write(name: str, text: str) -> None:
     place = Path(name)
     place.parent.mkdir(parents=True, exist_ok=True)
     place.write_text(text, encoding="utf-8")
+    linecache.clearcache()
     for module in [name for name, one in sys.modules.items() if _stands_here(one)]:
         del sys.modules[module]
 
@@ -97,6 +99,7 @@ def run(command: str, quorate: Quorate) -> tuple[int, str]:
 )
 def test_a_page_is_true(page: str, before: str | None, quorate: Quorate, monkeypatch) -> None:
     monkeypatch.delenv("QUORATE_CONFIRM")
+    monkeypatch.delenv("COLUMNS")
     monkeypatch.setattr(running, "SCHEDULES", by_depth(40, running.SCHEDULES))
     for name, text in files(before) if before else ():
         write(name, text)

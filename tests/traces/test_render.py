@@ -50,10 +50,10 @@ def test_a_step_shows_what_it_changed_down_to_keys_and_elements() -> None:
     text = render_text(disagreement())
     assert lines_of_step(text, 1) == [
         "phase[rm1]  WORKING → PREPARED",
-        "messages    + Prepared(rm=rm1)",
+        "messages    gains Prepared(rm=rm1)",
     ]
     assert lines_of_step(text, 2) == ["votes[rm1]  None → True"]
-    assert "7 states; agree is violated in the last state" in text
+    assert "6 steps; agree is violated in the last state" in text
 
 
 def test_full_shows_the_unchanged_too() -> None:
@@ -84,7 +84,7 @@ def test_a_trace_of_another_tool_is_shown() -> None:
 def test_elements_that_come_and_go_have_a_line_each() -> None:
     states = [{"x": {"#set": ["a", "b"]}}, {"x": {"#set": ["b", "c", "d"]}}]
     loose = as_trace(parse_document(json.dumps({"vars": ["x"], "states": states}), "t"))
-    assert lines_of_step(render_text(loose), 1) == ["x  - a", "+ c", "+ d"]
+    assert lines_of_step(render_text(loose), 1) == ["x  loses a", "gains c", "gains d"]
 
 
 # -- control codes ---------------------------------------------------------------------------------
@@ -272,7 +272,7 @@ def test_escaped_text_is_the_text(text: str) -> None:
 
 
 def test_a_loop_is_told() -> None:
-    assert "back to state 1" in render_text(replace(disagreement(), loop=1))
+    assert "back to step 2" in render_text(replace(disagreement(), loop=1))
 
 
 # -- long traces, and strings that are no processes ------------------------------------------------
@@ -287,9 +287,11 @@ def appending(steps: int, loop: int | None = None) -> Trace:
 
 
 def test_a_long_list_shows_only_what_changed() -> None:
-    assert lines_of_step(render_text(appending(12)), 12) == ["log[11]  + 11"]
+    assert lines_of_step(render_text(appending(12)), 12) == ["log[11]  = 11 (new)"]
     states = ((tuple(range(12)),), (tuple(range(1, 12)),))
-    assert lines_of_step(render_text(replace(appending(1), states=states)), 1) == ["log[0]  - 0"]
+    assert lines_of_step(render_text(replace(appending(1), states=states)), 1) == [
+        "log[0]  removed (was 0)"
+    ]
 
 
 def test_the_middle_of_a_long_trace_is_left_out() -> None:

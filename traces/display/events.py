@@ -43,13 +43,16 @@ def events(labels: Iterable[Label], participants: Participants | None = None) ->
     return [(participants and participants(label)) or derive(label, names) for label in labels]
 
 
-def events_of(trace: Trace, participants: Participants | None = None) -> list[Event]:
-    """The events of a trace, with its failing step.
+def events_of(
+    trace: Trace, participants: Participants | None = None, *, forbidden: bool = False
+) -> list[Event]:
+    """The events of a trace, with its failing step and, if asked for, its `forbidden` one.
 
     A message that does not name its sender comes from the process whose step sent it. The
     trace's roles take the place of the system.
     """
     labels = [*trace.labels, *([] if trace.meta.trap is None else [trace.meta.trap.label])]
+    labels += [trace.meta.forbidden] if forbidden and trace.meta.forbidden else []
     roles = trace.meta.roles
     numbered = roles.get(NUMBERED, "")
     found = events(labels if participants else (_named(x, numbered) for x in labels), participants)

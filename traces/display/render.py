@@ -3,10 +3,7 @@
 from __future__ import annotations
 
 import os
-import re
-from collections.abc import Callable, Iterator, Mapping
-from io import StringIO
-from itertools import pairwise
+from collections.abc import Iterable, Iterator, Mapping
 from typing import IO
 
 from rich.console import Console, ConsoleOptions, RenderableType
@@ -16,17 +13,18 @@ from rich.text import Text
 from ...language.base.escaping import plain
 from ...language.base.plurals import counted
 from ...language.ir.nodes import Kind
-from ...language.values.tuples import Row
 from ..formatting import move_text, show, show_briefly, step_text
-from ..replaying.compare import Difference, state_differences
 from ..trace import Trace
-from .events import Event, Participants, events_of, lanes
+from .changes import BAD, FAINT, OLD, STEP, change_texts, changes_of
+from .diagram import Diagram, failure, for_ever, left_out, usual_gaps
+from .events import Participants
 
-OLD, NEW, STEP, FAINT, BAD = "red", "green", "bold cyan", "dim", "bold red"
+__all__ = [
+    *("BAD", "FAINT", "MOST_STEPS", "NEW", "OLD", "STEP"),
+    *("console_for", "diagram_text", "print_lines", "render", "render_text", "trace_lines"),
+]
 
-MOST_STEPS = 200
-"""Steps that are all printed. Of a longer trace, the start, the end and the loop's start are."""
-_AROUND = 25  # steps
+_UNLIMITED = 1000  # columns
 
 
 class _Console(Console):
@@ -69,33 +67,45 @@ def render(
 
     `printed` has the spec's own output by step.
     """
+    lines = trace_lines(trace, participants=participants, full=full, printed=printed)
+    print_lines(lines, console)
+
+
+def trace_lines(
+    trace: Trace,
+    width: int = _UNLIMITED,
+    *,
+    participants: Participants | None = None,
+    full: bool = False,
+    printed: Mapping[int, list[str]] | None = None,
+) -> Iterator[Text]:
+    """The lines that `render` prints, with a diagram of at most this width."""
+    yield from _header(trace)
+    yield from _steps(trace, full, printed or {})
+    yield from _diagram(trace, width, participants, full)
+
+
+def print_lines(lines: Iterable[Text], console: Console) -> None:
+    """Print lines as they are, or in ASCII where the console is not Unicode."""
     unicode = (console.encoding or "").lower().startswith("utf")
-    for line in (
-        *_header(trace),
-        *_steps(trace, full, printed or {}),
-        *_diagram(trace, participants, full),
-    ):
-        if not unicode:
-            line = _ascii(line)
-        console.print(line, soft_wrap=True)
+    for line in lines:
+        console.print(line if unicode else _ascii(line), soft_wrap=True)
 
 
 def render_text(
     trace: Trace, *, participants: Participants | None = None, full: bool = False
 ) -> str:
     """The trace as plain text."""
-    return _text(lambda console: render(trace, console, participants=participants, full=full))
+    return _text(trace_lines(trace, participants=participants, full=full))
 
 
 def diagram_text(trace: Trace) -> str:
     """Draw a trace as a plain-text sequence diagram."""
-    return _text(lambda console: console.print(*_diagram(trace, None, False), sep="\n"))
+    return _text(_diagram(trace, _UNLIMITED, None, False))
 
 
-def _text(draw: Callable[[Console], None]) -> str:
-    out = StringIO()
-    draw(_Console(file=out, color_system=None, force_terminal=False, markup=False, width=1000))
-    return "".join(line.rstrip() + "\n" for line in out.getvalue().splitlines())
+def _text(lines: Iterable[Text]) -> str:
+    return "".join(plain(one).rstrip() + "\n" for line in lines for one in line.plain.split("\n"))
 
 
 def _header(trace: Trace) -> Iterator[Text]:
@@ -109,16 +119,13 @@ def _header(trace: Trace) -> Iterator[Text]:
     if meta.flaws:
         title.append(f" with flaw {', '.join(meta.flaws)}", style=OLD)
     yield title
-    length = "1 state" if len(trace) == 1 else f"{counted(len(trace), 'state')}"
+    length = counted(len(trace.labels), "step")
     if trace.claim:
         yield Text(f"{length}; {trace.claim}", style=BAD)
     else:
         yield Text(length)
     if meta.note:
         yield Text(meta.note)
-
-
-# -- steps ----------------------------------------------------------------------------------------
 
 
 def _steps(trace: Trace, full: bool, printed: Mapping[int, list[str]]) -> Iterator[Text]:
@@ -132,11 +139,11 @@ def _steps(trace: Trace, full: bool, printed: Mapping[int, list[str]]) -> Iterat
     width = max((len(name) for name in trace.variables), default=0)
     for name, value in trace.named(0).items():
         yield Text(f"  {name:<{width}}  {show(value)}")
-    gaps = {} if full else _gaps(trace)
+    gaps = {} if full else usual_gaps(trace)
     skipped = {step for gap in gaps.values() for step in gap}
     for index, label in enumerate(trace.labels, start=1):
         if index in gaps:
-            yield _left_out(gaps[index], f"; the trace file has them. After step {index}:")
+            yield left_out(gaps[index], f"; the trace file has them. After step {index}:")
             for name, value in trace.named(index).items():
                 yield Text(f"       {name:<{width}}  {show_briefly(value)}")
         if index in skipped:
@@ -147,38 +154,12 @@ def _steps(trace: Trace, full: bool, printed: Mapping[int, list[str]]) -> Iterat
         yield from _move(trace, index)
         yield from output(index)
         yield from _changes(trace, index, full)
-    if trace.meta.trap is not None:
-        step = step_text(trace.meta.trap.label)
-        yield Text.assemble((f"{len(trace):>3}  ", FAINT), (step, BAD))
+    if ended := failure(trace):
+        yield Text.assemble((f"{len(trace):>3}  ", FAINT), (step_text(ended[0]), BAD))
         yield from _move(trace, len(trace))
         yield from output(len(trace))
-        yield Text(f"     {trace.meta.trap.trap.message}", style=BAD)
-    if trace.meta.forbidden is not None:
-        step = step_text(trace.meta.forbidden)
-        yield Text.assemble((f"{len(trace):>3}  ", FAINT), (step, BAD))
-        yield Text("     the spec does not allow this step here", style=BAD)
-    yield from _for_ever(trace)
-
-
-def _gaps(trace: Trace) -> dict[int, range]:
-    """The runs of steps that are left out, each by its last step."""
-    steps = len(trace.labels)
-    if steps <= MOST_STEPS:
-        return {}
-    marks = sorted({0, trace.loop or 0, steps})
-    between = (range(one + _AROUND + 1, other - _AROUND + 1) for one, other in pairwise(marks))
-    return {gap[-1]: gap for gap in between if len(gap) > _AROUND}
-
-
-def _left_out(gap: range, more: str = "") -> Text:
-    return Text(f"...  {counted(len(gap), 'step')} left out{more}", style=FAINT)
-
-
-def _for_ever(trace: Trace) -> Iterator[Text]:
-    if trace.stops:
-        yield Text("     nothing more happens, for ever", style=BAD)
-    elif trace.loop is not None:
-        yield Text(f"     back to state {trace.loop}, and around again for ever", style=BAD)
+        yield Text(f"     {ended[1]}", style=BAD)
+    yield from for_ever(trace)
 
 
 def _kind(kind: Kind) -> Text:
@@ -192,17 +173,12 @@ def _move(trace: Trace, index: int) -> Iterator[Text]:
 
 def _changes(trace: Trace, index: int, full: bool) -> Iterator[Text]:
     before, after = trace.named(index - 1), trace.named(index)
-    found = state_differences(before, after)
-    move = trace.move(index)
-    if move is not None:  # The line about the move has told its own counter and locals.
-        key = move.arguments[0] if len(move.arguments) == 1 else Row(move.arguments)
-        entry = f"[{show(key)}]" if move.arguments else ""
-        own = "|".join(re.escape(name + entry) for name in move.process.variables)
-        found = tuple(one for one in found if not re.match(rf"({own})(?!\w)", one.field))
+    found = changes_of(trace, index)
     width = max((len(one.field) for one in found), default=0)
     for one in found:
-        yield _change(one, width)
-    if not found and move is None:
+        for position, text in enumerate(change_texts(one)):
+            yield Text(f"       {'' if position else one.field:<{width}}  ") + text
+    if not found and trace.move(index) is None:
         yield Text("       nothing changed", style=FAINT)
     if full:
         for name, value in after.items():
@@ -210,73 +186,15 @@ def _changes(trace: Trace, index: int, full: bool) -> Iterator[Text]:
                 yield Text(f"       {name} = {show(value)}", style=FAINT)
 
 
-def _change(found: Difference, width: int) -> Text:
-    line = Text(f"       {found.field:<{width}}  ")
-    if not found.elements and found.left and found.right:
-        line.append(found.left[0], style=OLD)
-        line.append(" → ")
-        line.append(found.right[0], style=NEW)
-        return line
-    parts = [(f"- {one}", OLD) for one in found.left] + [(f"+ {one}", NEW) for one in found.right]
-    for position, (text, style) in enumerate(parts):
-        line.append("\n" + " " * (width + 9) if position else "")
-        line.append(text, style=style)
-    return line
+def _diagram(
+    trace: Trace, width: int, participants: Participants | None, full: bool
+) -> Iterator[Text]:
+    if trace.labels or failure(trace):
+        gaps = {} if full else usual_gaps(trace)
+        yield Text("")
+        yield from Diagram(trace, width, participants).lines(gaps, lambda _: [])
 
 
-# -- the diagram ----------------------------------------------------------------------------------
-
-
-def _diagram(trace: Trace, participants: Participants | None, full: bool) -> Iterator[Text]:
-    found = events_of(trace, participants)
-    if not found:
-        return
-    gaps = {} if full else _gaps(trace)
-    skipped = {step for gap in gaps.values() for step in gap}
-    names = lanes(found)
-    width = max(8, *(len(name) + 2 for name in names))
-    yield Text("")
-    yield Text("     " + "".join(name.center(width) for name in names).rstrip(), style="bold")
-    down: set[str] = set()
-    for number, event in enumerate(found, start=1):
-        failing = bool(trace.claim) and number == len(found) and trace.loop is None
-        style = BAD if failing or trace.repeats(number) else ""
-        if number - 1 == trace.loop:
-            yield Text(f"     {'= the loop ='.center(width * len(names), '=')}", style=BAD)
-        if number in gaps:
-            yield _left_out(gaps[number])
-        elif number not in skipped:
-            row = _row(event, names, width, down)
-            yield Text.assemble((f"{number:>3}  ", FAINT), (row, style), "  ", (event.text, style))
-        if event.kind is Kind.CRASH:
-            down.add(event.target)
-        elif event.kind is Kind.RESTART:
-            down.discard(event.target)
-    yield from _for_ever(trace)
-
-
-def _row(event: Event, names: list[str], width: int, down: set[str]) -> str:
-    """One line of the life lines, with the mark of an event or the arrow of a message."""
-    cells = [" "] * (width * len(names))
-    centre = {name: position * width + (width - 1) // 2 for position, name in enumerate(names)}
-    for name, column in centre.items():
-        cells[column] = "┆" if name in down else "│"
-    target = centre[event.target]
-    if event.source is None:
-        cells[target] = _MARKS.get(event.kind, "●")
-        return "".join(cells)
-    source = centre[event.source]
-    for column in range(min(source, target) + 1, max(source, target)):
-        cells[column] = "─"
-    if event.kind is Kind.DROP:
-        cells[(source + target) // 2] = "✗"
-        return "".join(cells)
-    cells[source] = "├" if source < target else "┤"
-    cells[target] = "▶" if source < target else "◀"
-    return "".join(cells)
-
-
-_MARKS = {Kind.CRASH: "✗", Kind.RESTART: "○", Kind.TIMEOUT: "◷"}
 _ASCII = str.maketrans(
     {
         **dict.fromkeys("│├┤", "|"),
@@ -289,6 +207,10 @@ _ASCII = str.maketrans(
         "◷": "t",
         "✗": "x",
         "→": "->",
+        "…": "~",
+        "┄": ".",
+        "↯": "!",
+        "×": "x",
     }
 )
 

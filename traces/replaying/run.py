@@ -51,6 +51,8 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
+_APPLY = "apply "
+STATES_DIFFER, STILL_RUNNING = "the states differ in ", "; still running: "
 UNAIMED = Kind.DELIVER, Kind.TIMEOUT
 """Kinds of step that may trigger another step of the same kind, because several actions share one
 timer or message. All other steps must happen exactly as labelled.
@@ -267,7 +269,7 @@ class Run:
             return
         session, text = self._given(), step_text(label)
         self.background.enter()
-        self._work(f"apply {text}", lambda: session.apply(label, dict(before), dict(after)))
+        self._work(_APPLY + text, lambda: session.apply(label, dict(before), dict(after)))
         self._settle(text)
 
     def finish(self, last: Named, seconds: float, *, passive: bool) -> None:
@@ -504,7 +506,7 @@ class Run:
     def still_running(self) -> str:
         """An addition to a reason, if there is pending work."""
         pending = listed(self.background.pending())
-        return f"; still running: {pending}" if pending else ""
+        return f"{STILL_RUNNING}{pending}" if pending else ""
 
     def _compare(self, expected: Named, effects: Callable[[], tuple[str, ...]]) -> Named:
         """Return the state, which agrees. Else, see if it was only read too early."""
@@ -533,7 +535,7 @@ class Run:
             raise Stopped(Outcome.UNEXPECTED_EFFECT, reason, found)
         if found:
             fields = ", ".join(one.field for one in found)
-            raise Stopped(Outcome.STATE_MISMATCH, f"the states differ in {fields}", found)
+            raise Stopped(Outcome.STATE_MISMATCH, f"{STATES_DIFFER}{fields}", found)
         return shown
 
 
@@ -597,6 +599,8 @@ def _stopped(what: str, error: BaseException) -> Stopped:
             return Stopped(Outcome.RAISED, str(error))
         case NondeterministicStep():
             return Stopped(Outcome.INCONCLUSIVE, f"not under the adapter's control: {error}")
-    # Whatever else an adapter raises is its own fault: one line, no traceback.
+    # The place tells if it is the adapter's fault or the code's: one line, no traceback.
     advice = "; only methods with `async def` run on the event loop" if lacks_loop(error) else ""
-    return Stopped(Outcome.ADAPTER_ERROR, f"{what}: {told(error)}{advice}")
+    return Stopped(
+        Outcome.ADAPTER_ERROR, f"{what.removeprefix(_APPLY)} raised {told(error)}{advice}"
+    )

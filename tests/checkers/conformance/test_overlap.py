@@ -265,6 +265,16 @@ def test_wrong_code_diverges_and_its_trace_shows_it_again(conform, quorate, name
     assert quorate("replay", group["trace"], "--against", "seats.py:Right").status == 0
 
 
+@pytest.mark.parametrize(("name", "status"), [("Right", 0), ("NobodyIsRefused", 1)])
+def test_an_order_that_leaves_the_bounds_is_not_judged(conform, name, status):
+    guard, more = "require(self.owner is None)", "within(self.grabs < 1, 'more'); self.grabs += 1"
+    counted = SEAT.replace(guard, f"{guard}; {more}")
+    counted += "    grabs: Annotated[int, between(0, 1)] = 0\n"
+    imports = "from typing import Annotated\nfrom quorate.language import between, within"
+    Path("bounded.py").write_text(imports + counted)
+    assert conform(name, "bounded.py").status == status
+
+
 def test_a_state_that_agrees_only_later_is_not_judged(conform):
     ran = conform("Queued")
     assert ran.status == 3
@@ -329,7 +339,7 @@ def test_ci_and_the_report_show_a_race_with_the_line_of_the_code(conform, quorat
     Path("manifest.toml").write_text(manifest)
     Path("../pyproject.toml").write_text('[tool.quorate]\nmanifests = ["here"]')
     ran = quorate("ci", "--workers", 1, "--sarif", "found.sarif")
-    assert (ran.status, "a race at book(" in ran.out) == (1, True), ran.out
+    assert (ran.status, "has a race: book(" in ran.out) == (1, True), ran.out
     (result,) = json.loads(Path("found.sarif").read_text())["runs"][0]["results"]
     assert "seats.py" in json.dumps(result["locations"])
     ran = quorate("report", "--workers", 1, "--trials", 1)

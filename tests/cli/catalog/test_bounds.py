@@ -69,13 +69,13 @@ def states(out: str) -> str:
     ],
 )
 def test_a_flaw_is_shown(quorate: Quorate, model: str, flaw: str, said: str, found: str) -> None:
-    ran = quorate("check", model, "--flaw", flaw)
-    first, second = ran.out.splitlines()[:2]
-    assert (ran.status, second) == (1, f"violated: {found}")
+    ran = quorate("check", model, "--flaw", flaw, "-v")
+    second, first = ran.out.splitlines()[:2]
+    assert (ran.status, second.partition(" after ")[0]) == (1, f"violated: {found}")
     assert first.endswith(f"+{flaw}  (bounds of {said})")
     again = next(line for line in ran.out.splitlines() if line.startswith("check again: quorate "))
-    repeated = quorate(*again.split()[3:])
-    assert (repeated.status, repeated.out.splitlines()[1]) == (1, second)
+    repeated = quorate(*again.split()[3:], "-v")
+    assert (repeated.status, repeated.out.splitlines()[0]) == (1, second)
     assert states(repeated.out) == states(ran.out)
 
 

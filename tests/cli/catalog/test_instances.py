@@ -16,6 +16,7 @@ from quorate.cli.catalog.registry import Model
 from quorate.cli.catalog.settings import settle, values
 from quorate.cli.commands import check, listing
 from quorate.cli.running.engines import Limits
+from quorate.cli.terminal.detail import Detail, detailed
 from quorate.cli.terminal.status import Status
 from quorate.tests.depth import by_depth
 from quorate.traces import Trace, TraceMeta
@@ -165,11 +166,13 @@ def test_a_surprise(change: dict[str, object], surprise: str) -> None:
 
 @pytest.mark.parametrize("manifest", MANIFESTS, ids=lambda manifest: manifest.name)
 def test_the_symmetry_of_instances_is_shown(
-    manifest: Manifest, capsys: pytest.CaptureFixture[str]
+    manifest: Manifest, capsys: pytest.CaptureFixture[str], monkeypatch
 ) -> None:
-    assert listing.list_model(manifest.name) is Status.HOLDS
-    _, _, shown = capsys.readouterr().out.partition("\n  instances  ")
-    lines = {line.split()[0]: line for line in shown.splitlines()}
+    monkeypatch.setenv("COLUMNS", "1000")
+    with detailed(Detail.FULL):
+        assert listing.list_model(manifest.name) is Status.HOLDS
+    _, _, shown = capsys.readouterr().out.partition("\ninstances\n")
+    lines = {line.split()[0]: line for line in shown.splitlines() if line}
     for entry in manifest.instances:
         if entry.symmetry is not None:
             assert ("--symmetry" if entry.symmetry else "--no-symmetry") in lines[entry.name]

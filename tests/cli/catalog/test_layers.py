@@ -115,7 +115,7 @@ def test_the_trace_of_a_flaw_names_the_layer(quorate: Quorate) -> None:
     assert (
         quorate("export", trace, "--to", "tlc", "--model", "timed", "--out", "t.json").status == 0
     )
-    assert "states of timed" in quorate("import", "t.json", "--model", "lock", "--flaw", "late").out
+    assert "steps of timed" in quorate("import", "t.json", "--model", "lock", "--flaw", "late").out
 
 
 def test_flaws_of_two_layers_get_room_for_both() -> None:

@@ -32,10 +32,10 @@ def test_every_command_knows_the_names_of_a_project(
     (project / folder).mkdir(parents=True, exist_ok=True)
     monkeypatch.chdir(project / folder)
     held = quorate("check", "lock")
-    assert (held.status, held.out.splitlines()[0]) == (0, "lock clients=3  (instance three)")
-    found = quorate("check", "lock", "--flaw", "steal")
+    assert (held.status, held.out.splitlines()[1]) == (0, "lock clients=3  (instance three)")
+    found = quorate("check", "lock", "--flaw", "steal", "-v")
     assert found.status == 1
-    assert found.out.startswith("lock mode=greedy +steal  (bounds of stolen)\nviolated: exclusive")
+    assert found.out.splitlines()[1] == "lock mode=greedy +steal  (bounds of stolen)"
     assert "check again: quorate check lock --set" in found.out
     assert quorate("replay", "quorate-traces").status == 0
     assert quorate("replay", "quorate-traces", "--against", "real").status == 0
@@ -60,13 +60,13 @@ def test_a_manifest_is_enough(
 
 
 def test_the_list_has_a_line_for_each_model(quorate: Quorate, project: Path) -> None:
-    ran = quorate("list")
-    names = [line.split("  ")[0] for line in ran.out.split("\n\n")[0].splitlines()]
+    ran = quorate("list", "-v")
+    names = [line.split()[0] for line in ran.out.splitlines() if line.startswith("  ")]
     assert (ran.status, ran.err) == (0, "")
-    assert names == ["lock", *registry.manifests()]
-    assert ran.out.splitlines()[0].split(maxsplit=1) == ["lock", "A lock"]
+    assert (names[0], sorted(names[1:])) == ("lock", [*registry.manifests()])
+    assert "this project\n  lock  A lock\n" in ran.out
     documents = quorate("list", "--json", "-").json["models"]
-    assert [one["name"] for one in documents] == names
+    assert [one["name"] for one in documents] == ["lock", *registry.manifests()]
     assert documents[0] == quorate("list", "lock", "--json", "-").json["models"][0]
 
 
@@ -75,7 +75,7 @@ def test_a_name_that_the_suite_has_is_the_suites(quorate: Quorate, project: Path
     ran = quorate("list", "voting")
     assert ran.out.splitlines()[0] == "voting  " + registry.manifests()["voting"].title
     assert "is of specs/lock.py:Lock" in ran.err
-    assert quorate("list").out.splitlines()[0].split()[0] == "specs/lock.py:Lock"
+    assert "this project\n  specs/lock.py:Lock " in quorate("list").out
     assert quorate("check", "specs/lock.py:Lock").err == ""
 
 
@@ -91,7 +91,7 @@ def test_what_is_wrong_with_a_manifest_is_said_where_it_matters(
     listed = quorate("list")
     assert listed.status == 2
     assert "specs/third/manifest.toml: specs/manifest.toml has the same name, 'lock'" in listed.err
-    assert listed.out.startswith("lock")
+    assert "this project\n  lock " in listed.out
     write(Path(), "pyproject.toml", PROJECT.replace("specs", "nowhere"))
     assert "'nowhere' matches no manifest" in quorate("check", "lock").err
     assert quorate("list", "voting").status == 0
@@ -104,7 +104,7 @@ def test_a_file_with_one_spec_needs_no_class(quorate: Quorate, project: Path) ->
     write(Path("specs"), "ours.py", ONE)  # what it imports is no second choice
     ran = quorate("check", "specs/ours.py")
     assert ran.status == 0
-    assert ran.out.startswith("specs/ours.py:Ours\n")
+    assert ran.out.splitlines()[1] == "specs/ours.py:Ours"
     both = quorate("check", "specs/lock.py")
     assert (both.status, both.out) == (2, "")
     assert "specs: specs/lock.py:Lock, specs/lock.py:Other" in both.err

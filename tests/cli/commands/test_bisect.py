@@ -13,6 +13,7 @@ from quorate.cli.catalog import packages
 from quorate.cli.commands.bisect import Search, Tried
 from quorate.language.base.failures import UsageError
 from quorate.tests.cli.conftest import Quorate
+from quorate.tests.cli.goldens import assert_golden
 from quorate.tests.cli.specs import write
 from quorate.traces.trace import Outcome
 
@@ -124,10 +125,10 @@ def test_a_trace_is_replayed_on_several_versions_in_one_process(
     assert (broken.status, "has no attribute 'value'" in broken.out) == (2, True)
 
 
-def test_the_first_bad_and_the_first_good_version_are_named(trace: Path, quorate: Quorate) -> None:
+def test_the_first_bad_and_the_first_good_version_are_named(trace, quorate, request) -> None:
     ran = quorate("bisect", trace, "--package", "tally", "--json", "out.json")
     assert (ran.status, ran.err) == (0, "")
-    assert "first bad:  1.1\nfirst good: 1.10\n" in ran.out
+    assert_golden(request, "bisect", ran.out.replace(str(trace), trace.name))
     told = json.loads(Path("out.json").read_text())
     assert (told["first_bad"], told["first_good"], told["monotonic"]) == ("1.1", "1.10", True)
     assert told["versions"]["1.0"] == "state_mismatch"

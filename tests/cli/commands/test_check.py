@@ -79,10 +79,10 @@ def test_symmetry_counts_classes(quorate: Quorate, lock: str) -> None:
 
 
 def test_a_violation_is_shown_saved_and_replayed(quorate: Quorate, lock: str) -> None:
-    ran = quorate("check", lock, "--flaw", "steal", "--trace-dir", "traces/deep")
+    ran = quorate("check", lock, "--flaw", "steal", "--trace-dir", "traces/deep", "-v")
     assert (ran.status, ran.err) == (1, "")
     assert "violated: exclusive" in ran.out
-    assert "in 3 states  Never two holders." in ran.out
+    assert "after 2 steps  Never two holders." in ran.out
     assert "\x1b" not in ran.out
     (path,) = Path("traces/deep").iterdir()
     name = "lock.Lock.steal.exclusive.itf.json"
@@ -218,7 +218,7 @@ def test_only_the_properties_asked_for(quorate: Quorate, lock: str) -> None:
 
 def test_an_instance_of_a_manifest(quorate: Quorate, lock: str, tmp_path: Path) -> None:
     write(tmp_path, "manifest.toml", MANIFEST)
-    ran = quorate("check", lock, "--instance", "stolen")
+    ran = quorate("check", lock, "--instance", "stolen", "-v")
     assert ran.status == 1
     assert "as the manifest expects" in ran.out
     assert f"check again: quorate check {lock} --instance stolen\n" in ran.out

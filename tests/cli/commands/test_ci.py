@@ -30,7 +30,7 @@ def project(quorate: Quorate, monkeypatch: pytest.MonkeyPatch) -> None:
 def test_all_as_expected(quorate: Quorate) -> None:
     ran = quorate("ci", "--no-cache", "--junit", "out.xml", "--json", "out.json")
     assert ran.status == 0
-    assert ran.out.startswith("lock  2 as expected\n\n2 of 2 instances are as expected, ")
+    assert ran.out.startswith("passed: 2 of 2 instances are as expected, ")
     assert len(list(ElementTree.parse("out.xml").iter("testcase"))) == 3
     document = json.loads(Path("out.json").read_text())
     assert document["status"] == 0
@@ -55,7 +55,7 @@ def test_a_counterexample_is_shown_and_told_to_github(
     write(Path(), "summary.md", "what others said\n")
     surprise = MANIFEST.replace('expected = "violated"\nviolates = "exclusive"\nlength = 3', "")
     write(Path(), "specs/lock/manifest.toml", surprise)
-    ran = quorate("ci", "--no-cache")
+    ran = quorate("ci", "--no-cache", "-v")
     assert ran.status == 1
     assert "holds  {client1: False, client2: False}" in ran.out
     assert "::error file=specs/lock/lock.py,line=41,title=lock/stolen%3A exclusive::" in ran.out
@@ -109,7 +109,7 @@ def test_the_configuration_may_be_elsewhere(
     write(Path(), "ci/nightly.toml", 'manifests = ["../specs/lock/manifest.toml"]\nslow = true\n')
     assert quorate("ci", "--config", "ci/nightly.toml").status == 0
     monkeypatch.chdir("specs")
-    assert quorate("ci").out.startswith("lock  2 as expected")
+    assert "\nlock  2 as expected" in quorate("ci").out
     ran = quorate("ci", "--config", "nowhere.toml")
     assert (ran.status, "nowhere.toml: No such file" in ran.err) == (2, True)
 
@@ -119,7 +119,7 @@ def test_a_name_belongs_to_one_manifest(quorate: Quorate) -> None:
     ran = quorate("ci")
     assert ran.status == 2
     assert "specs/lock/manifest.toml has the same name, 'lock'" in ran.out
-    assert "2 of 3 instances are as expected, 1 failed" in ran.out
+    assert "2 of 3 instances are as expected, 1 could not be checked" in ran.out
 
 
 def test_nothing_to_judge_is_no_success(quorate: Quorate) -> None:

@@ -26,10 +26,10 @@ def adapter(tmp_path: Path) -> str:
 
 
 def test_what_conforms(quorate: Quorate, lock: str, adapter: str) -> None:
-    ran = quorate("conform", lock, "--against", adapter)
+    ran = quorate("conform", lock, "--against", adapter, "-v")
     assert (ran.status, ran.err) == (0, "")
     assert f"conforms: {adapter} agreed with the spec after every step" in ran.out
-    assert "4 of 4 edges driven; 3 states" in ran.out
+    assert "4 of the spec's 4 transitions, between 3 states" in ran.out
     assert "take     2 of 2" in ran.out
     assert not Path("quorate-traces").exists()
 
@@ -50,7 +50,7 @@ class Watching(Adapter):
 """
     against = f"{write(tmp_path, 'watching.py', source)}:Watching"
     ran = quorate("conform", lock, "--against", against, "--json", "out.json")
-    _, verdict, overlap, pending, *_ = ran.out.splitlines()
+    verdict, _, _, overlap, pending, *_ = ran.out.splitlines()
     assert verdict.startswith("conforms")
     assert overlap.startswith("steps never overlapped")
     assert pending.startswith("still pending at the end of a step: task watch (watching.py:")
@@ -61,14 +61,14 @@ class Watching(Adapter):
 
 def test_what_diverges_is_saved_and_replayed(quorate: Quorate, lock: str, adapter: str) -> None:
     correct = f"{adapter}/correct"
-    ran = quorate("conform", lock, "--flaw", "steal", "--against", correct)
+    ran = quorate("conform", lock, "--flaw", "steal", "--against", correct, "-v")
     assert ran.status == 1
-    assert "step refused at take(" in ran.out
+    assert "refuses a step that the spec allows: step 2, take(" in ran.out
     assert "2 times in this way\n  taken" in ran.out
     command = next(line for line in ran.out.splitlines() if line.startswith("  replay: "))
     again = quorate(*shlex.split(command.removeprefix("  replay: "))[1:])
     assert again.status == 1
-    assert "step refused" in again.out
+    assert "differs from the spec at step 2" in again.out
     spec = quorate("replay", "quorate-traces")
     assert (spec.status, spec.err) == (0, "")
 
@@ -95,12 +95,13 @@ def test_a_limit_and_a_broken_adapter(
 ) -> None:
     limited = quorate("conform", lock, "--against", adapter, "--max-states", 1)
     assert limited.status == 3
-    assert "inconclusive: the limit of 1 state was reached\n2 of 2 edges" in limited.out
+    assert "inconclusive: the limit of 1 state was reached\n" in limited.out
+    assert "2 of the spec's 2 transitions" in limited.out
     text = ADAPTER.replace("def project(self):", "def project(self):\n        1/0")
     adapter = f"{write(tmp_path, 'broken.py', text)}:Adapter"
     broken = quorate("conform", lock, "--against", adapter)
     assert broken.status == 2
-    assert "adapter error at the start" in broken.out
+    assert broken.out.startswith("error: project raised ZeroDivisionError")
     assert "ZeroDivisionError: division by zero (broken.py:" in broken.out
 
 
@@ -157,26 +158,26 @@ def test_by_itself_it_takes_a_small_instance(
     small = '\n[[instances]]\nname = "two"\nparameters = { clients = 2 }\ndistinct = 3\n'
     write(tmp_path, "manifest.toml", f'{large}{small}provenance = "by hand"\n{code}')
     for against in ("real", adapter, "real/correct"):
-        ran = quorate("conform", lock, "--against", against)
+        ran = quorate("conform", lock, "--against", against, "-v")
         assert (ran.status, ran.err) == (0, "")
-        assert ran.out.splitlines()[0].endswith("(instance two)")
+        assert ran.out.splitlines()[1].endswith("(instance two)")
         assert "left out: other instances (--instance three); steps that the spec" in ran.out
         again = ran.out.splitlines()[-1]
         assert again == f"again: quorate conform {lock} --instance two --against {against}"
-    named = quorate("conform", lock, "--against", "real", "--instance", "three")
+    named = quorate("conform", lock, "--against", "real", "--instance", "three", "-v")
     assert (named.status, "left out" in named.out) == (0, False)
     given = quorate("conform", lock, "--against", "real", "--set", "clients=4")  # as ever
-    assert given.out.startswith(f"{lock} clients=4\n")
+    assert given.out.splitlines()[1] == f"{lock} clients=4"
     flawed = quorate("conform", lock, "--against", "real/correct", "--flaw", "steal")
     assert flawed.status == 1
-    assert flawed.out.splitlines()[0].endswith("+steal  (instance two)")
+    assert "+steal  (instance two)\n" in flawed.out
 
 
 def test_what_takes_longer_than_a_minute_is_inconclusive(
     quorate: Quorate, lock: str, adapter: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(conform, "STATES", 2)
-    limited = quorate("conform", lock, "--against", adapter)
+    limited = quorate("conform", lock, "--against", adapter, "-v")
     assert (limited.status, "the limit of 2 states was reached" in limited.out) == (3, True)
     assert limited.out.endswith(f"again: quorate conform {lock} --against {adapter}\n")
     assert quorate("conform", lock, "--against", adapter, "--time-limit", 100).status == 0

@@ -27,7 +27,7 @@ def test_the_gravest_status_counts_and_every_file_is_judged(quorate: Quorate) ->
     assert quorate("histories", good, "--model", "register").status == 0
     assert quorate("histories", bad, "--model", "register", "--sequential").status == 0
     ran = quorate("histories", good, bad, "--model", "register")
-    assert (ran.status, ran.out.splitlines()[-1]) == (1, "1 linearizable, 1 not linearizable")
+    assert (ran.status, ran.out.splitlines()[0]) == (1, "1 linearizable, 1 not linearizable")
     ran = quorate("histories", "missing", bad, "--model", "register", "--json", "-")
     assert (ran.status, ran.err) == (2, "error: missing: No such file or directory\n")
     told = ran.json["histories"][1]

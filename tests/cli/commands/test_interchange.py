@@ -165,7 +165,7 @@ def test_a_violation_before_the_end_of_a_trace_is_said(quorate: Quorate) -> None
     Path("longer.itf.json").write_text(json.dumps(found))
     ran = quorate("import", "longer.itf.json", "--model", *LEASE)
     assert ran.status == 0
-    assert "exclusive is violated at state 3, before the end" in ran.out
+    assert "exclusive is violated after 3 steps, before the end" in ran.out
 
 
 def test_an_export_says_when_a_check_of_the_flaw_has_other_bounds(quorate: Quorate) -> None:

@@ -52,15 +52,15 @@ def edit(file, old, new):
 
 
 def test_a_verdict_names_its_assumptions(quorate):
-    ran = quorate("check", MODEL)
+    ran = quorate("check", MODEL, "-v")
     assert ran.status == 0
     assert "assumes: strongly (strong fairness of receive)\n    some run satisfies" in ran.out
-    assert "sends     weak fairness of @timeout" in quorate("list", MODEL).out
+    assert "sends     weak fairness of @timeout" in quorate("list", MODEL, "-v").out
 
 
 def test_an_empty_claim_is_no_success(quorate):
     edit("courier.py", 'assuming=(), once="busy"', 'once="busy"')
-    ran = quorate("check", MODEL, "--property", "when_busy")
+    ran = quorate("check", MODEL, "--property", "when_busy", "-v")
     assert ran.status == 3
     assert "    empty: no run satisfies" in ran.out
     assert "states not reached yet" not in ran.out

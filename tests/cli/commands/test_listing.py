@@ -16,11 +16,9 @@ IMPLEMENTATION = '\n[[implementations]]\nname = "real"\nadapter = "lock_adapter:
 def test_a_spec_of_ones_own(quorate: Quorate, lock: str, tmp_path: Path) -> None:
     ran = quorate("list", lock)
     assert (ran.status, ran.err) == (0, "")
-    rows = [line.split(maxsplit=1) for line in ran.out.splitlines()]
+    rows = [line.split(maxsplit=1) for line in ran.out.splitlines() if line]
     assert rows[0] == [lock]
-    assert ["clients=2", "a number of nodes, at most 5"] in [
-        r[1].split(maxsplit=1) for r in rows[1:]
-    ]
+    assert ["clients=2", "a number of nodes, at most 5"] in rows
     assert ["limit=3", "a whole number, at least 1, at most 9"] in rows
     assert ["mode=fair", "fair or greedy"] in rows
     assert ["reentrant=false", "true or false"] in rows
@@ -32,9 +30,9 @@ def test_a_spec_of_ones_own(quorate: Quorate, lock: str, tmp_path: Path) -> None
     ran = quorate("list", lock)
     assert ran.out.splitlines()[0] == f"{lock}  A lock"
     assert "three   clients=3 --no-symmetry: holds" in ran.out
-    assert "stolen  clients=2 mode=greedy +steal: violates exclusive in 3 states" in ran.out
+    assert "stolen  clients=2 mode=greedy +steal: violates exclusive in 2 steps" in ran.out
     # It is named, not loaded: there is no such module.
-    assert ["implementations", "real"] in [line.split() for line in ran.out.splitlines()]
+    assert "implementations\n  real\n" in ran.out
 
 
 def test_a_registered_model_is_what_the_whole_list_says_of_it(quorate: Quorate) -> None:

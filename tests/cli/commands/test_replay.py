@@ -65,7 +65,7 @@ class Stealing(Adapter):
     assert quorate("replay", stolen, "--against", wrong).status == 0
     assert quorate("replay", stolen, "--against", wrong, "--fixed").status == 1
     assert quorate("replay", stolen, "--against", "lock", "--fixed").status == 0
-    assert quorate("replay", stolen, "--fixed").status == 2
+    assert quorate("replay", stolen, "--fixed").status == 0  # the only implementation
     assert "Exit status: 0" in quorate("replay", "--help").out
 
 
@@ -90,7 +90,7 @@ def test_on_the_correct_implementation(quorate: Quorate, stolen: Path) -> None:
     assert ran.json["status"] == 1
 
 
-def test_the_last_line_says_what_is_wrong_with_the_code(
+def test_the_first_line_says_what_is_wrong_with_the_code(
     quorate: Quorate, stolen: Path, lock: str, tmp_path: Path
 ) -> None:
     """The same word, "reproduced", stands for a flaw that is switched on and for a mistake."""
@@ -108,14 +108,12 @@ def test_the_last_line_says_what_is_wrong_with_the_code(
         against = f"{write(tmp_path, name, code)}:Adapter"
         for told, behind in ((with_flaw, ""), (without, "/correct")):
             ran = quorate("replay", stolen, "--against", f"{against}{behind}")
-            assert ran.out.splitlines()[-1].startswith(f"  {told}"), ran.out
+            assert ran.out.splitlines()[0].startswith(told), ran.out
     closed = ADAPTER.replace("if self.holders and not self.steal", "if True")
     ran = quorate("replay", stolen, "--against", f"{write(tmp_path, 'closed.py', closed)}:Adapter")
-    last = ran.out.splitlines()[
-        -1
-    ]  # not that it has no mistake: it never came to where it would be
-    assert last.startswith("  the code differs from the spec at step 1, take(")
-    assert last.endswith(": the design without the flaw takes this step, too")
+    first = ran.out.splitlines()[0]  # not that it has no mistake: it never came to that step
+    assert first.startswith("the code differs from the spec at step 1, take(")
+    assert first.endswith(": the design without the flaw takes this step, too")
     refuses = ADAPTER.replace("if self.holders and not self.steal", "if self.holders or self.steal")
     against = f"{write(tmp_path, 'half.py', refuses)}:Adapter"
     ran = quorate("replay", stolen, "--against", against, "--json", "-")
@@ -131,7 +129,7 @@ def test_another_outcome_than_expected(quorate: Quorate, lock: str, tmp_path: Pa
     path = save(tmp_path / "t.itf.json", lock, Outcome.STEP_REFUSED)
     ran = quorate("replay", path)
     assert ran.status == 1
-    assert "(expected: step_refused)" in ran.out
+    assert "the trace expects: step refused" in ran.out
 
 
 def test_an_adapter_that_breaks(quorate: Quorate, stolen: Path, tmp_path: Path) -> None:

@@ -20,8 +20,9 @@ def test_a_report_tells_what_is_not_as_expected(quorate: Quorate, lock: str) -> 
     write(folder, "manifest.toml", MANIFEST.replace("length = 3", "length = 4"))
     ran = quorate("report", lock, "--out", "page.html", "--no-cache", *QUICK)
     assert ran.status == 1
-    surprise = "surprising: lock/stolen: exclusive: expected 3 steps (length = 4), got 2"
-    assert ran.out.splitlines() == [surprise, "page.html"]
+    verdict, page = ran.out.splitlines()
+    assert verdict.endswith("for stolen: exclusive: expected 3 steps (length = 4), got 2.")
+    assert page == "page.html"
     page = Path("page.html").read_text(encoding="utf-8")
     assert "exclusive: expected 3 steps (length = 4), got 2" in page
 
@@ -44,7 +45,7 @@ def test_on_stdout_there_is_the_page_and_nothing_else(quorate: Quorate, lock: st
     ran = quorate("report", lock, "--out", "-", *QUICK)
     assert ran.out.startswith("<!doctype html>")
     assert ran.out.rstrip().endswith("</html>")
-    assert ran.err.startswith("surprising: lock/stolen")
+    assert ran.err.startswith("The design ")
 
 
 @pytest.mark.parametrize(

@@ -132,7 +132,7 @@ def test_all_kinds_of_findings_come_in_order(shop):
 def test_the_text_leads_with_the_empty_claims_and_the_manifest_can_accept_them(shop):
     ran = shop("--instance", "one")
     assert ran.status == 1
-    assert ran.out.startswith("shop.py:Shop: 1 claim is empty: exclusive\n")
+    assert ran.out.startswith("1 claim is empty: exclusive\nshop.py:Shop: ")
     line = SHOP[: SHOP.index("def exclusive")].count("\n") + 1
     assert f"shop.py:{line}: exclusive is empty: it is true of all values" in ran.out
     listed = 'properties = ["exclusive"]'
@@ -149,7 +149,7 @@ def test_the_report_opens_with_an_empty_claim_and_lists_all_findings(shop, quora
     page = quorate("report", "shop.py", "--out", "-", "--workers", 1, "--trials", 600).out
     assert "closed_late says nothing in two: the situation that it is about never arises" in page
     assert "empty</a> in one" in page
-    assert "`self.signed` is never false<small>shop.py:18" in page
+    assert "<code>self.signed</code> is never false<small>shop.py:18" in page
 
 
 def test_a_claim_that_survives_its_known_flaw_is_named(shop):

@@ -50,7 +50,7 @@ violates = "deadlock"
 """
 CLOSED = ADAPTER.replace("if self.holders and", "if self.closed or self.holders and")
 FOLLOWS = "the code has this mistake: it follows the flawed design to where exclusive fails"
-DIFFERS = "real differs from the spec on"
+DIFFERS = "real differs from the spec at"
 
 
 @pytest.mark.parametrize(
@@ -74,7 +74,7 @@ def test_code_is_judged(
     put(code, about)
     ran = quorate("ci", "--json", "out.json")
     assert ran.status == status, ran.out
-    assert ran.out.startswith(f"lock  2 as expected, real {word}")
+    assert f"\nlock  2 as expected, real {word}" in ran.out
     assert told in ran.out
     document = json.loads(Path("out.json").read_text())
     assert [one["instance"] for one in document["instances"]] == ["three", "stolen"]
@@ -116,7 +116,7 @@ def test_code_that_is_wrong_before_the_flaw_shows_is_wrong(
     put(CLOSED.replace("self.clients = ()", begun))
     ran = quorate("ci", "--json", "out.json")
     assert ran.status == 1, ran.out
-    assert ran.out.startswith("lock  2 as expected, real differs from the spec")
+    assert "\nlock  2 as expected, real differs from the spec" in ran.out
     found = json.loads(Path("out.json").read_text())["implementations"]
     assert [(one["instance"], one["result"]["verdict"]) for one in found] == judged
 
@@ -126,7 +126,7 @@ def test_a_divergence_is_told_everywhere_with_its_run(quorate: Quorate) -> None:
     outputs = ("--junit", "out.xml", "--sarif", "out.sarif", "--markdown", "out.md")
     ran = quorate("ci", *outputs)
     assert ran.status == 1
-    diff = "- False\n+ True"
+    diff = "is True in the code, but False in the spec"
     (case,) = [
         one
         for one in ElementTree.parse("out.xml").iter("testcase")
@@ -280,7 +280,7 @@ def test_a_known_mistake_that_cannot_be_told_is_not_said_to_be_gone(quorate: Quo
 
 def test_slow_implementations_are_judged_when_asked_for(quorate: Quorate) -> None:
     put(STEALS, "fast = false")
-    assert quorate("ci").out.startswith("lock  2 as expected\n")
+    assert quorate("ci").out.endswith("\nlock  2 as expected\n")
     assert quorate("ci", "--slow").status == 1
 
 
@@ -326,7 +326,7 @@ def test_code_is_judged_where_no_counterexample_can_be_saved(
     assert ran.status == status, ran.out
     found = json.loads(Path("out.json").read_text())["implementations"]
     assert [one["engine"] for one in found] == ["conform", "replay"]
-    assert ("initial state" in ran.out) is bool(status)
+    assert ("●" in ran.out) is bool(status)
     assert "quorate replay" not in ran.out
 
 

@@ -159,7 +159,7 @@ def test_an_assertion_notices_a_mutant(quorate) -> None:
     Path("counter.py").write_text(SPEC.replace("between(0, 3)", "between(0, 9)"))
     holding = MANIFEST.replace("top = 2", "top = 4").partition("expected")[0]
     Path("manifest.toml").write_text(f'{holding}expected = "holds"')
-    assert "assertions  2" in quorate("mutate", "counter").out
+    assert "assertions  2" in quorate("mutate", "counter", "-v").out
 
 
 STRICT = """
@@ -179,7 +179,7 @@ def test_a_simulation_of_code_judges_the_assertions_of_invariants_only(quorate) 
     Path("strict.py").write_text(STRICT)
     adapter = "quorate.implementations.two_phase_commit.adapters.system:adapter"
     command = "check strict.py:Strict --set participants=2 --engine simulate --against"
-    ran = quorate(*command.split(), adapter, "--time-limit", "20")
+    ran = quorate(*command.split(), adapter, "--time-limit", "20", "-v")
     assert ran.status == 1, ran.err
     assert "somebody agrees" in ran.out
     assert "assertions in the spec's actions" in ran.out

@@ -68,7 +68,7 @@ def test_proposed_bounds_can_be_pasted(quorate, model) -> None:
         "last": "Annotated[int, between(-5, 0)] | None",
         "Job.number": "Annotated[int, between(0, 5)]",
     }
-    shown = quorate("check", model).out
+    shown = quorate("check", model, "-v").out
     assert "  jobs: Annotated[list[Job], at_most(6)]\n" in shown
     assert "from quorate.language" in shown
     text = SPEC

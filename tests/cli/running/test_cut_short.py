@@ -103,7 +103,7 @@ def test_an_interrupt(quorate: Quorate, engine: str, monkeypatch: pytest.MonkeyP
 @both_engines
 def test_a_complete_search_still_warns(quorate: Quorate, engine: str) -> None:
     ran = checked(quorate, engine, "--set", "top=2")
-    assert "warning: arrive never taken" in ran.out
+    assert "never taken: arrive" in ran.out
     assert "actions never taken: arrive" in Path("out.json").read_text(encoding="utf-8")
 
 

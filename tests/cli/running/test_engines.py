@@ -95,7 +95,7 @@ def test_what_is_not_inductive_is_shown_by_a_step(quorate: Quorate, tmp_path: Pa
     replayed = quorate("replay", step["trace"])
     assert replayed.status == 0
     assert "whether the first state is reachable is not looked at" in replayed.out
-    shown = quorate("check", f"{path}:Lock", "--engine", "induction").out
+    shown = quorate("check", f"{path}:Lock", "--engine", "induction", "-v").out
     assert "broken by take" in shown
     assert "out of a state that need not be reachable" in shown
 
@@ -236,7 +236,7 @@ def test_a_failed_proof_is_shown_by_an_instance_of_its_own_size(quorate: Quorate
     assert ".rms-1.prove.AC1." in step["trace"]
     assert quorate("replay", step["trace"]).status == 0
     again = quorate(*words)
-    assert "two-phase-commit (rms=1)" in again.out
+    assert "with rms=1\n" in again.out
     assert "every question is in the decidable fragment" in again.err
 
 

@@ -351,8 +351,9 @@ def test_ci_lifts_and_notices_a_change_to_the_code_or_a_mapping(quorate, monkeyp
 
 
 @pytest.mark.usefixtures("shared_instances")
-def test_the_manual_shows_what_the_command_prints(quorate):
+def test_the_manual_shows_what_the_command_prints(quorate, monkeypatch):
+    monkeypatch.delenv("COLUMNS")
     trace = CORPUS / "transaction-commit" / "C03-heuristic-commit.itf.json"
-    printed = quorate("replay", trace, "--against", "two-phase-commit").out.partition("\n")[2]
+    printed = quorate("replay", trace, "--against", "two-phase-commit").out.partition("\n\n")[0]
     assert "lifted to" in printed
     assert printed in (CORPUS.parents[1] / "docs" / "lifting.md").read_text(encoding="utf-8")

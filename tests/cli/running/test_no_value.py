@@ -105,12 +105,12 @@ def counter(tmp_path: Path) -> Path:
 def test_a_property_without_a_value_is_named_with_a_trace_that_shows_it(
     quorate: Quorate, counter: Path, name: str, workers: str
 ) -> None:
-    ran = quorate("check", f"{counter}:{name}", "--trace-dir", "kept", "--workers", workers)
+    ran = quorate("check", f"{counter}:{name}", "--trace-dir", "kept", "--workers", workers, "-v")
     which = "the constraint" if name == "Bounded" else "fits"
     reason = f"{which} cannot be evaluated: division by zero"
     assert ran.status == 2
     assert f"error: {reason}" in ran.out
-    assert "3 states; a property or the constraint cannot be evaluated in the last state" in ran.out
+    assert "2 steps; a property or the constraint cannot be evaluated in the last state" in ran.out
     again = quorate("replay", "kept", "--json", "-")
     (told,) = again.json["traces"]
     assert (again.status, told["outcome"], told["reason"]) == (0, "reproduced", reason)
@@ -142,7 +142,8 @@ def test_a_step_that_leaves_a_bound_is_shown_without_the_spec(quorate: Quorate) 
     (trace,) = Path("quorate-traces").iterdir()
     drawn = quorate("export", trace, "--to", "mermaid").out
     assert "x would be 2" in drawn
-    assert drawn == quorate("export", trace, "--to", "mermaid", "--model", "up.py").out
+    named = quorate("export", trace, "--to", "mermaid", "--model", "up.py").out
+    assert drawn == named.replace("as up", "as system")  # only the spec has the names of roles
 
 
 UP = """

@@ -118,7 +118,9 @@ def test_the_correct_spec_holds(quorate, options, said):
 
 @pytest.mark.parametrize("engine", ["explore", "python", *when_deep("bmc", "stateful")])
 def test_a_counterexample_shows_the_process_its_line_and_its_locals(quorate, engine):
-    ran = quorate("check", FILE, "--flaw", "careless", "--property", "counted", "--engine", engine)
+    ran = quorate(
+        "check", FILE, "--flaw", "careless", "--property", "counted", "--engine", engine, "-v"
+    )
     (file,) = Path("quorate-traces").iterdir()
     assert ran.status == 1, ran
     assert "to look (flaws.py:12), with lock_free=True\n" in ran.out

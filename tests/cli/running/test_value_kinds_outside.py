@@ -129,7 +129,9 @@ class Own(Spec):
 @pytest.mark.parametrize("engine", ["explore", "python", "bmc", "stateful"])
 def test_plain_classes_and_members_of_unions_reach_every_tool(quorate: Quorate, engine) -> None:
     write(Path(), "own.py", OWN_CLASSES)
-    ran = quorate("check", "own.py", "--engine", engine, "--confirm", "all", "--trace-dir", "found")
+    ran = quorate(
+        "check", "own.py", "--engine", engine, "--confirm", "all", "--trace-dir", "found", "-v"
+    )
     assert (ran.status, "not compiled" in ran.out + ran.err) == (1, False), ran.err
     assert "Counter(name='a', count=0)" in ran.out
     (trace,) = Path("found").rglob("*.itf.json")

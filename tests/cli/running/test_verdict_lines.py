@@ -83,7 +83,7 @@ def _specs(quorate: Quorate) -> None:
 def first_line(quorate: Quorate, *words: str) -> tuple[int, str]:
     """Exit status and verdict of a check; the verdict is the same in the JSON object."""
     ran = quorate("check", *words)
-    return ran.status, ran.out.splitlines()[1]
+    return ran.status, ran.out.splitlines()[0]
 
 
 CUT = "every state inside the constraint was checked; the constraint cut the search"

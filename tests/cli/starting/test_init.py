@@ -39,7 +39,7 @@ def started(quorate, monkeypatch):
     [
         ("check election", 0),
         ("check election --flaw forgetful", 1),
-        ("conform election --against server", 0),
+        ("conform election", 0),
         *when_deep(("ci", 0), ("review election", 0), ("report election", 0), ("pytest", 0)),
     ],
 )
@@ -54,7 +54,7 @@ def test_the_project_works(quorate, started, command, status):
     ("file", "line", "command"),
     [
         ("election.py", "require(self.voted_for[server] is None)", "check election"),
-        ("server.py", "await self.save(", "conform election --against server"),
+        ("server.py", "await self.save(", "conform election"),
     ],
 )
 def test_the_mistakes_that_it_suggests_are_found(quorate, started, file, line, command):

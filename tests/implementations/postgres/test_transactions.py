@@ -3,6 +3,7 @@
 import asyncio
 import json
 import os
+import re
 import shutil
 import subprocess
 import tempfile
@@ -18,6 +19,7 @@ from quorate.implementations.postgres.database import Database, Statement
 from quorate.implementations.runtime.cluster import LocalCluster, free_ports
 from quorate.implementations.stress.processes import Tree
 from quorate.tests.cli.conftest import quorate
+from quorate.tests.cli.goldens import assert_golden
 from quorate.tests.depth import when_deep
 from quorate.tests.implementations.runtime.nodes import eventually, health
 
@@ -207,12 +209,17 @@ def forget_all(nodes):
         ),
     ],
 )
-def test_resolve_and_restarts_finish_a_crash(server, quorate, tmp_path, protocol, setting, needed):
+def test_resolve_and_restarts_finish_a_crash(
+    server, quorate, tmp_path, protocol, setting, needed, request
+):
     with nodes_of(protocol, server, tmp_path, f"--set={setting}") as nodes:
         check_requests(server, nodes)
         crash(server, nodes, quorate)
         words = "--database", server.address("n1"), "--data", nodes[2].data
-        assert (quorate("resolve", *words).status, server.prepared()) == (0, ["n2"])
+        ran = quorate("resolve", *words)
+        assert (ran.status, server.prepared()) == (0, ["n2"])
+        told = re.sub(r"(database \d+  ).*(\n  \w+: ).*", r"\1NAME\2REASON", ran.out)
+        assert_golden(request, "resolve", told)
         restart(nodes[:needed])
         eventually(lambda: not server.prepared())
         restart(nodes[needed:])

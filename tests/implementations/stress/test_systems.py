@@ -14,6 +14,7 @@ import pytest
 
 from quorate.implementations.stress.schedule import draw, only
 from quorate.implementations.zookeeper.ensemble import missing
+from quorate.tests.cli.goldens import assert_golden
 from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.implementations.stress.runs import (
     NODES,
@@ -78,7 +79,7 @@ def seed_that_crashes(node):
 
 @pytest.mark.usefixtures("guide")
 @pytest.mark.parametrize("repeat", by_depth([["--only=1"]], [["--only=1"], []]))
-def test_the_mistake_in_the_guide_is_found(quorate, repeat):
+def test_the_mistake_in_the_guide_is_found(quorate, repeat, request):
     assert len(Path("store.py").read_text().splitlines()) == 30
     words = ["--faults=crash=1", f"--seed={seed_that_crashes('n1')}", "--set=rate=100", *repeat]
     ran = quorate("stress", "store.toml", *words, "--time-limit=300", "--json=out.json")
@@ -86,6 +87,10 @@ def test_the_mistake_in_the_guide_is_found(quorate, repeat):
     assert (ran.status, found["verdict"]) == (1, "violated")
     assert [one["text"] for one in found["fewest"]["faults"]] == ["crash n1"]
     assert "cannot be ordered" in ran.out
+    outline = re.findall(r"(?m)^(?!only these)\S.*", ran.out)  # the details are never the same
+    steady = re.sub(r"(to show it|seed)\W.*", r"\1…", "\n".join(outline))
+    if repeat:
+        assert_golden(request, "stress", f"{steady}\n")
     assert quorate(*re.search("history: +quorate (.*)", ran.out)[1].split()).status == 1
     assert len(found["successes"]) == found["operations"]["ok"]
     assert found["usage"]["n2"][-1][1] > 1 << 20
@@ -136,7 +141,7 @@ def test_a_run_ends_at_its_limit_and_says_if_it_showed_nothing(quorate):
     Path("log.py").write_text(LOG_STORE.replace("1.0 200", "1.0 500"))
     Path("log.toml").write_text(LOG_TARGET)
     ran = quorate("stress", "log.toml", "--time-limit=2.5")
-    assert (ran.status, ran.out.splitlines()[1][:15]) == (3, "showed nothing:")
+    assert (ran.status, ran.out[:15]) == (3, "showed nothing:")
 
 
 @pytest.mark.parametrize("name", ["raft", *when_deep("etcd", "zookeeper")])

@@ -1,0 +1,290 @@
+"""Describes a conformance test for a person: where the code differs, and what was compared."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from functools import partial
+from typing import TYPE_CHECKING
+
+from rich.text import Text
+
+from ...language.base.plurals import counted
+from ...traces.display.changes import contrast
+from ...traces.display.diagram import sketch
+from ...traces.display.fitting import Line, clipped
+from ...traces.display.render import trace_lines
+from ...traces.formatting import step_text
+from ...traces.replaying.compare import Difference
+from ...traces.replaying.coverage import pending_lines, unshown_lines
+from ...traces.replaying.run import STATES_DIFFER, STILL_RUNNING
+from ...traces.trace import Outcome
+from ..terminal.detail import is_verbose
+from ..terminal.screen import Part, heading, more, show, to_copy, verdict, window
+from .causes import Cause, cause_of
+from .conform import NO_OVERLAP, ConformanceReport, status_of
+from .present import title
+
+if TYPE_CHECKING:
+    from ...checkers.conformance import Conformance, Group
+    from ...checkers.conformance.result import Overlaps
+
+_COVERED = {"edges": "transitions", "actions": "actions", "paths": "pairs of transitions"}
+
+
+def present(report: ConformanceReport) -> None:
+    """Print a finished conformance test."""
+    show(_parts(report))
+
+
+def _parts(report: ConformanceReport) -> Iterator[Part]:
+    result = report.result
+    yield verdict(result.agreement.value, status_of(result), summary(report))
+    first = _decisive(result)
+    if first is not None:
+        yield from (f"  {line}" for line in explanation(report, first))
+    yield title(report.model, report.settings, report.parameters)
+    yield from report.standing
+    if is_verbose():
+        yield from _everything(report)
+    elif first is not None:
+        yield from _one_divergence(report, first)
+    else:
+        yield _coverage(result)
+        yield from _overlapped(result.overlaps)
+        yield from (clipped(line, window().width) for line in pending_lines(result.pending))
+        yield from _unseen(report)
+        yield from (f"not checked: {note}" for note in result.not_checked)
+        yield from _beyond_bounds(result)
+        yield from more("the figures of each action and variable")
+
+
+def _decisive(result: Conformance) -> Group | None:
+    """The first divergence among those that the verdict rests on."""
+    wanted = {"error": 0, "diverged": 1}.get(result.agreement.value, 2)
+
+    def rank(group: Group) -> tuple[bool, bool]:
+        kind = {Outcome.ADAPTER_ERROR: 0, Outcome.INCONCLUSIVE: 2}.get(group.first.outcome, 1)
+        return kind != wanted, group.first.is_untried
+
+    return min(result.groups, key=rank, default=None)
+
+
+def summary(report: ConformanceReport) -> str:
+    """Explain the verdict in one line."""
+    result, name = report.result, report.asked.against
+    group = _decisive(result)
+    if group is None or result.agreement.value == "inconclusive":
+        undecided = [f"{counted(len(result.divergences), 'step')} undecided"] * bool(group)
+        reasons = "; ".join([*result.reasons, *undecided])
+        return reasons or f"{name} agreed with the spec after every step"
+    if result.agreement.value == "error":
+        return group.first.reason
+    return f"{name} {_does(group)}"
+
+
+def _does(group: Group) -> str:
+    """The words for a divergence, after the name of the code."""
+    first = group.first
+    if group.race is not None:
+        return f"has a race: {first.reason}"
+    if first.label is None:
+        return "differs from the spec at the start"
+    step = f"step {len(group.trace.labels) + first.beyond}, {step_text(first.label)}"
+    if first.outcome in (Outcome.ADAPTER_ERROR, Outcome.INCONCLUSIVE):
+        return f"could not be judged at {step}{', which the spec forbids' * first.beyond}"
+    if first.outcome is Outcome.RAISED:
+        return f"raises an exception at {step}"
+    if first.beyond:
+        return f"takes a step that the spec forbids: {step}"
+    if first.outcome is Outcome.STEP_REFUSED:
+        return f"refuses a step that the spec allows: {step}"
+    return f"differs from the spec at {step}"
+
+
+def explanation(report: ConformanceReport, group: Group) -> Iterator[str]:
+    """The values that differ, the claims that they break, and the line of code to look at."""
+    first = group.first
+    told = "" if first.reason in summary(report) else first.reason
+    yield from difference_lines(told, first.differences)
+    if report.instance is not None:
+        about = report.model, report.asked.against, report.instance
+        yield from cause_lines(cause_of(*about, group.trace, report.settings.flaws))
+
+
+def difference_lines(reason: str, found: Sequence[Difference]) -> Iterator[str]:
+    """The fields in which the code differs, and a reason if it says more than they do."""
+    if reason and not (found and reason.startswith(STATES_DIFFER)):
+        yield reason
+    yield from contrast(found, "the spec", "the code")
+    if reason.startswith(STATES_DIFFER) and STILL_RUNNING in reason:
+        running = reason[reason.index(STILL_RUNNING) :].removeprefix("; ")
+        yield running if is_verbose() else "some work was still running, which -v names"
+
+
+def cause_lines(cause: Cause) -> Iterator[str]:
+    """The claims that the code's state breaks, and the line of code."""
+    for one in cause.broken:
+        assumed = f" (with {', '.join(one.assumed)} as in the spec)" if one.assumed else ""
+        yield f"the code violates {one.name}{assumed}" + f": {one.text}" * bool(one.text)
+    if cause.line is not None:
+        yield f"{cause.line}: {cause.line.text}"
+
+
+def differs(report: ConformanceReport) -> Iterator[str]:
+    """Describe the divergences from the spec: one with its values, the others by a line each."""
+    first = _decisive(report.result)
+    if first is None:
+        return
+    yield summary(report)
+    told = "" if first.first.reason in summary(report) else first.first.reason
+    yield from difference_lines(told, first.first.differences)
+    yield from filter(None, () if first.race is None else first.race.course())
+    others = (one for one in report.result.groups if one is not first)
+    yield from dict.fromkeys(f"it also {_does(one)}" for one in others)
+
+
+def _one_divergence(report: ConformanceReport, group: Group) -> Iterator[Part]:
+    result = report.result
+    trace = group.trace
+    if group.race is not None:  # its table has the steps that overlap
+        before = trace.labels[: trace.meta.overlap.start if trace.meta.overlap else 0]
+        yield from [f"after {', '.join(map(step_text, before))}"] * bool(before)
+        yield from group.race.course(window().width)
+    elif trace.labels or trace.meta.forbidden:
+        yield Text("\nthe steps, with their changes in the spec", style="dim")
+        yield partial(sketch, trace, fails=True)
+    yield ""
+    if again := report.replayed(result.groups.index(group)):
+        yield to_copy("replay:", again)
+    ways = f"{counted(len(result.groups) - 1, 'more divergence')}, " * (len(result.groups) > 1)
+    yield from more(f"{ways}every state, and the figures")
+
+
+def _everything(report: ConformanceReport) -> Iterator[Line]:
+    result = report.result
+    yield _coverage(result)
+    yield from _overlapped(result.overlaps)
+    yield from pending_lines(result.pending)
+    yield from _figures(result)
+    yield from _unseen(report)
+    yield from _actions(result)
+    for number in range(len(result.groups)):
+        yield from _group(report, number)
+    if report.asked.by_itself:
+        yield f"\n{_left_out(report)}"
+    yield ""
+    yield to_copy("again:", report.command)
+
+
+def _coverage(result: Conformance) -> str:
+    what, states = _COVERED[result.cover.value], counted(result.states, "state")
+    told = f"the code agreed on {result.covered:,} of the spec's {result.wanted:,} {what}"
+    return f"{told}, between {states}; {result.graph_seconds + result.seconds:.1f} s"
+
+
+def _overlapped(overlaps: Overlaps | None) -> Iterator[str]:
+    """Say how far races were looked for."""
+    if overlaps is None or not overlaps.cases:
+        yield NO_OVERLAP
+    else:
+        search, cases = overlaps.search, counted(overlaps.cases, "combination")
+        runs = f"{counted(search.schedules, 'run')} ({search.different:,} different)"
+        yield f"steps overlapped in {runs} of {cases}; that is a sample of the schedules"
+        yield "not overlapped: two steps of the same node"
+    if overlaps is not None and overlaps.left_out:
+        cases = counted(overlaps.left_out, "combination")
+        yield f"not overlapped: {cases} in which a step disables another that the code then takes"
+
+
+def _left_out(report: ConformanceReport) -> str:
+    """Name the options that would extend a default run."""
+    entry = report.settings.entry
+    others = [one.name for one in report.model.instances if not one.flaws and one is not entry]
+    told = f"{', '.join(others[:4])}{', ...' if others[4:] else ''}" if others else ""
+    larger = f"other instances (--instance {told})" if others else "other parameters (--set)"
+    beyond = "" if report.asked.beyond else "; steps that the spec does not allow (--beyond)"
+    return f"left out: {larger}{beyond}"
+
+
+def _unseen(report: ConformanceReport) -> Iterator[str]:
+    """List the gaps in the comparison."""
+    result = report.result
+    yield from unshown_lines(result.never_shown)
+    if result.overlooked:
+        yield f"effects that were not compared: {', '.join(result.overlooked)}"
+    idle = [name for name, (driven, _) in result.actions.items() if not driven]
+    if idle:
+        yield f"never taken: {', '.join(idle)}"
+    if not report.asked.beyond:
+        yield "not tried: whether it refuses what the spec does not allow (--beyond)"
+    elif missing := [name for name, times in result.refused.items() if not times]:
+        yield f"never refused: {', '.join(missing)}"
+    if result.halfway:
+        steps = ", ".join(f"{name} ({_times(times)})" for name, times in result.halfway.items())
+        yield f"not judged (refused after partly changing the state): {steps}"
+
+
+def _beyond_bounds(result: Conformance) -> Iterator[str]:
+    if result.not_driven:
+        yield f"not tried, since it is out of bounds: {'; '.join(result.not_driven)}"
+
+
+def _figures(result: Conformance) -> Iterator[str]:
+    least = "" if result.least is None else f" (at least {result.least:,} are needed)"
+    rate = result.steps / result.seconds if result.seconds > 0 else 0.0
+    yield (
+        f"{counted(result.steps, 'step')}{least} in {counted(result.sessions, 'session')}, "
+        f"{result.seconds:.1f} s, {rate:,.0f} steps/s"
+    )
+    yield f"control: {result.control.value.replace('_', ' ')}"
+    for times in sorted(set(result.compared.values()) - {0}, reverse=True):
+        names = (name for name, number in result.compared.items() if number == times)
+        yield f"compared {_times(times)}: {', '.join(names)}"
+    if result.tears:
+        yield f"crashes tried between two effects of a step: {result.tears:,}"
+    if result.attempts:
+        told = f"{counted(result.attempts, 'step')} tried that the spec does not allow"
+        if result.bounded:
+            told += f"; {result.bounded:,} were taken that only the bounds of the instance forbid:"
+        yield told
+        yield from (f"  {step}, {_times(number)}" for step, number in result.excused.items())
+    yield from (f"not checked: {note}" for note in result.not_checked)
+    yield from _beyond_bounds(result)
+    if result.agreement.value in ("diverged", "error"):
+        yield from (f"not all was tried: {reason}" for reason in result.reasons)
+
+
+def _actions(result: Conformance) -> Iterator[Line]:
+    yield heading("transitions on which the code agreed")
+    width = max((len(name) for name in result.actions), default=0)
+    digits = max((len(f"{driven:,}") for driven, _ in result.actions.values()), default=0)
+    for name, (driven, there) in result.actions.items():
+        told = f"of {there:,}" if there else "  the instance has none"
+        yield f"  {name:<{width}}  {driven:>{digits},} {told}"
+
+
+def _times(number: int) -> str:
+    """Format a count as `once` or `N times`."""
+    return "once" if number == 1 else f"{number:,} times"
+
+
+def _group(report: ConformanceReport, number: int) -> Iterator[Line]:
+    """A kind of divergence: the first with its full trace, the others with a list of steps."""
+    group = report.result.groups[number]
+    first, trace = group.first, group.trace
+    told = f"\n{report.asked.against} {_does(group)}"
+    yield Text.assemble((told, "bold red"), f"; {_times(group.count)} in this way")
+    reason = "" if first.reason in told else first.reason
+    yield from (f"  {line}" for line in difference_lines(reason, first.differences))
+    if group.race is not None:
+        yield from ("", *group.race.course(window().width))
+    if number == 0:
+        yield ""
+        yield from trace_lines(replace(trace, meta=replace(trace.meta, note="")), window().width)
+        yield ""
+    elif trace.labels:
+        yield f"  after: {', '.join(map(step_text, trace.labels))}"
+    if (again := report.replayed(number)) is not None:
+        yield Text(f"  trace:  {report.saved[number]}", no_wrap=True)
+        yield to_copy("  replay:", again)

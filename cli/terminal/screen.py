@@ -1,0 +1,109 @@
+"""Prints the result of a command: the verdict first, then what the window has room for."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import shlex
+import sys
+from collections.abc import Callable, Iterable, Iterator
+from typing import IO
+
+from rich.cells import cell_len
+from rich.text import Text
+
+from ...traces.display.fitting import Line, Window, all_wrapped, shortened
+from ...traces.display.render import console_for, print_lines
+from .detail import is_quiet, is_verbose
+from .stages import end
+from .status import Status, unread
+
+Part = Line | Callable[[Window], Iterable[Line]]
+"""A piece of a result. A function gets the room that the other pieces leave."""
+
+_USUAL = Window(100, 40)  # of a file or a pipe
+_SMALLEST = Window(40, 20)
+_LEAST_ROOM = 8  # lines
+_COLOURS = {Status.HOLDS: "green", Status.VIOLATED: "red", Status.INCONCLUSIVE: "yellow"}
+
+
+def show(parts: Iterable[Part], file: IO[str] | None = None, *, whole: bool = False) -> None:
+    """Print a result whose first part is its verdict. Under `-q` the others are not computed.
+
+    Lines are wrapped. A result that would scroll is shortened, except under `-v` or with `whole`.
+    """
+    file = file or sys.stdout
+    rest = iter(parts)
+    if is_quiet():
+        first = next(rest)
+        assert isinstance(first, Line)
+        lines = [Text(" ").join((Text() + first).split("\n"))]
+    else:
+        lines = _laid_out(list(rest), file, whole=whole)
+    end()
+    with unread():
+        print_lines(lines, console_for(file))
+
+
+def _laid_out(parts: list[Part], file: IO[str], *, whole: bool) -> list[Text]:
+    width, height, strict = window(file)
+    height = sys.maxsize if is_verbose() else height - 1  # the prompt takes a line
+    fixed = [all_wrapped([one], width) if isinstance(one, Line) else [] for one in parts]
+    room, lines = height - sum(map(len, fixed)), []
+    for part, found in zip(parts, fixed, strict=True):
+        if not isinstance(part, Line):
+            found += all_wrapped(part(Window(width, max(room, _LEAST_ROOM), strict)), width)
+            room -= len(found)
+        lines += found
+    return shortened(lines, height) if strict and not whole else lines
+
+
+def window(file: IO[str] | None = None) -> Window:
+    """The size of the window: from COLUMNS and LINES, else from the terminal."""
+    columns = lines = 0
+    with contextlib.suppress(OSError, ValueError):
+        columns, lines = os.get_terminal_size((file or sys.stdout).fileno())
+    columns, lines = _variable("COLUMNS") or columns, _variable("LINES") or lines
+    width, height = columns or _USUAL.width, lines or _USUAL.height
+    # Nothing is cut out of a log: its reader cannot run the command again with -v.
+    return Window(max(width, _SMALLEST.width), max(height, _SMALLEST.height), bool(lines))
+
+
+def _variable(name: str) -> int:
+    text = os.environ.get(name, "")
+    return int(text) if text.isdecimal() and len(text) < 9 else 0
+
+
+def verdict(word: str, status: Status, reason: str = "") -> Text:
+    """The first line of a result, in the colour of an exit status."""
+    style = f"bold {_COLOURS.get(status, 'magenta')}"
+    return Text.assemble((word, style), f": {reason}" if reason else "")
+
+
+def heading(text: str) -> Text:
+    """The first line of a section, after an empty one."""
+    return Text(f"\n{text}", style="bold")
+
+
+def more(what: str) -> Iterator[Text]:
+    """The line that says what `-v` adds; none under `-v`."""
+    if not is_verbose():
+        yield Text(f"-v shows {what}", style="dim")
+
+
+def to_copy(label: str, command: str) -> Text:
+    """A labelled command. One that is too long is continued as shells read it."""
+    width = window().width
+    line = f"{label} {command}"
+    if cell_len(line) <= width:
+        return Text(line, no_wrap=True)
+    words: list[str] = []
+    for word in map(shlex.quote, shlex.split(command)):
+        is_value = words and words[-1].startswith("--") and " " not in words[-1]
+        words += [f"{words.pop()} {word}" if is_value and not word.startswith("--") else word]
+    lines = [label]
+    for word in words:
+        if cell_len(f"{lines[-1]} {word} \\") > width:
+            lines[-1:] = f"{lines[-1]} \\", " " * (len(label) - len(label.lstrip()) + 1)
+        lines[-1] += f" {word}"
+    return Text("\n".join(lines), no_wrap=True)

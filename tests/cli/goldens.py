@@ -1,0 +1,18 @@
+"""Compares the output of a command with its file in `golden/`. `pytest --update` renews it."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+GOLDEN = Path(__file__).with_name("golden")
+
+_MEASURED = re.compile(r"\d[\d.,]* ?(s|[KMG]iB|steps/s|/s)\b")
+
+
+def assert_golden(request, name, text):
+    """Times, rates and memory are not compared."""
+    path, text = GOLDEN / f"{name}.txt", _MEASURED.sub(r"… \1", text)
+    if request.config.getoption("--update"):
+        path.write_text(text, encoding="utf-8")
+    assert text == path.read_text(encoding="utf-8")

@@ -1,0 +1,77 @@
+"""Puts the differences between two states into words."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterator, Sequence
+
+from rich.text import Text
+
+from ...language.values.tuples import Row
+from ..formatting import show
+from ..replaying.compare import Difference, state_differences
+from ..trace import Trace
+
+OLD, NEW, STEP, FAINT, BAD = "red", "green", "bold cyan", "dim", "bold red"
+
+_COPIES = re.compile(r"(\d+) x (.*)", re.DOTALL)
+
+
+def changes_of(trace: Trace, step: int) -> tuple[Difference, ...]:
+    """The changes of a step, except those that the line about a process's move tells."""
+    found = state_differences(trace.named(step - 1), trace.named(step))
+    move = trace.move(step)
+    if move is None:
+        return found
+    key = move.arguments[0] if len(move.arguments) == 1 else Row(move.arguments)
+    entry = f"[{show(key)}]" if move.arguments else ""
+    own = "|".join(re.escape(name + entry) for name in move.process.variables)
+    return tuple(one for one in found if not re.match(rf"({own})(?!\w)", one.field))
+
+
+def variable_of(found: Difference) -> str:
+    """The variable that a difference is in."""
+    return re.split(r"[\[.]", found.field)[0]
+
+
+def change_texts(found: Difference) -> list[Text]:
+    """The words after the name of a field that changed: one text, or one for each element."""
+    if found.elements:
+        lost, gained = _net(found)
+        return [
+            *(Text.assemble("loses ", (one, OLD)) for one in lost),
+            *(Text.assemble("gains ", (one, NEW)) for one in gained),
+        ]
+    if not found.left:
+        return [Text.assemble("= ", (found.right[0], NEW), " (new)")]
+    if not found.right:
+        return [Text.assemble("removed (was ", (found.left[0], OLD), ")")]
+    return [Text.assemble((found.left[0], OLD), " → ", (found.right[0], NEW))]
+
+
+def contrast(found: Sequence[Difference], left: str, right: str) -> Iterator[str]:
+    """A line for each field in which two sides differ, such as "the spec" and "the code"."""
+    width = max((len(one.field) for one in found), default=0)
+    for one in found:
+        field = one.field.ljust(width)
+        if one.elements:
+            for side, some in zip((right, left), _net(one)[::-1], strict=True):
+                yield from (f"{field}  has {element} only in {side}" for element in some)
+        else:
+            theirs, ours = (next(iter(side), "absent") for side in (one.right, one.left))
+            yield f"{field}  is {theirs} in {right}, but {ours} in {left}"
+
+
+def _net(found: Difference) -> tuple[list[str], list[str]]:
+    """The elements that only one side has. Of a bag, those are the further copies."""
+    left, right = Counter[str](), Counter[str]()
+    for counts, texts in ((left, found.left), (right, found.right)):
+        for text in texts:
+            copies = _COPIES.fullmatch(text)
+            counts[copies[2] if copies else text] += int(copies[1]) if copies else 1
+    ours, theirs = (
+        [text if number == 1 else f"{number} x {text}" for text, number in more.items()]
+        for more in (left - right, right - left)
+    )
+    return ours, theirs

@@ -1,0 +1,236 @@
+"""Draws a trace as a sequence diagram in text, with as many details as a window has room for."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from functools import partial
+from itertools import pairwise
+
+from rich.cells import cell_len
+from rich.text import Text
+
+from ...language.base.plurals import counted
+from ...language.ir.nodes import Kind
+from ...language.values.labels import Label
+from ..formatting import move_text, record_name, show, show_briefly
+from ..trace import Trace
+from .changes import BAD, FAINT, STEP, change_texts, changes_of, variable_of
+from .events import Event, Participants, events_of, lanes, message_of, message_text
+from .fitting import Window, all_wrapped, clipped, first_that_fits, wrapped
+
+MOST_STEPS = 200
+"""Steps that are all printed. Of a longer trace, the start, the end and the loop's start are."""
+_AROUND = 25  # steps
+
+_MARKS = {Kind.CRASH: "✗", Kind.RESTART: "○", Kind.TIMEOUT: "◷"}
+_ANYWHERE = "out of a state that need not be reachable"
+_FORBIDDEN = "the spec does not allow this step here"
+
+Notes = Callable[[int], list[Text]]
+"""The texts that go with the step of a number."""
+
+
+def gaps_of(trace: Trace, around: int, least: int) -> dict[int, range]:
+    """The runs of more than `least` steps that are left out, each by its last step."""
+    marks = sorted({0, trace.loop or 0, len(trace.labels)})
+    between = (range(one + around + 1, other - around + 1) for one, other in pairwise(marks))
+    return {gap[-1]: gap for gap in between if len(gap) > least}
+
+
+def usual_gaps(trace: Trace) -> dict[int, range]:
+    """The gaps in a trace that is too long even for a log."""
+    return {} if len(trace.labels) <= MOST_STEPS else gaps_of(trace, _AROUND, _AROUND)
+
+
+def left_out(gap: range, more: str = "") -> Text:
+    """The line in place of some steps."""
+    return Text(f"...  {counted(len(gap), 'step')} left out{more}", style=FAINT)
+
+
+def for_ever(trace: Trace) -> Iterator[Text]:
+    """The last line of a lasso."""
+    if trace.stops:
+        yield Text("     nothing more happens, for ever", style=BAD)
+    elif trace.loop is not None:
+        yield Text(f"     back to step {trace.loop + 1}, and around again for ever", style=BAD)
+
+
+def failure(trace: Trace) -> tuple[Label, str] | None:
+    """The step after the last state, which fails or is forbidden, with the reason."""
+    meta = trace.meta
+    if meta.trap is not None:
+        return meta.trap.label, meta.trap.trap.message
+    return None if meta.forbidden is None else (meta.forbidden, _FORBIDDEN)
+
+
+@dataclass
+class Diagram:
+    """A row for each step, at most `width` wide. Lifelines that take over half of it are left out.
+
+    With `fails`, the last step is marked although the trace claims nothing.
+    """
+
+    trace: Trace
+    width: int
+    participants: Participants | None = None
+    fails: bool = False
+    _events: list[Event] = field(init=False)
+    _labels: list[Label] = field(init=False)
+    _centres: dict[str, int] = field(init=False)
+    _head: str = field(init=False)
+
+    def __post_init__(self) -> None:
+        trace, last = self.trace, failure(self.trace)
+        self._events = events_of(trace, self.participants, forbidden=True)
+        self._labels = [*trace.labels, *(last[:1] if last else ())]
+        self._centres, self._head = {}, ""
+        for name in lanes(self._events):
+            size = max(8, cell_len(name) + 2)
+            self._centres[name] = cell_len(self._head) + (size - 1) // 2
+            self._head += name.center(size - cell_len(name) + len(name))
+        if cell_len(self._head) > self.width // 2:
+            self._centres, self._head = {}, ""
+
+    def lines(self, gaps: Mapping[int, range], notes: Notes | None = None) -> Iterator[Text]:
+        """The lifelines' names, and the steps outside the gaps: without notes, a line each."""
+        trace, down = self.trace, set[str]()
+        if self._head:
+            yield Text(f"     {self._head.rstrip()}", style="bold")
+        skipped = {step for gap in gaps.values() for step in gap}
+        room = self.width - cell_len(self._lifelines(down)) - 5
+        shown = (n for n in range(1, len(self._events) + 1) if n not in skipped)
+        texts = {number: self._text(number, room) for number in shown}
+        column = max((n for n in map(cell_len, texts.values()) if n < room // 2), default=0) + 2
+        for number, event in enumerate(self._events, start=1):
+            if number - 1 == trace.loop:
+                yield Text(f"     {'= the loop ='.center(len(self._head), '=')}", style=BAD)
+            row = self._lifelines(down, event)
+            down |= {event.target} if event.kind is Kind.CRASH else set()
+            down -= {event.target} if event.kind is Kind.RESTART else set()
+            if number in gaps:
+                yield left_out(gaps[number])
+            elif number in texts:
+                style = self._style(number)
+                text = Text(texts[number], style)
+                cell = _cell(text, notes(number), column, room) if notes else [clipped(text, room)]
+                first, *rest = cell
+                yield Text.assemble(
+                    (f"{number:>3}  ", FAINT), (row, style.replace(STEP, "")), first
+                )
+                yield from (Text(f"     {self._lifelines(down)}") + one for one in rest)
+        yield from for_ever(trace)
+
+    def _style(self, number: int) -> str:
+        trace = self.trace
+        ends = (trace.claim or self.fails) and number == len(self._events) and trace.loop is None
+        return BAD if ends or trace.repeats(number) else STEP
+
+    def _text(self, number: int, room: int) -> str:
+        """A step's text. If room is short, it does not repeat what the arrow shows."""
+        event, label = self._events[number - 1], self._labels[number - 1]
+        message, alone = message_of(label), len(label.parameters) == 1 and not label.choices
+        if cell_len(event.text) <= room or not (self._head and alone and event.source and message):
+            return event.text
+        told = message_text(label, event)
+        name = record_name(message)
+        if name.lower() in label.action.replace("_", "") and told != name:
+            return label.action + told.removeprefix(name)
+        return f"{label.action}({told})"
+
+    def _lifelines(self, down: Collection[str], event: Event | None = None) -> str:
+        """One line of the lifelines, with the mark of an event or the arrow of a message."""
+        if not self._head:
+            return ""
+        cells = [" "] * (cell_len(self._head) + 1)
+        for name, column in self._centres.items():
+            cells[column] = "┆" if name in down else "│"
+        if event is not None and event.source is None:
+            cells[self._centres[event.target]] = _MARKS.get(event.kind, "●")
+        elif event is not None and event.source is not None:
+            source, target = self._centres[event.source], self._centres[event.target]
+            for column in range(min(source, target) + 1, max(source, target)):
+                cells[column] = "─"
+            if event.kind is Kind.DROP:
+                cells[(source + target) // 2] = "✗"
+            else:
+                cells[source], cells[target] = "├▶" if source < target else "┤◀"
+        return "".join(cells)
+
+
+def _cell(step: Text, notes: Sequence[Text], column: int, room: int) -> list[Text]:
+    """The lines of a step's text and its notes, which stand beside it if they fit."""
+    joined = Text("; ").join(notes)
+    start = max(column, step.cell_len + 2)
+    if notes and start + joined.cell_len <= room and "\n" not in joined.plain:
+        return [Text.assemble(step, " " * (start - step.cell_len), joined)]
+    rows: list[Text] = []
+    for note in notes:
+        if rows and rows[-1].cell_len + 2 + note.cell_len <= room:
+            rows[-1] += Text("; ") + note
+        else:
+            rows.append(Text("  ") + note)
+    return [*wrapped(step, room), *all_wrapped(rows, room)]
+
+
+def sketch(
+    trace: Trace,
+    window: Window,
+    *,
+    focus: Collection[str] = (),
+    printed: Mapping[int, list[str]] | None = None,
+    fails: bool = False,
+) -> list[Text]:
+    """A trace within a window: its steps, their changes, and the last values of `focus`.
+
+    Where room is short, the changes of other variables go first, then all, then steps.
+    """
+    diagram = Diagram(trace, window.width, fails=fails)
+    ended, last = failure(trace), len(trace.labels)
+
+    def notes(wanted: Collection[str], number: int) -> list[Text]:
+        move = trace.move(number) if wanted else None
+        found = [Text(move_text(move))] if move else []
+        found += [Text(f"> {line}") for line in (printed or {}).get(number, ()) if wanted]
+        if ended is not None and number > last:
+            return [*found, Text(ended[1], style=BAD)]
+        changed = (one for one in changes_of(trace, number) if variable_of(one) in wanted)
+        return found + [Text(f"{c.field} ") + text for c in changed for text in change_texts(c)]
+
+    def form(wanted: Collection[str] | None, gaps: Mapping[int, range]) -> Iterator[Text]:
+        yield from (Text(f"     > {line}") for line in (printed or {}).get(0, ()) if wanted)
+        if trace.meta.property_kind == "inductive":
+            yield from _state(trace, 0, _ANYWHERE, trace.variables, window.width)
+            yield Text()
+        yield from diagram.lines(gaps, None if wanted is None else partial(notes, wanted))
+        yield from [Text(f"     {ended[1]}", style=BAD)] if ended and wanted is None else ()
+        if focus:
+            yield from [Text()] * bool(last or ended)
+            where = f"after step {last}" if last else "at the start"
+            yield from _state(trace, last, where, focus, window.width)
+
+    def forms() -> Iterator[Iterator[Text]]:
+        for wanted in (trace.variables, focus, ()) if last <= window.height else ():
+            yield form(wanted, {})
+        if not window.strict:
+            yield form(focus, usual_gaps(trace))
+            return
+        yield from [form(None, {})] * (last <= window.height)
+        for around in range(min(last, window.height) // 2, 0, -1):
+            yield form(None, gaps_of(trace, around, 1))
+
+    return first_that_fits(forms(), window)
+
+
+def _state(
+    trace: Trace, index: int, heading: str, names: Collection[str], width: int
+) -> Iterator[Text]:
+    """Some variables of a state, each on at most three lines."""
+    yield Text(heading, style="bold")
+    values = {name: value for name, value in trace.named(index).items() if name in names}
+    size = max(map(len, values), default=0)
+    for name, value in values.items():
+        text = show(value) if len(show(value)) + size + 4 <= width else show_briefly(value)
+        lines = list(wrapped(f"  {name:<{size}}  {text}", width))
+        yield from lines[:2]
+        yield from [clipped(Text(" ").join(lines[2:]), width)] if lines[2:] else ()
