@@ -1,0 +1,47 @@
+"""Results on a real terminal, and commands that are meant to be copied."""
+
+from __future__ import annotations
+
+import fcntl
+import os
+import pty
+import struct
+import subprocess
+import sys
+import termios
+
+import pytest
+
+from quorate.cli.terminal import stages
+from quorate.cli.terminal.screen import show, to_copy
+
+
+@pytest.mark.parametrize("columns", [40, 57])
+def test_a_shell_reads_a_continued_command_as_one(columns, monkeypatch):
+    monkeypatch.setenv("COLUMNS", str(columns))
+    command = (
+        "printf '[%s]' --set 'a b' --flaw \"it's\" --fixed " + "folder/" * 12 + " '$HOME' '\\'"
+    )
+    printed = to_copy("again:", command).plain
+    assert printed.count("\n") > 1
+    ran = [subprocess.check_output(["sh", "-c", one]) for one in (command, printed[6:])]
+    assert ran[0] == ran[1]
+
+
+def test_a_result_fits_the_terminal_and_takes_the_place_of_the_stage(monkeypatch):
+    ours, theirs = pty.openpty()
+    fcntl.ioctl(theirs, termios.TIOCSWINSZ, struct.pack("4H", 22, 44, 0, 0))
+    monkeypatch.setenv("NO_COLOR", "1")
+    with open(theirs, "w", encoding="utf-8") as terminal:
+        monkeypatch.setattr(sys, "stderr", terminal)
+        stages._write("compiling")
+        show(["holds", *["word " * 12] * 20], terminal)
+        terminal.flush()
+        written = b""
+        while written.count(b"\n") < 21:
+            written += os.read(ours, 9999)
+    os.close(ours)
+    stage, _, result = written.decode().rpartition("\r\x1b[K")
+    lines = result.splitlines()
+    assert (stage, lines[0], len(lines)) == ("\r\x1b[Kcompiling\r", "holds", 21)
+    assert max(map(len, lines)) == 44
