@@ -8,6 +8,7 @@ import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
+from itertools import islice
 from pathlib import Path
 from typing import Any
 
@@ -15,15 +16,22 @@ from ...checkers.errors import SpecProblem
 from ...checkers.result import CheckResult, Verdict
 from ...language.base.diagnostics import SpecErrors
 from ...language.base.failures import UsageError
+from ...language.declare.assumptions import Assumption
+from ...language.declare.declarations import assume
+from ...language.declare.flaws import GENERATED
+from ...language.declare.members import DeclarationErrors
 from ...language.instance import Instance
 from ...language.ir.capacity import LimitError
 from ...language.ir.nodes import Kind
 from ...language.progress import is_bound, without
+from ...language.schema.shape import shape_of
+from ...language.settable import with_parameters
+from ...language.spec import Spec
 from ...reports.contents import Case, Premise, states
 from ...reports.counterexample import counterexample
 from ...traces.display.glossary import roles_of
 from ..catalog.registry import Model
-from ..catalog.settings import assignments, settle
+from ..catalog.settings import assignments, settle, values
 from ..running.check import run
 from ..running.engines import Limits
 from ..running.instances import runnable
@@ -32,13 +40,18 @@ MOST_STATES = 1_000_000
 """States of one search without an assumption."""
 FAULT_SWITCHES = {"lossy": Kind.DROP, "duplicating": Kind.DUPLICATE}
 """The parameters with which Quorate's networks allow a fault. One that is on assumes nothing."""
+_FARTHEST, _MOST_CHANGES = 3, 3  # from a parameter's value; and searches for a condition
 _NOTHING_BREAKS = "nothing breaks."
 
 _Search = Callable[[Limits], tuple[Instance, CheckResult]]
 
 
 def premises(
-    model: Model, cases: Sequence[Case], meanings: Mapping[str, str], seconds: float
+    model: Model,
+    cases: Sequence[Case],
+    meanings: Mapping[str, str],
+    seconds: float,
+    conditions: Sequence[Assumption] = (),
 ) -> tuple[Premise, ...]:
     """The assumptions under which claims hold. All searches together take about `seconds`."""
     holding = [one for one in cases if one.holds and not (one.flaws or one.is_proof)]
@@ -49,6 +62,7 @@ def premises(
         *_of_flaws(holding, trials),
         *_of_progress([one for one in cases if not one.flaws], meanings, trials),
         *_of_settings(holding, {name for names, _ in limits for name in names}, meanings, trials),
+        *(_of_condition(one, holding, trials) for one in conditions),
     ]
     once: dict[str, Premise] = {}
     for one in sorted(found, key=lambda one: not one.breaks):
@@ -183,6 +197,56 @@ def _of_settings(
             yield trials.tried(found, holding[0], search, f" with {other[0]}")
 
 
+def _of_condition(condition: Assumption, holding: Sequence[Case], trials: _Trials) -> Premise:
+    """An `@assume`, tried with the smallest changes of one parameter that make it false."""
+    found = Premise(condition.text.removesuffix("."), "a condition on the parameters")
+    if not holding or trials.is_over:
+        return found
+    model, told = trials.model, []
+    same = {name: getattr(model.spec, name) for name in ("__module__", "__qualname__", "__doc__")}
+    body = {**same, GENERATED: True, condition.name: _waived}
+    waived = replace(model, spec=type(model.spec.__name__, (model.spec,), body))
+    for case in holding:
+        for change in islice(_falsifying(model, waived, _parameters(case)), _MOST_CHANGES):
+            search = partial(_changed, waived, case.judged.instance, set_=[change])
+            answer = trials.tried(found, case, search, f" with {change}")
+            if answer.breaks:
+                return answer
+            told.append(answer.told)
+        if told:
+            return replace(found, told=" ".join(filter(None, told)))
+    return replace(found, told="No small change of one parameter makes it false, so none is tried.")
+
+
+@assume
+def _waived(self: Spec) -> bool:
+    """Any parameters will do."""
+    return True
+
+
+def _falsifying(model: Model, waived: Model, parameters: Mapping[str, Any]) -> Iterator[str]:
+    """The settings that the model refuses only for the waived condition, the nearest first."""
+    for distance in range(1, _FARTHEST + 1):
+        for name, value in parameters.items():
+            kind = model.parameters[name].kind if name in model.parameters else ()
+            if kind in ("int", "nodes"):
+                others = [value - distance, value + distance]
+            else:
+                others = [*(kind if isinstance(kind, tuple) else [not value])] * (distance == 1)
+            for other in others:
+                changed = {**parameters, name: other}
+                if not _accepts(model, changed) and _accepts(waived, changed):
+                    yield assignments({name: other})[0]
+
+
+def _accepts(model: Model, parameters: Mapping[str, Any]) -> bool:
+    try:
+        shape_of(with_parameters(model.spec, parameters), values(model, parameters))
+    except (UsageError, DeclarationErrors):
+        return False
+    return True
+
+
 def _changed(
     model: Model, entry: str, limits: Limits, **changes: Any
 ) -> tuple[Instance, CheckResult]:
@@ -197,6 +261,11 @@ class _Trials:
 
     def __init__(self, model: Model, deadline: float, each: float) -> None:
         self.model, self._deadline, self._each = model, deadline, each
+
+    @property
+    def is_over(self) -> bool:
+        """True if no time is left."""
+        return time.monotonic() >= self._deadline
 
     def tried(self, premise: Premise, case: Case, search: _Search, change: str = "") -> Premise:
         """The premise with the result of a search; unchanged if no time is left."""

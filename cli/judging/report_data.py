@@ -101,7 +101,9 @@ def protocol_of(manifest: Manifest, judged: Sequence[Judged], effort: Effort) ->
         listing=_listing(model, instance, entry, effort),
         declared=claims(model, replace(settings, properties=None, deadlock=False)),
         definitions={name: _source(model.definition(name)) for name in model.properties},
-        premises=premises(model, cases, attribute_meanings(model.spec), effort.trials),
+        premises=premises(
+            model, cases, attribute_meanings(model.spec), effort.trials, instance.assumptions
+        ),
         glossary=glossary_of(model, instance),
         measurements=tuple(
             for_report(model, one)

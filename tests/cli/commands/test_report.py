@@ -184,3 +184,46 @@ def test_the_parameter_that_matters_is_told_apart_from_the_others(quorate: Quora
     write(Path(), "manifest.toml", manifest)
     ran = quorate("report", "mail.py", "--out", "-", "--workers", "1", "--trials", "600")
     assert [one.split()[0] for one in rows(ran.out, "assumptions")] == ["twice=false", "No"]
+
+
+QUORUMS = """
+from quorate.language import *
+
+class Quorums(Spec):
+    servers: Nodes = parameter(3)
+    size: int = parameter(2)
+    patience: int = parameter(1)
+    votes: Map[Node, int] = each(0)
+
+    @assume
+    def majority(self) -> bool:
+        "A quorum is a majority."
+        return 2 * self.size > len(self.servers)
+
+    @assume
+    def patient(self) -> bool:
+        "Servers wait."
+        return self.patience > 0
+
+    @action
+    def vote(self, server: Node) -> None:
+        require(self.votes[server] == 0)
+        self.votes[server] = choose([1, 2])
+
+    def wins(self, value: int) -> bool:
+        return sum(1 for one in self.servers if self.votes[one] == value) >= self.size
+
+    @invariant
+    def one_winner(self) -> bool:
+        return not (self.wins(1) and self.wins(2))
+"""
+
+
+def test_a_condition_on_the_parameters_is_tried_where_it_is_false(quorate):
+    write(Path(), "quorums.py", QUORUMS)
+    page = quorate("report", "quorums.py", "--out", "-", "--workers", "1", "--trials", "600").out
+    majority, patient, _ = rows(page, "assumptions")
+    assert majority.startswith("A quorum is a majority")
+    assert "with servers=4, the design breaks one_winner" in majority
+    assert "with patience=0, nothing breaks" in patient
+    assert quorate("check", "quorums.py", "--set", "servers=4").status == 2
