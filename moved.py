@@ -70,8 +70,10 @@ cli.commands.check > cli.catalog.settings cli.running.check cli.running.result_j
 cli.commands.check:Report = cli.running.results:CheckReport
 cli.commands.validate:Report = cli.commands.validate:ValidationReport
 cli.judging > cli.judging.specs
+cli.judging.implementations:differs = cli.running.divergences:differs
 cli.running.conform > cli.commands.conform cli.running.divergences
 cli.running.conform:Report = cli.running.conform:ConformanceReport
+cli.running.conform:difference = cli.running.divergences:summary
 cli.running.replay > cli.commands.replay
 cli.running.saving > cli.terminal.outputs
 cli.tools.flaw_table > cli.catalog.flaws
@@ -404,6 +406,8 @@ reports.judged:Place = reports.judged:SourceLine
 traces.* = traces.* raised=exceptions reading=judgement show=formatting
 traces.* = traces.claims.* continuation lassos lifted shows=verification truths=properties unseen=hidden_values why_not=disabled
 traces.* = traces.display.* code events mermaid printing render
+traces.display.render:MOST_STEPS = traces.display.diagram:MOST_STEPS
+traces.display.render:NEW = traces.display.changes:NEW
 traces.* = traces.itf.* document generic=untyped itf_values=values var_types
 traces.* = traces.replaying.* compare compared=coverage laps=fair_runs run tears=torn_steps
 traces.itf > traces.itf.files

@@ -19,11 +19,6 @@ from .changes import BAD, FAINT, OLD, STEP, change_texts, changes_of
 from .diagram import Diagram, failure, for_ever, left_out, usual_gaps
 from .events import Participants
 
-__all__ = [
-    *("BAD", "FAINT", "MOST_STEPS", "NEW", "OLD", "STEP"),
-    *("console_for", "diagram_text", "print_lines", "render", "render_text", "trace_lines"),
-]
-
 _UNLIMITED = 1000  # columns
 
 
