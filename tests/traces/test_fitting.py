@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import io
 import re
 
 import pytest
-from hypothesis import given
+from hypothesis import example, given
 from hypothesis import strategies as st
 from rich.cells import cell_len
 from rich.text import Text
@@ -17,14 +18,33 @@ from quorate.traces import Trace, TraceMeta
 from quorate.traces.display.changes import change_texts, contrast
 from quorate.traces.display.diagram import sketch
 from quorate.traces.display.fitting import Window, shortened, wrapped
+from quorate.traces.display.render import console_for, print_lines
 from quorate.traces.replaying.compare import state_differences
 
 
-@given(st.text("ab,  語\n", max_size=200), st.integers(10, 60))
+@given(st.text("ab,  語\n\t", max_size=200), st.integers(10, 60))
+@example("        a語", 10)
 def test_wrapped_text_fits_and_keeps_every_character(text, width):
     lines = [one.plain for one in wrapped(text, width)]
     assert max(map(cell_len, lines)) <= width
     assert "".join("".join(lines).split()) == "".join(text.split())
+
+
+@pytest.mark.parametrize(
+    "text", ["語語語語語語語語  one two three", "a\tb\tc\td\te", "\x1b\r " * 12]
+)
+def test_wide_and_control_characters_fit_as_they_are_printed(text):
+    printed = io.StringIO()
+    print_lines(wrapped(text, 20), console_for(printed))
+    assert max(map(cell_len, printed.getvalue().splitlines())) <= 20
+    assert printed.getvalue().count("␍") == text.count("\r")
+
+
+def test_wrapping_makes_no_workflow_command(monkeypatch):
+    monkeypatch.setenv("GITHUB_ACTIONS", "true")
+    printed = io.StringIO()
+    print_lines(wrapped("a line of text ::error::x", 15), console_for(printed))
+    assert printed.getvalue() == "a line of text\n  \\::error::x\n"
 
 
 def test_a_row_goes_on_below_its_last_column_and_a_path_stays_whole():

@@ -105,7 +105,7 @@ class Diagram:
         for number, event in enumerate(self._events, start=1):
             if number - 1 == trace.loop:
                 yield Text(f"     {'= the loop ='.center(len(self._head), '=')}", style=BAD)
-            row = self._lifelines(down, event)
+            row = self._lifelines(down, event) if number in texts else ""
             down |= {event.target} if event.kind is Kind.CRASH else set()
             down -= {event.target} if event.kind is Kind.RESTART else set()
             if number in gaps:

@@ -6,9 +6,10 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
-from rich.cells import cell_len
+from rich.cells import cell_len, set_cell_size
 from rich.text import Text
 
+from ...language.base.escaping import plain
 from ...language.base.plurals import counted
 
 Line = str | Text
@@ -31,7 +32,7 @@ def wrapped(line: Line, width: int) -> Iterator[Text]:
 
     A path stays whole even if it is too long, so that it can be copied.
     """
-    text = Text(line) if isinstance(line, str) else line
+    text = _as_printed(line)
     for one in text.split("\n", allow_blank=True):
         if text.no_wrap or cell_len(one.plain) <= width:
             yield one
@@ -39,17 +40,30 @@ def wrapped(line: Line, width: int) -> Iterator[Text]:
             yield from _broken(one, width)
 
 
+def _as_printed(line: Line) -> Text:
+    """A copy in which tabs and control characters take the room that they will on the screen."""
+    text = Text(plain(line)) if isinstance(line, str) else line.copy()
+    text.plain = plain(text.plain)
+    text.expand_tabs(8)
+    return text
+
+
 def _broken(line: Text, width: int) -> Iterator[Text]:
+    line = line[max(0, len(line) - len(line.plain.lstrip()) - width // 2) :]  # a deep indentation
     text = line.plain
-    columns = [cell_len(text[: one.end()]) for one in _COLUMN.finditer(text[: width // 2])]
-    indent = columns[-1] if columns else min(len(text) - len(text.lstrip()) + 2, width // 2)
-    start, end, used = 0, 0, 0
+    columns = _COLUMN.finditer(set_cell_size(text[:width], width // 2))
+    hanging = min(len(text) - len(text.lstrip()) + 2, width // 2)
+    indent = max((cell_len(text[: one.end()]) for one in columns), default=hanging)
+    start, end, cuts = 0, 0, list[int]()
     for first, last in _words(text, width - indent):
-        if end and used + cell_len(text[start:last]) > width:
-            yield Text(" " * used) + line[start:end]
-            start, used = first, indent
+        if end and indent * bool(cuts) + cell_len(text[start:last]) > width:
+            cuts += end, first
+            start = first
         end = last
-    yield Text(" " * used) + line[start:end]
+    # One pass, since each slice of a `Text` copies all of it.
+    head, *others = line.divide([*cuts, end])[::2]
+    yield head
+    yield from (Text(" " * indent) + one for one in others)
 
 
 def _words(text: str, most: int) -> Iterator[tuple[int, int]]:
@@ -70,7 +84,7 @@ def all_wrapped(lines: Iterable[Line], width: int) -> list[Text]:
 
 def clipped(line: Line, width: int) -> Text:
     """Cut a line off at a width, with a sign that it goes on."""
-    text = Text(line) if isinstance(line, str) else line.copy()
+    text = _as_printed(line)
     text.truncate(max(width, 1), overflow="ellipsis")
     return text
 
