@@ -59,7 +59,7 @@ def command(
     trace_dir: TraceDirOption = None,
     json: JsonOption = None,
 ) -> Status:
-    """Drive an implementation through a model's state graph and compare states after each step."""
+    """Make an implementation take a model's steps, and compare the states after each."""
     named = find(model)
     against = against or named.only_implementation()
     by_itself = not (instance or set_)

@@ -77,6 +77,9 @@ def replay_all(
             code = _corrected(against or loaded.model.only_implementation()) if fixed else against
             result = run(loaded, code)
             told = read(loaded, result, code)
+            status = _status_if_fixed(result, told) if fixed else status_of(result)
+            if not output.on_stdout:  # it may run the code again, and be interrupted
+                replays.add(Replayed(loaded, result, code, told, status))
         except KeyboardInterrupt:
             say("interrupted: inconclusive")
             documents += _unfinished(paths[number:])
@@ -89,9 +92,7 @@ def replay_all(
             statuses.append(Status.USAGE)
             documents.append({"trace": str(path), "outcome": "error", "reason": str(error)})
             continue
-        statuses.append(_status_if_fixed(result, told) if fixed else status_of(result))
-        if not output.on_stdout:
-            replays.add(Replayed(loaded, result, code, told, statuses[-1]))
+        statuses.append(status)
         about = {"code": None if told is None else told.mark.value}
         about["reading"] = None if told is None else told.text
         documents.append(describe(loaded, result, code) | about)

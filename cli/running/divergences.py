@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING
@@ -109,7 +110,8 @@ def explanation(report: ConformanceReport, group: Group) -> Iterator[str]:
     yield from difference_lines(told, first.differences)
     if report.instance is not None:
         about = report.model, report.asked.against, report.instance
-        yield from cause_lines(cause_of(*about, group.trace, report.settings.flaws))
+        with suppress(KeyboardInterrupt):  # The code runs again, but the verdict is known.
+            yield from cause_lines(cause_of(*about, group.trace, report.settings.flaws))
 
 
 def difference_lines(reason: str, found: Sequence[Difference]) -> Iterator[str]:

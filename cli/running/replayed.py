@@ -19,7 +19,7 @@ from ...traces.judgement import Mark, Reading
 from ...traces.replay import ALL_AGREE, IMPLEMENTATION, PARTED, ReplayResult
 from ...traces.trace import Outcome
 from ..catalog.settings import assignments, chosen
-from ..terminal.detail import is_verbose
+from ..terminal.detail import is_quiet, is_verbose
 from ..terminal.screen import Part, more, show, verdict, window
 from ..terminal.status import Status
 from .causes import cause_of
@@ -57,9 +57,13 @@ class Replays:
         is_first = all(status is Status.HOLDS for status, _ in self._told)
         path = Text(str(one.loaded.path), no_wrap=True)
         parts: list[Part]
-        if self._asked == 1:
-            parts = [*_one(one), *_steps(one)]
-        elif is_verbose() or (is_first and one.status is not Status.HOLDS):
+        if is_quiet():  # the details would run the code again
+            parts = [_verdict(one)]
+        elif self._asked == 1:
+            parts = [*_one(one), *[path] * is_verbose(), *_steps(one)]
+        elif is_verbose():
+            parts = ["", path, *(Text("  ") + line for line in _one(one)), *_steps(one)]
+        elif is_first and one.status is not Status.HOLDS:
             parts = [path, *(Text("  ") + line for line in _one(one))]
         else:
             parts = [path, Text("  ") + clipped(_verdict(one), window().width - 2)]

@@ -10,7 +10,7 @@ import pytest
 
 from quorate.cli.catalog import registry
 from quorate.cli.commands.conform import small_instance
-from quorate.cli.running import conform
+from quorate.cli.running import conform, divergences
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST, write
 from quorate.tests.cli.terminal.test_interrupts import SAID, interrupted
@@ -57,6 +57,17 @@ class Watching(Adapter):
     document = json.loads(Path("out.json").read_text())
     assert document["steps_overlapped"] is False
     assert document["pending"][0].startswith("task watch")
+
+
+def test_an_interrupt_while_the_line_is_sought_keeps_the_verdict(
+    quorate: Quorate, lock: str, adapter: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def cause_of(*_: object) -> None:
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(divergences, "cause_of", cause_of)
+    ran = quorate("conform", lock, "--flaw", "steal", "--against", f"{adapter}/correct")
+    assert (ran.status, ran.out.partition(":")[0]) == (1, "diverged")
 
 
 def test_what_diverges_is_saved_and_replayed(quorate: Quorate, lock: str, adapter: str) -> None:
