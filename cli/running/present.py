@@ -34,6 +34,8 @@ from .results import CheckReport, left_out_by_refinements, standing, status_of
 _BOUNDS_PAY = 100_000  # states
 _GOOD = {"holds", "reached"}
 _SHORT_NOTE = 45  # characters
+_VACUOUS = ": `when` is never true"
+_DETAILS = re.compile(r": |(?<=^other parameters) than ")
 
 
 def present(report: CheckReport, file: IO[str]) -> None:
@@ -131,7 +133,7 @@ def when(trace: Trace) -> str:
         return f"by a run that stops {_after(len(trace.labels))}"
     if trace.is_lasso:
         return f"by a run that {trace.ending}"
-    return _after(len(trace.labels) + (trace.meta.trap is not None))
+    return f"at step {len(trace)}" if trace.meta.trap is not None else _after(len(trace.labels))
 
 
 def _after(steps: int) -> str:
@@ -222,7 +224,7 @@ def _first_failure(report: CheckReport, failures: tuple[Violation, ...]) -> Iter
         if trace.meta.parameters != report.parameters:  # the prover tries other sizes
             yield f"with {', '.join(assignments(trace.meta.parameters))}"
         read = variables_read(first.property, report.instance.ir)
-        focus = read or (trace.variables if first.kind == "deadlock" else ())
+        focus = read or (trace.variables if first.kind == "deadlock" or not trace.labels else ())
         focus = () if first.kind == "inductive" else focus  # its first state is shown in full
         yield partial(sketch, trace, focus=focus, printed=_printed(report, trace))
         yield from [trace.meta.note] * (trace.meta.note not in first.message)
@@ -230,7 +232,8 @@ def _first_failure(report: CheckReport, failures: tuple[Violation, ...]) -> Iter
     yield ""
     for violation in failures:
         yield from _replay(report, violation, "replay:")
-    yield from more("every change of state, the figures, and what was not checked")
+    changes = "every change of state, " * (first is not None)
+    yield from more(f"{changes}the figures, and what was not checked")
 
 
 def _brief_verdicts(report: CheckReport) -> Iterator[Part]:
@@ -243,9 +246,11 @@ def _brief_verdicts(report: CheckReport) -> Iterator[Part]:
     assumed = dict.fromkeys(text for texts in result.assumed.values() for text in texts)
     rows["assumes"] = "; ".join(assumed)
     unknown = [name for name in result.assumed if name not in result.fair_runs]
-    rows["not known"] = ", ".join(unknown) + ": if a run satisfies the assumptions" * bool(unknown)
-    rows["evidence"] = "\n".join(result.assumptions)
-    rows["warning"] = "\n".join(_warnings(result))
+    if unknown:
+        rows["not known"] = f"whether a run satisfies the assumptions of {', '.join(unknown)}"
+    vacuous = [one for one in result.assumptions if _VACUOUS in one]
+    rows["evidence"] = "\n".join(one for one in result.assumptions if one not in vacuous)
+    rows["warning"] = "\n".join([*vacuous, *_warnings(result)])
     notes = (one for one in report.not_checked if not one.startswith("actions never taken"))
     rows["not checked"] = "; ".join(dict.fromkeys(map(_brief, notes)))
     rows = {name: text for name, text in rows.items() if text}
@@ -265,7 +270,7 @@ def _brief_verdicts(report: CheckReport) -> Iterator[Part]:
 
 def _brief(note: str) -> str:
     """A note on what was not checked, without its details if they are long."""
-    return note if len(note) <= _SHORT_NOTE else re.split(r": | than ", note)[0]
+    return note if len(note) <= _SHORT_NOTE else _DETAILS.split(note)[0]
 
 
 def _everything(report: CheckReport) -> Iterator[Line]:

@@ -218,3 +218,17 @@ def test_what_a_manifest_leaves_out_of_an_extended_model_is_said(quorate: Quorat
     model = quorate("check", "two-phase-commit", "--set", "rms=3", "--json", "-").json
     left = set(note.partition(": ")[2].split(", "))
     assert left == set(model["properties"]) - set(ours["properties"])
+
+
+def test_a_long_note_is_shortened_to_words_that_still_name_the_limit(
+    quorate: Quorate, tmp_path: Path
+) -> None:
+    source = f"""{COUNTER}
+class Named(Cut):
+    @action
+    def greet(self, name: str) -> None:
+        require(name != "")
+"""
+    (tmp_path / "named.py").write_text(source, encoding="utf-8")
+    ran = quorate("check", f"{tmp_path}/named.py:Named", "--engine", "python")
+    assert "strings other than those that the spec names in greet" in " ".join(ran.out.split())
