@@ -153,7 +153,8 @@ def bisect(
     if first_bad is not None:
         told += f"; first good: {first_good or f'none up to {high}'}"
     if not output.on_stdout:
-        show([verdict("first bad", status, told), f"{path} on {package}", *_versions(search)])
+        first = verdict("first bad", status, told)
+        show([first, f"{path} on {package}", *_versions(search)], whole=True)  # it took long
     output.write(_document(path, package, search, status, first_bad, first_good))
     return status
 

@@ -21,7 +21,7 @@ from ..catalog.settings import assignments, stored
 from ..terminal.detail import is_verbose
 from ..terminal.options import MODEL_HELP, JsonOption
 from ..terminal.outputs import JsonOutput
-from ..terminal.screen import heading, more, show
+from ..terminal.screen import heading, more, show, window
 from ..terminal.status import Status, guarded, say
 
 
@@ -166,9 +166,9 @@ def print_model(model: dict[str, Any]) -> None:
         yield from more("all, each with its meaning")
 
     whole = [line for title, rows in sections.items() for line in _table(title, rows)]
-    forms = whole, *map(names, (None, 20, 12, 6, 3))
+    shorter = map(names, (None, 20, 12, 6, 3)) if window().strict else ()  # a pipe gets all
     title = Text.assemble((model["name"], "bold"), f"  {model['title']}".rstrip())
-    show([title, partial(first_that_fits, forms)])
+    show([title, partial(first_that_fits, (whole, *shorter))])
 
 
 def _parameter(document: dict[str, Any]) -> str:
