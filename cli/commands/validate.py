@@ -223,12 +223,15 @@ def _not_checked(report: ValidationReport) -> list[str]:
 
 def _lines(report: ValidationReport) -> Iterator[Line]:
     found, stuck = report.found, report.found.stuck
-    word = {Verdict.VALID: "valid", Verdict.INVALID: "not valid"}.get(found.verdict)
-    event = stuck and f"{report.log}:{stuck.line}, {stuck.name}"
-    event = event and event + (f" at {stuck.node}" if stuck and stuck.node else "")
-    reason = f"the spec cannot follow {event}" if event else "the log is a run of the spec"
-    reason = reason if word and (event or found.verdict is Verdict.VALID) else found.limit
-    yield verdict(word or "inconclusive", _STATUS[found.verdict], reason or "")
+    event = ""
+    if stuck is not None:
+        event = f"{report.log}:{stuck.line}, {stuck.name}" + f" at {stuck.node}" * bool(stuck.node)
+    word, reason = {
+        Verdict.VALID: ("valid", "the log is a run of the spec"),
+        Verdict.INVALID: ("not valid", event and f"the spec cannot follow {event}"),
+        Verdict.INCONCLUSIVE: ("inconclusive", found.limit or ""),
+    }[found.verdict]
+    yield verdict(word, _STATUS[found.verdict], reason)
     settings = assignments(chosen(report.model, report.parameters))
     yield " ".join([report.model.name, *settings, *(f"+{one}" for one in report.instance.flaws)])
     if found.unlogged:
