@@ -136,7 +136,8 @@ class SecondOpinion:
 MAY_LIE_BEYOND = "a `within` leaves out steps on the way from there: the goal may lie beyond it"
 """The note on a state from which a goal is out of reach inside the bounds."""
 
-NEVER_ASKED = "`when` is never true on a run that satisfies the assumptions"
+NEVER_TRUE = "`when` is never true"
+NEVER_ASKED = f"{NEVER_TRUE} on a run that satisfies the assumptions"
 """The remark on a claim of progress that holds because it never applies."""
 
 INTERRUPTED = "interrupted"

@@ -13,7 +13,7 @@ from ...language.base.kinds import Kind, PropertyKind
 from ...language.cpython.rules import Claim, Fair, Function
 from ...language.cpython.snapshots import Snapshot
 from ...language.values.labels import Label, Trap, Trapped
-from ..result import MAY_LIE_BEYOND
+from ..result import MAY_LIE_BEYOND, NEVER_TRUE
 from .search import Finding, Path, Search
 
 Duty = tuple[Fair, Hashable]
@@ -193,7 +193,7 @@ class _Progress:
                 open=f"the claim is empty: no run satisfies its assumptions; {advice}",
                 fair_run=False,
             )
-        return Answer(fair_run=True, remark="" if asked else "`when` is never true")
+        return Answer(fair_run=True, remark="" if asked else NEVER_TRUE)
 
     def _wait_at_bound(self, asked: bool) -> str:
         machine = self._search.machine

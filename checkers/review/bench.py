@@ -18,15 +18,17 @@ from ...language.ir.capacity import Key, LimitError, OutOfRoom
 from ...language.ir.nodes import Bind, Const, Do, Expr, Local, Property, Require, Span, SpecIR
 from ...language.ir.walk import find, parts_of, rewritten
 from ...language.retries import with_room
+from ..cpython.search import Limits
 from ..errors import SpecProblem
 from ..explorer import explore
 from ..explorer.compiled import Compiled
 from ..explorer.queries.variants import Ground
 from ..mutation.schema import Schema
 from ..mutation.specs import Mistake, mistakes, mistakes_at
-from ..result import NEVER_ASKED, CheckResult, PropertyVerdict
+from ..opinion.verdict import under_python
+from ..result import NEVER_TRUE, CheckResult, PropertyVerdict
 from .coverage import Probes, Site
-from .hunting import Catch, Effort, Hunter, on_graph, safety_claims
+from .hunting import Catch, Effort, GraphHunter, Hunter, SafetyHunter, safety_claims
 from .premises import premise_of
 from .subject import DEADLOCK, TOGETHER, Case, Parameters, Subject
 
@@ -50,7 +52,7 @@ class Baseline:
 
     `holding` are the claims that hold, and `idle` says of a claim why it demands nothing. `failed`
     names what is violated, and `reason` says why a claim is none of these. The mutants in `cheap`
-    need no compiling, as far as the claims in `safety` go. `taken` and `places` are by action.
+    need no compiling; a spec that is not `compiled` has none. `taken` and `places` are by action.
     """
 
     holding: tuple[str, ...] = ()
@@ -63,7 +65,7 @@ class Baseline:
     places: Mapping[str, Span | None] = field(default_factory=dict)
     mutants: tuple[Mutant, ...] = ()
     cheap: frozenset[Mutant] = frozenset()
-    safety: frozenset[str] = frozenset()
+    compiled: bool = True
     rooms: Mapping[Key, int] = field(default_factory=dict)
 
 
@@ -74,6 +76,7 @@ class Bench:
         self._subject, self._case = subject, case
         self.rooms: Mapping[Key, int] = {}  # of the baseline, for a process that has not run it
         self._flawed: dict[str, Instance | None] = {}
+        self._hunters: dict[type[Hunter], Hunter | None] = {}  # of the schema
         self._counts: tuple[object, ...] = ()
 
     @cached_property
@@ -99,13 +102,19 @@ class Bench:
     def _woven(self) -> Instance:
         return self._instance.edited(lambda _: self._schema.ir)
 
-    @cached_property
-    def _hunter(self) -> Hunter | None:
-        claims = [name for name in self._case.claims if name in safety_claims(self._instance.ir)]
-        try:
-            return Hunter(self._woven, claims, symmetry=self._case.symmetry, once=False)
-        except SpecErrors:
-            return None
+    def _hunter(self, kind: type[Hunter]) -> Hunter | None:
+        if kind not in self._hunters:
+            self._hunters[kind] = None
+            with suppress(SpecErrors):
+                claims = self._by_hunter(self._case.claims)[kind]
+                self._hunters[kind] = kind(self._woven, claims, symmetry=self._case.symmetry)
+        return self._hunters[kind]
+
+    def _by_hunter(self, claims: Sequence[str]) -> dict[type[Hunter], list[str]]:
+        safety, found = safety_claims(self._instance.ir), dict[type[Hunter], list[str]]()
+        for name in claims:
+            found.setdefault(SafetyHunter if name in safety else GraphHunter, []).append(name)
+        return found
 
     def _claim(self, name: str) -> Property | None:
         return next((one for one in self._instance.ir.properties if one.name == name), None)
@@ -115,12 +124,10 @@ class Bench:
     def baseline(self, effort: Effort) -> Baseline:
         """Check the claims and look for their premises. Raises UsageError, SpecErrors."""
         instance, claims = self._instance, self._case.claims
-        if not instance.compiled:
-            return Baseline(reason=f"a review needs the spec compiled; {instance.not_compiled}")
-        premises = _premises(instance.ir, claims)
-        probed = instance.edited(
-            lambda ir: replace(ir, properties=(*ir.properties, *_premises(ir, claims).values()))
-        )
+        probed, premises = instance, {}
+        if instance.compiled:
+            premises = _premises(instance.ir, claims)
+            probed = instance.edited(lambda ir: _with_premises(ir, claims))
         names = [*claims, *(one.name for one in premises.values())]
         result = self._checked(probed, names, effort)
         instance.take_rooms(probed.rooms)
@@ -128,7 +135,7 @@ class Bench:
         idle = {
             name: "its premise is never true"
             for name in holding
-            if f"{name}: {NEVER_ASKED}" in result.assumptions
+            if any(one.startswith(f"{name}: {NEVER_TRUE}") for one in result.assumptions)
             or (name in premises and premises[name].name not in result.witnesses)
         }
         idle |= {
@@ -141,21 +148,25 @@ class Bench:
             idle=idle,
             failed=failed,
             reason=result.reason or "the check has stopped at a violation",
-            complete=not (result.cut_short or result.at_capacity or failed),
+            complete=instance.compiled and not (result.cut_short or result.at_capacity or failed),
             states=result.distinct_states or 0,
             taken=result.coverage,
             places={one.name: one.span for one in ir.actions},
             mutants=tuple(self._mistakes),
             cheap=frozenset(k for k, one in self._mistakes.items() if one in self._schema.numbers),
-            safety=frozenset(safety_claims(ir)),
+            compiled=instance.compiled,
             rooms=dict(instance.rooms),
         )
 
     def _checked(self, instance: Instance, names: Sequence[str], effort: Effort) -> CheckResult:
+        properties, deadlock = [name for name in names if name != DEADLOCK], DEADLOCK in names
+        if not instance.compiled:
+            limits = Limits(effort.states, seconds=effort.seconds)
+            return under_python(instance, properties=properties, limits=limits, deadlock=deadlock)
         return explore(
             instance,
-            properties=[name for name in names if name != DEADLOCK],
-            deadlock=DEADLOCK in names,
+            properties=properties,
+            deadlock=deadlock,
             symmetry=self._case.symmetry,
             workers=effort.workers,
             max_states=effort.states,
@@ -163,7 +174,7 @@ class Bench:
             once=True,
         )
 
-    def follows_from_types(self, name: str) -> bool:
+    def follows_from_types(self, name: str) -> bool | None:
         """See `proofs.follows_from_types`."""
         from .proofs import follows_from_types  # many reviews need no Z3
 
@@ -185,46 +196,62 @@ class Bench:
 
     def hunt(self, version: Version, claims: Sequence[str], effort: Effort) -> Catch:
         """Search a version for violations of claims."""
-        safety = [name for name in claims if name in safety_claims(self._instance.ir)]
-        if isinstance(version, Mutant) and safety == list(claims):
-            number = self._schema.numbers.get(self._mistakes[version])
-            if number is not None and self._hunter is not None:
-                with suppress(OutOfRoom):  # then it gets room of its own
-                    return self._hunter.hunt(claims, effort, number)
+        catch = Catch()
+        for kind, some in self._by_hunter(claims).items():
+            try:
+                catch |= self._hunt(kind, version, some, effort)
+            except LimitError:
+                pass
+            except (SpecErrors, SpecProblem):  # a version that is refused violates nothing
+                catch |= Catch(kept=frozenset(some))
+        return catch
+
+    def _hunt(
+        self, kind: type[Hunter], version: Version, claims: Sequence[str], effort: Effort
+    ) -> Catch:
+        number = isinstance(version, Mutant) and self._schema.numbers.get(self._mistakes[version])
+        if number and (hunter := self._hunter(kind)):
+            with suppress(OutOfRoom):  # then it gets room of its own
+                return hunter.hunt(claims, effort, number)
         wrong, symmetry = self._version(version), self._case.symmetry
         if wrong is None:
             return Catch(kept=frozenset(claims))
+        if not wrong.compiled:
+            return self._hunt_under_python(wrong, claims, effort)
+        return with_room(
+            wrong,
+            lambda: kind(wrong, claims, symmetry=symmetry).hunt(claims, effort),
+            effort.seconds,
+        )
 
-        def alone() -> Catch:
-            return Hunter(wrong, safety, symmetry=symmetry, once=True).hunt(safety, effort)
+    def _hunt_under_python(self, wrong: Instance, claims: Sequence[str], effort: Effort) -> Catch:
+        verdicts = self._checked(wrong, claims, effort).properties
+        violated, kept = (
+            frozenset(name for name in claims if verdicts.get(name) is verdict)
+            for verdict in (PropertyVerdict.VIOLATED, PropertyVerdict.HOLDS)
+        )
+        hidden = [name for name in claims if name not in violated | kept]
+        more = self._hunt_under_python(wrong, hidden, effort) if violated and hidden else Catch()
+        return Catch(violated, kept) | more
 
-        catch, rest = Catch(), [name for name in claims if name not in safety]
-        try:
-            if safety:
-                catch |= with_room(wrong, alone, effort.seconds)
-            if rest:
-                catch |= on_graph(wrong, rest, effort, symmetry=symmetry)
-        except LimitError:
-            pass
-        except (SpecErrors, SpecProblem):  # a version that is refused violates nothing
-            catch |= Catch(kept=frozenset(claims) - catch.violated)
-        return catch
+    def keeping(self, name: str) -> list[Mutant] | None:
+        """The mutants of the schema that keep a claim by induction, which saves their search.
 
-    def keeping(self, name: str) -> list[Mutant]:
-        """The mutants of the schema that keep a claim by induction, which saves their search."""
+        None if the spec itself does not, or the solver has no answer.
+        """
         from .proofs import breaking
 
         claim, numbers = self._claim(name), self._schema.numbers
         found = None if claim is None else breaking(self._woven, claim, _PROOF)
         if found is None:
-            return []
+            return None
         return [Mutant(one.kind, one.span) for one in numbers if numbers[one] not in found]
 
     def prove(self, version: Version, claims: Sequence[str]) -> Catch:
         """Find the claims that one version keeps by induction, however many states it has."""
         from .proofs import breaking
 
-        if (wrong := self._version(version)) is None:
+        if (wrong := self._version(version)) is None or not wrong.compiled:
             return Catch()
         asked = (one for one in wrong.ir.properties if one.name in claims)
         return Catch(kept=frozenset(c.name for c in asked if breaking(wrong, c, _PROOF) == set()))
@@ -239,18 +266,16 @@ class Bench:
         if version not in self._flawed:
             flaws = dict.fromkeys((*self._case.flaws, *version.split(TOGETHER)))
             flawed = self._built(self._case.parameters, tuple(flaws))
-            same = flawed is None or _plain(flawed.ir) == _plain(instance.ir)
+            same = flawed is None or (flawed.compiled and _plain(flawed.ir) == _plain(instance.ir))
             self._flawed[version] = None if same else flawed
         return self._flawed[version]
 
     def _built(self, parameters: Parameters, flaws: tuple[str, ...]) -> Instance | None:
-        """None for parameters that the spec rules out. Raises LimitError if it is not compiled."""
+        """None for parameters that the spec rules out."""
         try:
             built = self._subject.build(parameters, flaws)
         except (UsageError, SpecErrors):
             return None
-        if not built.compiled:
-            raise LimitError(built.not_compiled)
         built.grow_like(self._instance)
         return built
 
@@ -264,12 +289,18 @@ class Bench:
         ours, theirs = self._instance, self._built(parameters, self._case.flaws)
         if theirs is None or theirs.ir == ours.ir:
             return False
+        if not theirs.compiled:
+            raise LimitError(theirs.not_compiled)
         if _claims(ours.ir) != _claims(theirs.ir):
             return True
         self._counts = self._counts or self._counted(ours, effort)
         if self._counts != self._counted(theirs, effort):
             return True
-        return self._states(ours) != self._states(theirs)
+        # Equal representatives are proof enough, but others may stand for the same states.
+        return not any(
+            _same_states(ours, theirs, symmetry=symmetry)
+            for symmetry in dict.fromkeys((self._case.symmetry, False))
+        )
 
     def _counted(self, instance: Instance, effort: Effort) -> tuple[object, ...]:
         result = self._checked(instance, (), effort)
@@ -277,14 +308,25 @@ class Bench:
             raise LimitError(result.reason)
         return result.levels, result.coverage, result.verdict
 
-    def _states(self, instance: Instance) -> set[str]:
-        code = Compiled.of(instance, (), False)
-        return {repr(code.unpack(row)) for row in Ground.of(instance).states.tolist()}
+
+def _same_states(ours: Instance, theirs: Instance, *, symmetry: bool) -> bool:
+    def states(instance: Instance) -> set[object]:
+        rows = Ground.of(instance, symmetry).states.tolist()
+        if ours.ir.variables == theirs.ir.variables:
+            return set(map(tuple, rows))
+        code = Compiled.of(instance, (), symmetry)
+        return {repr(code.unpack(row)) for row in rows}
+
+    return states(ours) == states(theirs)
 
 
 def _premises(ir: SpecIR, claims: Sequence[str]) -> dict[str, Property]:
     found = {one.name: premise_of(one) for one in ir.properties if one.name in claims}
     return {name: one for name, one in found.items() if one is not None}
+
+
+def _with_premises(ir: SpecIR, claims: Sequence[str]) -> SpecIR:
+    return replace(ir, properties=(*ir.properties, *_premises(ir, claims).values()))
 
 
 def _plain(ir: SpecIR) -> SpecIR:

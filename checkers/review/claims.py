@@ -2,17 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
+from typing import TypeVar
 
 from ...language.base.files import from_here
 from ...language.base.plurals import counted
 from ..mutation.sites import place_of
-from .bench import Baseline, Bench, Mutant, Version
+from .bench import Baseline, Bench, Version
 from .hunting import Catch
 from .result import Kind, Rating, Worth
 from .session import NO_TIME, Session
 from .subject import Case
+
+R = TypeVar("R")
 
 _GLANCE = 3_000
 """States of the first search of each mutant. Most violations are that near."""
@@ -20,25 +23,35 @@ _MORE = 8
 """The factor from the limit of one search of a version to that of the next."""
 _ENDLESS = 2_000_000
 """States beyond which a version is given up, unless the instance itself is nearly as large."""
+_URGENT = 3.0
+
+
+@dataclass
+class Lessons:
+    """The results in one instance that save time in the others.
+
+    `hints` has the versions that have violated each claim somewhere. `vain` has each question about
+    a claim that the solver has not answered, or not usefully.
+    """
+
+    hints: dict[str, list[Version]] = field(default_factory=dict)
+    vain: set[tuple[object, str]] = field(default_factory=set)
 
 
 @dataclass
 class Claims:
-    """The review of the claims of one instance.
-
-    `hints` is shared by all instances: the versions that have violated each claim somewhere.
-    `empty` has the kind of finding and the reason.
-    """
+    """The review of the claims of one instance. `empty` has the kind of finding and the reason."""
 
     session: Session
     case: Case
-    hints: dict[str, list[Version]]
+    lessons: Lessons
     base: Baseline = field(default_factory=lambda: Baseline(reason=NO_TIME))
     tested: dict[str, Version] = field(default_factory=dict)
     empty: dict[str, tuple[Kind, str]] = field(default_factory=dict)
-    _idle: set[str] = field(default_factory=set)  # flaws that change nothing here
+    _changes: dict[str, bool | None] = field(default_factory=dict)  # by flaw
     _caught: set[tuple[str, Version]] = field(default_factory=set)
     _checked: bool = False
+    _inductive: dict[str, bool] = field(default_factory=dict)
     _kept: dict[Version, set[str]] = field(default_factory=dict)
     _searched: dict[tuple[Version, str], int] = field(default_factory=dict)
 
@@ -51,63 +64,113 @@ class Claims:
             yield
 
     def run(self) -> Iterator[None]:
-        """Do the work, the cheapest and most telling first. Yields between steps."""
-        session = self.session
+        """Decide the claims, by the cheapest and most telling work first. Yields between steps."""
         yield from self.check()
-        whole = 2 * self.base.states + _GLANCE
+        whole = self._whole
+        yield from self._follow_hints(min(whole, _MORE * _GLANCE))
+        for flaw, names in self.case.broken.items():
+            # Without a hint, a search of all mutants may cost more than it can find.
+            new = [name for name in self._open() if name in names and self._is_new(name)]
+            yield from self._try(flaw, new if whole > _MORE * _GLANCE else [], _MORE * whole)
+        yield from self._try_cheap(_GLANCE)
+        yield from self._ask_for_types()
         yield from self._follow_hints(whole)
-        for mutant in self._cheap():
-            yield from self._try(mutant, self._open(safety=True), _GLANCE)
-        yield from self._try_known_flaws(self._open(), _MORE * whole)
-        yield from self._follow_hints(whole)
-        for name in self._open():
-            if session.ask(Bench.follows_from_types, self.case, name):
-                self.empty[name] = Kind.TYPES, "it is true of all values of its variables"
-            elif self.base.states > _GLANCE:
-                for mutant in session.ask(Bench.keeping, self.case, name) or ():
-                    self._note(mutant, Catch(kept=frozenset({name})))
-            yield
-        yield from self._round(whole, proving=False)
-        yield from self._try_known_flaws(self.base.holding, _MORE * whole)
-        limit = _MORE * whole
+        for name, flaw in self.unasked:
+            if name in self._open():
+                yield from self._try(flaw, self._open(), _MORE * whole)
+        limit = _MORE * _GLANCE
+        while _MORE * limit <= 2 * whole:
+            yield from self._try_cheap(limit)
+            limit *= _MORE
+        limit = whole
         while self._open() and limit <= max(_ENDLESS, _MORE * _MORE * whole):
-            yield from self._round(limit, proving=limit == _MORE * whole)
+            yield from self._round(limit)
             limit *= _MORE
 
-    def _round(self, limit: int, *, proving: bool) -> Iterator[None]:
+    def try_known_flaws(self) -> Iterator[None]:
+        """Try each flaw on the claims that it violates in some instance, also on tested ones."""
+        yield from self.check()
+        for flaw in dict.fromkeys(flaw for _, flaw in self.unasked):
+            known = [name for name, other in self.unasked if other == flaw]
+            yield from self._try(flaw, known, _MORE * self._whole)
+
+    def weight(self) -> float:
+        """The share of time that it deserves: more for a claim that has failed nowhere yet."""
+        return _URGENT if any(map(self._is_new, self._open())) else 1.0
+
+    @property
+    def _whole(self) -> int:
+        """A limit of states within which the searches of most versions end."""
+        return 2 * self.base.states + _GLANCE
+
+    def _is_new(self, name: str) -> bool:
+        return name not in self.lessons.hints and name not in self.case.accepted
+
+    def _round(self, limit: int) -> Iterator[None]:
         """Search all versions that are not done, and conclude what follows."""
-        for mutant in self._cheap():
-            yield from self._try(mutant, self._open(safety=True), limit)
+        if limit > _MORE * _GLANCE:
+            yield from self._ask_for_induction()
+        yield from self._try_cheap(limit)
         for version in self._versions():
             yield from self._try(version, self._open(), limit)
-            if proving and (left := self._left(version, self._open(safety=True))):
-                self._note(version, self.session.ask(Bench.prove, self.case, version, left))
-                yield
+            if limit == _MORE * self._whole and version not in self.base.cheap:
+                yield from self._prove(version)
         for name in self._open():
-            if not self._undone(name):
+            if self.base.compiled and not self._undone(name):
                 self.empty[name] = Kind.UNTESTED, "no flaw and no mutant violates it"
 
+    def _try_cheap(self, limit: int) -> Iterator[None]:
+        for mutant in self.base.mutants:
+            if mutant in self.base.cheap:
+                yield from self._follow_hints(limit)  # another instance may have found some
+                yield from self._try(mutant, self._open(), limit)
+
     def _follow_hints(self, limit: int) -> Iterator[None]:
-        for name in self.base.holding:
-            for version in list(self.hints.get(name, ())):
+        """Try the mutants that have violated a claim elsewhere, each on such claims only."""
+        hints = self.lessons.hints
+        for name in self._open():
+            for version in list(hints.get(name, ())):
                 if name in self._open() and version in self.base.mutants:
-                    alike = self._open(safety=name in self.base.safety)
+                    alike = [one for one in self._open() if version in hints.get(one, ())]
                     yield from self._try(version, alike, limit)
 
-    def _try_known_flaws(self, claims: Sequence[str], limit: int) -> Iterator[None]:
-        """Try the flaws that violate these claims in some instance."""
-        for flaw in dict.fromkeys(flaw for name, flaw in self.unasked if name in claims):
-            known = [name for name, other in self.unasked if other == flaw]
-            if self.session.ask(Bench.changes, self.case, flaw) is False:
-                self._idle.add(flaw)
-            yield from self._try(flaw, known, limit)
+    def _answer(self, question: Callable[[Bench, str], R | None], name: str) -> R | None:
+        """Ask the solver about a claim, unless that was in vain in another instance."""
+        if not self.base.compiled or (question, name) in self.lessons.vain:
+            return None
+        answer = self.session.ask(question, self.case, name)
+        if answer is None:
+            self.lessons.vain.add((question, name))
+        return answer
+
+    def _ask_for_types(self) -> Iterator[None]:
+        for name in self._open():
+            if self._answer(Bench.follows_from_types, name):
+                self.empty[name] = Kind.TYPES, "it is true of all values of its variables"
+            yield
+
+    def _ask_for_induction(self) -> Iterator[None]:
+        for name in self._open():
+            if name not in self._inductive:
+                mutants = self._answer(Bench.keeping, name)
+                self._inductive[name] = mutants is not None
+                for mutant in mutants or ():
+                    self._note(mutant, Catch(kept=frozenset({name})))
+                yield
+
+    def _prove(self, version: Version) -> Iterator[None]:
+        inductive = [name for name in self._open() if self._inductive.get(name)]
+        if left := self._left(version, inductive):
+            self._note(version, self.session.ask(Bench.prove, self.case, version, left))
+            yield
 
     @property
     def _known(self) -> list[tuple[str, str]]:
         """Each claim that is not empty, with each flaw that violates it in some instance."""
         flaws = self.session.subject.flaws
         claims = [name for name in self.base.holding if name not in self.empty]
-        wanted = [one for one in flaws if one not in self._idle and one not in self.case.flaws]
+        wanted = [one for one in flaws if self._changes.get(one) is not False]
+        wanted = [one for one in wanted if one not in self.case.flaws]
         return [(name, flaw) for name in claims for flaw in wanted if name in flaws[flaw]]
 
     @property
@@ -125,6 +188,8 @@ class Claims:
         left = self._left(version, claims)
         left = [name for name in left if self._searched.get((version, name), 0) < limit]
         if left:
+            if isinstance(version, str) and version not in self._changes:
+                self._changes[version] = self.session.ask(Bench.changes, self.case, version)
             effort = self.session.effort(limit)
             catch = self.session.ask(Bench.hunt, self.case, version, left, effort)
             # A search that had to be ended by force is not begun again.
@@ -139,21 +204,16 @@ class Claims:
         for name in catch.violated:
             self.tested[name] = version
             self._caught.add((name, version))
-            if version not in self.hints.setdefault(name, []):
-                self.hints[name].append(version)
+            if version not in (hints := self.lessons.hints.setdefault(name, [])):
+                hints.append(version)
 
-    def _open(self, *, safety: bool | None = None) -> list[str]:
-        """The claims that hold and are not decided: all, or only the safety claims, or the rest."""
-        left = (
-            one for one in self.base.holding if one not in self.tested and one not in self.empty
-        )
-        return [name for name in left if safety in (None, name in self.base.safety)]
+    def _open(self) -> list[str]:
+        """The claims that hold and are not decided."""
+        decided = self.tested.keys() | self.empty.keys()
+        return [name for name in self.base.holding if name not in decided]
 
     def _left(self, version: Version, claims: Sequence[str]) -> list[str]:
         return [name for name in claims if name not in self._kept.get(version, ())]
-
-    def _cheap(self) -> list[Mutant]:
-        return [one for one in self.base.mutants if one in self.base.cheap]
 
     def _versions(self) -> list[Version]:
         flaws = (one for one in self.session.subject.flaws if one not in self.case.flaws)
@@ -173,6 +233,8 @@ class Claims:
             worth, why = Worth.EMPTY, self.empty[name][1]
         elif name in self.tested:
             worth, why = Worth.TESTED, described(self.tested[name])
+        elif name in self.base.holding and not self.base.compiled:
+            why = "no flaw is known to violate it, and a spec that is not compiled has no mutants"
         elif name in self.base.holding:
             every = counted(len(self._versions()), "flaw or mutant", "flaws and mutants")
             why = f"{len(self._undone(name))} of {every} not searched to the end"

@@ -6,8 +6,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 
-from .bench import Version
-from .claims import Claims
+from .claims import Claims, Lessons
 from .result import Finding, Kind, Rating, Review, Worth
 from .session import Part, Session
 from .subject import Subject
@@ -32,17 +31,19 @@ def review(
     """
     begun, interrupted = time.monotonic(), False
     session = Session(subject, time_limit, workers)
-    hints: dict[str, list[Version]] = {}
-    claims = [Claims(session, case, hints) for case in subject.cases]
+    lessons = Lessons()
+    claims = [Claims(session, case, lessons) for case in subject.cases]
     usage = Usage(session, sorted(claims, key=lambda one: one.case.states))
     parts = [
-        Part(one.case.name, one.run(), min(rank, _LEAD) + one.case.states / _RATE)
+        Part(one.case.name, one.run(), min(rank, _LEAD) + one.case.states / _RATE, one.weight)
         for rank, one in enumerate(usage.claims)
     ]
+    known = (step for one in usage.claims for step in one.try_known_flaws())
     parts += [
-        Part("options", usage.combinations(), delay=2, weight=2),
-        Part("guards and branches", usage.coverage(), delay=_LEAD, weight=2),
+        Part("options", usage.combinations(), delay=2, weight=lambda: 2),
+        Part("guards and branches", usage.coverage(), delay=_LEAD, weight=lambda: 2),
         Part("parameters", usage.parameters(), delay=_LEAD + 1),
+        Part("known flaws", known, delay=2 * _LEAD),
     ]
     try:
         session.run(parts, progress)

@@ -8,21 +8,27 @@ from __future__ import annotations
 
 import ctypes
 import time
+from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import closing
+from contextlib import closing, contextmanager
 from dataclasses import dataclass, replace
+from functools import cached_property
 
+from ...language.evaluation.traps import is_limit
 from ...language.instance import Instance
-from ...language.ir.nodes import PropertyKind, SpecIR
-from ...language.values.labels import Trapped
-from ..errors import AsymmetricSpec, InternalDisagreement
-from ..explorer import explore
+from ...language.ir.bounds import lifted
+from ...language.ir.nodes import Fairness, For, PropertyKind, SpecIR
+from ...language.values.labels import Trap, Trapped
+from ..errors import AsymmetricSpec
 from ..explorer.bfs.search import Found, Goals, Limits, Reason, Search, SearchHit
 from ..explorer.compiled import Compiled, chosen
+from ..explorer.cycles.stored import ValuelessError
+from ..explorer.cycles.verdicts import refuted
 from ..explorer.jit.functions import Functions
-from ..explorer.reduction import Reduction
+from ..explorer.jit.native import NativeSpec, compile_quickly
+from ..explorer.reduction import Doubt, Reduction
+from ..explorer.store.space import StoreError
 from ..mutation.schema import SELECTOR
-from ..result import PropertyVerdict, Verdict
 from .subject import DEADLOCK
 
 _INITIAL = ctypes.CFUNCTYPE(*[ctypes.c_int64] * 4)
@@ -61,30 +67,64 @@ def safety_claims(ir: SpecIR) -> set[str]:
     }
 
 
-class Hunter:
-    """Compiled code for the safety claims of a version, or of all mutants of a schema."""
+class Hunter(ABC):
+    """Compiled code for some claims of a version, or of all mutants of a schema."""
 
-    def __init__(
-        self, instance: Instance, claims: Sequence[str], *, symmetry: bool, once: bool
-    ) -> None:
+    def __init__(self, instance: Instance, claims: Sequence[str], *, symmetry: bool) -> None:
         """Raises SpecErrors for a version that cannot be compiled."""
-        self._instance, self._once = instance, once
+        self._instance = instance
+        self._once = all(one.name != SELECTOR for one in instance.ir.variables)
+        claims = [name for name in claims if name != DEADLOCK]
         self._symmetry = symmetry and _is_plainly_symmetric(chosen(instance.ir, claims))
-        self._compile(claims)
+        self._code = self._compiled(claims)
 
-    def _compile(self, claims: Sequence[str]) -> None:
-        self._code = Compiled.of(
-            self._instance, claims, self._symmetry, once=self._once, lenient=True
-        )
+    @abstractmethod
+    def _compiled(self, claims: Sequence[str]) -> Compiled: ...
 
+    @abstractmethod
     def hunt(self, claims: Sequence[str], effort: Effort, mutant: int = 0) -> Catch:
         """Search until each claim is violated, or to the end. Raises OutOfRoom."""
+
+    @contextmanager
+    def _searching(
+        self, functions: Functions, goals: Goals, effort: Effort, mutant: int
+    ) -> Iterator[Search]:
+        if mutant:
+            initial = _INITIAL(self._starting(functions, mutant))
+            address = ctypes.cast(initial, ctypes.c_void_p).value or 0
+            functions = replace(functions, initial=address)
+        limits = Limits(effort.states, None, effort.seconds)
+        with closing(Search(functions, goals, limits, workers=effort.workers)) as search:
+            yield search
+
+    def _starting(self, functions: Functions, mutant: int) -> Callable[[int, int, int], int]:
+        """The function `initial` of a schema, with the selector set to a mutant."""
+        part = self._code.native.codec.layout.parts[SELECTOR]
+
+        def initial(out: int, limit: int, trap: int) -> int:
+            count: int = _INITIAL(functions.initial)(out, limit, trap)
+            for state in range(count):
+                at = out + 8 * (state * functions.words + part.word)
+                ctypes.c_uint64.from_address(at).value |= mutant << part.shift
+            return count
+
+        return initial
+
+
+class SafetyHunter(Hunter):
+    """Looks for states and steps that violate claims."""
+
+    def _compiled(self, claims: Sequence[str]) -> Compiled:
+        return Compiled.of(self._instance, claims, self._symmetry, once=self._once, lenient=True)
+
+    def hunt(self, claims: Sequence[str], effort: Effort, mutant: int = 0) -> Catch:
+        """See `Hunter`."""
         left, violated = list(claims), set[str]()
         while left:
             if not set(left) <= {
                 one.name for one in self._code.properties + self._code.refinements
             }:
-                self._compile(left)
+                self._code = self._compiled(left)
             reason, hits = self._search(left, effort, mutant)
             if reason is not Reason.FOUND:
                 kept = left if reason is Reason.COMPLETE else ()
@@ -95,7 +135,8 @@ class Hunter:
                     return Catch(frozenset(violated), frozenset(left))
                 break  # compiled code has met a limit of its own
             if named.isdisjoint(left):
-                self._compile(left)  # a claim without a value hides the others, even if not wanted
+                # A claim without a value hides the others, even if it is not wanted.
+                self._code = self._compiled(left)
             violated |= named.intersection(left)
             left = [name for name in left if name not in named]
         return Catch(frozenset(violated))
@@ -113,27 +154,8 @@ class Hunter:
             steps=mask(code.native.step_names),
             refinements=tuple(n for n, one in enumerate(code.refinements) if one.name in claims),
         )
-        functions = code.functions()
-        if mutant:
-            initial = _INITIAL(self._starting(functions, mutant))
-            address = ctypes.cast(initial, ctypes.c_void_p).value or 0
-            functions = replace(functions, initial=address)
-        limits = Limits(effort.states, None, effort.seconds)
-        with closing(Search(functions, goals, limits, workers=effort.workers)) as search:
+        with self._searching(code.functions(), goals, effort, mutant) as search:
             return search.run(), search.findings
-
-    def _starting(self, functions: Functions, mutant: int) -> Callable[[int, int, int], int]:
-        """The function `initial` of a schema, with the selector set to a mutant."""
-        part = self._code.native.codec.layout.parts[SELECTOR]
-
-        def initial(out: int, limit: int, trap: int) -> int:
-            count: int = _INITIAL(functions.initial)(out, limit, trap)
-            for state in range(count):
-                at = out + 8 * (state * functions.words + part.word)
-                ctypes.c_uint64.from_address(at).value |= mutant << part.shift
-            return count
-
-        return initial
 
     def _failing(self, hit: SearchHit) -> Iterator[str]:
         """The claims that are false in a finding, or have no value there. Raises OutOfRoom."""
@@ -168,38 +190,59 @@ class Hunter:
                 yield claim.name
 
 
+class GraphHunter(Hunter):
+    """Judges claims of progress, always-possible claims and deadlock.
+
+    A version in which a step has no next state has no graph, so it violates none of them.
+    """
+
+    _doubted: tuple[For | Fairness, ...] = ()
+
+    def _compiled(self, claims: Sequence[str]) -> Compiled:
+        symmetry, doubted = self._symmetry, self._doubted
+        return Compiled.of(self._instance, claims, symmetry, once=self._once, doubted=doubted)
+
+    @cached_property
+    def _unbounded(self) -> NativeSpec:
+        return compile_quickly(lifted(self._code.native.spec), once=self._once)
+
+    def hunt(self, claims: Sequence[str], effort: Effort, mutant: int = 0) -> Catch:
+        """See `Hunter`."""
+        try:
+            return self._judged(frozenset(claims), effort, mutant)
+        except Doubt as doubt:
+            self._doubted += (doubt.loop,)
+            self._code = self._compiled([one.name for one in self._code.properties])
+            return self.hunt(claims, effort, mutant)
+        except (ValuelessError, TimeoutError, StoreError):
+            return Catch()
+
+    def _judged(self, claims: frozenset[str], effort: Effort, mutant: int) -> Catch:
+        functions, rest = self._code.functions(), claims - {DEADLOCK}
+        if DEADLOCK in claims and self._code.native.bounds:
+            functions = replace(functions, unbounded=self._unbounded.addresses["expand"])
+        with self._searching(functions, Goals(deadlock=rest != claims), effort, mutant) as search:
+            if search.run() is Reason.COMPLETE:
+                is_asked = rest and search.figures.generated
+                violated = frozenset(refuted(self._code, search, rest) if is_asked else ())
+                return Catch(violated, claims - violated)
+        if any(hit.kind is Found.DEADLOCK for hit in search.findings):
+            return Catch(claims - rest) | (self._judged(rest, effort, mutant) if rest else Catch())
+        return Catch(kept=claims) if any(map(self._fails, search.findings)) else Catch()
+
+    def _fails(self, hit: SearchHit) -> bool:
+        """True if a finding is a step without a next state, not a limit. Raises OutOfRoom."""
+        evaluator = self._instance.evaluator()
+        if hit.kind is Found.INITIAL_TRAP:
+            ends = evaluator.initial_states()
+        else:
+            ends = [one.target for one in evaluator.successors(self._code.unpack(hit.before))]
+        return any(isinstance(one, Trap) and not is_limit(one) for one in ends)
+
+
 def _is_plainly_symmetric(ir: SpecIR) -> bool:
     """False if the symmetry has to be watched, by traps, which this search would skip."""
     try:
         return not Reduction.of(ir).watched
     except AsymmetricSpec:
         return False
-
-
-def on_graph(instance: Instance, claims: Sequence[str], effort: Effort, *, symmetry: bool) -> Catch:
-    """Judge claims of progress, always-possible claims and deadlock, with the explorer.
-
-    A version in which a step has no next state has no graph, so it violates none of them.
-    """
-    try:
-        result = explore(
-            instance,
-            properties=[name for name in claims if name != DEADLOCK],
-            deadlock=DEADLOCK in claims,
-            symmetry=symmetry,
-            workers=effort.workers,
-            max_states=effort.states,
-            time_limit=effort.seconds,
-            once=True,
-        )
-    except (AsymmetricSpec, InternalDisagreement):
-        if not symmetry:
-            raise
-        return on_graph(instance, claims, effort, symmetry=False)  # a mistake may break symmetry
-    violated = {name for name in claims if result.properties.get(name) is PropertyVerdict.VIOLATED}
-    rest = [name for name in claims if name not in violated]
-    if DEADLOCK in violated and rest:  # it has stopped the search
-        return Catch(frozenset(violated)) | on_graph(instance, rest, effort, symmetry=symmetry)
-    timed_out = time.monotonic() > effort.deadline and result.verdict is Verdict.INCONCLUSIVE
-    ended = not (result.cut_short or result.at_capacity or timed_out or "memory" in result.reason)
-    return Catch(frozenset(violated), frozenset(rest if ended else ()))

@@ -36,14 +36,25 @@ class Gap:
 
 def gaps(options: Sequence[Option], settings: Sequence[Parameters]) -> Iterator[Gap]:
     """The features that no instance has, then the pairs of the others that none has."""
+    named = {option.name: option for option in options}
     features = [one for option in options for one in _features(option, settings)]
     having = {one: [each for each in settings if one.is_in(each)] for one in features}
     for one in features:
-        if not having[one]:
+        if not (having[one] or named[one.name].bases or named[one.name].assumed):
             value = 1 if one.value is None else one.value
             yield Gap((one,), tuple({**each, one.name: value} for each in settings))
-    for one, other in combinations((one for one in features if having[one]), 2):
-        if one.name != other.name and not any(map(other.is_in, having[one])):
+    # A number that is above 0 exactly where a switch is on is only the bound of that switch.
+    switches = [having[one] for one in features if one.value is not None]
+    used = [
+        one
+        for one in features
+        if having[one] and (one.value is not None or having[one] not in switches)
+    ]
+    for one, other in combinations(used, 2):
+        is_ours = one.name != other.name and named[one.name].bases.isdisjoint(
+            named[other.name].bases
+        )
+        if is_ours and not any(map(other.is_in, having[one])):
             tries = (
                 {**each, second.name: having[second][0][second.name]}
                 for first, second in ((one, other), (other, one))

@@ -27,8 +27,8 @@ _NO_ANSWER = (OutOfTime, GaveUp, UsageError, SpecErrors, OutOfRoom)
 """The solver has no time, or the types are too large for formulas."""
 
 
-def follows_from_types(instance: Instance, claim: Property, seconds: float) -> bool:
-    """True if it is proved that no values of the variables make a claim false, or its goal."""
+def follows_from_types(instance: Instance, claim: Property, seconds: float) -> bool | None:
+    """True if no values of the variables make a claim false, or its goal. None for no answer."""
     if _has_room(claim):
         return False
     with suppress(*_NO_ANSWER):
@@ -41,7 +41,7 @@ def follows_from_types(instance: Instance, claim: Property, seconds: float) -> b
             failures.append(bits.both(asked, _fails(system, case.predicate, before, after)))
         solver.add(bits.every((before.fits, after.fits, bits.some(failures))))
         return not solver.finds("values that break the claim")
-    return False
+    return None
 
 
 def breaking(instance: Instance, claim: Property, seconds: float) -> set[int] | None:

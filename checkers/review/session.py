@@ -35,13 +35,13 @@ class _OutOfTime(Exception):
 class Part:
     """A part of a review, which yields between steps.
 
-    It begins once the others have had `delay` seconds each, and gets `weight` times their time.
+    It begins once the others have had `delay` seconds each, and gets `weight()` times their time.
     """
 
     name: str
     steps: Iterator[None]
     delay: float = 0.0
-    weight: float = 1.0
+    weight: Callable[[], float] = lambda: 1.0
 
 
 class Session:
@@ -99,7 +99,7 @@ class Session:
                 part, begun = parts[number], self._used + time.process_time()
                 progress(f"reviewing {part.name}; {len(waiting) + 1} of {len(parts)} parts to go")
                 if next(part.steps, StopIteration) is None:
-                    spent += (self._used + time.process_time() - begun) / part.weight
+                    spent += (self._used + time.process_time() - begun) / part.weight()
                     heapq.heappush(waiting, (spent, number))
         except _OutOfTime:
             pass

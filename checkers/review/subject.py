@@ -21,7 +21,8 @@ Parameters = Mapping[str, Setting]
 class Case:
     """An instance that is meant to hold. `states` is an estimate, for the order of the work.
 
-    `accepted` has the claims that may be empty, with the reasons.
+    `accepted` has the claims that may be empty, with the reasons. `broken` has the flaws that are
+    expected to violate claims with these very parameters, and those claims.
     """
 
     name: str
@@ -31,15 +32,22 @@ class Case:
     symmetry: bool = False
     states: int = 0
     accepted: Mapping[str, str] = field(default_factory=dict)
+    broken: Mapping[str, frozenset[str]] = field(default_factory=dict)
 
 
 @dataclass(frozen=True)
 class Option:
-    """A parameter. `values` are those of a bool or an enumeration; a number has none."""
+    """A parameter. `values` are those of a bool or an enumeration; a number has none.
+
+    `bases` names the models that this one extends and that have it too: their reviews cover it.
+    `assumed`: it belongs to the environment.
+    """
 
     name: str
     default: Setting | None = None
     values: tuple[Setting, ...] = ()
+    bases: frozenset[str] = frozenset()
+    assumed: bool = False
 
     def neighbours(self, value: Setting) -> list[Setting]:
         """The values next to one."""
@@ -55,7 +63,7 @@ class Subject:
     1. `build` translates the spec with parameters and flaws. It raises UsageError or SpecErrors.
        `allows` only says if the spec accepts the parameters.
     2. `flaws` has each flaw with the claims that it is known to violate in some instance.
-    3. `settings` are all parameters of every instance that holds, also of those not in `cases`.
+    3. `settings` are all parameters of every instance without flaws, also of those not in `cases`.
     4. The files in `environment` are assumptions, and not mutated. Those in `inherited` belong to
        another model: they are mutated, but need not be covered.
     5. `places` has the file and line of each claim.

@@ -36,9 +36,13 @@ class Usage:
     _undone: list[str] = field(default_factory=lambda: [_COMBINATIONS, _COVERAGE])
     _judged: set[str] = field(default_factory=set)  # parameters
 
+    @property
+    def _own(self) -> dict[str, Option]:
+        return {one.name: one for one in self.session.subject.options if not one.bases}
+
     def unfinished(self) -> list[str]:
         """The questions that are open."""
-        left = [one.name for one in self.session.subject.options if one.name not in self._judged]
+        left = [name for name in self._own if name not in self._judged]
         return [*self._undone, *([f"the effect of {', '.join(left)}"] if left else [])]
 
     def combinations(self) -> Iterator[None]:
@@ -88,7 +92,7 @@ class Usage:
 
     def parameters(self) -> Iterator[None]:
         """Find the parameters whose neighbouring values change no instance."""
-        todo = {one.name: one for one in self.session.subject.options}
+        todo = self._own
         tried: set[str] = set()
         for one in self.claims:
             for option in list(todo.values()):

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import inspect
+import sys
+from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 
 from ...checkers.review.subject import TOGETHER, Case, Option, Parameters, Subject
@@ -10,9 +12,10 @@ from ...language.base.failures import UsageError
 from ...language.declare.members import DeclarationError, DeclarationErrors
 from ...language.schema.shape import shape_of
 from ...language.settable import with_parameters
+from ...traces.trace import Setting
 from ..catalog.built_in import SUITE
 from ..catalog.manifest import DEADLOCK, InstanceEntry
-from ..catalog.registry import Model, Parameter, extended, inherited_files
+from ..catalog.registry import Model, extended, inherited_files
 from ..catalog.settings import Settings, full, settle, values
 from ..running.instances import runnable
 from ..terminal.suggest import unknown
@@ -34,17 +37,22 @@ def subject_of(
             raise UsageError(f"{model.name} has only slow instances: add --slow")
     settled = [settle(model, instance=name, set_=set_) for name in names or [None]]
     cases = tuple(_case(model, one) for one in settled)
-    settings = [full(model, settle(model, instance=one.name).parameters) for one in clean]
+    unflawed = (one for one in model.instances if not one.flaws)
+    settings = [full(model, settle(model, instance=one.name).parameters) for one in unflawed]
+    environment = frozenset(map(str, (SUITE / "models" / "environment").glob("*.py")))
+    inherited = inherited_files(model)
+    bases = [one for manifest in extended(model) for one in manifest.instances]
     return Subject(
         name=model.name,
         build=partial(runnable, model),
         allows=partial(_allows, model),
         cases=cases,
-        flaws=_flaws(model),
-        options=tuple(_option(model, one) for one in model.parameters.values()),
+        flaws=dict.fromkeys(model.flaws, frozenset[str]())
+        | _broken(model, [*model.instances, *bases]),
+        options=tuple(_options(model, inherited, environment)),
         settings=tuple(settings),
-        environment=frozenset(map(str, (SUITE / "models" / "environment").glob("*.py"))),
-        inherited=inherited_files(model),
+        environment=environment,
+        inherited=inherited,
         places={name: _place(model, name) for name in model.properties},
     )
 
@@ -69,7 +77,7 @@ def _case(model: Model, settings: Settings) -> Case:
     listed = model.properties if settings.properties is None else settings.properties
     claims = [name for name in listed if not model.is_witness(name)]
     parameters = {n: v for n, v in full(model, settings.parameters).items() if v is not None}
-    name = entry.name if entry else ""
+    name, own = (entry.name, entry.parameters) if entry else ("", None)
     given = " ".join(f"{key}={value}".lower() for key, value in settings.given.parameters.items())
     accepted = {key: str(why) for key, why in entry.empty.items()} if entry else {}
     for key in accepted.keys() - {*claims, DEADLOCK}:
@@ -82,14 +90,13 @@ def _case(model: Model, settings: Settings) -> Case:
         symmetry=bool(settings.symmetry),
         states=(entry and entry.distinct) or 0,
         accepted={} if given else accepted,
+        broken=_broken(model, (one for one in model.instances if one.parameters == own)),
     )
 
 
-def _flaws(model: Model) -> dict[str, frozenset[str]]:
-    """The flaws, with the claims that they violate in an instance of the spec or a base."""
-    entries: list[InstanceEntry] = [*model.instances]
-    entries += [one for manifest in extended(model) for one in manifest.instances]
-    found = {flaw: frozenset[str]() for flaw in model.flaws}
+def _broken(model: Model, entries: Iterable[InstanceEntry]) -> dict[str, frozenset[str]]:
+    """The flaws that violate claims in some of the instances, with those claims."""
+    found: dict[str, frozenset[str]] = {}
     for one in entries:
         if one.violates and one.flaws and set(one.flaws) <= model.flaws.keys():
             name = TOGETHER.join(one.flaws)
@@ -97,8 +104,21 @@ def _flaws(model: Model) -> dict[str, frozenset[str]]:
     return found
 
 
-def _option(model: Model, parameter: Parameter) -> Option:
-    default = None if parameter.default is None else full(model, {})[parameter.name]
-    if isinstance(parameter.kind, tuple):
-        return Option(parameter.name, default, tuple(member.name for member in parameter.type))
-    return Option(parameter.name, default, (False, True) if parameter.kind == "bool" else ())
+def _options(
+    model: Model, inherited: frozenset[str], environment: frozenset[str]
+) -> Iterator[Option]:
+    def declaring(name: str, files: frozenset[str]) -> frozenset[str]:
+        return frozenset(
+            base.__name__
+            for base in model.spec.__mro__
+            if getattr(sys.modules.get(base.__module__), "__file__", None) in files
+            and any(name in inspect.get_annotations(one) for one in base.__mro__)
+        )
+
+    for name, one in model.parameters.items():
+        default = None if one.default is None else full(model, {})[name]
+        choices: tuple[Setting, ...] = (False, True) if one.kind == "bool" else ()
+        if isinstance(one.kind, tuple):
+            choices = tuple(member.name for member in one.type)
+        bases, assumed = declaring(name, inherited), bool(declaring(name, environment))
+        yield Option(name, default, choices, bases, assumed)

@@ -93,6 +93,11 @@ class Trial:
         if not found.fair_run and claim.when is not None:
             found.fair_run = self._has_run(claim, own, anywhere=True)
 
+    def refutes(self, claim: Property) -> bool:
+        """True if one of this batch's cases of a claim has a counterexample."""
+        suspects = self._mask(lambda other: other is claim) & self._suspects
+        return any(self._lasso(claim, 1 << bit) for bit in range(f.BATCH) if suspects >> bit & 1)
+
     # The question
 
     def _mask(self, test: Callable[[Property], object]) -> int:

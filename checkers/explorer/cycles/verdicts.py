@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from contextlib import closing
 from typing import NamedTuple
 
@@ -82,6 +82,23 @@ def _decided(graph: StoredGraph, compiled: Compiled, witness: Witness) -> Iterat
                 level, state = found
                 trace = witness.out_of_reach(path_to(graph.search.space, state, level), item)
                 yield Answer(item.name, Violation(item.name, item.kind.value, trace, trace.claim))
+
+
+def refuted(compiled: Compiled, search: Search, names: Collection[str]) -> Iterator[str]:
+    """Yield the named properties that are violated, without the cost of a trace.
+
+    Raises Doubt, ValuelessError, and all that the graph does.
+    """
+    spec = compiled.native.spec
+    with closing(StoredGraph(search, roles(spec))) as graph:
+        for number, batch in enumerate(batches(spec)):
+            claims = {claim.name: claim for claim, _ in batch if claim.name in names}
+            if claims and batch[0][0].kind.of_runs:
+                trial = Trial(graph, compiled, number, batch)
+                yield from (name for name, claim in claims.items() if trial.refutes(claim))
+            elif claims and not search.figures.cut:
+                found = out_of_reach(graph, spec, number, batch)
+                yield from (item.name for item, state in found if state and item.name in claims)
 
 
 def _answer(claim: Property, found: Finding, witness: Witness) -> Answer:

@@ -6,7 +6,9 @@ from dataclasses import replace
 
 import pytest
 
+from quorate.checkers.explorer import explore
 from quorate.checkers.mutation.specs import mistakes
+from quorate.checkers.result import PropertyVerdict
 from quorate.checkers.review.bench import Bench, Mutant
 from quorate.checkers.review.engine import review
 from quorate.checkers.review.hunting import Effort
@@ -123,7 +125,51 @@ def test_the_schema_the_solver_and_the_verdicts_agree_with_plain_searches(twins)
         catch = bench.hunt(mutant, case.claims, effort)
         assert (catch.violated, catch.kept) == (broken, set(case.claims) - broken), mutant
     for name in case.claims:
-        assert not any(name in expected.get(one, ()) for one in bench.keeping(name))
+        assert not any(name in expected.get(one, ()) for one in bench.keeping(name) or ())
     tested = set().union(*expected.values())
     found = {one.claim: one.worth for one in review(subject, time_limit=600).ratings}
     assert found == {name: Worth.TESTED if name in tested else Worth.EMPTY for name in case.claims}
+
+
+RUNS = """
+    goes_on = weak_fairness(step0, step1, per="node")
+
+    def is_on(self) -> bool:
+        return self.on
+
+    @leads_to(when=is_on)
+    def rises(self) -> bool:
+        return self.a > 0 or not self.on
+
+    @eventually
+    def moves(self) -> bool:
+        return self.a > 0 or self.on or len(self.some) > 0
+
+    @always_possible()
+    def returns(self) -> bool:
+        return self.a == self.b
+"""
+
+
+@pytest.mark.parametrize("seed", by_depth([1], range(30)))
+def test_the_schema_judges_progress_and_deadlock_as_a_check_of_each_mutant(seed, tmp_path):
+    (tmp_path / "drawn.py").write_text(drawn(seed) + RUNS)
+    with forgetting(tmp_path):
+        subject = subject_of(find(str(tmp_path / "drawn.py")), set_=["nodes=2"])
+        claims = ("rises", "moves", "returns", "deadlock")
+        case = replace(subject.cases[0], claims=claims, symmetry=bool(seed % 2))
+        instance, bench = subject.build(case.parameters, ()), Bench(subject, case)
+        seen = set()
+        possible = [one for one in mistakes(instance.ir) if one.made_in(instance.ir)]
+        for one in possible[:: by_depth(4, 1)]:
+            wrong = instance.edited(one.made_in)
+            results = [
+                explore(wrong, properties=names, deadlock=not names, workers=1, once=True)
+                for names in (claims[:-1], ())
+            ]
+            verdicts = results[0].properties | results[1].properties
+            broken = {name for name in claims if verdicts[name] is PropertyVerdict.VIOLATED}
+            catch = bench.hunt(Mutant(one.kind, one.span), claims, Effort(10_000, math.inf))
+            assert (catch.violated, catch.kept) == (broken, set(claims) - broken), one
+            seen.add(frozenset(broken))
+        assert len(seen) > by_depth(1, 0)

@@ -5,7 +5,10 @@ from pathlib import Path
 import pytest
 
 from quorate.checkers.review import claims
+from quorate.checkers.review.options import gaps
 from quorate.checkers.review.session import Session
+from quorate.cli.catalog.registry import find
+from quorate.cli.judging.reviewing import subject_of
 
 SHOP = """
 from typing import Annotated
@@ -262,3 +265,32 @@ def test_neither_a_failing_step_nor_a_claim_without_a_value_hides_a_violation(qu
     Path("hidden.py").write_text(HIDDEN)
     ran = quorate("review", "hidden.py", *LONG, "--json", "-")
     assert [one["worth"] for one in ran.json["ratings"]] == ["tested", "tested"]
+
+
+def test_a_spec_that_is_not_compiled_is_reviewed_by_its_flaws_and_premises(shop):
+    Path("shop.py").write_text(SHOP.replace("self.served += 1", "self.served += int(eval('1'))"))
+    ran = shop("--instance", "two", "--json", "-")
+    assert (ran.status, found(ran.json)[0]) == (1, ("premise", "empties", "two"))
+    ratings = {one["claim"]: (one["worth"], one["why"]) for one in ran.json["ratings"]}
+    assert ratings["exclusive"] == ("tested", "the flaw careless")
+    assert ratings["sells"][0] == "undecided"
+    assert "not compiled" in ratings["sells"][1]
+
+
+def test_options_are_left_to_the_model_that_brings_them():
+    def missing(name, *settings):
+        subject = subject_of(find(name))
+        plain = {one.name: 1 if one.default is None else one.default for one in subject.options}
+        found = gaps(subject.options, [plain | one for one in ({}, *settings)])
+        return {" ".join(map(str, gap.features)) for gap in found}
+
+    apart = {"lossy": True}, {"check_quorum": True}
+    assert missing("raft", *apart) == {
+        "heartbeats=false",
+        "only_acks_late=true",
+        "lossy=true check_quorum=true",
+    }
+    assert missing("raft-prevote", *apart, {"pre_vote": True, "max_pre_votes": 1}) == {
+        "lossy=true pre_vote=true",
+        "check_quorum=true pre_vote=true",
+    }
