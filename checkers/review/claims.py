@@ -23,15 +23,16 @@ _MORE = 8
 """The factor from the limit of one search of a version to that of the next."""
 _ENDLESS = 2_000_000
 """States beyond which a version is given up, unless the instance itself is nearly as large."""
-_URGENT = 3.0
+_URGENT = 5
+"""The factor by which a reason for haste raises a share of the time."""
 
 
 @dataclass
 class Lessons:
     """The results in one instance that save time in the others.
 
-    `hints` has the versions that have violated each claim somewhere. `vain` has each question about
-    a claim that the solver has not answered, or not usefully.
+    `hints` has the versions that have violated each claim, the latest first. `vain` has the
+    questions about claims that the solver has not answered, or not usefully.
     """
 
     hints: dict[str, list[Version]] = field(default_factory=dict)
@@ -51,6 +52,7 @@ class Claims:
     _changes: dict[str, bool | None] = field(default_factory=dict)  # by flaw
     _caught: set[tuple[str, Version]] = field(default_factory=set)
     _checked: bool = False
+    _surveyed: bool = False
     _inductive: dict[str, bool] = field(default_factory=dict)
     _kept: dict[Version, set[str]] = field(default_factory=dict)
     _searched: dict[tuple[Version, str], int] = field(default_factory=dict)
@@ -66,15 +68,10 @@ class Claims:
     def run(self) -> Iterator[None]:
         """Decide the claims, by the cheapest and most telling work first. Yields between steps."""
         yield from self.check()
+        yield from self._survey()
+        self._surveyed = True
         whole = self._whole
-        yield from self._follow_hints(min(whole, _MORE * _GLANCE))
-        for flaw, names in self.case.broken.items():
-            # Without a hint, a search of all mutants may cost more than it can find.
-            new = [name for name in self._open() if name in names and self._is_new(name)]
-            yield from self._try(flaw, new if whole > _MORE * _GLANCE else [], _MORE * whole)
-        yield from self._try_cheap(_GLANCE)
-        yield from self._ask_for_types()
-        yield from self._follow_hints(whole)
+        yield from self._follow_hints(whole, costly=True)
         for name, flaw in self.unasked:
             if name in self._open():
                 yield from self._try(flaw, self._open(), _MORE * whole)
@@ -87,6 +84,20 @@ class Claims:
             yield from self._round(limit)
             limit *= _MORE
 
+    def _survey(self) -> Iterator[None]:
+        """Do the short work that decides most claims."""
+        whole = self._whole
+        yield from self._follow_hints(min(whole, _MORE * _GLANCE))
+        yield from self._ask_for_types()
+        if whole <= _MORE * _GLANCE:
+            yield from self._try_cheap(_GLANCE)
+        for flaw, names in self.case.broken.items():
+            if any(name in names and self._is_new(name) for name in self._open()):
+                yield from self._try(flaw, self._open(), _MORE * _GLANCE)
+                yield from self._try(flaw, [n for n in self._open() if n in names], _MORE * whole)
+        yield from self._follow_hints(whole)
+        yield from self._try_cheap(_GLANCE)
+
     def try_known_flaws(self) -> Iterator[None]:
         """Try each flaw on the claims that it violates in some instance, also on tested ones."""
         yield from self.check()
@@ -95,8 +106,9 @@ class Claims:
             yield from self._try(flaw, known, _MORE * self._whole)
 
     def weight(self) -> float:
-        """The share of time that it deserves: more for a claim that has failed nowhere yet."""
-        return _URGENT if any(map(self._is_new, self._open())) else 1.0
+        """Its share of the time: more during the survey, and for a claim not yet seen to fail."""
+        names = self._open() if self._checked else self.case.claims
+        return float(_URGENT ** (any(map(self._is_new, names)) - self._surveyed))
 
     @property
     def _whole(self) -> int:
@@ -125,12 +137,14 @@ class Claims:
                 yield from self._follow_hints(limit)  # another instance may have found some
                 yield from self._try(mutant, self._open(), limit)
 
-    def _follow_hints(self, limit: int) -> Iterator[None]:
-        """Try the mutants that have violated a claim elsewhere, each on such claims only."""
+    def _follow_hints(self, limit: int, *, costly: bool = False) -> Iterator[None]:
+        """Try the versions that have violated a claim elsewhere, each on such claims only."""
         hints = self.lessons.hints
         for name in self._open():
             for version in list(hints.get(name, ())):
-                if name in self._open() and version in self.base.mutants:
+                if name in self._open() and version in (
+                    self._versions() if costly else self.base.cheap
+                ):
                     alike = [one for one in self._open() if version in hints.get(one, ())]
                     yield from self._try(version, alike, limit)
 
@@ -168,7 +182,8 @@ class Claims:
     def _known(self) -> list[tuple[str, str]]:
         """Each claim that is not empty, with each flaw that violates it in some instance."""
         flaws = self.session.subject.flaws
-        claims = [name for name in self.base.holding if name not in self.empty]
+        empty = self.empty.keys() | (self.case.accepted.keys() - self.tested.keys())
+        claims = [name for name in self.base.holding if name not in empty]
         wanted = [one for one in flaws if self._changes.get(one) is not False]
         wanted = [one for one in wanted if one not in self.case.flaws]
         return [(name, flaw) for name in claims for flaw in wanted if name in flaws[flaw]]
@@ -204,12 +219,12 @@ class Claims:
         for name in catch.violated:
             self.tested[name] = version
             self._caught.add((name, version))
-            if version not in (hints := self.lessons.hints.setdefault(name, [])):
-                hints.append(version)
+            others = (one for one in self.lessons.hints.get(name, ()) if one != version)
+            self.lessons.hints[name] = [version, *others]
 
     def _open(self) -> list[str]:
-        """The claims that hold and are not decided."""
-        decided = self.tested.keys() | self.empty.keys()
+        """The claims that hold and are not decided. The manifest's word saves a long search."""
+        decided = {*self.tested, *self.empty, *(self.case.accepted if self._surveyed else ())}
         return [name for name in self.base.holding if name not in decided]
 
     def _left(self, version: Version, claims: Sequence[str]) -> list[str]:
@@ -227,7 +242,7 @@ class Claims:
         worth, why = Worth.UNDECIDED, self.base.reason
         if name in self.base.failed:
             worth, why = Worth.VIOLATED, self.base.failed[name]
-        elif name in self.empty and name in self.case.accepted:
+        elif name in self.case.accepted and name not in self.tested:
             worth, why = Worth.ACCEPTED, self.case.accepted[name]
         elif name in self.empty:
             worth, why = Worth.EMPTY, self.empty[name][1]

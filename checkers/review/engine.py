@@ -12,9 +12,9 @@ from .session import Part, Session
 from .subject import Subject
 from .usage import Usage
 
-_RATE = 100_000
+_RATE = 50_000
 """States a second, roughly. A large instance waits until the others have had its check's time."""
-_LEAD = 5
+_LEAD = 3
 """Each of the smallest instances begins a second before the next: what they find saves time."""
 
 
@@ -40,10 +40,10 @@ def review(
     ]
     known = (step for one in usage.claims for step in one.try_known_flaws())
     parts += [
-        Part("options", usage.combinations(), delay=2, weight=lambda: 2),
-        Part("guards and branches", usage.coverage(), delay=_LEAD, weight=lambda: 2),
-        Part("parameters", usage.parameters(), delay=_LEAD + 1),
-        Part("known flaws", known, delay=2 * _LEAD),
+        Part("options", usage.combinations(), delay=1),
+        Part("guards and branches", usage.coverage(), delay=_LEAD),
+        Part("parameters", usage.parameters(), delay=_LEAD, weight=lambda: 0.5),
+        Part("known flaws", known, delay=_LEAD, weight=lambda: 0.3),
     ]
     try:
         session.run(parts, progress)
@@ -67,9 +67,11 @@ def _merged(claims: Sequence[Claims]) -> Iterator[Finding]:
     instances: dict[Finding, list[str]] = {}
     for one in claims:
         told = [(Kind.VIOLATED, name, "is violated") for name in one.base.failed]
-        for name, (kind, why) in one.empty.items():
-            reason = one.case.accepted.get(name)
-            told.append((Kind.ACCEPTED if reason else kind, name, f"is empty: {reason or why}"))
+        for name in one.case.claims:
+            rating = one.rating(name)
+            if rating.worth in (Worth.EMPTY, Worth.ACCEPTED):
+                kind = one.empty[name][0] if rating.worth is Worth.EMPTY else Kind.ACCEPTED
+                told.append((kind, name, f"is empty: {rating.why}"))
         told += [(Kind.BLIND, name, f"holds with the flaw {flaw}") for name, flaw in one.blind]
         for kind, name, text in told:
             place = one.session.subject.places.get(name, ("", 0))

@@ -14,8 +14,8 @@ from ...language.base.diagnostics import SpecErrors
 from ...language.base.failures import UsageError
 from ...language.instance import Instance
 from ...language.ir.capacity import OutOfRoom, has_built_strings, has_room
-from ...language.ir.nodes import Apply, Expr, Property, PropertyKind, TrapKind
-from ...language.ir.walk import find, types_of
+from ...language.ir.nodes import Apply, Expr, Property, PropertyKind, SpecIR, TrapKind
+from ...language.ir.walk import find, state_read, types_of
 from ...language.progress import cases
 from ..mutation.schema import SELECTOR
 from ..symbolic import bits, compare
@@ -31,6 +31,9 @@ def follows_from_types(instance: Instance, claim: Property, seconds: float) -> b
     """True if no values of the variables make a claim false, or its goal. None for no answer."""
     if _has_room(claim):
         return False
+    read = state_read(claim)
+    variables = tuple(one for one in instance.ir.variables if one.name in read)
+    instance = instance.edited(lambda ir: SpecIR(ir.name, ir.sorts, variables, ()))
     with suppress(*_NO_ANSWER):
         clock = Clock(seconds)
         system, solver = System.of(instance, clock), Solver(clock, [])

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import heapq
 import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
@@ -35,7 +34,7 @@ class _OutOfTime(Exception):
 class Part:
     """A part of a review, which yields between steps.
 
-    It begins once the others have had `delay` seconds each, and gets `weight()` times their time.
+    It counts as having had `delay` seconds already. Its share of the time is `weight()`.
     """
 
     name: str
@@ -91,16 +90,17 @@ class Session:
         return cast("R | None", answer)
 
     def run(self, parts: Sequence[Part], progress: Callable[[str], None]) -> None:
-        """Advance the part that has had the least time, until all are done or the time is up."""
-        waiting = sorted((part.delay, number) for number, part in enumerate(parts))
+        """Advance the part that is furthest below its share, until all are done or time is up."""
+        spent = {part: part.delay for part in parts}
         try:
-            while waiting and time.monotonic() < self._deadline:
-                spent, number = heapq.heappop(waiting)
-                part, begun = parts[number], self._used + time.process_time()
-                progress(f"reviewing {part.name}; {len(waiting) + 1} of {len(parts)} parts to go")
-                if next(part.steps, StopIteration) is None:
-                    spent += (self._used + time.process_time() - begun) / part.weight()
-                    heapq.heappush(waiting, (spent, number))
+            while spent and time.monotonic() < self._deadline:
+                part = min(spent, key=lambda one: spent[one] / one.weight())
+                begun = self._used + time.process_time()
+                progress(f"reviewing {part.name}; {len(spent)} of {len(parts)} parts to go")
+                is_done = next(part.steps, StopIteration) is not None
+                spent[part] += self._used + time.process_time() - begun
+                if is_done:
+                    del spent[part]
         except _OutOfTime:
             pass
         finally:

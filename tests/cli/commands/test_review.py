@@ -180,12 +180,12 @@ def test_without_time_nothing_is_found(shop):
 def test_an_interrupt_keeps_what_is_known(shop, monkeypatch):
     ask = Session.ask
 
-    def until_the_first_hunt(self, step, *rest):
-        if step.__name__ == "hunt":
+    def until_the_check_is_done(self, step, *rest):
+        if step.__name__ != "baseline":
             raise KeyboardInterrupt
         return ask(self, step, *rest)
 
-    monkeypatch.setattr(Session, "ask", until_the_first_hunt)
+    monkeypatch.setattr(Session, "ask", until_the_check_is_done)
     ran = shop("--instance", "one", "--json", "-")
     assert (ran.status, ran.json["interrupted"]) == (3, True)
     assert "not searched to the end" in ran.json["unfinished"][0]
