@@ -45,15 +45,16 @@ class Compiled:
         marked: bool = False,
         lenient: bool = False,
         doubted: Sequence[For | Fairness] = (),
+        any_order: bool = False,
     ) -> Compiled:
         """Compile for the named properties, or all. Raises UsageError, SpecErrors.
 
-        The code of a spec that is needed `once` is not kept. `doubted`: see `Reduction`.
+        Code that is needed `once` is not kept. `doubted` and `any_order`: see `Reduction`.
         Partial order reduction needs `marked` code. `lenient` code skips steps that trap.
         """
         try:
             ir = chosen(instance.ir, names)
-            reduction = Reduction.of(ir, doubted) if symmetry else None
+            reduction = Reduction.of(ir, doubted, any_order=any_order) if symmetry else None
             return cls._compiled(instance, ir, reduction, once, marked, lenient)
         except LayoutError as error:
             advice = "give it tighter bounds: between(...), at_most(...)"

@@ -61,12 +61,15 @@ class Reduction:
     open: tuple[Diagnostic, ...]
 
     @classmethod
-    def of(cls, ir: SpecIR, doubted: Sequence[For | Fairness] = ()) -> Reduction:
+    def of(
+        cls, ir: SpecIR, doubted: Sequence[For | Fairness] = (), *, any_order: bool = False
+    ) -> Reduction:
         """Raises AsymmetricSpec for a spec that certainly depends on the order of nodes.
 
-        `doubted` are the loops that have been seen to, and fairness that needs named nodes.
+        `doubted` are the loops that have been seen to, and fairness that needs named nodes. With
+        `any_order`, loops are not looked at: each may take a set in whatever order it meets it.
         """
-        found = dependences(ir)
+        found = [] if any_order else dependences(ir)
         certain = [explained(one) for one in found if one.trouble and one.trouble.surely]
         if certain:
             raise AsymmetricSpec(_each_once(certain))

@@ -66,6 +66,7 @@ class Baseline:
     mutants: tuple[Mutant, ...] = ()
     cheap: frozenset[Mutant] = frozenset()
     compiled: bool = True
+    symmetric: bool = False
     rooms: Mapping[Key, int] = field(default_factory=dict)
 
 
@@ -74,7 +75,7 @@ class Bench:
 
     def __init__(self, subject: Subject, case: Case) -> None:
         self._subject, self._case = subject, case
-        self.rooms: Mapping[Key, int] = {}  # of the baseline, for a process that has not run it
+        self.base = Baseline()  # to be set for a process that has not run the check
         self._flawed: dict[str, Instance | None] = {}
         self._hunters: dict[type[Hunter], Hunter | None] = {}  # of the schema
         self._counts: tuple[object, ...] = ()
@@ -82,7 +83,7 @@ class Bench:
     @cached_property
     def _instance(self) -> Instance:
         instance = self._subject.build(self._case.parameters, self._case.flaws)
-        instance.take_rooms({**instance.rooms, **self.rooms})
+        instance.take_rooms({**instance.rooms, **self.base.rooms})
         return instance
 
     @cached_property
@@ -107,8 +108,11 @@ class Bench:
             self._hunters[kind] = None
             with suppress(SpecErrors):
                 claims = self._by_hunter(self._case.claims)[kind]
-                self._hunters[kind] = kind(self._woven, claims, symmetry=self._case.symmetry)
+                self._hunters[kind] = self._made(kind, self._woven, claims)
         return self._hunters[kind]
+
+    def _made(self, kind: type[Hunter], instance: Instance, claims: Sequence[str]) -> Hunter:
+        return kind(instance, claims, symmetry=self._case.symmetry, any_order=self.base.symmetric)
 
     def _by_hunter(self, claims: Sequence[str]) -> dict[type[Hunter], list[str]]:
         safety, found = safety_claims(self._instance.ir), dict[type[Hunter], list[str]]()
@@ -143,7 +147,7 @@ class Bench:
         }
         failed = {one.property: one.message for one in result.violations if one.kind != "sometimes"}
         ir = instance.ir
-        return Baseline(
+        self.base = Baseline(
             holding=tuple(holding),
             idle=idle,
             failed=failed,
@@ -155,8 +159,10 @@ class Bench:
             mutants=tuple(self._mistakes),
             cheap=frozenset(k for k, one in self._mistakes.items() if one in self._schema.numbers),
             compiled=instance.compiled,
+            symmetric=self._case.symmetry and not result.unreduced,
             rooms=dict(instance.rooms),
         )
+        return self.base
 
     def _checked(self, instance: Instance, names: Sequence[str], effort: Effort) -> CheckResult:
         properties, deadlock = [name for name in names if name != DEADLOCK], DEADLOCK in names
@@ -213,15 +219,13 @@ class Bench:
         if number and (hunter := self._hunter(kind)):
             with suppress(OutOfRoom):  # then it gets room of its own
                 return hunter.hunt(claims, effort, number)
-        wrong, symmetry = self._version(version), self._case.symmetry
+        wrong = self._version(version)
         if wrong is None:
             return Catch(kept=frozenset(claims))
         if not wrong.compiled:
             return self._hunt_under_python(wrong, claims, effort)
         return with_room(
-            wrong,
-            lambda: kind(wrong, claims, symmetry=symmetry).hunt(claims, effort),
-            effort.seconds,
+            wrong, lambda: self._made(kind, wrong, claims).hunt(claims, effort), effort.seconds
         )
 
     def _hunt_under_python(self, wrong: Instance, claims: Sequence[str], effort: Effort) -> Catch:

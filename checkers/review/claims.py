@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import TypeVar
@@ -23,6 +24,8 @@ _MORE = 8
 """The factor from the limit of one search of a version to that of the next."""
 _ENDLESS = 2_000_000
 """States beyond which a version is given up, unless the instance itself is nearly as large."""
+_WASTED = 4.0
+"""Seconds in vain after which a question is no longer put to the solver."""
 _URGENT = 5
 """The factor by which a reason for haste raises a share of the time."""
 
@@ -31,12 +34,12 @@ _URGENT = 5
 class Lessons:
     """The results in one instance that save time in the others.
 
-    `hints` has the versions that have violated each claim, the latest first. `vain` has the
-    questions about claims that the solver has not answered, or not usefully.
+    `hints` has the versions that have violated each claim, the latest first. `vain` has for each
+    question to the solver the claims for which it was of no use, and the seconds that this took.
     """
 
     hints: dict[str, list[Version]] = field(default_factory=dict)
-    vain: set[tuple[object, str]] = field(default_factory=set)
+    vain: dict[object, dict[str, float]] = field(default_factory=dict)
 
 
 @dataclass
@@ -150,11 +153,13 @@ class Claims:
 
     def _answer(self, question: Callable[[Bench, str], R | None], name: str) -> R | None:
         """Ask the solver about a claim, unless that was in vain in another instance."""
-        if not self.base.compiled or (question, name) in self.lessons.vain:
+        vain = self.lessons.vain.setdefault(question, {})
+        if not self.base.compiled or name in vain or sum(vain.values()) > _WASTED:
             return None
+        begun = time.monotonic()
         answer = self.session.ask(question, self.case, name)
         if answer is None:
-            self.lessons.vain.add((question, name))
+            vain[name] = time.monotonic() - begun
         return answer
 
     def _ask_for_types(self) -> Iterator[None]:

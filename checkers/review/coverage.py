@@ -5,12 +5,14 @@ A branch sets a flag, as for line coverage. A guard becomes a bound, whose failu
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+import linecache
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from enum import Enum
 
 from ...language.instance import Instance
-from ...language.ir.nodes import Action, For, If, Require, Span, SpecIR, Stmt
+from ...language.ir.nodes import Action, Const, For, If, Require, Span, SpecIR, Stmt
+from ...language.ir.types import BOOL
 from ...language.ir.walk import conjuncts
 from ..explorer.bfs.expansion import Expansion
 from ..explorer.queries.variants import Ground
@@ -27,6 +29,15 @@ class Event(Enum):
     THEN = "is never true in a step"
     ELSE = "is never false in a step"
     LOOP = "is empty in every step"
+
+    @property
+    def mutation(self) -> str:
+        """The kind of mutant that changes nothing where the event never happens."""
+        return {
+            Event.REFUSES: "a guard is missing",
+            Event.THEN: "the condition is never taken for true",
+            Event.ELSE: "the condition is always taken for true",
+        }.get(self, "")
 
 
 Site = tuple[Span, Event]
@@ -66,17 +77,21 @@ class Probes:
                         name = "" if id(part) in kept else self._name(part.span, Event.REFUSES)
                         yield Require(part, stmt.span, name)
                 case If(condition, then, orelse):
+                    span = condition.span
+                    is_last_case = not orelse and _is_case(span)
                     yield replace(
                         stmt,
-                        then=self._block(then, condition.span, Event.THEN),
-                        orelse=self._block(orelse, condition.span, Event.ELSE),
+                        then=self._block(then, span, Event.THEN),
+                        orelse=() if is_last_case else self._block(orelse, span, Event.ELSE),
                     )
                 case For(binder, inner):
                     yield replace(stmt, body=self._block(inner, binder.source.span, Event.LOOP))
                 case _:
                     yield stmt
 
-    def _block(self, body: Iterable[Stmt], span: Span | None, event: Event) -> tuple[Stmt, ...]:
+    def _block(self, body: Sequence[Stmt], span: Span | None, event: Event) -> tuple[Stmt, ...]:
+        if any(isinstance(one, Require) and one.condition == Const(BOOL, False) for one in body):
+            return tuple(body)  # it is written to be in no step
         name = self._name(span, event)
         return (*([flag(name)] if name else []), *self._body(body, frozenset()))
 
@@ -84,3 +99,7 @@ class Probes:
         if span is None or span.is_empty:
             return ""
         return self.names.setdefault((span, event), f"probe {len(self.names)}")
+
+
+def _is_case(span: Span | None) -> bool:
+    return span is not None and linecache.getline(span.file, span.line).lstrip().startswith("case ")

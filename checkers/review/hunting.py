@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing, contextmanager
 from dataclasses import dataclass, replace
 from functools import cached_property
+from typing import ClassVar
 
 from ...language.evaluation.traps import is_limit
 from ...language.instance import Instance
@@ -70,16 +71,35 @@ def safety_claims(ir: SpecIR) -> set[str]:
 class Hunter(ABC):
     """Compiled code for some claims of a version, or of all mutants of a schema."""
 
-    def __init__(self, instance: Instance, claims: Sequence[str], *, symmetry: bool) -> None:
-        """Raises SpecErrors for a version that cannot be compiled."""
-        self._instance = instance
+    _lenient: ClassVar[bool]
+
+    def __init__(
+        self, instance: Instance, claims: Sequence[str], *, symmetry: bool, any_order: bool
+    ) -> None:
+        """Raises SpecErrors for a version that cannot be compiled.
+
+        Set `any_order` if the spec itself is symmetric. A version then differs from its renamings
+        at most by the order in which it takes a set, and Python promises none.
+        """
+        self._instance, self._any_order = instance, any_order
         self._once = all(one.name != SELECTOR for one in instance.ir.variables)
+        self._doubted: list[For | Fairness] = []
         claims = [name for name in claims if name != DEADLOCK]
-        self._symmetry = symmetry and _is_plainly_symmetric(chosen(instance.ir, claims))
+        self._symmetry = symmetry and (
+            any_order or _is_plainly_symmetric(chosen(instance.ir, claims))
+        )
         self._code = self._compiled(claims)
 
-    @abstractmethod
-    def _compiled(self, claims: Sequence[str]) -> Compiled: ...
+    def _compiled(self, claims: Sequence[str]) -> Compiled:
+        return Compiled.of(
+            self._instance,
+            claims,
+            self._symmetry,
+            once=self._once,
+            lenient=self._lenient,
+            doubted=self._doubted,
+            any_order=self._any_order,
+        )
 
     @abstractmethod
     def hunt(self, claims: Sequence[str], effort: Effort, mutant: int = 0) -> Catch:
@@ -114,8 +134,7 @@ class Hunter(ABC):
 class SafetyHunter(Hunter):
     """Looks for states and steps that violate claims."""
 
-    def _compiled(self, claims: Sequence[str]) -> Compiled:
-        return Compiled.of(self._instance, claims, self._symmetry, once=self._once, lenient=True)
+    _lenient = True
 
     def hunt(self, claims: Sequence[str], effort: Effort, mutant: int = 0) -> Catch:
         """See `Hunter`."""
@@ -196,11 +215,7 @@ class GraphHunter(Hunter):
     A version in which a step has no next state has no graph, so it violates none of them.
     """
 
-    _doubted: tuple[For | Fairness, ...] = ()
-
-    def _compiled(self, claims: Sequence[str]) -> Compiled:
-        symmetry, doubted = self._symmetry, self._doubted
-        return Compiled.of(self._instance, claims, symmetry, once=self._once, doubted=doubted)
+    _lenient = False
 
     @cached_property
     def _unbounded(self) -> NativeSpec:
@@ -211,7 +226,7 @@ class GraphHunter(Hunter):
         try:
             return self._judged(frozenset(claims), effort, mutant)
         except Doubt as doubt:
-            self._doubted += (doubt.loop,)
+            self._doubted.append(doubt.loop)
             self._code = self._compiled([one.name for one in self._code.properties])
             return self.hunt(claims, effort, mutant)
         except (ValuelessError, TimeoutError, StoreError):

@@ -64,8 +64,9 @@ class Session:
     def baseline(self, case: Case) -> Baseline:
         """Check an instance as it is."""
         found = self.ask(Bench.baseline, case, self.effort())
-        self._benches[case.name].rooms = found.rooms if found else {}
-        return found or Baseline(reason="the check of the instance has reached a limit")
+        found = found or Baseline(reason="the check of the instance has reached a limit")
+        self._benches[case.name].base = found
+        return found
 
     def effort(self, states: int = 1 << 40) -> Effort:
         """The limits of a search that begins now."""

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 
 from ...language.instance import Instance
 from ...traces.trace import Setting
+from ..mutation.sites import MutationSite
 
 DEADLOCK = "deadlock"
 """The claim that there is no deadlock."""
@@ -67,6 +68,7 @@ class Subject:
     4. The files in `environment` are assumptions, and not mutated. Those in `inherited` belong to
        another model: they are mutated, but need not be covered.
     5. `places` has the file and line of each claim.
+    6. `is_explained` says if the model gives a reason why a kind of mutant at a place is harmless.
     """
 
     name: str
@@ -79,3 +81,4 @@ class Subject:
     environment: frozenset[str] = frozenset()
     inherited: frozenset[str] = frozenset()
     places: Mapping[str, tuple[str, int]] = field(default_factory=dict)
+    is_explained: Callable[[MutationSite, str], bool] = lambda *_: False

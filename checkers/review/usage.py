@@ -38,7 +38,8 @@ class Usage:
 
     @property
     def _own(self) -> dict[str, Option]:
-        return {one.name: one for one in self.session.subject.options if not one.bases}
+        options = self.session.subject.options
+        return {one.name: one for one in options if not (one.bases or one.assumed)}
 
     def unfinished(self) -> list[str]:
         """The questions that are open."""
@@ -75,8 +76,10 @@ class Usage:
         self.findings += self._idle_actions()
         for span, event in sorted(sites - seen, key=_in_order):
             kind = Kind.GUARD if event is Event.REFUSES else Kind.BRANCH
-            text = f"`{place_of(span).text}`"
-            self.findings.append(Finding(kind, text, event.value, (), *_place(span)))
+            place = place_of(span)
+            if not self.session.subject.is_explained(place, event.mutation):
+                found = Finding(kind, f"`{place.text}`", event.value, (), *_place(span))
+                self.findings.append(found)
         self._undone.remove(_COVERAGE)
 
     def _idle_actions(self) -> Iterator[Finding]:

@@ -11,6 +11,7 @@ from .registry import Model
 
 if TYPE_CHECKING:
     from ...checkers.mutation.judging import Judged
+    from ...checkers.mutation.sites import MutationSite
 
 
 @dataclass(frozen=True)
@@ -35,7 +36,7 @@ def score(judged: Iterable[Judged], reasons: Sequence[SurvivorEntry], *, whole: 
     """Partition the mutants. Stale reasons are reported only for a `whole` run."""
     noticed, explained, left = [], [], []
     for one in judged:
-        reason = next((entry for entry in reasons if _about(entry, one)), None)
+        reason = next((entry for entry in reasons if _about(entry, one.place, one.mistake)), None)
         if one.noticed:
             noticed.append(one)
         elif reason is not None:
@@ -47,10 +48,14 @@ def score(judged: Iterable[Judged], reasons: Sequence[SurvivorEntry], *, whole: 
     return Score(tuple(noticed), tuple(explained), tuple(left), stale)
 
 
-def _about(entry: SurvivorEntry, one: Judged) -> bool:
-    place = one.place
-    same = entry.within == place.within and entry.mistake in ("", one.mistake)
+def _about(entry: SurvivorEntry, place: MutationSite, mistake: str) -> bool:
+    same = entry.within == place.within and entry.mistake in ("", mistake)
     return same and entry.text in (place.text, place.source)
+
+
+def is_explained(model: Model, place: MutationSite, mistake: str) -> bool:
+    """True if the model records why a mutant of its spec is harmless."""
+    return any(_about(entry, place, mistake) for entry in reasons(model, None))
 
 
 def reasons(model: Model, against: str | None) -> tuple[SurvivorEntry, ...]:

@@ -17,6 +17,7 @@ from ..catalog.built_in import SUITE
 from ..catalog.manifest import DEADLOCK, InstanceEntry
 from ..catalog.registry import Model, extended, inherited_files
 from ..catalog.settings import Settings, full, settle, values
+from ..catalog.survivors import is_explained
 from ..running.instances import runnable
 from ..terminal.suggest import unknown
 from .locations import place_of
@@ -54,6 +55,7 @@ def subject_of(
         environment=environment,
         inherited=inherited,
         places={name: _place(model, name) for name in model.properties},
+        is_explained=partial(is_explained, model),
     )
 
 

@@ -96,7 +96,8 @@ class Trial:
     def refutes(self, claim: Property) -> bool:
         """True if one of this batch's cases of a claim has a counterexample."""
         suspects = self._mask(lambda other: other is claim) & self._suspects
-        return any(self._lasso(claim, 1 << bit) for bit in range(f.BATCH) if suspects >> bit & 1)
+        cases = (1 << bit for bit in range(f.BATCH) if suspects >> bit & 1)
+        return any(self._way_in(claim, case)[1] for case in cases)
 
     # The question
 
@@ -159,12 +160,16 @@ class Trial:
             assert role.fairness is not None
             raise Doubt(role.fairness)
 
-    def _lasso(self, claim: Property, case: int) -> tuple[list[Words], int] | None:
+    def _way_in(self, claim: Property, case: int) -> tuple[Ways, list[int]]:
         self._ask(case)
         ways = Ways(self._graph, self._compiled, self._starts, case)
         way = ways.way_in(to_cut=False)
         if way and not ways.may_stay(way[-1]):
             self._require_sharp(claim)
+        return ways, way
+
+    def _lasso(self, claim: Property, case: int) -> tuple[list[Words], int] | None:
+        ways, way = self._way_in(claim, case)
         return ways.lasso(way) if way else None
 
     def _cut(self, claim: Property, case: int) -> str:

@@ -159,6 +159,7 @@ def test_the_schema_judges_progress_and_deadlock_as_a_check_of_each_mutant(seed,
         claims = ("rises", "moves", "returns", "deadlock")
         case = replace(subject.cases[0], claims=claims, symmetry=bool(seed % 2))
         instance, bench = subject.build(case.parameters, ()), Bench(subject, case)
+        bench.baseline(Effort(10_000, math.inf))
         seen = set()
         possible = [one for one in mistakes(instance.ir) if one.made_in(instance.ir)]
         for one in possible[:: by_depth(4, 1)]:

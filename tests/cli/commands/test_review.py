@@ -155,6 +155,26 @@ def test_the_report_opens_with_an_empty_claim_and_lists_all_findings(shop, quora
     assert "<code>self.signed</code> is never false<small>shop.py:18" in page
 
 
+def test_explained_guards_and_the_end_of_a_match_are_no_findings(shop):
+    arms = """
+        match self.served:
+            case 0:
+                pass
+            case 1 | 2:
+                self.signed = True
+        if self.served > 2:
+            require(False)
+        self.inside.add(client)
+"""
+    Path("shop.py").write_text(SHOP.replace("\n        self.inside.add(client)\n", arms))
+    reason = 'within = "Shop.enter"\ntext = "self.signed"\nbecause = "the sign stays"\n'
+    Path("survivors.toml").write_text(f"[[shop]]\n{reason}")
+    ran = shop("--instance", "one", "--json", "-")
+    assert [one for one in found(ran.json) if one[0] in ("branch", "guard")] == [
+        ("branch", "`len(self.inside) > 0`")
+    ]
+
+
 def test_a_claim_that_survives_its_known_flaw_is_named(shop):
     Path("shop.py").write_text(SHOP.replace("3 if self.express else 2", "1 if self.express else 2"))
     Path("manifest.toml").write_text(
