@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from enum import StrEnum, auto
 
 from ..contract import Flawed
 from .chunkserver import Chunkserver, Lease
 from .master import Chunk, Master
+from .messages import Mutation
 
 
 class Flaw(StrEnum):
-    """The switches G01 to G06, for `Options.flaws`."""
+    """The switches G01 to G07, for `Options.flaws`."""
 
     TWO_PRIMARIES_BY_SKEW = auto()
     NO_CHUNK_VERSION = auto()
@@ -18,6 +20,7 @@ class Flaw(StrEnum):
     RECOVERY_PICKS_STALE = auto()
     VERSION_BUMPED_AFTER_GRANT = auto()
     CLONE_TO_ANY_INCARNATION = auto()
+    GAP_NOT_PADDED = auto()
 
 
 class FlawedMaster(Master, Flawed, of=Master):
@@ -37,7 +40,7 @@ class FlawedMaster(Master, Flawed, of=Master):
 
 
 class FlawedChunkserver(Chunkserver, Flawed, of=Chunkserver):
-    """A chunkserver with G01, G03 or G06."""
+    """A chunkserver with G01, G03, G06 or G07."""
 
     def _trusted_ticks(self) -> int:
         whole = self.has(Flaw.TWO_PRIMARIES_BY_SKEW)
@@ -48,3 +51,9 @@ class FlawedChunkserver(Chunkserver, Flawed, of=Chunkserver):
 
     def _may_store(self, handle: str, incarnation: int) -> bool:
         return self.has(Flaw.CLONE_TO_ANY_INCARNATION) or super()._may_store(handle, incarnation)
+
+    def _apply(self, mutation: Mutation) -> object:
+        if self.has(Flaw.GAP_NOT_PADDED):
+            end = self.replicas[mutation.handle].length
+            mutation = replace(mutation, offset=min(mutation.offset, end))
+        return super()._apply(mutation)

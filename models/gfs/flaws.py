@@ -15,6 +15,7 @@ class FlawedGfs(Gfs):
     ack_before_all_replicas: bool = flaw("G03: the primary replies before its secondaries have")
     recovery_picks_stale: bool = flaw("G04: a replica of any version may be the source of clones")
     version_bumped_after_grant: bool = flaw("G05: a lease begins before its version is backed up")
+    gap_not_padded: bool = flaw("G07: a secondary that has missed a record writes at its own end")
 
     def trusted_ticks(self) -> int:
         """G01 trusts in the whole lease."""
@@ -39,6 +40,11 @@ class FlawedGfs(Gfs):
         super().commit()
         if self.version_bumped_after_grant:
             self.grant()
+
+    def put(self, server: Node, offset: int, record: int) -> None:
+        """G07 leaves no gap."""
+        end = len(self.data[server])
+        super().put(server, min(offset, end) if self.gap_not_padded else offset, record)
 
 
 class FlawedUpkeep(Upkeep):

@@ -104,9 +104,7 @@ class Gfs(BoundedNetwork[m.Message], CrashRestart[Node], Leases[Node]):
         server, offset = message.to, message.mutation.offset
         require(self.up[server])
         if self.has(server, message.version):
-            for _ in range(len(self.data[server]), offset + 1):
-                self.data[server].append(m.PADDING)
-            self.data[server][offset] = message.mutation.data
+            self.put(server, offset, message.mutation.data)
             self.send(m.Written(server, message.sender, message.version, offset))
 
     @deliver
@@ -347,6 +345,12 @@ class Gfs(BoundedNetwork[m.Message], CrashRestart[Node], Leases[Node]):
         assert mutation is not None
         for server in self.awaited[primary]:
             self.send(m.Write(primary, server, self.version[primary], mutation))
+
+    def put(self, server: Node, offset: int, record: int) -> None:
+        """Write a record, and pad the replica up to it."""
+        for _ in range(len(self.data[server]), offset + 1):
+            self.data[server].append(m.PADDING)
+        self.data[server][offset] = record
 
     def may_reply(self, primary: Node) -> bool:
         """All replicas have the pending mutation."""

@@ -1,5 +1,6 @@
 """The manifests' figures against the reference search, under CPython and on the compiled spec."""
 
+import re
 from collections import Counter
 
 import pytest
@@ -103,3 +104,20 @@ def test_the_property_holds_in_the_same_bounds_without_the_flaw(model, entry):
     clean = [one for one in model.instances if one.expected == "holds" and not one.flaws]
     same = [one for one in clean if one.parameters == entry.parameters]
     assert any(not one.properties or entry.violates in one.properties for one in same)
+
+
+def test_the_reason_for_an_empty_claim_names_a_place_where_it_is_not_empty():
+    named = 0
+    for model in map(registry.find, registry.manifests()):
+        for entry in model.instances:
+            for claim, reason in entry.empty.items():
+                if found := re.search(r"see ([\w-]+)(?: in ([\w-]+))?", reason):
+                    name, other = found.groups()
+                    if name in registry.manifests():
+                        places = registry.find(name).instances
+                    else:
+                        places = [registry.find(other or model.name).instance(name)]
+                    listing = [one for one in places if claim in (one.properties or [claim])]
+                    assert any(claim not in one.empty for one in listing), (model.name, reason)
+                    named += 1
+    assert named

@@ -13,7 +13,7 @@ from quorate.models.batch.spec import Batch
 from quorate.models.locks.chubby import Chubby
 from quorate.models.zab.messages import AckEpoch
 from quorate.models.zab.spec import Zab
-from quorate.tests.depth import when_deep
+from quorate.tests.depth import sample, when_deep
 
 
 class MissingInput(Batch):
@@ -79,3 +79,13 @@ def test_the_instance_finds_the_mistake(name, instance, mistake, claim):
         wrong = build(replace(model, spec=mistake), entry.parameters, ())
     result = explore(wrong, properties=[claim], symmetry=entry.symmetry, workers=1)
     assert [one.property for one in result.violations] == [claim]
+
+
+def test_no_instance_of_chubby_claims_writes_in_order_and_bears_the_loss_of_its_protection():
+    model = find("chubby")
+    clean = (one for one in model.instances if not one.flaws and "WritesInOrder" in one.properties)
+    for entry in sample(clean, 1):
+        flaw = "no_fencing" if entry.parameters.get("sequencers", True) else "no_lock_delay"
+        wrong = build(model, entry.parameters, (flaw,))
+        result = explore(wrong, properties=["WritesInOrder"], symmetry=entry.symmetry, workers=1)
+        assert [one.property for one in result.violations] == ["WritesInOrder"], entry.name
