@@ -78,8 +78,8 @@ class Usage:
             kind = Kind.GUARD if event is Event.REFUSES else Kind.BRANCH
             place = place_of(span)
             if not self.session.subject.is_explained(place, event.mutation):
-                found = Finding(kind, f"`{place.text}`", event.value, (), *_place(span))
-                self.findings.append(found)
+                text = f"`{place.text}`"
+                self.findings.append(Finding(kind, text, event.value, (), *_place(span)))
         self._undone.remove(_COVERAGE)
 
     def _idle_actions(self) -> Iterator[Finding]:
