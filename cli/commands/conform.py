@@ -46,7 +46,7 @@ def _on_interrupt(model: str, against: str | None, cover: str, **options: Any) -
 def command(
     model: ModelArgument,
     against: Annotated[str | None, text_option("NAME", _AGAINST_HELP)] = None,
-    cover: Annotated[str, text_option("WHAT", _COVER_HELP)] = "edges",
+    cover: Annotated[str, text_option("edges|actions|paths", _COVER_HELP)] = "edges",
     instance: InstanceOption = None,
     set_: SetOption = None,
     flaw: FlawOption = None,

@@ -43,6 +43,7 @@ def project(quorate):
         ("check election --json ", FILES),
         ("check election --workers ", ""),
         ("check election --engine ind", "induction"),
+        ("conform election --cover ", "edges actions paths"),
         ("cluster ra", "raft"),
         ("check election --instance ", "three-servers bad-network forgetful"),
         ("check election --instance=b", "--instance=bad-network"),
