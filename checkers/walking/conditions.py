@@ -7,6 +7,7 @@ functions, so it reaches neither files nor modules.
 from __future__ import annotations
 
 import ast
+import inspect
 import itertools
 import linecache
 from collections.abc import Callable
@@ -39,18 +40,17 @@ def condition(text: str, instance: Instance, spec: type) -> Callable[..., Any]:
     fields = (
         vars(one).get("__annotations__", ()) for kind in classes.values() for one in kind.__mro__
     )
-    meanings = {name: f"self.{name}" for name in members}
+    meanings = {name: {f"self.{name}"} for name in members}
     for name, kind in universe.enums.items():
-        meanings |= {member: f"{name}.{member}" for member in kind.__members__}
+        for member in kind.__members__:
+            meanings.setdefault(member, set()).add(f"{name}.{member}")
     for sort, nodes in universe.nodes.items():
-        meanings |= {one.name: f"sorted(self.{sort})[{at}]" for at, one in enumerate(nodes)}
+        for at, one in enumerate(nodes):
+            meanings.setdefault(one.name, set()).add(f"sorted(self.{sort})[{at}]")
     attributes = {*meanings, *_METHODS, *itertools.chain(*fields)}
-    meanings |= {name: name for name in ("self", *_FUNCTIONS, *classes)}
-    for one in ast.walk(tree):
-        if isinstance(one, ast.Name) and isinstance(one.ctx, ast.Store):
-            # Renamed, or a use outside its comprehension would reach a built-in such as `open`.
-            meanings[one.id] = f"each_{one.id}"
-    body = ast.unparse(_Resolver(meanings, attributes).visit(tree))
+    meanings |= {name: {name} for name in ("self", *classes)}
+    methods = {name for name in dir(spec) if inspect.isroutine(getattr(spec, name, None))}
+    body = ast.unparse(_Resolver(meanings, attributes, methods).visit(tree))
     return witness(_defined(f"def {NAME}(self):\n    return {body}\n", classes))
 
 
@@ -64,21 +64,58 @@ def _defined(source: str, classes: dict[str, type]) -> Callable[..., Any]:
 
 
 class _Resolver(ast.NodeTransformer):
-    """Writes names out, and refuses all that the spec does not declare."""
+    """Writes names out. It refuses all that the spec does not declare, or that has two meanings."""
 
-    def __init__(self, meanings: dict[str, str], attributes: set[str]) -> None:
-        self._meanings, self._attributes = meanings, attributes
+    def __init__(
+        self, meanings: dict[str, set[str]], attributes: set[str], methods: set[str]
+    ) -> None:
+        self._meanings, self._attributes, self._methods = meanings, attributes, methods
+        self._bound: list[str] = []  # by the comprehensions around a node
+        self._functions: set[ast.AST] = set()  # nodes that are called, or are a `key=`
 
     def visit(self, node: ast.AST) -> Any:
         if isinstance(node, _REFUSED):
             raise UsageError(f"a condition cannot use {type(node).__name__}")
         if isinstance(node, ast.Attribute | ast.Subscript) and isinstance(node.ctx, ast.Store):
             raise UsageError("a condition cannot change the state")
-        if isinstance(node, ast.Attribute):
-            if node.attr.startswith("_") or node.attr not in self._attributes:
-                raise UsageError(f"the spec has nothing called {node.attr!r}")
-        elif isinstance(node, ast.Name):
-            if node.id.startswith("__") or node.id not in self._meanings:
-                raise UsageError(f"the spec has nothing called {node.id!r}")
-            return ast.parse(self._meanings[node.id], mode="eval").body
+        match node:
+            case ast.Call(func=function, keywords=keywords):
+                self._functions |= {function, *(one.value for one in keywords)}
+            case ast.Attribute(value=owner, attr=name):
+                if name.startswith("_") or name not in self._attributes:
+                    raise UsageError(f"the spec has nothing called {name!r}")
+                if isinstance(owner, ast.Name) and owner.id == "self":
+                    self._check_called(node, name)
+            case ast.Name():
+                return ast.parse(self._meaning(node), mode="eval").body
+            case ast.GeneratorExp() | ast.ListComp() | ast.SetComp() | ast.DictComp():
+                return self._comprehension(node)
         return self.generic_visit(node)
+
+    def _comprehension(self, node: Any) -> Any:
+        outer, first = self._bound, node.generators[0]
+        source, first.iter = self.visit(first.iter), ast.Constant(None)  # it lies outside the scope
+        targets = (one for each in node.generators for one in ast.walk(each.target))
+        self._bound = [*outer, *(one.id for one in targets if isinstance(one, ast.Name))]
+        self.generic_visit(node)
+        self._bound, first.iter = outer, source
+        return node
+
+    def _meaning(self, node: ast.Name) -> str:
+        name = node.id
+        if name in self._bound:
+            return f"each_{name}"  # It must not hide `self` or `sorted`, which other names need.
+        is_called = node in self._functions and name not in self._methods
+        if name in _FUNCTIONS and (is_called or name not in self._meanings):
+            return name
+        if name.startswith("__") or name not in self._meanings:
+            raise UsageError(f"the spec has nothing called {name!r}")
+        first, *others = sorted(self._meanings[name])
+        if others:
+            raise UsageError(f"{name} has several meanings: write {' or '.join([first, *others])}")
+        self._check_called(node, name)
+        return first
+
+    def _check_called(self, node: ast.AST, name: str) -> None:
+        if name in self._methods and node not in self._functions:
+            raise UsageError(f"{name} is a method, which is always true: write {name}()")

@@ -51,7 +51,7 @@ class Walker:
 
     def __init__(self, instance: Instance, origin: State | None = None) -> None:
         self.instance, self.ir, self.semantics = instance, instance.ir, instance.evaluator()
-        initial = self.semantics.initial_states()
+        self._initial = initial = self.semantics.initial_states()
         states = [one for one in (origin, *initial) if not (one is None or isinstance(one, Trap))]
         self.starts: list[State] = list(dict.fromkeys(states))
         if not self.starts:
@@ -141,6 +141,12 @@ class Walker:
     def roots(self) -> dict[State, Way]:
         """The first states, with their paths."""
         return {state: Way(number) for number, state in enumerate(self.starts)}
+
+    @property
+    def initial(self) -> dict[State, Way]:
+        """The first states that the spec has. That of a failed proof may not be among them."""
+        own = set(self._initial)
+        return {state: way for state, way in self.roots.items() if state in own}
 
     @cached_property
     def whole(self) -> dict[State, Way] | None:

@@ -105,7 +105,7 @@ class Session:
             opened, goal = opened.with_condition(goal), conditions.NAME
         # Compiled code can begin only at the initial states.
         anew = question.anew or not (here.steps or opened.walker.starts[1:])
-        told = f"No run leads there{'' if anew else ' from this state'}."
+        told = f"No run leads there{'' if anew else ' from this state'} within the bounds."
         try:
             found = with_room(
                 opened.instance, lambda: opened.shortest(None if anew else here, goal, seconds)
@@ -195,15 +195,15 @@ class _Opened:
         return _Opened(model, instance, _decoded(document, instance))
 
     def shortest(self, here: Way | None, goal: str, seconds: float) -> Way | None:
-        """A shortest path on from `here`, or from any first state. See `Walker.shortest`."""
+        """A shortest path on from `here`, or from any initial state. See `Walker.shortest`."""
         walker = self.walker
         if here is not None:
             state = walker.follow(here, self.meta).states[-1]
             return walker.shortest({state: here}, goal, seconds)
         if not self.instance.compiled:
-            return walker.shortest(walker.roots, goal, seconds)
+            return walker.shortest(walker.initial, goal, seconds)
         with contextlib.suppress(TimeoutError):
-            return walker.shortest(walker.roots, goal, _QUICK)
+            return walker.shortest(walker.initial, goal, _QUICK)
         return self._compiled(goal, seconds)
 
     def _compiled(self, goal: str, seconds: float) -> Way | None:
@@ -223,7 +223,7 @@ class _Opened:
         if result.verdict is Verdict.INCONCLUSIVE:
             raise TimeoutError(result.distinct_states)
         if any(traces.values()):  # A failing step has ended the search, which Python goes past.
-            return self.walker.shortest(self.walker.roots, goal, seconds)
+            return self.walker.shortest(self.walker.initial, goal, seconds)
         return None
 
 

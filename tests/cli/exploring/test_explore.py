@@ -64,7 +64,8 @@ def test_the_shortest_way_is_found_or_known_not_to_exist(explore, spec):
     anew = ask("search", here + "holds[client1] and not holds[client2]&anew=1")
     assert anew["link"] == "#start=0&step=take(client1)&at=1"
     for goal in ("deadlock", "sum(holds[c] for c in clients) > limit"):
-        assert ask("search", here + goal) == {"told": "No run leads there from this state."}
+        told = "No run leads there from this state within the bounds."
+        assert ask("search", here + goal) == {"told": told}
 
 
 def test_compiled_code_finds_as_short_a_way(explore, monkeypatch):
@@ -73,7 +74,7 @@ def test_compiled_code_finds_as_short_a_way(explore, monkeypatch):
     found = ask("search", "text=all(holds[c] for c in clients) and mode is FAIR")
     assert "exclusive violated" in text(ask("view", found["link"] + "&whole=1")["run"])
     assert found["link"].count("step=") == 2
-    assert ask("search", "text=deadlock") == {"told": "No run leads there."}
+    assert ask("search", "text=deadlock") == {"told": "No run leads there within the bounds."}
 
 
 def test_a_condition_names_only_what_the_spec_has(explore):
@@ -81,9 +82,53 @@ def test_a_condition_names_only_what_the_spec_has(explore):
     for wrong in ("hold", "open('x')", "self.__class__", "(c for c in clients).gi_frame", "1 +"):
         with pytest.raises(UsageError, match=r"has nothing called|no expression"):
             ask("search", f"text={wrong.replace('+', '%2B')}")
-    unbound = ask("search", "text=open('x', 'w') and all(1 for open in clients)")
-    assert "link" not in unbound
-    assert not Path("x").exists()
+    with pytest.raises(UsageError, match="nothing called 'open'"):
+        ask("search", "text=open('x', 'w') and all(1 for open in clients)")
+
+
+NAMES = """
+from enum import Enum
+from quorate.language import *
+
+Door, Lift = Enum("Door", "OPEN IDLE"), Enum("Lift", "UP IDLE")
+
+class Lock(Spec):
+    door: Door = Door.OPEN
+    lift: Lift = Lift.UP
+    sum: int = 0
+
+    @action
+    def go(self) -> None:
+        require(self.sum < 3)
+        self.door, self.lift, self.sum = Door.IDLE, Lift.IDLE, self.sum + 1
+
+    @invariant
+    def small(self) -> bool:
+        return self.sum != 2 and self.sum != 7
+"""
+
+
+def test_a_name_in_a_condition_means_what_its_author_does(explore):
+    ask = explore(NAMES)
+    for goal in ("sum == sum([1, 1])", "sum == 2 and all(sum for sum in [sum])", "not small()"):
+        assert ask("search", f"text={goal}")["link"].count("step=") == 2, goal
+    for goal, told in {
+        "door is IDLE": "write Door.IDLE or Lift.IDLE",
+        "not small": "write small()",
+        "not self.small": "write small()",
+    }.items():
+        with pytest.raises(UsageError, match=re.escape(told)):
+            ask("search", f"text={goal}")
+
+
+def test_a_search_from_the_start_ignores_a_first_state_that_is_not_initial(explore):
+    explore(NAMES)("save", "step=go()&text=far")
+    path = Path("traces/far.itf.json")
+    for old, new in (("0", "6"), ("1", "7")):
+        path.write_text(re.sub(f'("#bigint": ?"){old}"', rf'\g<1>{new}"', path.read_text()))
+    ask = explore(trace=path)
+    assert "takes 0 steps" in ask("search", "text=sum == 6")["told"]
+    assert "No run leads there" in ask("search", "text=sum == 6&anew=1")["told"]
 
 
 ODD = """
