@@ -5,7 +5,7 @@ from __future__ import annotations
 import linecache
 import re
 import sys
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import cache, partial
@@ -17,11 +17,16 @@ from ...language.base.failures import UsageError
 from ...language.base.files import from_here
 from ...language.base.source_maps import original_line
 from ...language.instance import Instance
+from ...language.ir import types
+from ...language.ir.types import Type
 from ...language.retries import with_room
 from ...language.runtime.frozen import freeze
 from ...language.values.core import FrozenBag, FrozenMap, Value
+from ...language.values.domains import is_value
 from ...language.values.frozen_dicts import FrozenDict
 from ...language.values.labels import Trap
+from ...language.values.tuples import field_value
+from ...language.values.universe import Universe
 from ...traces.adapter import IGNORE
 from ...traces.claims.verification import variables_read
 from ...traces.display.glossary import summary
@@ -55,7 +60,8 @@ class CodeLine:
 class Broken:
     """A claim that is false of the code's state.
 
-    `assumed` are the variables that it reads and the adapter hides. They have the spec's values.
+    `assumed` are the variables that it reads and the adapter hides, wholly or in part. What is
+    hidden has the spec's values.
     """
 
     name: str
@@ -170,18 +176,56 @@ def _broken(model: Model, instance: Instance, seen: Watched) -> Iterator[Broken]
     """Yield the invariants and claims on steps that hold in the spec, but not in the code."""
     semantics, before = instance.evaluator(), tuple(seen.before.values())
     for item in instance.ir.properties:
-        if item.kind.value not in ("always", "step"):
+        if item.kind.value not in ("always", "step") or (item.kind.of_steps and not seen.label):
             continue
-        # The code's values need not fit the spec's types, so anything may be raised.
+        # The code's values need not fit the spec's bounds, so anything may be raised.
         with suppress(Exception):
             ours = tuple(seen.expected.values())
-            theirs = tuple(_filled(v, seen.shown.get(n, IGNORE)) for n, v in seen.expected.items())
+            read = variables_read(item.name, instance.ir)
+            shown = {name: seen.shown.get(name, IGNORE) for name in seen.expected if name in read}
+            theirs = tuple(_filled(v, shown.get(n, IGNORE)) for n, v in seen.expected.items())
+            changed = zip(instance.ir.variables, ours, theirs, strict=True)
+            if not all(a is b or _has_form(b, v.type, instance.universe) for v, a, b in changed):
+                continue
             steps = [(before, one) if item.kind.of_steps else (one, None) for one in (ours, theirs)]
             if [semantics.holds(item.name, *one) for one in steps] == [True, False]:
-                read = variables_read(item.name, instance.ir)
-                hidden = (n for n in seen.expected if seen.shown.get(n, IGNORE) is IGNORE)
+                hidden = (n for n, one in shown.items() if _is_partial(seen.expected[n], one))
                 text = summary(model.definition(item.name).__doc__ or "")
-                yield Broken(item.name, text, tuple(n for n in hidden if n in read))
+                yield Broken(item.name, text, tuple(hidden))
+
+
+def _has_form(value: Value, kind: Type, universe: Universe) -> bool:
+    """True for a value of a type, whatever its bounds.
+
+    A claim is false of a list in place of a set, or of another class's member, for that alone.
+    """
+
+    def all_have(values: Iterable[Value], inner: Type) -> bool:
+        return all(_has_form(one, inner, universe) for one in values)
+
+    match kind, value:
+        case (types.IntType(), int()) | (types.EnumType("str"), str()) | (types.OptionType(), None):
+            return True
+        case types.OptionType(inner), _:
+            return all_have([value], inner)
+        case types.DictType() | types.MapType(), Mapping():
+            return all_have(value, kind.key) and all_have(value.values(), kind.value)
+        case (
+            (types.SetType(inner), frozenset())
+            | (types.SeqType(inner), tuple())
+            | (types.BagType(inner), Mapping())
+        ):
+            return all_have(value, inner)
+        case types.UnionType(variants), _:
+            return any(all_have([value], one) for one in variants)
+        case types.RecordType(name, fields), _ if type(value) is universe.records[name]:
+            return all(all_have([field_value(value, one)], inner) for one, inner in fields)
+    return is_value(value, kind, universe)
+
+
+def _is_partial(ours: Value, theirs: Value) -> bool:
+    is_total = isinstance(ours, FrozenMap) and not isinstance(ours, FrozenDict | FrozenBag)
+    return hides_anything(theirs) or (is_total and any(key not in theirs for key in ours))
 
 
 def _filled(ours: Value, theirs: Value) -> Value:

@@ -113,3 +113,62 @@ def test_code_that_follows_a_flawed_design_errs_where_the_flaw_acts(quorate, tmp
     loaded = replay.load(next(Path().rglob("*.itf.json")), anywhere=True)
     cause = cause_of(loaded.model, against, loaded.instance, loaded.trace)
     assert (len(cause.steps), cause.line.text) == (2, "self.open = not self.sold")
+
+
+FORMS = """
+from enum import Enum
+from quorate.language import *
+
+Mode = Enum("Mode", "A B")
+
+class Forms(Spec):
+    mode: Mode = Mode.A
+    seen: set[int] = set()
+    table: dict[int, int] = {}
+    n: int = 0
+
+    @request
+    def go(self) -> None:
+        self.mode, self.seen, self.table[0], self.n = Mode.B, {0}, 1, 1
+
+    @invariant
+    def fine(self) -> bool:
+        known = self.mode in (Mode.A, Mode.B) and (not self.seen or self.seen == {0})
+        return known and all(one == self.n for one in self.table.values())
+
+    @step_property
+    def grows(self, after) -> bool:
+        return after.n >= self.n
+"""
+SHOWS = """
+from enum import Enum
+from quorate.traces import IGNORE, Control
+
+class Adapter:
+    control = Control.IN_PROCESS
+    def start(self, parameters, flaws): return Adapter()
+    def begin(self, initial): self.state = {{**initial, **{}}}
+    def apply(self, label, before, after): self.state = {{**after, **{}}}
+    def project(self): return self.state
+    def close(self): pass
+"""
+
+
+@pytest.mark.parametrize(
+    ("first", "then", "broken"),
+    [
+        ("{}", "dict(mode=Enum('Mode', 'A B').B)", []),
+        ("{}", "dict(seen=[0])", []),
+        ("dict(n=-1)", "{}", []),
+        ("{}", "dict(seen={7})", [("fine", ())]),
+        ("{}", "dict(table={0: IGNORE}, n=2)", [("fine", ("table",))]),
+    ],
+    ids=["another class", "a list for a set", "no step yet", "a new value", "a hidden part"],
+)
+def test_the_code_violates_only_what_its_own_values_do(quorate, tmp_path, first, then, broken):
+    against = f"{write(tmp_path, 'shows.py', SHOWS.format(first, then))}:Adapter"
+    spec = write(tmp_path, "forms.py", FORMS)
+    ran = quorate("conform", spec, "--against", against, "--json", "-")
+    loaded = replay.load(Path(ran.json["groups"][0]["trace"]), anywhere=True)
+    cause = cause_of(loaded.model, against, loaded.instance, loaded.trace)
+    assert [(one.name, one.assumed) for one in cause.broken] == broken
