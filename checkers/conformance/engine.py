@@ -89,6 +89,13 @@ def _with_overlaps(result: Conformance, engine: _Engine) -> Conformance:
         found = (group.first, *result.divergences), (group, *result.groups)
         return replace(result, overlaps=overlaps, divergences=found[0], groups=found[1])
     reasons = [f"while steps overlapped: {one}" for one in overlaps.search.hindrances]
+    if overlaps.unjudged:
+        pairs = "; ".join(overlaps.unjudged)
+        reasons.append(f"steps overlap only beyond a declared bound, so raise it: {pairs}")
+    if overlaps.blind:
+        cases = counted(overlaps.blind, "combination")
+        note = f"races in {cases} of steps that can exceed a declared bound"
+        result = replace(result, not_checked=(*result.not_checked, note))
     return replace(result, overlaps=overlaps, reasons=(*result.reasons, *reasons))
 
 

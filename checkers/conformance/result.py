@@ -96,12 +96,15 @@ class Overlaps:
     """The search through schedules of overlapping steps, in a sample of `cases`.
 
     `left_out` counts the cases that the code fails even one step at a time, because one step
-    disables another and the adapter relies on that guard.
+    disables another and the adapter relies on that guard. In `blind` of the `cases`, an order
+    of the steps leaves the spec's types. `unjudged` are the pairs of actions with only such cases.
     """
 
     search: Interleaving
     cases: int
     left_out: int
+    blind: int = 0
+    unjudged: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -123,7 +126,8 @@ class Conformance:
     9. `tears` counts the crashes tried between two effects of a step.
     10. `halfway` counts, per action, the attempts that ended between two events of one step, in a
        state that the spec cannot judge.
-    11. `not_checked` names the claims that agreement on every step does not carry over.
+    11. `not_checked` names the claims that agreement on every step does not carry over,
+       and the overlaps that the spec cannot judge.
     12. `pending` names the tasks, timers and threads that were unfinished at the end of a step.
     13. `overlaps` is None unless the adapter is `SCHEDULED` and single steps have agreed.
     """

@@ -46,17 +46,24 @@ class Case:
     2. If the lanes are the first steps of processes, those processes run freely instead.
     3. With `strict`, the code must refuse a step that the spec forbids, and may not just ignore it;
        processes must end as the spec's do.
+    4. A case `is_blind` if an order of its steps leaves the spec's types, and so explains anything.
     """
 
     states: tuple[State, ...]
     labels: tuple[Label, ...]
     lanes: Lanes
     strict: bool = True
+    is_blind: bool = False
 
     @property
     def steps(self) -> tuple[Label, ...]:
         """The steps of all lanes."""
         return tuple(one for lane in self.lanes for one in lane)
+
+    @property
+    def actions(self) -> str:
+        """The names of the steps' actions."""
+        return " and ".join(sorted(one.action for one in self.steps))
 
 
 class Paths:

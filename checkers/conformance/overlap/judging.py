@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import heapq
-from collections.abc import Hashable, Iterator, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import count, islice
 from typing import Any
@@ -32,12 +32,16 @@ _NEAR = 100
 
 @dataclass(eq=False)
 class Call:
-    """A step, or without a label a look at the state. Its times are positions in the history."""
+    """A step, or without a label a look at the state. Its times are positions in the history.
+
+    A look `is_of_spec` if it shows a state of the spec's graph, which lies within the bounds.
+    """
 
     label: Label | None
     began: int
     ended: int = 0
     result: Any = REFUSED
+    is_of_spec: bool = False
 
 
 class Oracle(SpecModel):
@@ -76,11 +80,27 @@ class Oracle(SpecModel):
 
     def outcomes(self, state: Any, one: Operation) -> list[Outcome]:
         """The steps of the call's action; or the state itself, if it is as the call saw it."""
-        if state is _BEYOND:
-            return [(_BEYOND, _BEYOND)]
-        return [found for start in self._closure(state) for found in self._after(start, one.value)]
+        return self._outcomes(state, one.value)
+
+    def can_leave(self, way: Sequence[Call], orders: Iterable[Sequence[Label]]) -> bool:
+        """True if, after a way, the steps leave the spec's types in one of some orders."""
+        with self._machine.entered():
+            starts = self._ends({self.initial}, way)
+            ends = (self._ends(starts, [Call(label, 0) for label in one]) for one in orders)
+            return any(_BEYOND in one for one in ends)
+
+    def _ends(self, states: set[Any], calls: Sequence[Call]) -> set[Any]:
+        for call in calls:
+            states = {after for state in states for _, after in self._outcomes(state, call)}
+        return states
+
+    def _outcomes(self, state: Any, call: Call) -> list[Outcome]:
+        starts = [state] if state is _BEYOND else self._closure(state)
+        return [found for start in starts for found in self._after(start, call)]
 
     def _after(self, state: Any, call: Call) -> list[Outcome]:
+        if state is _BEYOND:
+            return [] if call.is_of_spec else [(_BEYOND, _BEYOND)]
         if (label := call.label) is None:
             return [(NOTHING, state)] if self._shows(state, call.result) else []
         key = state, label.action, label.parameters

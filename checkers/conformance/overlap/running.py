@@ -86,8 +86,11 @@ class Overlapping:
             or found.schedules < len(self.cases)
         ):
             found = replace(found, hindrances=(*found.hindrances, "the time limit was reached"))
-        several = sum(len(one.lanes) > 1 for one in self.cases[: found.schedules])
-        return Overlaps(found, several, len(fair) - len(self.cases)), self._group(found)
+        ran = [one for one in self.cases[: found.schedules] if len(one.lanes) > 1]
+        pairs = [one for one in ran if len(one.steps) == 2]
+        never = {one.actions for one in pairs} - {one.actions for one in pairs if not one.is_blind}
+        blind = sum(one.is_blind for one in ran), tuple(sorted(never))
+        return Overlaps(found, len(ran), len(fair) - len(self.cases), *blind), self._group(found)
 
     def _each(
         self, work: Callable[[Case], Case | None], cases: list[Case], workers: int, deadline: float
@@ -140,7 +143,8 @@ class Overlapping:
         """
         if self._is_of_processes(case):
             return case
-        for order in orders([self._paths.lane(case.states[-1], lane) for lane in case.lanes]):
+        every = list(orders([self._paths.lane(case.states[-1], lane) for lane in case.lanes]))
+        for order in every:
             if len(self._paths.taken(case.states[-1], (one.label for one in order))) == len(order):
                 continue
             calls: list[Call] = []
@@ -150,7 +154,11 @@ class Overlapping:
             if not (ran and self._oracle.explains(calls, strict=False)):
                 return None
             case = replace(case, strict=False)
-        return case
+        way = [Call(None, 0, 0, self._paths.named(case.states[0]), is_of_spec=True)]
+        for step in self._paths.steps(case.states, case.labels):
+            way += Call(step.label, 0), Call(None, 0, 0, step.after, is_of_spec=True)
+        labels = ([one.label for one in order] for order in every)
+        return replace(case, is_blind=self._oracle.can_leave(way, labels))
 
     async def _one_by_one(self, case: Case, order: Sequence[Step], calls: list[Call]) -> None:
         driver, clock = await self._arrive(case, calls), count(2 * len(calls))
@@ -165,10 +173,10 @@ class Overlapping:
         driver.loop.scheduler.calm = True
         await driver.start(self.adapter, stored(self.instance.parameters), self.flaws)
         await driver.begin(first := self._paths.named(case.states[0]))
-        calls.append(Call(None, next(clock), next(clock), first))
+        calls.append(Call(None, next(clock), next(clock), first, is_of_spec=True))
         for step in self._paths.steps(case.states, case.labels):
             await _called(step, driver.step, clock, calls)
-            calls.append(Call(None, next(clock), next(clock), step.after))
+            calls.append(Call(None, next(clock), next(clock), step.after, is_of_spec=True))
         return driver
 
     def _case_of(self, schedule: Schedule) -> Case:
@@ -248,9 +256,11 @@ class Overlapping:
                 _Unexplained(tuple(one for one, _ in taken), state_differences(last, shown))
             )
         nearest = min(found, key=lambda one: len(one.differences))
-        steps = [step_text(label) + result for label, result in told(calls, self._oracle)]
+        answers = list(told(calls, self._oracle))
+        steps = [step_text(label) + result for label, result in answers]
         fields = _fields(nearest.differences)
-        what = f"the state ({fields})" if fields else "what the code answered"
+        what = "what the code answered" if any(text for _, text in answers) else "the state"
+        what = f"the state ({fields})" if fields else what
         how = "overlap, and no order of them explains" if lanes[1:] else "ran; the spec differs in"
         text = f"{' and '.join(steps)} {how} {what}"
         driver.loop.scheduler.end(Ending(Kind.RAISED, text, f"unexplained {fields}", data=nearest))

@@ -275,6 +275,53 @@ def test_an_order_that_leaves_the_bounds_is_not_judged(conform, name, status):
     assert conform(name, "bounded.py").status == status
 
 
+TALLY = """
+import asyncio
+from typing import Annotated
+from quorate.language import *
+from quorate.traces import Control
+
+class Tally(Spec):
+    top: int
+    n: Annotated[int, between(0, "top")] = 0
+    begun: bool = False
+
+    @request
+    def begin(self) -> None:
+        require(not self.begun)
+        first = choose({0, 9})
+        within(first == 0, "a head start")
+        self.n, self.begun = first, True
+
+    @request
+    def add(self) -> None:
+        require(self.begun)
+        within(self.n < self.top, "more")
+        self.n += 1
+
+class Racy:
+    control, n, begun = Control.SCHEDULED, 0, False
+    def start(self, parameters, flaws): return Racy()
+    def project(self): return {"n": self.n, "begun": self.begun}
+    def close(self): pass
+
+    async def apply(self, label, before, after):
+        if label.action == "add":
+            n = self.n
+            await asyncio.sleep(0.01)
+            self.n = n + 1
+        self.begun = True
+"""
+
+
+@pytest.mark.parametrize(("top", "verdict"), [(1, "inconclusive"), (2, "diverged")])
+def test_a_bound_does_not_let_a_race_conform(conform, top, verdict):
+    Path("tally.py").write_text(TALLY)
+    found = conform("Racy", "tally.py", "tally.py", f"top={top}", runs=20).json
+    assert found["verdict"] == verdict
+    assert ("add and add" in str(found["reasons"])) is (top == 1)
+
+
 def test_a_state_that_agrees_only_later_is_not_judged(conform):
     ran = conform("Queued")
     assert ran.status == 3
