@@ -137,9 +137,15 @@ def _run(loaded: Loaded, against: str | None) -> ReplayResult:
             universe=loaded.instance.universe,
             flaws=flaws,
         )
-        if adapter is None or flaws or result.on != IMPLEMENTATION:
+        if adapter is None or result.on != IMPLEMENTATION:
             return result
         about = loaded.trace.meta
+        if flaws:  # Code without a switch for them follows a run that gets stuck, too.
+            is_stuck = about.property_kind in (*_STUCK, *OF_RUNS)
+            if is_stuck and result.outcome is Outcome.REPRODUCED:
+                further = _gone_on(loaded, adapter, result, flaws)
+                return further if further.outcome is Outcome.NOT_REPRODUCED else result
+            return result
         if about.property_kind in _STUCK and result.outcome is Outcome.INCONCLUSIVE:
             return _gone_on(loaded, adapter, result)
         followed = result.outcome in (Outcome.REPRODUCED, Outcome.INCONCLUSIVE)
@@ -225,14 +231,16 @@ def _allowed(loaded: Loaded, step: int) -> bool:
     return ended.outcome is Outcome.REPRODUCED
 
 
-def _gone_on(loaded: Loaded, adapter: Adapter, result: ReplayResult) -> ReplayResult:
-    """For a flaw that gets the design stuck, test that the correct code can continue."""
+def _gone_on(
+    loaded: Loaded, adapter: Adapter, result: ReplayResult, flaws: tuple[str, ...] = ()
+) -> ReplayResult:
+    """For a flaw that gets the design stuck, test if the code goes on as the correct design."""
     trace = loaded.trace
     correct = without_flaws(loaded.model, loaded.instance)
     longer = with_room(correct, lambda: _continued(trace, correct))
     if longer is None:
         return result
-    followed = follow(longer, adapter, ir=correct.ir, flaws=())
+    followed = follow(longer, adapter, ir=correct.ir, flaws=flaws)
     if followed.outcome is not Outcome.REPRODUCED:
         note = f"nor does it go on as the spec without flaws does: {followed.reason}"
         return replace(result, notes=(*result.notes, note))
