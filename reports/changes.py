@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
-from .contents import Change, Protocol, states
+from .contents import Case, Change, Protocol, states
 from .counterexample import Counterexample
+from .judged import Standing
 
 TOPICS = ("Model", "Verdict", "Counterexample", "Code", "Claim", "Assumption", "States")
 """The kinds of fact, in the order in which a reviewer needs them."""
@@ -38,11 +39,17 @@ def _facts(protocol: Protocol) -> Iterator[tuple[str, str, str, str]]:
         name = answer.claim.name
         yield "Claim", name, protocol.definitions.get(name) or answer.claim.text, "claims"
         yield "Verdict", name, answer.verdict, "claims"
+    for name, text in protocol.helpers.items():
+        yield "Claim", f"{name}, which a claim uses", text, "claims"
+    for fault in protocol.faults:
+        yield "Assumption", f"the fault {fault.kind}", ", ".join(fault.actions), "assumptions"
     for case in protocol.cases:
         judged, name = case.judged, case.judged.instance
         if not case.is_proof:
             yield "Verdict", f"instance {name}", judged.document.get("verdict", "error"), name
-        if count := states(case):
+            yield from _asked(case)
+        # The count of a search that a limit has ended differs from run to run.
+        if (count := states(case)) and judged.standing is not Standing.INCONCLUSIVE:
             yield "States", name, f"{count:,}", name
         if case.shown:
             yield "Counterexample", name, _run(case.shown), name
@@ -56,6 +63,21 @@ def _facts(protocol: Protocol) -> Iterator[tuple[str, str, str, str]]:
         if one.shown:
             link = f"code/{one.implementation}"
             yield "Counterexample", f"code {one.implementation}", _run(one.shown), link
+
+
+def _asked(case: Case) -> Iterator[tuple[str, str, str, str]]:
+    """The claims that an instance is checked for, and its parameters and flaws."""
+    document, name = case.judged.document, case.judged.instance
+    if document:
+        given = [f"{key}={value}".lower() for key, value in sorted(document["parameters"].items())]
+        given += sorted(f"+{one.switch}" for one in case.flaws)
+        yield "Assumption", f"parameters of {name}", " ".join(given) or "none", name
+        yield (
+            "Claim",
+            f"checked in {name}",
+            ", ".join(sorted(document["properties"])) or "none",
+            name,
+        )
 
 
 def _run(shown: Counterexample) -> str:

@@ -122,7 +122,8 @@ class Glossary:
 class Protocol:
     """A model. `about` is its spec's docstring; `assumptions` constrain its parameters.
 
-    `declared` are all its properties, checked or not, and `definitions` their code.
+    `declared` are all its properties, checked or not, and `definitions` their code. `helpers` has
+    the functions and constants that those use.
     """
 
     name: str
@@ -142,6 +143,7 @@ class Protocol:
     glossary: Glossary = Glossary()
     measurements: tuple[Measurement, ...] = ()
     review: Review | None = None
+    helpers: Mapping[str, str] = field(default_factory=dict)
 
     @property
     def found(self) -> tuple[Case, ...]:

@@ -60,6 +60,10 @@ def assurance(protocols: Sequence[Protocol]) -> str:
     told = f"{design} {counted(kept, 'promise')} in {counted(held, 'small configuration')}"
     if unchecked := sum(one.verdict == "not checked" for one in claims):
         told += f"; {counted(unchecked, 'more was', 'more were')} not checked"
+    if broken := sum(one.verdict in ("violated", "limited") for one in claims):
+        told += f"; {counted(broken, 'more is', 'more are')} known to be broken in some"
+    if any(one.weight == KNOWN for protocol in protocols for one in _of_code(protocol)):
+        return f"{told}. Some code is known to differ from it."
     driven = [one for protocol in protocols for one in protocol.conformed]
     if not driven:
         return f"{told}. No code was compared with it."

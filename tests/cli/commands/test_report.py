@@ -107,6 +107,72 @@ def test_since_shows_what_a_change_did_and_leaves_the_tree_alone(quorate: Quorat
     assert (Path("specs/lock.py").read_text(), Path(".git/index").read_bytes()) == (broken, index)
 
 
+COUNT = """
+from quorate.language import *
+
+MOST = 2
+
+class Count(Spec):
+    top: int
+    n: int = 0
+
+    @action
+    def up(self) -> None:
+        require(self.n < self.top)
+        self.n += 1
+
+    def level(self) -> int:
+        return self.n
+
+    @invariant
+    def low(self) -> bool:
+        return self.level() <= MOST
+
+    @invariant
+    def natural(self) -> bool:
+        return self.n >= 0
+"""
+COUNTS = """
+[model]
+name = "count"
+title = "A count"
+spec = "count:Count"
+
+[[instances]]
+name = "one"
+parameters = { top = 1 }
+"""
+
+
+def test_since_shows_a_promise_that_got_weaker_and_still_holds(quorate: Quorate) -> None:
+    here = Path()
+    write(here, "count.py", COUNT)
+    write(here, "manifest.toml", COUNTS)
+    git("init", "-q")
+    git("add", ".")
+    git("commit", "-qm", "A count")
+    write(here, "count.py", edited(COUNT, ("return self.n\n", "return 0\n"), ("T = 2", "T = 9")))
+    write(here, "manifest.toml", COUNTS.replace("top = 1 }", 'top = 2 }\nproperties = ["low"]'))
+    ran = quorate("report", "count.py", "--since", "HEAD", "--out", "-", *QUICK)
+    assert set(rows(ran.out, "changes")) >= {
+        (
+            "Claim: Count.level, which a claim uses changed "
+            "def level(self) -> int: return self.n def level(self) -> int: return 0"
+        ),
+        "Claim: MOST, which a claim uses changed 2 9",
+        "Claim: checked in one changed low, natural low",
+        "Assumption: parameters of one changed top=1 top=2",
+    }
+
+
+def test_a_known_problem_is_in_the_verdict(quorate: Quorate) -> None:
+    three = 'name = "three"\nparameters = { top = 3 }\nexpected = "violated"\nviolates = "low"'
+    write(Path(), "count.py", COUNT)
+    write(Path(), "manifest.toml", f"{COUNTS}[[instances]]\n{three}")
+    ran = quorate("report", "count.py", "--out", "page.html", *QUICK)
+    assert "1 more is known to be broken in some." in " ".join(ran.out.split())
+
+
 MAIL = """
 from quorate.language import *
 
