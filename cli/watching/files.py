@@ -96,7 +96,7 @@ class _Recorder:
         if not isinstance(name, str | bytes | os.PathLike):  # a descriptor
             return
         path = os.path.abspath(os.fsdecode(name))
-        if "__pycache__" in path:
+        if "__pycache__" in path or (sys.pycache_prefix and path.endswith(".pyc")):
             if written:
                 return
             path = source_from_cache(path)

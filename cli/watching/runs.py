@@ -45,7 +45,7 @@ def watch(words: list[str]) -> Status:
         while True:
             status = Status.INCONCLUSIVE
             with _started(words, known) as run:
-                ended = run.end()
+                ended = run.end(words)
             if ended is not None:
                 status = ended
                 say("\nWaiting for a file to be saved. Ctrl-C ends.")
@@ -79,11 +79,13 @@ class _Run:
         self._written: set[str] = set()
         self.stamps = stamps
 
-    def end(self) -> Status | None:
+    def end(self, words: list[str]) -> Status | None:
         """Wait for the run's status; None if a source is saved first.
 
-        Other files count only from the end of the run, as a process that it starts may write them.
+        Other files count only from the end of the run, as a process that it starts may write them,
+        unless the command's `words` name them.
         """
+        named = {os.path.abspath(one) for word in words for one in (word, word.partition("=")[2])}
         while True:
             with contextlib.suppress(subprocess.TimeoutExpired):
                 self._process.wait(_LOOK)
@@ -92,7 +94,9 @@ class _Run:
             if saved(sources):
                 return None
             if (code := self._process.returncode) is not None:
-                self.stamps = {path: stamp(path) for path in self.stamps} | sources
+                inputs = {path for path in named if os.path.isfile(path)}
+                others = self.stamps.keys() - sources.keys() - inputs
+                self.stamps |= {path: stamp(path) for path in others}
                 if code not in list(Status):
                     say(f"the run was killed, or ended by itself with status {code}")
                     return Status.INCONCLUSIVE

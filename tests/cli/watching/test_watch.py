@@ -8,12 +8,13 @@ import signal
 import subprocess
 import sys
 import time
+from importlib.util import cache_from_source
 from pathlib import Path
 
 import psutil
 import pytest
 
-from quorate.cli.watching.files import saved, stamp
+from quorate.cli.watching.files import _Recorder, saved, stamp
 from quorate.tests.cli.specs import LOCK, write
 from quorate.tests.depth import when_deep
 
@@ -109,6 +110,27 @@ def test_its_end_is_that_of_the_run(quorate, monkeypatch, tmp_path, number, stat
         watcher.send_signal(number)
         assert watcher.wait() == status
         assert have_ended(sleeping)
+
+
+RACED = """
+import pathlib, subprocess
+if not pathlib.Path("log.txt").read_text():
+    subprocess.run("echo more >> log.txt", shell=True)
+"""
+
+
+def test_an_input_that_is_saved_during_the_run_starts_another(quorate):
+    write(Path(), "lock.py", LOCK + RACED)
+    save("log.txt", "")
+    with watching("histories", "log.txt", "--model", "lock.py:Lock") as watcher:
+        assert "log.txt changed" in watcher.until(AGAIN)
+
+
+def test_a_module_is_followed_whose_bytecode_lies_elsewhere(monkeypatch, tmp_path):
+    monkeypatch.setattr(sys, "pycache_prefix", str(tmp_path / "bytecode"))
+    source, uses = str(tmp_path / "helper.py"), []
+    _Recorder(uses.append, ()).hear("open", (cache_from_source(source), "r", os.O_RDONLY))
+    assert [one.path for one in uses] == [source]
 
 
 def test_a_folder_changes_only_by_names_that_a_command_may_read(tmp_path):
