@@ -30,7 +30,7 @@ from .judging.specs import Case, judge
 from .running import conform, replay
 from .running.causes import cause_of
 from .running.check import run
-from .running.divergences import cause_lines, differs
+from .running.divergences import cause_lines, decisive, differs
 from .running.engines import Limits
 from .running.instances import CORRECT
 from .running.results import CheckReport
@@ -104,15 +104,16 @@ def _parted(report: conform.ConformanceReport) -> Iterator[str]:
     """The shortest run to a difference, and how to see it again."""
     result = report.result
     yield f"{report.asked.against} is expected to do what {report.model.name} does"
-    if result.groups:
+    group = decisive(result)
+    if group is not None:
         yield from differs(report)
         if report.instance is not None:
             about = report.model, report.asked.against, report.instance
-            yield from cause_lines(cause_of(*about, result.groups[0].trace, report.settings.flaws))
-        yield diagram_text(result.groups[0].trace)
+            yield from cause_lines(cause_of(*about, group.trace, report.settings.flaws))
+        yield diagram_text(group.trace)
     yield from (f"not all was tried: {reason}" for reason in result.reasons)
     yield f"check again: {report.command}"
-    if result.groups and (again := report.replayed(0)) is not None:
+    if group is not None and (again := report.replayed(result.groups.index(group))):
         yield f"replay: {again}"
 
 

@@ -229,6 +229,15 @@ class Trusts(Protocol):
 
 
 @runtime_checkable
+class Concurrent(Protocol):
+    """A scheduled adapter of nodes that handle several events at once, as most servers do."""
+
+    @property
+    def concurrent(self) -> bool:
+        """True if two steps of the same node may overlap. By default a node takes one at a time."""
+
+
+@runtime_checkable
 class WrittenFor(Protocol):
     """An adapter that declares its model, so that use with another one can be refused."""
 

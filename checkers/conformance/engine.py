@@ -237,7 +237,7 @@ class _Engine:
         seconds = time.perf_counter() - self.explored
         rate = steps / max(seconds, 1e-9)
         self.options.progress(
-            f"{self.moves.number:,} to drive, {steps:,} steps, {rate:,.0f}/s, {seconds:.0f} s"
+            f"{self.moves.number:,} transitions, {steps:,} steps, {rate:,.0f}/s, {seconds:.0f} s"
         )
 
     def _again(self, walk: Walk) -> Sequence[Failure]:
@@ -304,7 +304,7 @@ class _Engine:
     def _reasons(self) -> Iterable[str]:
         options = self.options
         if not self.graph.edges:
-            yield "the instance has no step that could be driven"
+            yield "the instance has no step that could be tried"
         elif self.done.covered.any() and not self.done.compared.stepped & self._claimed():
             yield "the adapter shows nothing that a property reads, so little was compared"
         elif self.done.compared.idle:

@@ -98,6 +98,7 @@ class Overlaps:
     `left_out` counts the cases that the code fails even one step at a time, because one step
     disables another and the adapter relies on that guard. In `blind` of the `cases`, an order
     of the steps leaves the spec's types. `unjudged` are the pairs of actions with only such cases.
+    `same_node` is true if steps of one node overlapped as well.
     """
 
     search: Interleaving
@@ -105,6 +106,7 @@ class Overlaps:
     left_out: int
     blind: int = 0
     unjudged: tuple[str, ...] = ()
+    same_node: bool = False
 
 
 @dataclass(frozen=True)

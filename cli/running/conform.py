@@ -242,7 +242,8 @@ def document(report: ConformanceReport) -> dict[str, Any]:
 
 
 def _overlaps(overlaps: Overlaps) -> dict[str, Any]:
-    return {"cases": overlaps.cases, "left_out": overlaps.left_out, **overlaps.search.document()}
+    about = {"cases": overlaps.cases, "left_out": overlaps.left_out}
+    return {**about, "same_node": overlaps.same_node, **overlaps.search.document()}
 
 
 def _described(report: ConformanceReport, number: int) -> dict[str, Any]:

@@ -41,7 +41,7 @@ def present(report: ConformanceReport) -> None:
 def _parts(report: ConformanceReport) -> Iterator[Part]:
     result = report.result
     yield verdict(result.agreement.value, status_of(result), summary(report))
-    first = _decisive(result)
+    first = decisive(result)
     if first is not None:
         yield from (f"  {line}" for line in explanation(report, first))
     yield title(report.model, report.settings, report.parameters)
@@ -60,7 +60,7 @@ def _parts(report: ConformanceReport) -> Iterator[Part]:
         yield from more("the figures of each action and variable")
 
 
-def _decisive(result: Conformance) -> Group | None:
+def decisive(result: Conformance) -> Group | None:
     """The first divergence among those that the verdict rests on."""
     wanted = {"error": 0, "diverged": 1}.get(result.agreement.value, 2)
 
@@ -74,7 +74,7 @@ def _decisive(result: Conformance) -> Group | None:
 def summary(report: ConformanceReport) -> str:
     """Explain the verdict in one line."""
     result, name = report.result, report.asked.against
-    group = _decisive(result)
+    group = decisive(result)
     if group is None or result.agreement.value == "inconclusive":
         undecided = [f"{counted(len(result.divergences), 'step')} undecided"] * bool(group)
         reasons = "; ".join([*result.reasons, *undecided])
@@ -135,7 +135,7 @@ def cause_lines(cause: Cause) -> Iterator[str]:
 
 def differs(report: ConformanceReport) -> Iterator[str]:
     """Describe the divergences from the spec: one with its values, the others by a line each."""
-    first = _decisive(report.result)
+    first = decisive(report.result)
     if first is None:
         return
     yield summary(report)
@@ -193,7 +193,8 @@ def _overlapped(overlaps: Overlaps | None) -> Iterator[str]:
         search, cases = overlaps.search, counted(overlaps.cases, "combination")
         runs = f"{counted(search.schedules, 'run')} ({search.different:,} different)"
         yield f"steps overlapped in {runs} of {cases}; that is a sample of the schedules"
-        yield "not overlapped: two steps of the same node"
+    if overlaps is not None and not overlaps.same_node:
+        yield "not overlapped: two steps of the same node (`concurrent = True` in the adapter)"
     if overlaps is not None and overlaps.left_out:
         cases = counted(overlaps.left_out, "combination")
         yield f"not overlapped: {cases} in which a step disables another that the code then takes"

@@ -42,7 +42,7 @@ class Step(NamedTuple):
 class Case:
     """Lanes of steps that run at the same time, after the `labels` have led through the `states`.
 
-    1. The steps of a lane follow each other. No client has steps in two lanes.
+    1. The steps of a lane follow each other. Only a concurrent node has steps in two lanes.
     2. If the lanes are the first steps of processes, those processes run freely instead.
     3. With `strict`, the code must refuse a step that the spec forbids, and may not just ignore it;
        processes must end as the spec's do.
@@ -116,9 +116,13 @@ def orders(lanes: Sequence[Sequence[Step]]) -> Iterator[tuple[Step, ...]]:
 
 
 class Cases:
-    """A sample of the cases of a state graph. Each combination of actions gets an equal share."""
+    """A sample of the cases of a state graph. Each combination of actions gets an equal share.
 
-    def __init__(self, ground: Ground, seed: int) -> None:
+    With `concurrent`, a node may have steps in several lanes.
+    """
+
+    def __init__(self, ground: Ground, seed: int, *, concurrent: bool = False) -> None:
+        self._concurrent = concurrent
         self._ground, self._graph, self._chance = ground, ground.graph, Random(seed)
         self._processes = ground.graph.instance.processes
         own = {ALL_ENDED, *(name for table in self._processes for name in table.actions)}
@@ -168,7 +172,7 @@ class Cases:
         for state in self._states:
             labels = [label for label, _ in self._enabled(state)][:40]
             for one, other in combinations_with_replacement(labels, 2):
-                if client(one) != client(other) or client(one) == SYSTEM:
+                if self._concurrent or client(one) != client(other) or client(one) == SYSTEM:
                     yield state, ((one,), (other,))
 
     def _longer(self) -> Iterator[tuple[int, Lanes]]:
@@ -185,7 +189,7 @@ class Cases:
                 break
             label, state = self._chance.choice(free)
             lane.append(label)
-        busy |= set(map(client, lane)) - {SYSTEM}
+        busy |= set() if self._concurrent else set(map(client, lane)) - {SYSTEM}
         return tuple(lane)
 
     def _of_processes(self) -> list[Case]:

@@ -15,7 +15,7 @@ from typing import Any, cast
 from ....language.declare.processes import move_of
 from ....language.instance import Instance
 from ....language.values.labels import Label
-from ....traces.adapter import AnyAdapter, Named, NondeterministicStep, StepRefused
+from ....traces.adapter import AnyAdapter, Concurrent, Named, NondeterministicStep, StepRefused
 from ....traces.display.events import SYSTEM
 from ....traces.formatting import show, step_text
 from ....traces.replaying.compare import Difference, state_differences
@@ -66,7 +66,9 @@ class Overlapping:
         self, ground: Ground, schedules: int, seconds: float, **options: Any
     ) -> tuple[Overlaps, Group | None]:
         """Search a sample of the cases of a graph. The options are those of `interleave`."""
-        deadline, cases = time.monotonic() + seconds, Cases(ground, options["seed"])
+        deadline = time.monotonic() + seconds
+        concurrent = isinstance(self.adapter, Concurrent) and bool(self.adapter.concurrent)
+        cases = Cases(ground, options["seed"], concurrent=concurrent)
         each = partial(self._each, workers=options["workers"], deadline=deadline)
         returns = any(self._oracle.returns(one.name) for one in self.instance.ir.actions)
         walks, chosen = list(cases.walks()) if returns else [], cases.chosen()[:schedules]
@@ -90,7 +92,8 @@ class Overlapping:
         pairs = [one for one in ran if len(one.steps) == 2]
         never = {one.actions for one in pairs} - {one.actions for one in pairs if not one.is_blind}
         blind = sum(one.is_blind for one in ran), tuple(sorted(never))
-        return Overlaps(found, len(ran), len(fair) - len(self.cases), *blind), self._group(found)
+        left_out = len(fair) - len(self.cases)
+        return Overlaps(found, len(ran), left_out, *blind, concurrent), self._group(found)
 
     def _each(
         self, work: Callable[[Case], Case | None], cases: list[Case], workers: int, deadline: float
@@ -222,7 +225,7 @@ class Overlapping:
             for step in steps:
                 await _called(step, apply, clock, calls)
 
-        names = [_name(lane, at) for at, lane in enumerate(case.lanes)]
+        names = [_name(case.lanes, at) for at in range(len(case.lanes))]
         tasks = [_begun(driver, n, partial(lane, one)) for n, one in zip(names, lanes, strict=True)]
         await driver.finished(tasks)
         driver.loop.scheduler.calm = True
@@ -379,6 +382,9 @@ def _fields(found: Sequence[Difference]) -> str:
     return ", ".join(dict.fromkeys(one.field for one in found))
 
 
-def _name(lane: Sequence[Label], number: int) -> str:
-    clients = [one for one in dict.fromkeys(map(client, lane)) if one != SYSTEM]
-    return "+".join(clients) or f"{lane[0].action}#{number + 1}"
+def _name(lanes: Sequence[Sequence[Label]], number: int) -> str:
+    """The name of a lane's task: its nodes, with its number where others have them too."""
+    names = ["+".join(dict.fromkeys(x for x in map(client, one) if x != SYSTEM)) for one in lanes]
+    if names[number] and names.count(names[number]) == 1:
+        return names[number]
+    return f"{names[number] or lanes[number][0].action}#{number + 1}"

@@ -227,7 +227,7 @@ def test_where_nothing_can_happen_nothing_conforms() -> None:
 
     found = conform(instantiate(Still, {"readers": 2}), Library())
     assert found.agreement is Agreement.INCONCLUSIVE
-    assert found.reasons == ("the instance has no step that could be driven",)
+    assert found.reasons == ("the instance has no step that could be tried",)
 
 
 def test_an_adapter_cannot_write_over_what_is_expected() -> None:

@@ -322,6 +322,55 @@ def test_a_bound_does_not_let_a_race_conform(conform, top, verdict):
     assert ("add and add" in str(found["reasons"])) is (top == 1)
 
 
+SERVERS = """
+import asyncio
+from quorate.language import *
+from quorate.traces import Control
+
+class Quota(Spec):
+    servers: Nodes
+    used: Map[Node, int] = each(0)
+
+    @request
+    def admit(self, server: Node) -> None:
+        self.used[server] = min(1, self.used[server] + 1)
+
+class OneAtATime:
+    control = Control.SCHEDULED
+
+    def start(self, parameters, flaws):
+        return type(self)()
+
+    def begin(self, initial):
+        self.used, self.lock = dict(initial["used"]), asyncio.Lock()
+
+    async def apply(self, label, before, after):
+        if not self.used[server := dict(label.parameters)["server"]]:
+            await asyncio.sleep(1)
+            self.used[server] += 1
+
+    def project(self):
+        return {"used": self.used}
+
+    def close(self): ...
+
+class Racy(OneAtATime):
+    concurrent = True
+
+class Locked(Racy):
+    async def apply(self, *step):
+        async with self.lock:
+            await super().apply(*step)
+"""
+
+
+@pytest.mark.parametrize(("name", "status"), [("OneAtATime", 0), ("Racy", 1), ("Locked", 0)])
+def test_steps_of_one_node_overlap_if_it_is_concurrent(conform, name, status):
+    Path("servers.py").write_text(SERVERS)
+    ran = conform(name, "servers.py:Quota", "servers.py", "servers=1", 10)
+    assert (ran.status, ran.json["overlaps"]["same_node"]) == (status, name != "OneAtATime")
+
+
 def test_a_state_that_agrees_only_later_is_not_judged(conform):
     ran = conform("Queued")
     assert ran.status == 3
