@@ -71,7 +71,7 @@ def test_each_step_of_a_sketch_is_shown_or_counted(steps, has_loop):
     missing = sum(map(int, re.findall(r"(\d+) steps left out", text)))
     assert text.count("count()") + missing == steps
     assert len(text.splitlines()) <= 14
-    assert text.endswith(f"read  {steps}")
+    assert text.endswith(f"read  {steps}") or text.count("other ") == steps
 
 
 def test_a_log_gets_every_step():

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from enum import Enum, auto
 from functools import partial
 from itertools import pairwise
 
@@ -15,9 +16,10 @@ from ...language.ir.nodes import Kind
 from ...language.values.labels import Label
 from ..formatting import move_text, record_name, show, show_briefly
 from ..trace import Trace
-from .changes import BAD, FAINT, STEP, change_texts, changes_of, variable_of
+from .changes import BAD, FAINT, STEP, change_texts, changes_of
 from .events import Event, Participants, events_of, lanes, message_of, message_text
 from .fitting import Window, all_wrapped, clipped, first_that_fits, wrapped
+from .glossary import OF_THE_NETWORK
 
 MOST_STEPS = 200
 """Steps that are all printed. Of a longer trace, the start, the end and the loop's start are."""
@@ -29,6 +31,14 @@ _FORBIDDEN = "the spec does not allow this step here"
 
 Notes = Callable[[int], list[Text]]
 """The texts that go with the step of a number."""
+
+
+class Form(Enum):
+    """FULL: a step has all its words. TERSE: none that an arrow shows. CLIPPED: it has one line."""
+
+    FULL = auto()
+    TERSE = auto()
+    CLIPPED = auto()
 
 
 def gaps_of(trace: Trace, around: int, least: int) -> dict[int, range]:
@@ -92,29 +102,34 @@ class Diagram:
         if cell_len(self._head) > self.width // 2:
             self._centres, self._head = {}, ""
 
-    def lines(self, gaps: Mapping[int, range], notes: Notes | None = None) -> Iterator[Text]:
-        """The lifelines' names, and the steps outside the gaps: without notes, a line each."""
+    def lines(
+        self, gaps: Mapping[int, range], notes: Notes = lambda _: [], form: Form = Form.FULL
+    ) -> Iterator[Text]:
+        """The lifelines' names, and the steps outside the gaps."""
         trace, down = self.trace, set[str]()
         if self._head:
             yield Text(f"     {self._head.rstrip()}", style="bold")
         skipped = {step for gap in gaps.values() for step in gap}
         room = self.width - cell_len(self._lifelines(down)) - 5
         shown = (n for n in range(1, len(self._events) + 1) if n not in skipped)
-        texts = {number: self._text(number, room) for number in shown}
+        texts = {number: self._text(number, room if form is Form.FULL else 0) for number in shown}
         column = max((n for n in map(cell_len, texts.values()) if n < room // 2), default=0) + 2
         for number, event in enumerate(self._events, start=1):
             if number - 1 == trace.loop:
                 yield Text(f"     {'= the loop ='.center(len(self._head), '=')}", style=BAD)
             row = self._lifelines(down, event) if number in texts else ""
             down |= {event.target} if event.kind is Kind.CRASH else set()
-            down -= {event.target} if event.kind is Kind.RESTART else set()
+            # A crash may include the restart: a process that takes a step is up.
+            down -= set() if event.kind in (Kind.CRASH, *OF_THE_NETWORK) else {event.target}
             if number in gaps:
                 yield left_out(gaps[number])
             elif number in texts:
                 style = self._style(number)
                 text = Text(texts[number], style)
-                cell = _cell(text, notes(number), column, room) if notes else [clipped(text, room)]
-                first, *rest = cell
+                first, *rest = _cell(text, notes(number), column, room)
+                if rest and form is Form.CLIPPED:
+                    whole = Text("  ").join([text, Text("; ").join(notes(number))])
+                    first, rest = clipped(whole.split("\n")[0], room), []
                 yield Text.assemble(
                     (f"{number:>3}  ", FAINT), (row, style.replace(STEP, "")), first
                 )
@@ -183,41 +198,50 @@ def sketch(
 ) -> list[Text]:
     """A trace within a window: its steps, their changes, and the last values of `focus`.
 
-    Where room is short, the changes of other variables go first, then all, then steps.
+    Where room is short, the messages that arrows show are left out first, then the last values.
+    Then each step is cut to one line, and at last steps go. No other change is hidden in silence.
     """
     diagram = Diagram(trace, window.width, fails=fails)
     ended, last = failure(trace), len(trace.labels)
+    kinds = {record_name(one) for one in map(message_of, trace.labels) if one is not None}
+    sent = tuple(f"{name}(" for name in kinds)
 
-    def notes(wanted: Collection[str], number: int) -> list[Text]:
-        move = trace.move(number) if wanted else None
-        found = [Text(move_text(move))] if move else []
-        found += [Text(f"> {line}") for line in (printed or {}).get(number, ()) if wanted]
+    def notes(form: Form, number: int) -> list[Text]:
+        found = [Text(move_text(move))] if (move := trace.move(number)) else []
+        found += [Text(f"> {line}") for line in (printed or {}).get(number, ())]
         if ended is not None and number > last:
-            return [*found, Text(ended[1], style=BAD)]
-        changed = (one for one in changes_of(trace, number) if variable_of(one) in wanted)
-        return found + [Text(f"{c.field} ") + text for c in changed for text in change_texts(c)]
+            return [*found, Text(ended[1], style=BAD)] if form is not Form.CLIPPED else found
+        for one in changes_of(trace, number):
+            is_mail = one.elements and all(x.startswith(sent) for x in one.left + one.right)
+            if form is Form.FULL or not is_mail:
+                found += [Text(f"{one.field} ") + text for text in change_texts(one)]
+        return found
 
-    def form(wanted: Collection[str] | None, gaps: Mapping[int, range]) -> Iterator[Text]:
-        yield from (Text(f"     > {line}") for line in (printed or {}).get(0, ()) if wanted)
+    def drawn(form: Form, shown: Collection[str], gaps: Mapping[int, range]) -> Iterator[Text]:
+        yield from (Text(f"     > {line}") for line in (printed or {}).get(0, ()))
         if trace.meta.property_kind == "inductive":
             yield from _state(trace, 0, _ANYWHERE, trace.variables, window.width)
             yield Text()
-        yield from diagram.lines(gaps, None if wanted is None else partial(notes, wanted))
-        yield from [Text(f"     {ended[1]}", style=BAD)] if ended and wanted is None else ()
-        if focus:
+        yield from diagram.lines(gaps, partial(notes, form), form)
+        yield from [Text(f"     {ended[1]}", style=BAD)] if ended and form is Form.CLIPPED else ()
+        if shown:
             yield from [Text()] * bool(last or ended)
             where = f"after step {last}" if last else "at the start"
-            yield from _state(trace, last, where, focus, window.width)
+            yield from _state(trace, last, where, shown, window.width)
 
     def forms() -> Iterator[Iterator[Text]]:
-        for wanted in (trace.variables, focus, ()) if last <= window.height else ():
-            yield form(wanted, {})
+        if last <= window.height:
+            yield from (drawn(form, focus, {}) for form in (Form.FULL, Form.TERSE))
         if not window.strict:
-            yield form(focus, usual_gaps(trace))
+            yield drawn(
+                Form.TERSE if last <= window.height else Form.CLIPPED, focus, usual_gaps(trace)
+            )
             return
-        yield from [form(None, {})] * (last <= window.height)
+        if last <= window.height:
+            yield from [drawn(Form.TERSE, (), {})] * bool(last)
+            yield drawn(Form.CLIPPED, focus, {})
         for around in range(min(last, window.height) // 2, 0, -1):
-            yield form(None, gaps_of(trace, around, 1))
+            yield drawn(Form.CLIPPED, focus, gaps_of(trace, around, 1))
 
     return first_that_fits(forms(), window)
 

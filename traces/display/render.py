@@ -187,7 +187,7 @@ def _diagram(
     if trace.labels or failure(trace):
         gaps = {} if full else usual_gaps(trace)
         yield Text("")
-        yield from Diagram(trace, width, participants).lines(gaps, lambda _: [])
+        yield from Diagram(trace, width, participants).lines(gaps)
 
 
 _ASCII = str.maketrans(
