@@ -17,7 +17,7 @@ from ..terminal.status import Status, guarded, tell
 _NEXT = """\
   quorate check election                      the design holds
   quorate check election --flaw forgetful     without a disk: two leaders
-  quorate conform election --against server   the code does what the spec does
+  quorate conform election                    the code does what the spec does
   quorate explore election                    take the steps in a browser
 """
 _MISTAKES = """\

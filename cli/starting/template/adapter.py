@@ -11,6 +11,9 @@ MESSAGES = {"ask": Ask, "vote": Vote}
 class Session:
     """One run of a cluster, with its disks and its network in memory."""
 
+    def __init__(self, duplicating):
+        self.duplicating = duplicating
+
     def begin(self, initial):
         """Start a server for each node of the spec."""
         self.nodes = {node.name: node for node in initial["votes"]}
@@ -30,17 +33,24 @@ class Session:
         peers = [other for other in self.nodes if other != name]
         return Server(name, peers, self.disks.get(name), save, send)
 
+    def deliver(self, message):
+        """Take a message out of the network, unless that may deliver it again."""
+        if not self.duplicating:
+            self.network.remove(message)
+
     async def apply(self, label, before, after):
         """Take the step that `label` names."""
         match label.action, dict(label.parameters):
             case "stand", {"server": server}:
                 await self.servers[server.name].on_timeout()
             case "answer", {"message": message}:
-                self.network.remove(message)
+                self.deliver(message)
                 await self.servers[message.to.name].on_ask(message.sender.name)
             case "count", {"message": message}:
-                self.network.remove(message)
+                self.deliver(message)
                 await self.servers[message.to.name].on_vote(message.sender.name)
+            case "lose", {"message": message}:
+                self.network.remove(message)
             case "reboot", {"server": server}:
                 self.servers[server.name] = self.boot(server.name)
             case _:
@@ -60,11 +70,15 @@ class Session:
 
 
 class Adapter:
-    """Runs one step at a time. For code that sleeps or has races, take `Control.SCHEDULED`."""
+    """Runs one step at a time.
+
+    For code that sleeps or has races, take `Control.SCHEDULED`. Add `concurrent = True` if a
+    server handles several events at once.
+    """
 
     control = Control.IN_PROCESS
     trusted = ("answer", "count", "reboot")  # up to the environment: the code cannot refuse them
 
     def start(self, parameters, flaws):
         """Begin a new run."""
-        return Session()
+        return Session(parameters["duplicating"])

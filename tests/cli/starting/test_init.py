@@ -40,6 +40,7 @@ def started(quorate, monkeypatch):
         ("check election", 0),
         ("check election --flaw forgetful", 1),
         ("conform election", 0),
+        *when_deep(("conform election --instance bad-network", 0)),
         *when_deep(("ci", 0), ("review election", 0), ("report election", 0), ("pytest", 0)),
     ],
 )
