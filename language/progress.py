@@ -80,7 +80,8 @@ def is_budget(spec: SpecIR, claim: Property, action: Action | Label) -> bool:
 def described(fairness: Fairness) -> str:
     """A fairness in words, as in `weak fairness of restart_node, for each node`."""
     steps = (", " if fairness.per is None else " or ").join(fairness.actions)
-    text = f"{'strong' if fairness.strong else 'weak'} fairness of {steps or 'steps that are off'}"
+    steps = steps or "steps that this instance switches off"
+    text = f"{'strong' if fairness.strong else 'weak'} fairness of {steps}"
     if fairness.per is None:
         return f"{text}, for each single step"
     return f"{text}, for each {' and '.join(fairness.per)}" if fairness.per else text

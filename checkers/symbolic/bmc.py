@@ -407,7 +407,8 @@ class _Search:
             return Verdict.VIOLATED, reason
         lassos = list(self._no_lasso())
         if not self.covered:
-            none = f"{reason}: no counterexample of up to {counted(self.depth, 'state')}"
+            steps = counted(self.depth - 1, "step")
+            none = f"{reason}: no counterexample of up to {steps}" if self.depth else reason
             return Verdict.INCONCLUSIVE, "; ".join((none, *lassos))
         if not self.depth:
             return Verdict.INCONCLUSIVE, NO_START
@@ -420,8 +421,9 @@ class _Search:
 
     def _no_lasso(self) -> Iterator[str]:
         if self.claims:
+            steps = counted(max(self.looped - 1, 0), "step")
             yield (
-                f"{', '.join(self.claims)}: no fair lasso of up to {counted(self.looped, 'state')},"
+                f"{', '.join(self.claims)}: no fair lasso of up to {steps},"
                 " which is no proof (--engine explore decides)"
             )
 

@@ -19,6 +19,7 @@ from typing import Any
 from ...checkers import lifeline
 from ...language.values.labels import Label
 from ...traces.adapter import Control, Named
+from ...traces.exceptions import Told
 from ...traces.trace import Setting
 from ..terminal.interrupts import unheard
 
@@ -26,7 +27,7 @@ GRACE = 2.0
 """Seconds that the other process has to end by itself."""
 
 
-class RemoteError(Exception):
+class RemoteError(Told):
     """The remote adapter raised an exception, or its process ended."""
 
 
@@ -63,7 +64,7 @@ class Remote:
                 calls.flush()
                 answer, error = pickle.load(answers)
             except (OSError, EOFError):
-                raise RemoteError("the process of the adapter has ended") from None
+                raise RemoteError("EOFError: the process of the adapter has ended") from None
         if error is not None:
             raise error
         return answer

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Sequence
 
 from ...language.base.failures import UsageError
 
+_LISTED = 12  # names that are allowed
 _NAMED = 4  # models named in a hint
 
 
@@ -23,6 +24,8 @@ def unknown(what: str, given: str, allowed: Iterable[str], hint: str = "") -> Us
     lines = [f"unknown {what} {given!r}"]
     if close:
         lines.append(f"  did you mean {' or '.join(repr(name) for name in close)}?")
+    if len(ordered) > _LISTED + 1:
+        ordered[_LISTED:] = [f"and {len(ordered) - _LISTED} more"]
     lines.append(f"  allowed: {', '.join(ordered)}" if ordered else f"  there is no {what}")
     if hint:
         lines.append(f"  {hint}")

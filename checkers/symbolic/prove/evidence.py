@@ -58,7 +58,8 @@ def evidence(instance: Instance, items: tuple[Property, ...], time_limit: float 
     idle = [name for name, times in result.coverage.items() if not times and name not in off]
     lines = [f"a model of the axioms: {shown}, {result.distinct_states:,} states of it explored"]
     lines += [
-        f"{name} is reached there in {counted(n, 'state')}" for name, n in result.witnesses.items()
+        f"{name} is reached there in {counted(n - 1, 'step')}"
+        for name, n in result.witnesses.items()
     ]
     empty = []
     if idle and not broken:

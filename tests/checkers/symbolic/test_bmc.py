@@ -126,7 +126,7 @@ def test_states_outside_the_constraint_are_checked_and_not_expanded() -> None:
 def test_a_limit_of_depth_is_inconclusive() -> None:
     found = search(two_phase_commit(), max_depth=3)
     assert (found.verdict, found.depth) == (Verdict.INCONCLUSIVE, 3)
-    assert found.reason == ("the limit of depth 3 was reached: no counterexample of up to 3 states")
+    assert found.reason == ("the limit of depth 3 was reached: no counterexample of up to 2 steps")
     assert found.properties["AC1"] is PropertyVerdict.INCONCLUSIVE
     assert {query.answer for query in found.queries} == {"sat", "unsat"}
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import functools
 import json
-import re
 import zipfile
 from pathlib import Path
 
@@ -129,8 +128,7 @@ def test_a_trace_is_replayed_on_several_versions_in_one_process(
 def test_the_first_bad_and_the_first_good_version_are_named(trace, quorate, request) -> None:
     ran = quorate("bisect", trace, "--package", "tally", "--json", "out.json")
     assert (ran.status, ran.err) == (0, "")
-    told = re.sub(r"remote\.py:\d+", "remote.py:…", ran.out)
-    assert_golden(request, "bisect", told.replace(str(trace), trace.name))
+    assert_golden(request, "bisect", ran.out.replace(str(trace), trace.name))
     told = json.loads(Path("out.json").read_text())
     assert (told["first_bad"], told["first_good"], told["monotonic"]) == ("1.1", "1.10", True)
     assert told["versions"]["1.0"] == "state_mismatch"

@@ -76,6 +76,17 @@ def test_a_saved_lasso_tells_code_with_the_mistake_from_code_without(quorate):
         assert [ran.json["traces"][0][key] for key in ("outcome", "code")] == ["reproduced", mark]
 
 
+def test_code_without_a_switch_for_the_flaw_does_not_reproduce_it(quorate):
+    resend = "def resend(self): require(not self.gives_up and self.sent); self.flying = True"
+    edit("courier.py", "require(not (self.gives_up and self.sent))", "require(not self.sent)")
+    edit("courier.py", "    @drop", f"    @timeout\n    {resend}\n    @drop")
+    edit("courier.py", 'case "send" if', 'case name if name == "re" * self.sent + "send" and')
+    edit("courier.py", "1 if flaws else self.tries", "self.tries")
+    (found,) = quorate("check", MODEL, "--instance", "once", "--json", "-").json["violations"]
+    ran = quorate("replay", found["trace"], "--against", "courier:adapter")
+    assert (ran.status, ran.out.partition(":")[0]) == (1, "the code does not have this mistake")
+
+
 def test_a_manifest_s_loop_is_compared_although_the_verdict_is_remembered(quorate):
     assert quorate(*CI).status == 0
     assert "earlier runs" in quorate(*CI, "--junit", "j.xml").out

@@ -46,7 +46,7 @@ def test_a_limit_is_inconclusive_and_no_pass(quorate: Quorate, lock: str) -> Non
     ran = quorate("check", lock, "--engine", "bmc", "--max-depth", "1")
     assert ran.status == 3
     assert "inconclusive: the limit of depth 1 was reached" in ran.out
-    assert "no counterexample of up to 1 state" in ran.out
+    assert "no counterexample of up to 0 steps" in ran.out
 
 
 def test_without_a_limit_there_is_one_of_time(quorate, tmp_path, monkeypatch) -> None:
