@@ -69,7 +69,8 @@ class Conformed:
     """A conformance result: `driven` of the instance's `edges` agreed.
 
     `answer` is the verdict, `notes` list differences and omissions, and `shown` is the shortest run
-    to a divergence. `overlapped` is true if races were tried, too.
+    to a divergence. `overlapped` is true if races were tried, too, and `same_node` if that
+    includes those within a node.
     """
 
     implementation: str
@@ -80,6 +81,7 @@ class Conformed:
     notes: tuple[str, ...]
     shown: Counterexample | None = None
     overlapped: bool = False
+    same_node: bool = False
 
 
 @dataclass(frozen=True)

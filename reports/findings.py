@@ -16,6 +16,8 @@ from .judged import Judged, SourceLine, Standing
 INSTANCE = "instance"
 """The subject of a finding that concerns no single property."""
 
+SPEC_FIRST = "The code may be right: the design is broken itself, so repair that first."
+
 
 @dataclass(frozen=True)
 class ReportedFinding:
@@ -63,9 +65,11 @@ class ReportedFinding:
 
 def findings(judged: Iterable[Judged]) -> Iterator[ReportedFinding]:
     """The findings of some instances, in their order."""
+    judged = list(judged)
+    broken = {one.model for one in judged if is_broken(one)}
     for one in judged:
         if one.implementation:
-            yield from _of_code(one)
+            yield from _of_code(one, [SPEC_FIRST] * (one.model in broken))
             continue
         match one.standing:
             case Standing.FAILED:
@@ -79,7 +83,12 @@ def findings(judged: Iterable[Judged]) -> Iterator[ReportedFinding]:
                 yield from _surprising(one)
 
 
-def _of_code(judged: Judged) -> Iterator[ReportedFinding]:
+def is_broken(judged: Judged) -> bool:
+    """True if a spec violates a claim in an instance that should hold."""
+    return judged.expected == "holds" and judged.document.get("verdict") == "violated"
+
+
+def _of_code(judged: Judged, advice: list[str]) -> Iterator[ReportedFinding]:
     """At most one for an implementation on an instance."""
     name = judged.implementation
     match judged.standing:
@@ -89,7 +98,7 @@ def _of_code(judged: Judged) -> Iterator[ReportedFinding]:
             reason = f"inconclusive: {judged.document['reason']}"
             yield ReportedFinding(judged, name, reason, judged.place, open=True)
         case Standing.SURPRISING:
-            told = "\n".join([*judged.surprises, *_cause(judged)])
+            told = "\n".join([*judged.surprises, *_cause(judged), *advice])
             yield _shown_by(name, ReportedFinding(judged, name, told, judged.place))
 
 

@@ -10,8 +10,10 @@ from ..checkers.review.result import Kind
 from ..language.base.plurals import counted
 from ..traces.judgement import Mark
 from ..traces.replaying.compare import Difference
+from ..traces.trace import Outcome
 from .contents import Case, Protocol
 from .counterexample import Counterexample
+from .findings import SPEC_FIRST, is_broken
 from .judged import Judged, SourceLine, Standing
 
 WRONG, OPEN, KNOWN = "wrong", "open", "known"
@@ -58,6 +60,8 @@ def assurance(protocols: Sequence[Protocol]) -> str:
     held = sum(case.holds and not case.flaws for one in protocols for case in one.clean)
     design = "The design keeps" if len(protocols) == 1 else "The designs keep"
     told = f"{design} {counted(kept, 'promise')} in {counted(held, 'small configuration')}"
+    if any(one.verdict == "holds" and len(one.unflawed) < held for one in claims):
+        told += ", each in those that check it"
     if unchecked := sum(one.verdict == "not checked" for one in claims):
         told += f"; {counted(unchecked, 'more was', 'more were')} not checked"
     if broken := sum(one.verdict in ("violated", "limited") for one in claims):
@@ -198,6 +202,7 @@ def _wrong_code(protocol: Protocol, judged: Judged, subject: str) -> Problem:
             told += f" That breaks the promise {' and '.join(names)}."
         if (race := judged.document.get("overlaps")) and race["table"]:
             told = f"{subject} has a race: {race['reason']}."
+        told += f" {SPEC_FIRST}" * any(is_broken(case.judged) for case in protocol.cases)
         link = f"{protocol.name}/code/{judged.implementation}"
         return Problem(weight, told, link, judged.place, has_run=True)
     case, link = _case_of(protocol, judged), f"{protocol.name}/{judged.instance}"
@@ -221,7 +226,7 @@ def _parting(shown: Counterexample) -> str:
     step = shown.steps[min(lane.parts, len(shown.steps) - 1)]
     where = f"in step {lane.parts}, {step.text}" if lane.parts else "at the very start"
     values = [_difference(one) for one in lane.differences]
-    reason = lane.reason.removesuffix(".")
+    reason = "it refuses: " * (lane.outcome is Outcome.STEP_REFUSED) + lane.reason.removesuffix(".")
     return f": {where}, {', and '.join(values[:2]) or reason}"
 
 

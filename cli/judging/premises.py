@@ -83,7 +83,7 @@ def _settings(case: Case, names: Sequence[str]) -> str:
 
 
 def _meant(names: Sequence[str], meanings: Mapping[str, str]) -> str:
-    return "; ".join(f"{n}: {meanings[n].removesuffix('.')}" for n in names if n in meanings)
+    return "; ".join(f"{n} means: {meanings[n].removesuffix('.')}" for n in names if n in meanings)
 
 
 def _limits(
@@ -151,7 +151,7 @@ def _of_progress(
         words = meanings.get(title, "").removesuffix("."), text.removeprefix(title).strip()[1:-1]
         found = Premise(title, "; ".join(filter(None, words)), tuple(claims))
         if is_bound(text):
-            yield replace(found, told="Nothing is known beyond this bound.")
+            yield replace(found, claims=(), told="Nothing is known beyond this bound.")
             continue
         told = []
         for case, own, names in used:

@@ -293,6 +293,7 @@ def _conformed(judged: Judged) -> Conformed:
         notes=tuple(notes),
         shown=shown,
         overlapped=document.get("steps_overlapped", False),
+        same_node=(document.get("overlaps") or {}).get("same_node", False),
     )
 
 

@@ -68,7 +68,7 @@ def test_a_finding_says_what_to_do(judged: dict[str, Judged]) -> None:
     assert not list(findings([judged["three"], judged["stolen"]]))
     (violated,) = findings([judged["unexpected"]])
     assert violated.title == "lock/unexpected: exclusive"
-    assert violated.text.startswith("exclusive is violated in the last state (3 states)\nexpected")
+    assert violated.text.startswith("exclusive is violated in the last state (2 steps)\nexpected")
     assert violated.command.endswith("lock.py:Lock --instance unexpected")
     trace = violated.trace()
     assert trace is not None
@@ -281,7 +281,7 @@ def test_a_finding_is_known_again_wherever_its_lines_are(judged: dict[str, Judge
 
 def test_markdown_draws_the_first_counterexample(judged: dict[str, Judged]) -> None:
     text = markdown([*judged.values(), judged["unexpected"]])
-    assert text.startswith("## Quorate: 2 of 7 instances are as expected, 3 surprising, 1 failed")
+    assert text.startswith("## Quorate: 2 of 7 instances are as expected, 1 could not be checked")
     assert text.count("```mermaid\nsequenceDiagram") == 1
     assert text.count("Counterexample: `") == 1
     assert "| lock | 7 | 2 |" in text

@@ -121,6 +121,15 @@ def test_code_that_is_wrong_before_the_flaw_shows_is_wrong(
     assert [(one["instance"], one["result"]["verdict"]) for one in found] == judged
 
 
+def test_code_is_not_blamed_alone_where_the_spec_is_broken(quorate: Quorate) -> None:
+    put(KEEPS)
+    assert "repair that first" not in quorate("ci").out
+    put(ADAPTER)
+    write(Path(), "specs/lock.py", LOCK.replace("self.steal or", "True or"))
+    assert "repair that first" in quorate("ci").out
+    assert "repair that first" in quorate("report", "--trials", 0).out
+
+
 def test_a_divergence_is_told_everywhere_with_its_run(quorate: Quorate) -> None:
     put(KEEPS)
     outputs = ("--junit", "out.xml", "--sarif", "out.sarif", "--markdown", "out.md")
