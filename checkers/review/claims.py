@@ -24,9 +24,9 @@ _MORE = 8
 """The factor from the limit of one search of a version to that of the next."""
 _ENDLESS = 2_000_000
 """States beyond which a version is given up, unless the instance itself is nearly as large."""
-_WASTED = 4.0
+_WASTED = 2.0
 """Seconds in vain after which a question is no longer put to the solver."""
-_URGENT = 5
+_URGENT = 4
 """The factor by which a reason for haste raises a share of the time."""
 
 
@@ -74,6 +74,7 @@ class Claims:
         yield from self._survey()
         self._surveyed = True
         whole = self._whole
+        yield from self._try_cheap(_GLANCE)
         yield from self._follow_hints(whole, costly=True)
         for name, flaw in self.unasked:
             if name in self._open():
@@ -93,13 +94,21 @@ class Claims:
         yield from self._follow_hints(min(whole, _MORE * _GLANCE))
         yield from self._ask_for_types()
         if whole <= _MORE * _GLANCE:
-            yield from self._try_cheap(_GLANCE)
+            yield from self._glance()
         for flaw, names in self.case.broken.items():
             if any(name in names and self._is_new(name) for name in self._open()):
                 yield from self._try(flaw, self._open(), _MORE * _GLANCE)
                 yield from self._try(flaw, [n for n in self._open() if n in names], _MORE * whole)
         yield from self._follow_hints(whole)
-        yield from self._try_cheap(_GLANCE)
+        yield from self._glance()
+
+    def _glance(self) -> Iterator[None]:
+        """Give each mutant a short search, for as long as some claim has no hint."""
+        steps = self._try_cheap(_GLANCE)
+        while any(map(self._is_new, self._open())):
+            if next(steps, StopIteration) is not None:
+                return
+            yield
 
     def try_known_flaws(self) -> Iterator[None]:
         """Try each flaw on the claims that it violates in some instance, also on tested ones."""
@@ -109,9 +118,13 @@ class Claims:
             yield from self._try(flaw, known, _MORE * self._whole)
 
     def weight(self) -> float:
-        """Its share of the time: more during the survey, and for a claim not yet seen to fail."""
+        """Its share of the time: more for a claim not yet seen to fail, and during the survey.
+
+        A check tests no claim, so a survey that has begun comes before the next check.
+        """
         names = self._open() if self._checked else self.case.claims
-        return float(_URGENT ** (any(map(self._is_new, names)) - self._surveyed))
+        stage = -1 if self._surveyed else int(self._checked)
+        return float(_URGENT ** (stage + any(map(self._is_new, names))))
 
     @property
     def _whole(self) -> int:

@@ -27,6 +27,7 @@ from ..explorer.cycles.stored import ValuelessError
 from ..explorer.cycles.verdicts import refuted
 from ..explorer.jit.functions import Functions
 from ..explorer.jit.native import NativeSpec, compile_quickly
+from ..explorer.lowering.claims import Batch, batches
 from ..explorer.reduction import Doubt, Reduction
 from ..explorer.store.space import StoreError
 from ..mutation.schema import SELECTOR
@@ -218,6 +219,10 @@ class GraphHunter(Hunter):
     _lenient = False
 
     @cached_property
+    def _batches(self) -> Sequence[Batch]:
+        return batches(self._code.native.spec)
+
+    @cached_property
     def _unbounded(self) -> NativeSpec:
         return compile_quickly(lifted(self._code.native.spec), once=self._once)
 
@@ -228,6 +233,8 @@ class GraphHunter(Hunter):
         except Doubt as doubt:
             self._doubted.append(doubt.loop)
             self._code = self._compiled([one.name for one in self._code.properties])
+            vars(self).pop("_batches", None)
+            vars(self).pop("_unbounded", None)
             return self.hunt(claims, effort, mutant)
         except (ValuelessError, TimeoutError, StoreError):
             return Catch()
@@ -239,7 +246,8 @@ class GraphHunter(Hunter):
         with self._searching(functions, Goals(deadlock=rest != claims), effort, mutant) as search:
             if search.run() is Reason.COMPLETE:
                 is_asked = rest and search.figures.generated
-                violated = frozenset(refuted(self._code, search, rest) if is_asked else ())
+                found = refuted(self._code, search, self._batches, rest) if is_asked else ()
+                violated = frozenset(found)
                 return Catch(violated, claims - violated)
         if any(hit.kind is Found.DEADLOCK for hit in search.findings):
             return Catch(claims - rest) | (self._judged(rest, effort, mutant) if rest else Catch())

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Sequence
 from contextlib import closing
 from typing import NamedTuple
 
@@ -13,7 +13,7 @@ from ..bfs.paths import path_to
 from ..bfs.search import Search
 from ..compiled import Compiled
 from ..evidence import Witness
-from ..lowering.claims import batches, roles
+from ..lowering.claims import Batch, batches, roles
 from ..store.space import StoreError
 from .possible import out_of_reach
 from .progress import Finding, Trial
@@ -84,14 +84,16 @@ def _decided(graph: StoredGraph, compiled: Compiled, witness: Witness) -> Iterat
                 yield Answer(item.name, Violation(item.name, item.kind.value, trace, trace.claim))
 
 
-def refuted(compiled: Compiled, search: Search, names: Collection[str]) -> Iterator[str]:
+def refuted(
+    compiled: Compiled, search: Search, every: Sequence[Batch], names: Collection[str]
+) -> Iterator[str]:
     """Yield the named properties that are violated, without the cost of a trace.
 
-    Raises Doubt, ValuelessError, and all that the graph does.
+    `every` are the spec's `batches`. Raises Doubt, ValuelessError, and all that the graph does.
     """
     spec = compiled.native.spec
     with closing(StoredGraph(search, roles(spec))) as graph:
-        for number, batch in enumerate(batches(spec)):
+        for number, batch in enumerate(every):
             claims = {claim.name: claim for claim, _ in batch if claim.name in names}
             if claims and batch[0][0].kind.of_runs:
                 trial = Trial(graph, compiled, number, batch)
