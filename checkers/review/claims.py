@@ -71,6 +71,7 @@ class Claims:
     def run(self) -> Iterator[None]:
         """Decide the claims, by the cheapest and most telling work first. Yields between steps."""
         yield from self.check()
+        yield from self._try_idle()
         yield from self._survey()
         self._surveyed = True
         whole = self._whole
@@ -87,6 +88,15 @@ class Claims:
         while self._open() and limit <= max(_ENDLESS, _MORE * _MORE * whole):
             yield from self._round(limit)
             limit *= _MORE
+
+    def _try_idle(self) -> Iterator[None]:
+        """Try flaws where a premise is never true: it may be the very thing that goes wrong."""
+        for flaw, known in self.session.subject.flaws.items():
+            idle = (name for name in self.empty if name not in self.case.accepted)
+            names = [name for name in idle if name in known or not known]
+            if flaw not in self.case.flaws:
+                yield from self._try(flaw, names, _MORE * self._whole)
+            self.empty = {name: why for name, why in self.empty.items() if name not in self.tested}
 
     def _survey(self) -> Iterator[None]:
         """Do the short work that decides most claims."""

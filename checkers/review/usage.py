@@ -62,7 +62,7 @@ class Usage:
 
     def coverage(self) -> Iterator[None]:
         """Find the actions, branches and guards that are idle in all instances."""
-        sites: set[Site] = set()
+        sites: dict[Site, list[str]] = {}  # with the instances that have them
         seen: set[Site] = set()
         for one in self.claims:
             yield from one.check()
@@ -71,15 +71,20 @@ class Usage:
             found = self.session.ask(Bench.coverage, one.case, frozenset(seen))
             if found is None:
                 return
-            sites, seen = sites | found[0], seen | found[1]
+            for site in found[0]:
+                sites.setdefault(site, []).append(one.case.name)
+            seen |= found[1]
             yield
         self.findings += self._idle_actions()
-        for span, event in sorted(sites - seen, key=_in_order):
+        for span, event in sorted(sites.keys() - seen, key=_in_order):
             kind = Kind.GUARD if event is Event.REFUSES else Kind.BRANCH
             place = place_of(span)
             if not self.session.subject.is_explained(place, event.mutation):
-                text = f"`{place.text}`"
-                self.findings.append(Finding(kind, text, event.value, (), *_place(span)))
+                # Where parameters decide a condition, the compiler leaves no site to watch.
+                some = tuple(sites[span, event])
+                told = f"{event.value} where the parameters leave it open"
+                about = (event.value, ()) if len(some) == len(self.claims) else (told, some)
+                self.findings.append(Finding(kind, f"`{place.text}`", *about, *_place(span)))
         self._undone.remove(_COVERAGE)
 
     def _idle_actions(self) -> Iterator[Finding]:

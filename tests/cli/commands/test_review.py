@@ -314,3 +314,40 @@ def test_options_are_left_to_the_model_that_brings_them():
         "lossy=true pre_vote=true",
         "check_quorum=true pre_vote=true",
     }
+
+
+FOLDED = """
+from quorate.language import *
+
+class Folded(Spec):
+    slow: bool = parameter(True)
+    bug: bool = flaw("errors are made")
+    a: int = 0
+    errors: set[int] = set()
+
+    @action
+    def up(self) -> None:
+        require(self.a < 2)
+        if self.slow and self.a < 5:
+            self.a += 1
+        else:
+            self.a = 2
+        if self.bug:
+            self.errors.add(1)
+
+    @invariant
+    def harmless(self) -> bool:
+        return all(error == 0 for error in self.errors)
+"""
+
+
+def test_a_finding_says_no_more_than_was_seen(quorate):
+    Path("folded.py").write_text(FOLDED)
+    Path("manifest.toml").write_text("""
+        model = { name = "folded", title = "Folded", spec = "folded:Folded" }
+        instances = [{ name = "slow", parameters = {} }, { name = "fast", parameters.slow = false }]
+    """)
+    ran = quorate("review", "folded", "--time-limit", 600, "--json", "-")
+    assert {one["why"] for one in ran.json["ratings"]} == {"the flaw bug"}
+    (finding,) = ran.json["findings"]
+    assert (ran.status, finding["subject"], finding["instances"]) == (0, "`self.a < 5`", ["slow"])
