@@ -33,6 +33,7 @@ from .premises import premise_of
 from .subject import DEADLOCK, TOGETHER, Case, Parameters, Subject
 
 _PROOF = 3.0  # seconds for one question to the solver
+_UNPACKED = 5_000  # states; one takes up to a millisecond
 
 
 class Mutant(NamedTuple):
@@ -318,6 +319,8 @@ def _same_states(ours: Instance, theirs: Instance, *, symmetry: bool) -> bool:
         rows = Ground.of(instance, symmetry).states.tolist()
         if ours.ir.variables == theirs.ir.variables:
             return set(map(tuple, rows))
+        if len(rows) > _UNPACKED:
+            raise LimitError("there are too many states to compare")
         code = Compiled.of(instance, (), symmetry)
         return {repr(code.unpack(row)) for row in rows}
 
