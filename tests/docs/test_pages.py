@@ -44,7 +44,7 @@ def write(name: str, text: str) -> None:
     place = Path(name)
     place.parent.mkdir(parents=True, exist_ok=True)
     place.write_text(text, encoding="utf-8")
-    linecache.clearcache()
+    linecache.checkcache()
     for module in [name for name, one in sys.modules.items() if _stands_here(one)]:
         del sys.modules[module]
 

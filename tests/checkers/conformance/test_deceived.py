@@ -169,7 +169,7 @@ class Generous(Library):
     [
         (Thief, "the spec does not allow give_back(reader2) here; it changes owner"),
         (Hasty, "it refuses lend(reader1), and changes owner all the same"),
-        (Lost, "it refuses lend(reader1), and then shows no state: project: KeyError"),
+        (Lost, "it refuses lend(reader1), and then shows no state: project raised KeyError"),
         (Generous, "the spec does not allow lend(reader1) here; it did: a second copy"),
     ],
 )
@@ -268,7 +268,7 @@ class Other(Library):
     ("library", "reason"),
     [
         (Lazy, "apply lend(reader1) is a generator"),
-        (Unclosed, "closing the session: close: OSError: still busy"),
+        (Unclosed, "closing the session: close raised OSError: still busy"),
         (Other, "the adapter is written for a spec with shelf"),
     ],
 )

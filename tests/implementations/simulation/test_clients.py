@@ -84,5 +84,5 @@ def test_a_stale_read_is_seen_though_an_earlier_try_was_not_answered() -> None:
 def test_a_history_that_is_not_judged_is_mentioned(quorate: Quorate) -> None:
     words = "check", "raft", "--engine", "simulate", "--against", "raft", "--seeds", "1"
     assert "clients-see-linearizable" not in quorate(*words).out
-    named = quorate(*words, "--property", "ElectionSafety")
+    named = quorate(*words, "--property", "ElectionSafety", "-v")
     assert "clients-see-linearizable: not judged" in named.out

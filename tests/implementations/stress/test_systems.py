@@ -162,7 +162,7 @@ def test_a_cluster_survives_a_kill_and_a_partition(name):
 def test_the_event_logs_show_a_flaw_of_raft(quorate):
     words = "--flaw=vote_not_recorded", "--only=none", "--set=rate=10", "--time-limit=600"
     ran = quorate("stress", "raft", *words)
-    assert (ran.status, ran.out.splitlines()[1]) == (
+    assert (ran.status, ran.out.splitlines()[0]) == (
         1,
         "violated: the event logs do not fit the spec",
     )
