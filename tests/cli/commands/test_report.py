@@ -211,10 +211,10 @@ def test_each_assumption_stands_once_with_what_breaks_without_it(quorate: Quorat
     ran = quorate("report", "mail.py", "--out", "-", "--workers", "1", "--trials", "600")
     assert ran.status == 0
     told = [one.replace(" the instance", "") for one in rows(ran.out, "assumptions")[:3]]
+    meaning = "twice means: it may come again"
     assert [one.removesuffix(". See how") for one in told] == [
         "arrives weak fairness of arrive delivered ✗ In a, the design breaks delivered",
-        "twice=false twice means: it may come again once "
-        "✗ In a with twice=true, the design breaks once",
+        f"twice=false {meaning} once ✗ In a with twice=true, the design breaks once",
         "greets weak fairness of wave delivered In a, nothing breaks. In b, nothing breaks.",
     ]
     assert ran.out.count("weak fairness of wave") == 1
