@@ -141,10 +141,10 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--update", action="store_true", help="record golden files anew")
 
 
-_FORKING = "/interleaving/", "/test_overlap.py", "/test_pages.py"
+_FORKING = "/interleaving/", "/test_overlap.py", "/test_pages.py", "_output[races]"
 
 
 @pytest.hookimpl(tryfirst=True, specname="pytest_collection_modifyitems")
 def pytest_forking_tests_first(items):
     """These scan all objects and fork often, which is cheap only while the process is small."""
-    items.sort(key=lambda item: not any(one in item.path.as_posix() for one in _FORKING))
+    items.sort(key=lambda item: not any(one in item.nodeid for one in _FORKING))

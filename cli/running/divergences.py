@@ -108,7 +108,8 @@ def explanation(report: ConformanceReport, group: Group) -> Iterator[str]:
     first = group.first
     told = "" if first.reason in summary(report) else first.reason
     yield from difference_lines(told, first.differences)
-    if report.instance is not None:
+    # A step that did not end would be waited for once more, and has no line to blame.
+    if report.instance is not None and first.outcome is not Outcome.INCONCLUSIVE:
         about = report.model, report.asked.against, report.instance
         with suppress(KeyboardInterrupt):  # The code runs again, but the verdict is known.
             yield from cause_lines(cause_of(*about, group.trace, report.settings.flaws))
