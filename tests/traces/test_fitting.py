@@ -19,6 +19,7 @@ from quorate.traces.display.changes import change_texts, contrast
 from quorate.traces.display.diagram import sketch
 from quorate.traces.display.fitting import Window, shortened, wrapped
 from quorate.traces.display.render import console_for, print_lines
+from quorate.traces.formatting import GenericRecord
 from quorate.traces.replaying.compare import state_differences
 
 
@@ -83,3 +84,13 @@ def test_the_copies_in_a_bag_are_told_by_their_difference():
     found = state_differences({"b": FrozenBag({1: 1, 2: 3})}, {"b": FrozenBag({1: 2, 2: 1})})
     assert [one.plain for one in change_texts(found[0])] == ["loses 2 x 2", "gains 1"]
     assert [*contrast(found, "L", "R")] == ["b  has 1 only in R", "b  has 2 x 2 only in L"]
+
+
+def test_a_short_window_hides_the_network_but_not_a_record_of_messages():
+    message = GenericRecord("Deposit", (("amount", 1),))
+    none, one = frozenset(), frozenset({message})
+    labels = Label("pay", Kind.INTERNAL), Label("book", Kind.DELIVER, (("message", message),))
+    states = (none, none), (one, none), (none, one)
+    trace = Trace(("network", "known"), states, labels, TraceMeta("any"))
+    text = "\n".join(line.plain for line in sketch(trace, Window(60, 4)))
+    assert ("known gains Deposit" in text, "network" in text) == (True, False)

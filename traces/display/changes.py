@@ -30,11 +30,6 @@ def changes_of(trace: Trace, step: int) -> tuple[Difference, ...]:
     return tuple(one for one in found if not re.match(rf"({own})(?!\w)", one.field))
 
 
-def variable_of(found: Difference) -> str:
-    """The variable that a difference is in."""
-    return re.split(r"[\[.]", found.field)[0]
-
-
 def change_texts(found: Difference) -> list[Text]:
     """The words after the name of a field that changed: one text, or one for each element."""
     if found.elements:

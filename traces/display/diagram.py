@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import Enum, auto
@@ -203,8 +204,7 @@ def sketch(
     """
     diagram = Diagram(trace, window.width, fails=fails)
     ended, last = failure(trace), len(trace.labels)
-    kinds = {record_name(one) for one in map(message_of, trace.labels) if one is not None}
-    sent = tuple(f"{name}(" for name in kinds)
+    carried = _carried(trace)
 
     def notes(form: Form, number: int) -> list[Text]:
         found = [Text(move_text(move))] if (move := trace.move(number)) else []
@@ -212,6 +212,7 @@ def sketch(
         if ended is not None and number > last:
             return [*found, Text(ended[1], style=BAD)] if form is not Form.CLIPPED else found
         for one in changes_of(trace, number):
+            sent = carried.get(re.split(r"[\[.]", one.field)[0], ())
             is_mail = one.elements and all(x.startswith(sent) for x in one.left + one.right)
             if form is Form.FULL or not is_mail:
                 found += [Text(f"{one.field} ") + text for text in change_texts(one)]
@@ -244,6 +245,23 @@ def sketch(
             yield drawn(Form.CLIPPED, focus, gaps_of(trace, around, 1))
 
     return first_that_fits(forms(), window)
+
+
+def _carried(trace: Trace) -> dict[str, tuple[str, ...]]:
+    """For each variable, how the messages begin that it carries, such as "Vote(".
+
+    It holds such a message before its first delivery. One that only records messages does not.
+    """
+    first: dict[str, tuple[int, str]] = {}
+    for at, message in enumerate(map(message_of, trace.labels)):
+        if message is not None and record_name(message) not in first:
+            first[record_name(message)] = at, show(message)
+    return {
+        name: tuple(
+            f"{kind}(" for kind, (at, text) in first.items() if text in show(trace.named(at)[name])
+        )
+        for name in trace.variables
+    }
 
 
 def _state(
