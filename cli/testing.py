@@ -28,9 +28,8 @@ from .catalog.registry import find, from_class
 from .catalog.settings import assignments
 from .judging.specs import Case, judge
 from .running import conform, replay
-from .running.causes import cause_of
 from .running.check import run
-from .running.divergences import cause_lines, decisive, differs
+from .running.divergences import cause_in, decisive, differs
 from .running.engines import Limits
 from .running.instances import CORRECT
 from .running.results import CheckReport
@@ -107,9 +106,7 @@ def _parted(report: conform.ConformanceReport) -> Iterator[str]:
     group = decisive(result)
     if group is not None:
         yield from differs(report)
-        if report.instance is not None:
-            about = report.model, report.asked.against, report.instance
-            yield from cause_lines(cause_of(*about, group.trace, report.settings.flaws))
+        yield from cause_in(report, group)
         yield diagram_text(group.trace)
     yield from (f"not all was tried: {reason}" for reason in result.reasons)
     yield f"check again: {report.command}"

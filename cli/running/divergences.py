@@ -105,24 +105,34 @@ def _does(group: Group) -> str:
 
 def explanation(report: ConformanceReport, group: Group) -> Iterator[str]:
     """The values that differ, the claims that they break, and the line of code to look at."""
-    first = group.first
-    told = "" if first.reason in summary(report) else first.reason
-    yield from difference_lines(told, first.differences)
+    yield from _values(group, summary(report), brief=not is_verbose())
+    with suppress(KeyboardInterrupt):  # The code runs again, but the verdict is known.
+        yield from cause_in(report, group)
+
+
+def cause_in(report: ConformanceReport, group: Group) -> Iterator[str]:
+    """Run the code up to a divergence again, and name the broken claims and the line."""
     # A step that did not end would be waited for once more, and has no line to blame.
-    if report.instance is not None and first.outcome is not Outcome.INCONCLUSIVE:
+    if report.instance is not None and group.first.outcome is not Outcome.INCONCLUSIVE:
         about = report.model, report.asked.against, report.instance
-        with suppress(KeyboardInterrupt):  # The code runs again, but the verdict is known.
-            yield from cause_lines(cause_of(*about, group.trace, report.settings.flaws))
+        yield from cause_lines(cause_of(*about, group.trace, report.settings.flaws))
 
 
-def difference_lines(reason: str, found: Sequence[Difference]) -> Iterator[str]:
+def _values(group: Group, said: str, *, brief: bool = False) -> Iterator[str]:
+    """The differences of a divergence, with its reason unless that has been `said`."""
+    first = group.first
+    reason = "" if first.reason in said else first.reason
+    return difference_lines(reason, first.differences, brief=brief)
+
+
+def difference_lines(reason: str, found: Sequence[Difference], *, brief: bool) -> Iterator[str]:
     """The fields in which the code differs, and a reason if it says more than they do."""
     if reason and not (found and reason.startswith(STATES_DIFFER)):
         yield reason
     yield from contrast(found, "the spec", "the code")
     if reason.startswith(STATES_DIFFER) and STILL_RUNNING in reason:
         running = reason[reason.index(STILL_RUNNING) :].removeprefix("; ")
-        yield running if is_verbose() else "some work was still running, which -v names"
+        yield "some work was still running, which -v names" if brief else running
 
 
 def cause_lines(cause: Cause) -> Iterator[str]:
@@ -140,8 +150,7 @@ def differs(report: ConformanceReport) -> Iterator[str]:
     if first is None:
         return
     yield summary(report)
-    told = "" if first.first.reason in summary(report) else first.first.reason
-    yield from difference_lines(told, first.first.differences)
+    yield from _values(first, summary(report))
     yield from filter(None, () if first.race is None else first.race.course())
     others = (one for one in report.result.groups if one is not first)
     yield from dict.fromkeys(f"it also {_does(one)}" for one in others)
@@ -276,11 +285,10 @@ def _times(number: int) -> str:
 def _group(report: ConformanceReport, number: int) -> Iterator[Line]:
     """A kind of divergence: the first with its full trace, the others with a list of steps."""
     group = report.result.groups[number]
-    first, trace = group.first, group.trace
+    trace = group.trace
     told = f"\n{report.asked.against} {_does(group)}"
     yield Text.assemble((told, "bold red"), f"; {_times(group.count)} in this way")
-    reason = "" if first.reason in told else first.reason
-    yield from (f"  {line}" for line in difference_lines(reason, first.differences))
+    yield from (f"  {line}" for line in _values(group, told))
     if group.race is not None:
         yield from ("", *group.race.course(window().width))
     if number == 0:

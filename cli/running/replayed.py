@@ -106,7 +106,8 @@ def _one(replayed: Replayed) -> Iterator[Line]:
     is_told = reading is None or result.reason in reading.text or result.reason == ALL_AGREE
     reason = "" if is_told else result.reason
     if result.on == IMPLEMENTATION:
-        details = [*difference_lines(reason, result.differences), *_cause(replayed)]
+        details = [*difference_lines(reason, result.differences, brief=not is_verbose())]
+        details += _cause(replayed)
     else:
         details = [*contrast(result.differences, "the trace", "the spec")]
     details += result.why_not.lines() if result.why_not else ()
