@@ -352,7 +352,7 @@ def find(text: str, folder: Path = Path()) -> Model:
         return from_manifest(known)
     if own is not None:
         return dataclasses.replace(from_manifest(own), name=text)
-    hint = "`quorate list` shows all; a spec of your own is `file.py` or `package.module:Class`"
+    hint = "a spec of your own: `path/to/file.py` or `package.module:Class`"
     error = unknown("model", text, [*project.manifests, *manifests()], hint)
     raise UsageError("\n".join([*project.problems, str(error)]))  # one of them may be its manifest
 

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import difflib
+import textwrap
 from collections.abc import Iterable, Sequence
 
 from ...language.base.failures import UsageError
 
-_LISTED = 12  # names that are allowed
+_WIDTH = 80  # columns
 _NAMED = 4  # models named in a hint
 
 
@@ -24,9 +25,10 @@ def unknown(what: str, given: str, allowed: Iterable[str], hint: str = "") -> Us
     lines = [f"unknown {what} {given!r}"]
     if close:
         lines.append(f"  did you mean {' or '.join(repr(name) for name in close)}?")
-    if len(ordered) > _LISTED + 1:
-        ordered[_LISTED:] = [f"and {len(ordered) - _LISTED} more"]
-    lines.append(f"  allowed: {', '.join(ordered)}" if ordered else f"  there is no {what}")
+    listed = f"  allowed: {', '.join(ordered)}" if ordered else f"  there is no {what}"
+    lines += textwrap.wrap(
+        listed, _WIDTH, subsequent_indent="    ", break_long_words=False, break_on_hyphens=False
+    )
     if hint:
         lines.append(f"  {hint}")
     return UsageError("\n".join(lines))
