@@ -23,7 +23,7 @@ $(STAMP): pyproject.toml constraints.txt
 	@sh .ci/make-venv "$(VENV)" "$(PYTHON)"
 
 demo: install
-	@$(BIN)/python -m quorate.cli.tools.demo out/demo
+	@$(BIN)/python -m quorate.tools.demo out/demo
 
 # With --jobs=2, as in CI, the tests use the core that mypy leaves idle.
 test: lint types pytest
@@ -64,10 +64,10 @@ lint: install
 types: install
 	$(BIN)/mypy -p quorate
 
-# After a change of checkers/explorer/kernels/, control.py or histories/kernel.py: their bitcode.
+# After a change of checkers/specs/explorer/kernels/, control.py or histories/kernel.py: their bitcode.
 kernels: install
-	$(BIN)/python -c "from quorate.checkers.explorer.jit.bitcode import renew; renew()"
-	$(BIN)/python -c "from quorate.checkers.histories.native import renew; renew()"
+	$(BIN)/python -c "from quorate.checkers.specs.explorer.jit.bitcode import renew; renew()"
+	$(BIN)/python -c "from quorate.checkers.code.histories.native import renew; renew()"
 
 # The pages of `quorate report` and `quorate explore` in Chromium.
 browser-test: browser

@@ -79,7 +79,8 @@ class _Package(ModuleType):
             super().__setattr__(name, value)
 
 
-def _add_old_names(module: ModuleType) -> None:
+def add_old_names(module: ModuleType) -> None:
+    """Give a module the names that it had. A top folder, which loads before us, calls this."""
     own, folders = vars(module).get("__getattr__"), vars(module).get("__path__", [])
     renamed = NAMES.get(module.__name__, {})
 
@@ -131,7 +132,7 @@ class _Changed(SourceFileLoader):
 
     def exec_module(self, module: ModuleType) -> None:
         super().exec_module(module)
-        _add_old_names(module)
+        add_old_names(module)
         if any(module.__name__ in row for row in _CLAIMS):
             _add_old_claims(module.__name__)
 
@@ -146,13 +147,9 @@ class _Gone:
         old, new = module.__name__, current(module.__name__)
         if old == new:
             module.__file__ = None
-            _add_old_names(module)
-            return
-        sys.modules[old] = importlib.import_module(new)
-        # Imported anew under its old name, a submodule would replace a function of the package.
-        for name in [name for name in sys.modules if name.startswith(f"{new}.")]:
-            if current(alias := old + name.removeprefix(new)) == name:
-                sys.modules.setdefault(alias, sys.modules[name])
+            add_old_names(module)
+        else:
+            sys.modules[old] = importlib.import_module(new)
 
     def get_code(self, name: str) -> CodeType:
         """Serve `python -m` with an old name."""
@@ -165,7 +162,7 @@ class _Finder:
     def find_spec(
         self, name: str, path: Sequence[str] | None, target: ModuleType | None = None
     ) -> ModuleSpec | None:
-        if not name.startswith("quorate."):
+        if not name.startswith("quorate.") or name.count(".") == 1:
             return None
         loader: Any = _Gone()  # Importing its base class would take several milliseconds.
         if current(name) != name:
@@ -174,8 +171,7 @@ class _Finder:
             return None
         found = PathFinder.find_spec(name, path)
         if found is None or found.origin is None:
-            gone = name.count(".") > 1  # an editable install finds the top folders its own way
-            return ModuleSpec(name, loader, is_package=name in _PARENTS) if gone else None
+            return ModuleSpec(name, loader, is_package=name in _PARENTS)
         if name in _CHANGED and isinstance(found.loader, SourceFileLoader):
             found.loader = _Changed(name, found.origin)
         return found

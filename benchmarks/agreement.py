@@ -16,10 +16,10 @@ import sys
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from ..checkers.errors import InternalDisagreement, UsageError
-from ..checkers.explorer import explore
+from ..checkers.errors import InternalDisagreement
 from ..checkers.result import CheckResult, PropertyVerdict, Verdict
-from ..checkers.symbolic.bmc import search
+from ..checkers.specs.explorer import explore
+from ..checkers.specs.symbolic.bmc import search
 from ..cli.catalog.manifest import InstanceEntry
 from ..cli.catalog.registry import Model, from_manifest, manifests
 from ..cli.catalog.settings import settle
@@ -27,6 +27,7 @@ from ..cli.running.instances import build
 from ..cli.terminal.status import Status, outcome, quit_with
 from ..language import Instance
 from ..language.tla.module import Checked, write_module
+from ..support.errors import UsageError
 from . import tlc
 
 

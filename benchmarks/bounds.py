@@ -6,7 +6,7 @@ import sys
 import time
 from typing import Annotated
 
-from quorate.checkers.explorer import explore
+from quorate.checkers.specs.explorer import explore
 from quorate.language import (
     Map,
     Node,

@@ -13,10 +13,10 @@ import argparse
 import time
 from collections.abc import Sequence
 
-from ..checkers.conformance import Agreement, conform
-from ..checkers.conformance.moves import single
-from ..checkers.conformance.planning import Tree, least, plan
-from ..checkers.explorer.queries.graph import graph_of
+from ..checkers.code.conformance import Agreement, conform
+from ..checkers.code.conformance.moves import single
+from ..checkers.code.conformance.planning import Tree, least, plan
+from ..checkers.specs.explorer.queries.graph import graph_of
 from ..cli.catalog.registry import find
 from ..cli.running.instances import build
 

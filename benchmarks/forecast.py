@@ -15,8 +15,8 @@ from collections.abc import Iterator, Sequence
 from itertools import accumulate, pairwise
 from statistics import fmean
 
-from ..checkers.explorer import explore
-from ..checkers.explorer.forecast import total_states
+from ..checkers.specs.explorer import explore
+from ..checkers.specs.explorer.forecast import total_states
 from ..cli.catalog.registry import find, manifests
 from ..cli.catalog.settings import settle
 from ..cli.running.instances import build

@@ -14,8 +14,8 @@ from collections.abc import Iterator, Sequence
 from concurrent.futures import ProcessPoolExecutor
 from typing import NamedTuple
 
-from ..checkers.explorer import explore
 from ..checkers.result import Verdict
+from ..checkers.specs.explorer import explore
 from ..cli.catalog.registry import find
 from ..cli.catalog.settings import Settings, settle
 from ..cli.running.instances import build

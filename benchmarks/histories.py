@@ -16,12 +16,12 @@ from pathlib import Path
 from random import Random
 from typing import Any
 
-from ..checkers.histories import check_history, native
-from ..checkers.histories.history import History
-from ..checkers.histories.limits import Budget
-from ..checkers.histories.reading import read_history
-from ..checkers.memory import peak_memory, without_collector
-from ..tests.checkers.histories import generated
+from ..checkers.code.histories import check_history, native
+from ..checkers.code.histories.history import History
+from ..checkers.code.histories.limits import Budget
+from ..checkers.code.histories.reading import read_history
+from ..support.memory import peak_memory, without_collector
+from ..tests.checkers.code.histories import generated
 
 _PUTS, _APPENDS = ("get", "put"), ("get", "put", "append")
 CASES: dict[str, tuple[str, int, int, dict[str, Any]]] = {

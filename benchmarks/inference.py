@@ -11,8 +11,8 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from ..checkers.result import Verdict
-from ..checkers.symbolic.infer.clauses import Template
-from ..checkers.symbolic.infer.engine import Inference, infer
+from ..checkers.specs.symbolic.infer.clauses import Template
+from ..checkers.specs.symbolic.infer.engine import Inference, infer
 from ..cli.catalog.registry import find
 from ..cli.running.instances import build
 from ..language.instance import Instance

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from ..checkers.explorer import explore
-from ..checkers.explorer.compiled import chosen
-from ..checkers.explorer.jit.kernel_code import FasterKernels
-from ..checkers.explorer.jit.native import compile_instance
 from ..checkers.result import CheckResult, Verdict
+from ..checkers.specs.explorer import explore
+from ..checkers.specs.explorer.compiled import chosen
+from ..checkers.specs.explorer.jit.kernel_code import FasterKernels
+from ..checkers.specs.explorer.jit.native import compile_instance
 from ..language import Instance
 
 

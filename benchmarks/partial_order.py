@@ -13,10 +13,10 @@ from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 
-from quorate.checkers.explorer import explore
-from quorate.checkers.explorer.compiled import chosen
-from quorate.checkers.explorer.stubborn.search import PRESERVED
 from quorate.checkers.result import CheckResult
+from quorate.checkers.specs.explorer import explore
+from quorate.checkers.specs.explorer.compiled import chosen
+from quorate.checkers.specs.explorer.stubborn.search import PRESERVED
 from quorate.cli.catalog import registry
 from quorate.cli.catalog.settings import settle
 from quorate.cli.running.instances import build

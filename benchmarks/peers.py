@@ -22,7 +22,7 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
-from ..checkers.explorer import explore
+from ..checkers.specs.explorer import explore
 from ..cli.catalog.registry import find
 from ..cli.catalog.settings import assignments, settle
 from ..cli.commands.export import module_of

@@ -12,8 +12,8 @@ import tempfile
 import time
 from pathlib import Path
 
-from ..checkers.explorer.jit.cache import cache_directory
-from ..checkers.explorer.jit.kernel_code import load_kernels
+from ..checkers.specs.explorer.jit.cache import cache_directory
+from ..checkers.specs.explorer.jit.kernel_code import load_kernels
 from ..cli.catalog.registry import manifests
 from ..cli.judging.parallel import judge_all
 from ..cli.judging.specs import Case, cases_of

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from quorate.benchmarks.measure import prepare
-from quorate.checkers.explorer import explore
-from quorate.checkers.opinion import verdict
-from quorate.checkers.opinion.second import Asking
 from quorate.checkers.result import CheckResult
+from quorate.checkers.specs.explorer import explore
+from quorate.checkers.specs.opinion import verdict
+from quorate.checkers.specs.opinion.second import Asking
 from quorate.cli.catalog.registry import find
 from quorate.cli.running.instances import build, under_python
 

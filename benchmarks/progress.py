@@ -14,12 +14,12 @@ from collections.abc import Iterator, Sequence
 from contextlib import closing
 from typing import Annotated
 
-from ..checkers.explorer.bfs.search import Goals, Reason, Search
-from ..checkers.explorer.compiled import Compiled
-from ..checkers.explorer.cycles.verdicts import answers
-from ..checkers.explorer.evidence import Witness
-from ..checkers.explorer.jit.codegen import FAST
-from ..checkers.explorer.jit.kernel_code import kernels_of
+from ..checkers.specs.explorer.bfs.search import Goals, Reason, Search
+from ..checkers.specs.explorer.compiled import Compiled
+from ..checkers.specs.explorer.cycles.verdicts import answers
+from ..checkers.specs.explorer.evidence import Witness
+from ..checkers.specs.explorer.jit.codegen import FAST
+from ..checkers.specs.explorer.jit.kernel_code import kernels_of
 from ..cli.catalog.registry import from_manifest, manifests
 from ..cli.running.instances import build
 from ..invariants.zab import quorum_delivers_all

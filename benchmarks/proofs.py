@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ..checkers.result import CheckResult, Verdict
-from ..checkers.symbolic.prove.engine import prove
+from ..checkers.specs.symbolic.prove.engine import prove
 from ..cli.catalog.registry import Model, from_manifest, manifests
 from ..cli.running.instances import build
 from ..language.instance import Instance

@@ -14,11 +14,11 @@ import argparse
 from collections.abc import Sequence
 from statistics import median
 
-from ..checkers.stateful import coverage
-from ..checkers.stateful.search import Budget, search
+from ..checkers.specs.stateful import coverage
+from ..checkers.specs.stateful.search import Budget, search
 from ..cli.catalog.manifest import InstanceEntry
 from ..cli.catalog.registry import Model, find
-from ..language.base.failures import UsageError
+from ..support.errors import UsageError
 from .agreement import instance_of
 
 MODELS = ("raft", "lock-service", "two-phase-commit-system", "paxos-system")

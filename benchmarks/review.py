@@ -14,7 +14,7 @@ from collections import Counter
 from collections.abc import Sequence
 from pathlib import Path
 
-from ..checkers.review.result import Kind, Worth
+from ..checkers.specs.review.result import Kind, Worth
 from ..cli.catalog.registry import manifests
 
 

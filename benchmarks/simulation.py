@@ -22,15 +22,15 @@ from collections.abc import Sequence
 from contextlib import closing
 from dataclasses import dataclass, replace
 
-from ..checkers.processes import Pool
-from ..checkers.simulation import Judge
+from ..checkers.code.simulation import Judge
 from ..cli.catalog.registry import find
 from ..cli.catalog.settings import settle
 from ..cli.running.instances import build
 from ..cli.running.seeds import in_processes
-from ..implementations.simulation import NO_FAULTS, Faults, simulate
+from ..harness.adapter import Adapter
+from ..harness.simulation import NO_FAULTS, Faults, simulate
 from ..language.instance import Instance
-from ..traces.adapter import Adapter
+from ..support.processes import Pool
 
 CLUSTERS: Sequence[tuple[str, str, dict[str, int], int]] = (
     ("raft", "raft", {"servers": 5, "values": 2, "batch": 15}, 1000),

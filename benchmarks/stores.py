@@ -12,8 +12,8 @@ import argparse
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 
-from ..checkers.explorer import explore
 from ..checkers.result import CheckResult
+from ..checkers.specs.explorer import explore
 from ..cli.catalog.registry import find
 from ..cli.running.instances import build
 from ..language.ir.nodes import PropertyKind

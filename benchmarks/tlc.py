@@ -20,15 +20,15 @@ from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
 
-from ..checkers.explorer import explore
 from ..checkers.result import Verdict
+from ..checkers.specs.explorer import explore
 from ..cli.catalog.registry import Model, find, manifests
 from ..cli.catalog.settings import Settings, settle
 from ..cli.commands.export import module_of
 from ..cli.running.instances import build
-from ..language.base.failures import UsageError
 from ..language.ir.nodes import PropertyKind
 from ..language.tla.module import Module
+from ..support.errors import UsageError
 
 HOW = "TLC is not here: set QUORATE_TLC to tla2tools.jar, or have a command `tlc`"
 

@@ -17,7 +17,7 @@ import sys
 from collections.abc import Sequence
 from statistics import median
 
-from ..checkers.explorer import explore
+from ..checkers.specs.explorer import explore
 from ..language import instantiate
 from ..models.atomic_commit.two_phase import TwoPhaseCommit
 from .measure import Known, explored, prepare

@@ -14,7 +14,7 @@ import time
 from collections import Counter
 from collections.abc import Sequence
 
-from ..checkers.validation import Order, Verdict, read_log, validate
+from ..checkers.code.validation import Order, Verdict, read_log, validate
 from ..cli.catalog.registry import find
 from ..cli.running.instances import build
 from ..tests.implementations.raft.logged import event_log

@@ -1,3 +1,3 @@
-"""Engines: each from an instance, properties and a budget to a verdict."""
+"""The engines: those in `specs/` judge a spec, and those in `code/` judge an implementation."""
 
 from .. import moved  # noqa: F401 - keeps old import paths working

@@ -1,11 +1,8 @@
-"""Errors of the checkers, in three families: misuse, a bad spec, our bug."""
+"""Errors of the checkers: a bad spec, or our bug."""
 
 from __future__ import annotations
 
 from ..language.base.diagnostics import SpecErrors
-from ..language.base.failures import UsageError
-
-__all__ = ["AsymmetricSpec", "InternalDisagreement", "SpecProblem", "UsageError"]
 
 
 class SpecProblem(Exception):

@@ -7,8 +7,8 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import Self
 
-from ..language.base.plurals import counted
 from ..language.declare.processes import ALL_ENDED
+from ..support.plurals import counted
 from ..traces.trace import Trace
 
 

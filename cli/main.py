@@ -28,7 +28,7 @@ def main() -> None:
     gc.set_threshold(20_000)  # imports and translation make many objects, but few cycles
     limited = True
     try:
-        from ..checkers.memory import free_addresses
+        from ..support.memory import free_addresses
 
         limited = free_addresses() is not None
         with _native_code(limited=limited):

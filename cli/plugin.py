@@ -14,8 +14,8 @@ from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar
 import pytest
 
 if TYPE_CHECKING:
-    from ..checkers.conformance import Conformance
-    from ..checkers.histories import Judgement, Recorder
+    from ..checkers.code.conformance import Conformance
+    from ..checkers.code.histories import Judgement, Recorder
     from ..checkers.result import CheckResult
     from ..language.spec import Spec
     from ..reports.judged import Judged
@@ -75,7 +75,7 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     """Generate a test for each instance selected by a marker."""
     if _CASE not in metafunc.fixturenames:
         return
-    from ..language.base.failures import UsageError
+    from ..support.errors import UsageError
 
     cases: list[Case] = []
     marks = list(metafunc.definition.iter_markers(_MARKER))
@@ -194,7 +194,7 @@ def replay_corpus(request: pytest.FixtureRequest) -> Callable[..., int]:
 @pytest.fixture
 def history_recorder() -> Recorder:
     """A new `Recorder`, which wraps a client and records its history."""
-    from ..checkers.histories import Recorder
+    from ..checkers.code.histories import Recorder
 
     return Recorder()
 
@@ -234,9 +234,9 @@ def _failing_plainly(check: Callable[P, T]) -> Callable[P, T]:
     """Wrap a check so that it fails with its message and no traceback."""
     from ..checkers.errors import SpecProblem
     from ..language.base.diagnostics import SpecErrors
-    from ..language.base.escaping import plain
-    from ..language.base.failures import UsageError
     from ..language.ir.capacity import RoomLimitError
+    from ..support.errors import UsageError
+    from ..support.escaping import plain
     from .testing import NotAsExpected
 
     def run(*args: P.args, **kwargs: P.kwargs) -> T:

@@ -11,16 +11,16 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from ..checkers.conformance import Conformance
-from ..checkers.growth import keeps_growing
+from ..checkers.code.conformance import Conformance
 from ..checkers.result import CheckResult, Verdict, Violation
-from ..language.base.failures import UsageError
+from ..checkers.specs.growth import keeps_growing
+from ..harness.judgement import Mark
+from ..harness.replaying.coverage import unshown_lines
 from ..language.spec import Spec
 from ..reports.findings import findings
 from ..reports.judged import Judged
+from ..support.errors import UsageError
 from ..traces.display.render import diagram_text
-from ..traces.judgement import Mark
-from ..traces.replaying.coverage import unshown_lines
 from ..traces.trace import Setting
 from .catalog.layers import counterpart, select
 from .catalog.named_code import replay_command
@@ -36,7 +36,7 @@ from .running.results import CheckReport
 from .terminal.status import Status
 
 if TYPE_CHECKING:
-    from ..checkers.histories import Judgement
+    from ..checkers.code.histories import Judgement
 
 
 class NotAsExpected(AssertionError):
@@ -188,8 +188,8 @@ def interleaved(
 
     Raises NotAsExpected if it fails or cannot be scheduled, and saves a failure in the folder.
     """
-    from ..checkers.interleaving import interleave
-    from ..checkers.interleaving.result import INTERRUPTED, Saved
+    from ..checkers.code.interleaving import interleave
+    from ..checkers.code.interleaving.result import INTERRUPTED, Saved
 
     allowed = "time_limit", "schedules", "seed", "faults", "max_delay", "workers"
     if unnamed or options.keys() - allowed:
@@ -226,8 +226,8 @@ def interleaved(
 
 def linearized(history: Any, model: Any, folder: Path, options: Mapping[str, Any]) -> Judgement:
     """Check a history. Raises NotAsExpected unless it holds, and leaves a page in the folder."""
-    from ..checkers.histories import Recorder, check_history
-    from ..checkers.histories.models import MODELS
+    from ..checkers.code.histories import Recorder, check_history
+    from ..checkers.code.histories.models import MODELS
     from ..reports.histories import drawing, render
     from .catalog.history_models import spec_model
 

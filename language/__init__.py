@@ -3,8 +3,8 @@
 from typing import TYPE_CHECKING
 
 from .. import moved  # noqa: F401 - keeps old import paths working
+from ..support.errors import UsageError
 from .base.diagnostics import SpecErrors
-from .base.failures import UsageError
 from .declare.declarations import (
     action,
     always_possible,

@@ -7,9 +7,9 @@ from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
+from ..support.escaping import plain
+from ..support.files import from_here
 from .base.diagnostics import Code, Diagnostic, Diagnostics, SpecErrors
-from .base.escaping import plain
-from .base.files import from_here
 from .base.kinds import Span
 from .compiler.declarations.methods import check_methods
 from .declare.declarations import property_mark

@@ -7,8 +7,8 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any
 
+from ..support.errors import UsageError
 from .base.diagnostics import Code, Diagnostics, SpecErrors
-from .base.failures import UsageError
 from .base.stack import on_large_stack
 from .compiler.translation import build_ir
 from .declare.assumptions import Assumption

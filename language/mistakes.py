@@ -19,8 +19,8 @@ from itertools import combinations
 from pathlib import Path
 from typing import Any
 
+from ..support.files import lines_of
 from .base.diagnostics import Code, Diagnostic, SpecErrors, read_source, syntax_tree
-from .base.files import lines_of
 from .base.kinds import Span
 from .declare.declarations import mark_of
 from .declare.flaws import with_flaws

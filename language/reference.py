@@ -12,7 +12,7 @@ from dataclasses import replace
 from functools import cached_property, partial
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from .base.failures import UsageError
+from ..support.errors import UsageError
 from .base.kinds import Kind, TrapKind
 from .declare.members import DeclarationError, DeclarationErrors
 from .evaluation.evaluator import Evaluator

@@ -14,8 +14,8 @@ from enum import Enum
 from functools import lru_cache
 from typing import Any
 
+from ..support.errors import UsageError
 from .base.diagnostics import read_source, syntax_tree
-from .base.failures import UsageError
 from .declare.computed import deferred, names_read
 from .declare.declarations import parameter
 from .declare.flaws import GENERATED, with_flaws

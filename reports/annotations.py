@@ -8,7 +8,7 @@ import secrets
 from collections.abc import Iterable, Iterator
 from typing import IO
 
-from ..language.base.escaping import plain
+from ..support.escaping import plain
 from .findings import ReportedFinding, findings
 from .judged import Judged
 from .repository import from_root, shown

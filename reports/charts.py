@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from markupsafe import Markup, escape
 
-from ..language.base.plurals import counted
+from ..support.plurals import counted
 
 WIDTH = 430
 _HEIGHT, _BASE, _TOP = 150, 130, 16

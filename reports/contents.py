@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
 
-from ..checkers.review.result import Review
+from ..checkers.specs.review.result import Review
 from .counterexample import Counterexample
 from .implementations import Implementation
 from .judged import Claim, Judged, Standing

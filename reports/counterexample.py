@@ -5,20 +5,20 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
+from ..harness.judgement import Reading
+from ..harness.replay import IMPLEMENTATION, PARTED, ReplayResult
 from ..language.ir.nodes import SpecIR
 from ..language.semantics import Semantics
 from ..language.values.core import FrozenBag, Node, Value
 from ..language.values.frozen_dicts import OrderedItems
 from ..language.values.labels import Label
 from ..language.values.universe import Universe
-from ..traces.adapter import Named
 from ..traces.claims.properties import Truth, truths
+from ..traces.differences import Difference
 from ..traces.display.events import SYSTEM, Event, events_of, lanes, message_text, sent_in
 from ..traces.display.glossary import ANY_STEP
 from ..traces.formatting import move_text, show, sorted_values, step_text
-from ..traces.judgement import Reading
-from ..traces.replay import IMPLEMENTATION, PARTED, ReplayResult
-from ..traces.replaying.compare import Difference
+from ..traces.partial_states import Named
 from ..traces.trace import Outcome, Trace
 
 TRUE, FALSE, NONE = "+", "-", "."

@@ -8,13 +8,13 @@ from collections.abc import Callable
 from typing import NamedTuple
 from urllib.parse import urlencode
 
-from ..checkers.walking.guards import forbidden
-from ..checkers.walking.walker import Walker, Way
-from ..language.base.files import from_here
+from ..checkers.specs.walking.guards import forbidden
+from ..checkers.specs.walking.walker import Walker, Way
 from ..language.declare.processes import ALL_ENDED
 from ..language.values.labels import Trap
+from ..support.files import from_here
+from ..traces.differences import Difference
 from ..traces.formatting import show_briefly
-from ..traces.replaying.compare import Difference
 from ..traces.trace import Trace
 from .contents import Glossary
 from .counterexample import changes_of, counterexample

@@ -6,8 +6,8 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from ..checkers.growth import keeps_growing
-from ..language.base.plurals import counted
+from ..checkers.specs.growth import keeps_growing
+from ..support.plurals import counted
 from ..traces.itf.document import Document, read_document
 from ..traces.itf.untyped import as_trace
 from ..traces.trace import Trace, TraceError

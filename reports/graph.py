@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from itertools import groupby, islice, pairwise, takewhile
 
-from ..checkers.walking.walker import Walker, Way
+from ..checkers.specs.walking.walker import Walker, Way
 from ..language.values.core import State
 
 WIDTH = 720

@@ -8,10 +8,10 @@ from heapq import heappop, heappush
 from pathlib import Path
 from typing import Any
 
-from ..checkers.histories import Judgement
-from ..checkers.histories.history import NEVER, Operation
-from ..checkers.histories.values import named
-from ..language.base.escaping import plain
+from ..checkers.code.histories import Judgement
+from ..checkers.code.histories.history import NEVER, Operation
+from ..checkers.code.histories.values import named
+from ..support.escaping import plain
 
 MOST_OPERATIONS = 200_000
 """Operations on a page. Of a longer history, those around the end of its right prefix are drawn."""

@@ -13,8 +13,8 @@ from types import SimpleNamespace
 from jinja2 import Environment, FileSystemLoader, StrictUndefined, Template
 from markupsafe import Markup
 
-from ..language.base.plurals import counted
-from ..traces.replaying.compare import Difference
+from ..support.plurals import counted
+from ..traces.differences import Difference
 from .charts import Chart, by_depth, by_size
 from .contents import Case, Contents, Protocol, states
 from .counterexample import FALSE, Counterexample, Step

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from ..traces.judgement import Mark
+from ..harness.judgement import Mark
 from .judged import Judged, Standing
 
 DIFFERENT = ("diverged", "differs")

@@ -9,8 +9,8 @@ from pathlib import Path
 from typing import Any
 
 from ..checkers.result import EVERY_STATE, premises
+from ..harness.judgement import Reading
 from ..traces.itf.document import Document
-from ..traces.judgement import Reading
 
 
 class Standing(Enum):

@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from ..checkers.lines import Lines
-from ..language.base.files import lines_of, read_python
+from ..checkers.specs.lines import Lines
+from ..support.files import lines_of, read_python
 
 RAN, NEVER, EITHER, JUDGED, OFF = "ran", "never", "either", "judged", "off"
 """Line marks: executed; never executed; a branch that is not counted separately; used only by

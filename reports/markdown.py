@@ -6,8 +6,8 @@ import re
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
-from ..language.base.escaping import plain
-from ..language.base.plurals import counted
+from ..support.escaping import plain
+from ..support.plurals import counted
 from ..traces.display.mermaid import mermaid
 from .findings import ReportedFinding, findings
 from .implementations import implementations, instances

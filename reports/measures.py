@@ -7,9 +7,9 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from decimal import Decimal
 
-from ..checkers.measure.dependencies import Whole
-from ..checkers.measure.figures import CONFIDENCE, Cause, Figure, Measured
-from ..checkers.measure.units import YEAR, duration_text
+from ..checkers.specs.measure.dependencies import Whole
+from ..checkers.specs.measure.figures import CONFIDENCE, Cause, Figure, Measured
+from ..checkers.specs.measure.units import YEAR, duration_text
 from .charts import Chart, curve
 
 _DIGITS = 7

@@ -6,10 +6,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from ..checkers.review.result import Kind
-from ..language.base.plurals import counted
-from ..traces.judgement import Mark
-from ..traces.replaying.compare import Difference
+from ..checkers.specs.review.result import Kind
+from ..harness.judgement import Mark
+from ..support.plurals import counted
+from ..traces.differences import Difference
 from ..traces.trace import Outcome
 from .contents import Case, Protocol
 from .counterexample import Counterexample

@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
-from ..language.version import VERSION
+from ..support.version import VERSION
 from ..traces.display.events import events_of, lanes
 from ..traces.formatting import show
 from ..traces.trace import Trace

@@ -7,10 +7,10 @@ from array import array
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ..checkers.histories import Judgement
-from ..checkers.histories.history import History
+from ..checkers.code.histories import Judgement
+from ..checkers.code.histories.history import History
 from ..checkers.result import Verdict
-from ..language.base.escaping import plain
+from ..support.escaping import plain
 from .histories import drawing, render
 
 

@@ -12,13 +12,14 @@ import networkx
 import pytest
 
 from quorate.cli.catalog import registry
+from quorate.cli.catalog.built_in import CODE_PACKAGES
 from quorate.tests.meta.repository import imports_of, module_name, python_files
 
 ROOT = Path(__file__).parents[1]
 OUT_OF_TIME = "affected, but not started in time: run `make test`, or give more SECONDS"
 FAR = 9
 ANY_MODEL = object()  # stands for the tests that loop over all manifests
-PROTOCOLS = [ROOT / "models", ROOT / "implementations", ROOT / "traces/corpus"]
+PROTOCOLS = [ROOT / "models", *(ROOT / one for one in CODE_PACKAGES), ROOT / "traces/corpus"]
 
 
 def changed_since(reference):
@@ -56,7 +57,9 @@ def influences(changed=()):
             f"{room}.{one}" for one in (manifest.spec, manifest.flawed, *manifest.invariants)
         ]
         targets += [f"invariants.{one}" for one in manifest.invariants]
-        targets += [f"implementations.{one.adapter}" for one in manifest.implementations]
+        targets += [
+            f"{top}.{one.adapter}" for top in CODE_PACKAGES for one in manifest.implementations
+        ]
         spec, flawed, *rest = (files.get(f"quorate.{one.partition(':')[0]}") for one in targets)
         traces = (ROOT / "traces" / "corpus" / name).glob("*")
         survivors = manifest.path.with_name("survivors.toml")

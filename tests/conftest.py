@@ -13,11 +13,11 @@ from hypothesis import settings
 
 from quorate.cli.catalog import packages
 from quorate.language import instantiate
-from quorate.language.base.failures import UsageError
 from quorate.language.base.stack import on_large_stack
 from quorate.language.reference import Reference
 from quorate.language.schema.shape import shape_of
 from quorate.language.spec import sizes
+from quorate.support.errors import UsageError
 from quorate.tests.depth import set_depth
 from quorate.tests.imports import forgetting
 

@@ -7,10 +7,10 @@ import random
 from dataclasses import replace
 from itertools import product
 
-from quorate.checkers.explorer.lowering.marks import keys_of
-from quorate.checkers.explorer.stubborn.places import MISSING, follow
-from quorate.checkers.explorer.stubborn.rules import LOST, POSTPONED, rules_of
-from quorate.checkers.explorer.stubborn.search import PRESERVED
+from quorate.checkers.specs.explorer.lowering.marks import keys_of
+from quorate.checkers.specs.explorer.stubborn.places import MISSING, follow
+from quorate.checkers.specs.explorer.stubborn.rules import LOST, POSTPONED, rules_of
+from quorate.checkers.specs.explorer.stubborn.search import PRESERVED
 from quorate.language.evaluation.evaluator import Evaluator
 from quorate.language.ir.bounds import lifted
 from quorate.language.ir.capacity import OutOfRoom

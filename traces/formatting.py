@@ -8,13 +8,13 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from enum import Enum
 
-from ..language.base.plurals import counted
 from ..language.declare.processes import Move, Place
 from ..language.values.core import FrozenBag, Node, Text, Value, order_key
 from ..language.values.enums import name_of
 from ..language.values.frozen_dicts import OrderedItems
 from ..language.values.labels import Label
 from ..language.values.tuples import Row, field_names, has_fields, is_row
+from ..support.plurals import counted
 
 FEW = 8
 """Elements of a collection that are shown one by one where it has to be brief."""

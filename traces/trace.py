@@ -12,10 +12,10 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import Any
 
-from ..language.base.failures import FileError
 from ..language.declare.processes import Move, ProcessTable, move_of
 from ..language.values.core import State
 from ..language.values.labels import Label, Trap
+from ..support.errors import FileError
 
 Setting = int | bool | str
 """The value of a parameter as it is stored: a node set by its size, an enumeration by member."""

@@ -6,7 +6,7 @@ import time
 from pathlib import Path
 from typing import NamedTuple
 
-from ...checkers.measure.figures import Measured
+from ...checkers.specs.measure.figures import Measured
 from ...cli.catalog.manifest import MeasureEntry
 from ...cli.catalog.registry import from_class
 from ...cli.catalog.settings import settle

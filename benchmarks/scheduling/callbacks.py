@@ -12,11 +12,11 @@ from collections.abc import Callable, Coroutine
 from typing import Any
 from unittest import mock
 
-from ...checkers.interleaving.running import run
-from ...checkers.interleaving.strategies import strategy
-from ...traces.scheduling.intercepting import intercepting
-from ...traces.scheduling.schedule import Schedule
-from ...traces.scheduling.scheduler import Chooser
+from ...checkers.code.interleaving.running import run
+from ...checkers.code.interleaving.strategies import strategy
+from ...harness.scheduling.intercepting import intercepting
+from ...harness.scheduling.schedule import Schedule
+from ...harness.scheduling.scheduler import Chooser
 
 CLIENTS, ROUNDS, RUNS = 4, 100, 20
 

@@ -24,9 +24,9 @@ import grpc
 import psutil
 import uvloop
 
-from ...implementations.etcd import cluster as etcd
-from ...implementations.runtime.cluster import LocalCluster
-from ...tests.implementations.runtime import nodes
+from ...integrations.etcd import cluster as etcd
+from ...runtime.node.cluster import LocalCluster
+from ...tests.runtime.node import nodes
 
 VALUE = b"v" * 100
 KEYS = 1000

@@ -20,9 +20,9 @@ from typing import Any
 
 from numba import cfunc, int64, njit, types, uint64
 
-from ...checkers.explorer.crew.memory import Region
-from ...checkers.explorer.kernels.hashing import mix, unmix
-from ...checkers.explorer.kernels.intrinsics import (
+from ...checkers.specs.explorer.crew.memory import Region
+from ...checkers.specs.explorer.kernels.hashing import mix, unmix
+from ...checkers.specs.explorer.kernels.intrinsics import (
     count_ones,
     high_product,
     load,

@@ -41,7 +41,7 @@ from .purity import (
     reads_outside,
 )
 
-_ENGINE = ("quorate.language", "quorate.traces")
+_ENGINE = ("quorate.harness", "quorate.language", "quorate.support", "quorate.traces")
 """Packages covered by the engine version. Their loaded state varies between processes."""
 _PLAIN = (bool, int, float, complex, str, bytes, type(None), type(Ellipsis))
 _DICTS = (dict, collections.OrderedDict, collections.defaultdict, collections.Counter)

@@ -22,7 +22,7 @@ from types import (
 )
 from typing import Any
 
-from ..catalog.loading import SUITE
+from ...support.installation import ROOT
 
 _PURE = (
     *("abc", "array", "bisect", "builtins", "cmath", "collections", "contextlib", "copy"),
@@ -57,7 +57,7 @@ def is_installed(module: ModuleType) -> bool:
 
 
 def _is_installed(file: str) -> bool:
-    inside = file.removeprefix(str(SUITE))  # which may be installed itself
+    inside = file.removeprefix(str(ROOT))  # which may be installed itself
     return any(f"{os.sep}{name}{os.sep}" in inside for name in ("site-packages", "dist-packages"))
 
 
@@ -107,7 +107,7 @@ def is_ours(module: ModuleType) -> bool:
 
 
 def _is_ours(file: str) -> bool:
-    return _below(file, str(SUITE)) and not _is_installed(file)
+    return _below(file, str(ROOT)) and not _is_installed(file)
 
 
 def _reads(code: CodeType, scope: Mapping[str, Any]) -> bool:

@@ -1,6 +1,6 @@
 """The verdict cache, keyed by the inputs of a check and the structure of the spec.
 
-An entry survives renaming and moving code (`checkers/explorer/queries/structure.py`), unless it
+An entry survives renaming and moving code (the explorer's `queries/structure.py`), unless it
 displays names or lines, as counterexamples, bound errors and symmetry notes do. Unexpected and
 inconclusive results are never cached.
 
@@ -21,11 +21,11 @@ from dataclasses import asdict, dataclass, fields, replace
 from pathlib import Path
 from typing import Any
 
-from ...checkers.explorer.jit.cache import cache_directory, read, write
-from ...checkers.explorer.queries.structure import Meaning
 from ...checkers.result import NOT_ASKED_FOR, CheckResult, PropertyVerdict, SecondOpinion, Verdict
-from ...language.base.files import write_whole
-from ..catalog.loading import SUITE
+from ...checkers.specs.explorer.jit.cache import cache_directory, read, write
+from ...checkers.specs.explorer.queries.structure import Meaning
+from ...support.files import write_whole
+from ...support.installation import ROOT, TOOL_PACKAGES
 from ..catalog.manifest import InstanceEntry
 from ..catalog.registry import Model
 from ..catalog.settings import Settings, full
@@ -35,12 +35,6 @@ from ..running.result_json import about, document, remembered
 from ..running.results import CheckReport, command_line
 from .digests import identity
 
-_SOURCES = (
-    *("language/**/*.py", "traces/**/*.py", "checkers/*.py", "checkers/explorer/**/*.py"),
-    *("checkers/conformance/*.py", "checkers/cpython/*.py", "checkers/opinion/*.py"),
-    "cli/**/*.py",
-)
-
 
 @functools.cache
 def engine_version() -> str:
@@ -48,7 +42,7 @@ def engine_version() -> str:
 
     Call this before the work starts, since the files may change meanwhile.
     """
-    files = [file for pattern in _SOURCES for file in sorted(SUITE.glob(pattern))]
+    files = [file for one in TOOL_PACKAGES for file in sorted((ROOT / one).rglob("*.py"))]
     digest = hashlib.sha256(f"{sys.version} {platform.machine()}".encode())
     for package in ("llvmlite", "numba"):
         digest.update(importlib.metadata.version(package).encode())

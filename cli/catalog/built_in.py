@@ -5,14 +5,16 @@ from __future__ import annotations
 from pathlib import Path
 
 from ...language.declare.flaws import MANIFEST
+from ...support.installation import ROOT
 
-SUITE = Path(__file__).resolve().parents[2]
-CORPUS = SUITE / "traces" / "corpus"
+CORPUS = ROOT / "traces" / "corpus"
+CODE_PACKAGES = ("implementations", "integrations")
+"""The folders below which built-in manifests name adapters and log maps."""
 
 
 def is_built_in(manifest: Path) -> bool:
     """Return True for a manifest that comes with Quorate."""
-    return manifest.resolve().is_relative_to(SUITE / "models")
+    return manifest.resolve().is_relative_to(ROOT / "models")
 
 
 def manifests_in(folder: Path, below: str = ".") -> list[Path]:
@@ -22,7 +24,7 @@ def manifests_in(folder: Path, below: str = ".") -> list[Path]:
 
 
 def adapter_of(model: str) -> str | None:
-    """Find the adapter of a model, as `module:name` below `quorate.implementations`.
+    """Find the adapter of a model, as `module:name` below one of `CODE_PACKAGES`.
 
     `raft/adapter.py` serves the model `raft`, and `raft/adapters/prevote.py` `raft-prevote`.
     """
@@ -30,6 +32,6 @@ def adapter_of(model: str) -> str | None:
     for length in range(len(words), 0, -1):
         core, layer = "_".join(words[:length]), "_".join(words[length:])
         module = f"{core}/adapters/{layer}" if layer else f"{core}/adapter"
-        if (SUITE / "implementations" / f"{module}.py").is_file():
+        if any((ROOT / one / f"{module}.py").is_file() for one in CODE_PACKAGES):
             return f"{module.replace('/', '.')}:adapter"
     return None

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from ...language.base.failures import UsageError
+from ...support.errors import UsageError
 from ..terminal.outputs import DEFAULT_TRACE_DIR
 from .built_in import manifests_in
 from .loading import PROJECT

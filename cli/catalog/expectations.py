@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from ...language.base.plurals import counted
+from ...support.plurals import counted
 from .manifest import InstanceEntry
 
 if TYPE_CHECKING:

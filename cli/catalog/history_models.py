@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ...checkers.histories.models import MODELS
-from ...checkers.histories.specs import SpecModel
-from ...language.base.failures import UsageError
+from ...checkers.code.histories.models import MODELS
+from ...checkers.code.histories.specs import SpecModel
+from ...support.errors import UsageError
 from ..terminal.suggest import unknown
 from .layers import select
 from .registry import find

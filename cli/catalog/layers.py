@@ -13,10 +13,10 @@ from dataclasses import replace
 from pathlib import Path
 
 from ...language.base.diagnostics import SpecErrors
-from ...language.base.failures import UsageError
 from ...language.declare.members import DeclarationErrors
 from ...language.schema.shape import shape_of
 from ...language.settable import with_parameters
+from ...support.errors import UsageError
 from ...traces.trace import Setting
 from ..terminal.status import say
 from .bounds import Bounds, bounds_of

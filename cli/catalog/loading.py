@@ -18,13 +18,13 @@ from types import ModuleType
 from typing import Any
 
 from ...language.base.diagnostics import Code, Diagnostic, SpecErrors
-from ...language.base.failures import UsageError
-from ...language.base.files import read_python
 from ...language.declare.computed import advice_at
 from ...language.ir.nodes import Span
+from ...support.errors import UsageError
+from ...support.files import read_python
+from ...support.installation import ROOT
 from ..terminal.outputs import stdout_is_ours
 from ..terminal.suggest import unknown
-from .built_in import SUITE as SUITE
 
 PROJECT = "pyproject.toml"
 
@@ -81,8 +81,8 @@ def _load_file(path: Path) -> ModuleType:
         raise UsageError(f"{path}: " + ("is not a file" if path.exists() else "does not exist"))
     _parse(path)
     full = path.resolve()
-    if full.is_relative_to(SUITE):
-        parts = full.relative_to(SUITE).with_suffix("").parts
+    if full.is_relative_to(ROOT):
+        parts = full.relative_to(ROOT).with_suffix("").parts
         return _import(".".join(["quorate", *parts]), str(path))
     # The file's neighbours are importable, and so are the packages it is in. At the end of the
     # search path: a neighbour called `queue.py` must not hide the standard library's.
@@ -105,7 +105,7 @@ def project_root(folder: Path) -> Path:
 def source_folders(folder: Path) -> list[str]:
     """The root and `src` of a folder's project. Quorate's own is imported as `quorate` only."""
     root = project_root(folder)
-    return [] if root == SUITE else [str(one) for one in (root, root / "src") if one.is_dir()]
+    return [] if root == ROOT else [str(one) for one in (root, root / "src") if one.is_dir()]
 
 
 _project_folders: list[str] = []
@@ -217,4 +217,4 @@ def _is_authors(file: str) -> bool:
     """False for a file of the spec language or of the standard library."""
     path = Path(file)
     standard = path.is_relative_to(Path(os.__file__).parent) and "site-packages" not in path.parts
-    return not (standard or path.resolve().is_relative_to(SUITE / "language"))
+    return not (standard or path.resolve().is_relative_to(ROOT / "language"))

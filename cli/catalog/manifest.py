@@ -15,10 +15,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from ...language.base.failures import FileError, UsageError
-from ...language.base.files import LARGEST_WRITTEN, read_text
-from ...language.base.toml import toml_table
 from ...language.declare.flaws import MANIFEST as MANIFEST
+from ...support.errors import FileError, UsageError
+from ...support.files import LARGEST_WRITTEN, read_text
+from ...support.toml import toml_table
 from ...traces.trace import Outcome, Setting
 from ..terminal.suggest import unknown
 from .built_in import adapter_of, is_built_in

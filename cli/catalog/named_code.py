@@ -11,8 +11,9 @@ from importlib.machinery import PathFinder
 from importlib.util import find_spec
 from pathlib import Path
 
+from ...support.installation import ROOT
 from ...traces.trace import TraceError
-from .loading import SUITE, is_file, project_root, source_folders
+from .loading import is_file, project_root, source_folders
 from .projects import project_of
 from .registry import Model, find, from_manifest, manifest_of, spec_place
 
@@ -32,7 +33,7 @@ class Named:
     @property
     def is_own(self) -> bool:
         """True if all of its code belongs to the current project or to Quorate."""
-        homes = (project_root(Path.cwd()), SUITE)
+        homes = (project_root(Path.cwd()), ROOT)
         full = [place.resolve() for place in self.places]
         return all(any(place.is_relative_to(home) for home in homes) for place in full)
 

@@ -10,8 +10,8 @@ import sys
 import tempfile
 from pathlib import Path
 
-from ...checkers import lifeline
-from ...language.base.failures import UsageError
+from ...support import lifeline
+from ...support.errors import UsageError
 
 _PIP = ("pip", "--disable-pip-version-check", "--no-input")
 _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._+!-]*")
@@ -22,7 +22,9 @@ def installed(package: str, version: str) -> Path:
 
     The folder appears atomically, so concurrent calls are safe. Raises UsageError if pip fails.
     """
-    from ...checkers.explorer.jit.cache import cache_directory  # its package is slow to import
+    from ...checkers.specs.explorer.jit.cache import (
+        cache_directory,  # its package is slow to import
+    )
 
     if not _NAME.fullmatch(version):
         raise UsageError(f"{version!r} is not a version of {package}")

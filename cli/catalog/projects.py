@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ...language.base.failures import UsageError
+from ...support.errors import UsageError
 from .built_in import manifests_in
 from .configuration import configured, manifests_of
 from .loading import PROJECT

@@ -21,8 +21,10 @@ from pathlib import Path
 from types import FunctionType, ModuleType
 from typing import Any
 
+from ...harness.adapter import Adapter, Control
+from ...harness.exceptions import told
+from ...harness.log_map import LogMap
 from ...language.base.diagnostics import SpecErrors
-from ...language.base.failures import UsageError
 from ...language.declare.declarations import ParameterDeclaration, given_name, mark_of, subject_of
 from ...language.declare.flaws import manifest_beside, with_flaws
 from ...language.declare.members import node_class_of
@@ -32,14 +34,13 @@ from ...language.ir.nodes import PropertyKind
 from ...language.schema.shape import flaws_of, parameter_attributes
 from ...language.settable import with_parameters
 from ...language.spec import Spec
-from ...traces.adapter import Adapter, Control
-from ...traces.exceptions import told
-from ...traces.log_map import LogMap
+from ...support.errors import UsageError
+from ...support.installation import ROOT
 from ...traces.trace import Setting
 from ..terminal.status import say
 from ..terminal.suggest import unknown
 from . import loading
-from .built_in import SUITE, is_built_in, manifests_in
+from .built_in import CODE_PACKAGES, is_built_in, manifests_in
 from .manifest import (
     DEADLOCK,
     MANIFEST,
@@ -279,7 +280,7 @@ class Model:
         """Return that object's module and attribute name."""
         if self.nearest is not None and name in entries:
             place, attribute = loading.split(entries[name])
-            place = _beside(self.nearest, place, "quorate.implementations.")
+            place = _beside(self.nearest, place, *CODE_PACKAGES)
         elif ":" in name:
             place, attribute = loading.split(name)
         else:
@@ -302,7 +303,7 @@ def _of_version(model: str, implementation: str, package: str, version: str) -> 
     return Remote(model, implementation, installed(package, version))
 
 
-def manifests(folder: Path = SUITE / "models") -> dict[str, Manifest]:
+def manifests(folder: Path = ROOT / "models") -> dict[str, Manifest]:
     """The suite's own models by name, in order. Raises ManifestError."""
     found: dict[str, Manifest] = {}
     for path in manifests_in(folder, "*"):
@@ -315,7 +316,7 @@ def manifests(folder: Path = SUITE / "models") -> dict[str, Manifest]:
 
 def manifest_of(name: str) -> Manifest | None:
     """Find a built-in model by name, parsing only the manifests that mention it."""
-    for path in manifests_in(SUITE / "models", "*"):
+    for path in manifests_in(ROOT / "models", "*"):
         text = path.read_text(encoding="utf-8", errors="replace")
         if (f'"{name}"' in text or f"'{name}'" in text) and load(path).name == name:
             return load(path)
@@ -388,7 +389,7 @@ def from_manifest(manifest: Manifest) -> Model:
 def spec_place(manifest: Manifest) -> str:
     """The spec of a manifest, as `file.py:Class` or `package.module:Class`."""
     place, name = loading.split(manifest.spec)
-    return f"{_beside(manifest, place, 'quorate.models.')}:{name}"
+    return f"{_beside(manifest, place, 'models')}:{name}"
 
 
 def extended(model: Model) -> list[Manifest]:
@@ -529,7 +530,7 @@ def _outside(manifest: Manifest) -> dict[str, Callable[..., Any]]:
     every: dict[str, Callable[..., Any]] = {}
     for place in manifest.invariants:
         source, subject = place.rsplit(":", 1) if ":" in place else (place, "")
-        module = loading.load_module(_beside(manifest, source, "quorate.invariants."))
+        module = loading.load_module(_beside(manifest, source, "invariants"))
         functions = [one for one in vars(module).items() if _property(*one) is not None]
         functions = [one for one in functions if subject in ("", subject_of(one[1]))]
         if not functions:
@@ -546,20 +547,22 @@ def _outside(manifest: Manifest) -> dict[str, Callable[..., Any]]:
     found = {name: every[name] for name in every if words[name].isdisjoint(manifest.without)}
     for entry in manifest.properties:
         place, name = loading.split(entry.target)
-        module = loading.load_module(_beside(manifest, place, "quorate.invariants."))
+        module = loading.load_module(_beside(manifest, place, "invariants"))
         found[entry.name] = loading.member(module, name, "property")
     return found
 
 
-def _beside(manifest: Manifest, place: str, prefix: str) -> str:
-    """Resolve a module of a manifest: a file beside it; for built-in ones, below `prefix` first."""
+def _beside(manifest: Manifest, place: str, *packages: str) -> str:
+    """Resolve a module of a manifest: a file beside it; for built-in ones, in `packages` first."""
     file = manifest.path.parent / f"{place.replace('.', '/')}.py"
     if not is_built_in(manifest.path):
         return str(file) if file.is_file() else place
-    shared = SUITE.joinpath(*(prefix + place).split(".")[1:]).with_suffix(".py")
+    top = place.partition(".")[0]
+    package = next((one for one in packages if (ROOT / one / top).is_dir()), packages[0])
+    shared = ROOT / package / f"{place.replace('.', '/')}.py"
     if file.is_file() and not shared.is_file():
         return f"quorate.models.{manifest.path.resolve().parent.name}.{place}"
-    return prefix + place
+    return f"quorate.{package}.{place}"
 
 
 def _parameter(attribute: Any) -> Parameter:

@@ -16,10 +16,11 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from ...checkers import lifeline
+from ...harness.adapter import Control
+from ...harness.exceptions import Told
 from ...language.values.labels import Label
-from ...traces.adapter import Control, Named
-from ...traces.exceptions import Told
+from ...support import lifeline
+from ...traces.partial_states import Named
 from ...traces.trace import Setting
 from ..terminal.interrupts import unheard
 

@@ -9,9 +9,9 @@ import signal
 import sys
 from typing import Any, BinaryIO
 
-from ...language.base.failures import UsageError
-from ...traces.adapter import Adapter, NondeterministicStep, StepRefused
-from ...traces.exceptions import told
+from ...harness.adapter import Adapter, NondeterministicStep, StepRefused
+from ...harness.exceptions import told
+from ...support.errors import UsageError
 from .registry import find
 from .remote import RemoteError
 

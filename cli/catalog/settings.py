@@ -9,9 +9,9 @@ from dataclasses import dataclass, replace
 from enum import Enum
 from typing import Any
 
-from ...language.base.failures import UsageError
 from ...language.declare.temporal import refined_claims
 from ...language.evaluation.traps import ASSERTIONS
+from ...support.errors import UsageError
 from ...traces.trace import Setting
 from ...traces.trace import stored as stored  # has always been found here, too
 from ..terminal.suggest import brief, has_it, unknown

@@ -10,8 +10,8 @@ from .manifest import SurvivorEntry
 from .registry import Model
 
 if TYPE_CHECKING:
-    from ...checkers.mutation.judging import Judged
-    from ...checkers.mutation.sites import MutationSite
+    from ...checkers.specs.mutation.judging import Judged
+    from ...checkers.specs.mutation.sites import MutationSite
 
 
 @dataclass(frozen=True)

@@ -9,18 +9,19 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from ...implementations.stress.loopback import require_text
-from ...implementations.stress.maelstrom import maelstrom_target
-from ...implementations.stress.target import (
+from ...checkers.code.stress.loopback import require_text
+from ...checkers.code.stress.maelstrom import maelstrom_target
+from ...checkers.code.stress.target import (
     MOST_CLIENTS,
     MOST_NODES,
     Target,
     read_target,
     workload_named,
 )
-from ...language.base.failures import UsageError
+from ...support.errors import UsageError
+from ...support.installation import ROOT
 from ..terminal.suggest import unknown
-from .built_in import SUITE
+from .built_in import CODE_PACKAGES
 from .loading import is_file, load_module, member, split
 
 _FILE = "stress.toml"
@@ -30,7 +31,8 @@ _REALS = ("rate", "timeout", "lasts", "patience")
 
 def built_in_targets() -> dict[str, Path]:
     """`raft/stress.toml` is the target `raft`, and `raft/lease.stress.toml` `raft-lease`."""
-    files = sorted(SUITE.glob(f"implementations/*/*{_FILE}"))
+    files = [file for one in CODE_PACKAGES for file in ROOT.glob(f"{one}/*/*{_FILE}")]
+    files.sort(key=lambda file: file.parts[-2:])
     names = (f"{one.parent.name}-{one.name.removesuffix(_FILE)}".rstrip("-.") for one in files)
     return {name.replace("_", "-"): file for name, file in zip(names, files, strict=True)}
 

@@ -9,9 +9,9 @@ from pathlib import Path
 from typing import Annotated, Any
 
 from ...checkers.result import INTERRUPTED
-from ...language.base.failures import UsageError
+from ...harness.replay import SPEC
+from ...support.errors import UsageError
 from ...traces.formatting import step_text
-from ...traces.replay import SPEC
 from ...traces.trace import Outcome
 from ..catalog.packages import versions
 from ..running.replay import Loaded, load, run

@@ -14,9 +14,6 @@ from typing import IO, Annotated, Any
 
 from rich.text import Text
 
-from ...checkers.processes import Pool
-from ...language.base.failures import UsageError
-from ...language.base.plurals import counted
 from ...reports.annotations import in_github, without_commands, workflow_commands
 from ...reports.findings import findings
 from ...reports.implementations import implementations, instances
@@ -24,6 +21,9 @@ from ...reports.judged import Judged, Standing
 from ...reports.junit import junit
 from ...reports.markdown import headline, markdown
 from ...reports.sarif import sarif
+from ...support.errors import UsageError
+from ...support.plurals import counted
+from ...support.processes import Pool
 from ...traces.display.diagram import sketch
 from ...traces.display.render import trace_lines
 from ..catalog.configuration import Configuration, changed, manifests_of, read_configuration

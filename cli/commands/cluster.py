@@ -11,9 +11,9 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Annotated
 
-from ...implementations.runtime.cluster import LocalCluster, LocalNode
-from ...implementations.runtime.config import USUAL_TIMEOUT
-from ...language.base.failures import UsageError
+from ...runtime.node.cluster import LocalCluster, LocalNode
+from ...runtime.node.config import USUAL_TIMEOUT
+from ...support.errors import UsageError
 from ..running.serving import (
     ProtocolArgument,
     SettingOption,
@@ -49,7 +49,7 @@ def command(
     options = [f"--timeout={timeout}", *(f"--set={one}" for one in set_ or ())]
     options += [f"--flaw={one}" for one in flaw or ()]
     with needing_the_runtime():
-        from ...implementations.runtime.service import find
+        from ...runtime.node.service import find
 
         roles = find(protocol).layout(nodes)
     with nullcontext(data) if data else TemporaryDirectory(prefix="quorate-") as folder:

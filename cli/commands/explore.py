@@ -9,7 +9,7 @@ from typing import Annotated
 
 import typer
 
-from ...language.base.failures import UsageError
+from ...support.errors import UsageError
 from ..exploring.questions import Options, Question
 from ..terminal.options import (
     MODEL_HELP,

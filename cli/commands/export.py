@@ -12,15 +12,15 @@ from typing import Annotated
 import typer
 
 from ...language.base.diagnostics import SpecErrors
-from ...language.base.escaping import plain
-from ...language.base.failures import UsageError
-from ...language.base.files import write_whole
 from ...language.declare.assumptions import sentence
 from ...language.instance import Instance
 from ...language.ir.capacity import parts
 from ...language.ir.types import INT
 from ...language.tla.domains import LARGEST
 from ...language.tla.module import Checked, Module, write_module
+from ...support.errors import UsageError
+from ...support.escaping import plain
+from ...support.files import write_whole
 from ...traces.display.mermaid import mermaid
 from ...traces.interchange.shiviz import shiviz
 from ...traces.interchange.tlc import tlc_json
@@ -171,7 +171,7 @@ def _limits(instance: Instance, settings: Settings) -> Iterator[str]:
         yield f"TLC's ints have 32 bits, not 64; beyond that it stops: {', '.join(names)}"
     if not instance.provisional:
         return
-    from ...checkers.explorer import explore
+    from ...checkers.specs.explorer import explore
 
     # A claim can end the first search early or leave it inconclusive; TLC may be run without it.
     for properties in (settings.properties, ()):

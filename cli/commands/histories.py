@@ -10,14 +10,14 @@ from typing import Annotated, Any
 
 import typer
 
-from ...checkers.histories import Judgement
-from ...checkers.histories.check import judge_history, model_of
-from ...checkers.histories.history import ORDERS
-from ...checkers.histories.limits import Budget
-from ...checkers.histories.models import MODELS, Model
+from ...checkers.code.histories import Judgement
+from ...checkers.code.histories.check import judge_history, model_of
+from ...checkers.code.histories.history import ORDERS
+from ...checkers.code.histories.limits import Budget
+from ...checkers.code.histories.models import MODELS, Model
 from ...checkers.result import Verdict
-from ...language.base.failures import UsageError
-from ...language.base.plurals import counted
+from ...support.errors import UsageError
+from ...support.plurals import counted
 from ...traces.display.fitting import Line
 from ..terminal.detail import is_verbose
 from ..terminal.options import (

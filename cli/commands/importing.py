@@ -7,9 +7,9 @@ import shlex
 from pathlib import Path
 from typing import Annotated
 
-from ...language.base.failures import UsageError
-from ...language.base.plurals import counted
 from ...language.retries import with_room
+from ...support.errors import UsageError
+from ...support.plurals import counted
 from ...traces import itf
 from ...traces.display.fitting import Line
 from ...traces.interchange.reading import read_foreign

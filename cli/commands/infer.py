@@ -8,9 +8,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
 
-from ...language.base.failures import UsageError
-from ...language.base.files import read_text, write_whole
 from ...language.ir.nodes import PropertyKind
+from ...support.errors import UsageError
+from ...support.files import read_text, write_whole
 from ...traces.trace import Setting
 from ..catalog.layers import select
 from ..catalog.registry import Model, find
@@ -42,8 +42,8 @@ from ..terminal.status import Status, guarded, say, tell, unread
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from ...checkers.symbolic.infer.clauses import Template
-    from ...checkers.symbolic.infer.engine import Inference
+    from ...checkers.specs.symbolic.infer.clauses import Template
+    from ...checkers.specs.symbolic.infer.engine import Inference
     from ...language.instance import Instance
 
 ENGINE = "infer"
@@ -68,7 +68,7 @@ def command(
     json: JsonOption = None,
 ) -> Status:
     """Find auxiliary invariants that make a property inductive."""
-    from ...checkers.symbolic.infer.clauses import Template
+    from ...checkers.specs.symbolic.infer.clauses import Template
 
     found, settings = select(find(model), instance, set_, (), property_)
     return infer(
@@ -145,7 +145,7 @@ def _asked(
     *,
     quiet: bool,
 ) -> Inference:
-    from ...checkers.symbolic.infer.engine import infer as inferred
+    from ...checkers.specs.symbolic.infer.engine import infer as inferred
 
     def with_lemmas(
         sizes: Mapping[str, Setting], lemmas: Mapping[str, Callable[..., Any]]

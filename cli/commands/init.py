@@ -8,7 +8,7 @@ from typing import Annotated
 
 import typer
 
-from ...language.base.failures import UsageError
+from ...support.errors import UsageError
 from ..catalog.schema import schema_text
 from ..starting.project import planned, write
 from ..terminal.options import path_argument

@@ -13,11 +13,11 @@ from typing import Annotated, Any
 
 import typer
 
-from ...checkers.interleaving import Interleaving, interleave
-from ...checkers.interleaving.result import Saved
-from ...checkers.interleaving.running import Program
-from ...checkers.interleaving.search import TIME_LIMIT
-from ...language.base.failures import UsageError
+from ...checkers.code.interleaving import Interleaving, interleave
+from ...checkers.code.interleaving.result import Saved
+from ...checkers.code.interleaving.running import Program
+from ...checkers.code.interleaving.search import TIME_LIMIT
+from ...support.errors import UsageError
 from ...traces.display.fitting import Line
 from ..catalog.loading import load_module, member, split
 from ..catalog.packages import installed

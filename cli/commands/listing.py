@@ -11,8 +11,8 @@ import typer
 from rich.text import Text
 
 from ...language.base.diagnostics import SpecErrors
-from ...language.base.failures import UsageError
-from ...language.base.plurals import counted
+from ...support.errors import UsageError
+from ...support.plurals import counted
 from ...traces.display.fitting import Line, first_that_fits
 from ..catalog.built_in import is_built_in
 from ..catalog.manifest import InstanceEntry, Manifest

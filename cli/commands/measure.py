@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 from rich.text import Text
 
-from ...language.base.failures import UsageError
 from ...reports.measures import Measurement
+from ...support.errors import UsageError
 from ...traces.display.fitting import Line
 from ..catalog.layers import select
 from ..catalog.manifest import MeasureEntry
@@ -43,8 +43,8 @@ from ..terminal.screen import heading, more, show, verdict
 from ..terminal.status import Status, guarded
 
 if TYPE_CHECKING:  # it needs SciPy
-    from ...checkers.measure.chain import Chain
-    from ...checkers.measure.figures import Question
+    from ...checkers.specs.measure.chain import Chain
+    from ...checkers.specs.measure.figures import Question
 
 EPILOG = (
     "METHOD is a method of the spec that returns a bool, or 'not METHOD'. Without a question, "
@@ -175,6 +175,6 @@ class _Exporter:
         self.written = False
 
     def __call__(self, chain: Chain, question: Question) -> None:
-        from ...checkers.measure.export import exported
+        from ...checkers.specs.measure.export import exported
 
         self.written = self._output.write_text(exported(chain, question, drn=self._drn))

@@ -9,9 +9,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Annotated, Any
 
-from ...language.base.failures import UsageError
-from ...language.base.files import from_here
-from ...language.base.plurals import counted
+from ...support.errors import UsageError
+from ...support.files import from_here
+from ...support.plurals import counted
 from ...traces.display.fitting import Line
 from ..catalog.manifest import InstanceEntry
 from ..catalog.registry import Model, find, inherited_files
@@ -27,7 +27,7 @@ from ..terminal.screen import heading, more, show, verdict
 from ..terminal.status import Status, guarded, say
 
 if TYPE_CHECKING:
-    from ...checkers.mutation.judging import Expected, Judged
+    from ...checkers.specs.mutation.judging import Expected, Judged
 
 
 @dataclass(frozen=True)
@@ -134,7 +134,7 @@ def _document(
 def _in_spec(
     model: Model, entries: Sequence[InstanceEntry], progress: Progress
 ) -> Iterator[Judged]:
-    from ...checkers.mutation.judging import survey
+    from ...checkers.specs.mutation.judging import survey
 
     expected = [_expected(model, entry) for entry in entries]
     return survey(expected, elsewhere=inherited_files(model), progress=progress.say)
@@ -142,7 +142,7 @@ def _in_spec(
 
 def _in_code(model: Model, of_code: OfCode, progress: Progress) -> Iterator[Judged]:
     """Mistakes in an implementation and its adapters."""
-    from ...checkers.mutation.trials import trials
+    from ...checkers.code.mutation.trials import trials
     from ..judging.code_mutation import code_of
 
     code = code_of(model, of_code.against, of_code.tests)
@@ -171,9 +171,9 @@ def _entries(model: Model, names: Sequence[str]) -> list[InstanceEntry]:
 
 def _expected(model: Model, entry: InstanceEntry) -> Expected:
     """Explore the unmutated spec as a baseline. Raises UsageError unless it holds."""
-    from ...checkers.explorer import explore
-    from ...checkers.mutation.judging import Expected
     from ...checkers.result import Verdict
+    from ...checkers.specs.explorer import explore
+    from ...checkers.specs.mutation.judging import Expected
 
     settings = settle(model, instance=entry.name)
     instance = require_same(model, build(model, settings.parameters, settings.flaws))

@@ -8,10 +8,10 @@ from typing import Annotated, Any
 
 import typer
 
+from ...harness.judgement import Mark, Reading
+from ...harness.replay import ReplayResult
 from ...language.base.diagnostics import SpecErrors
-from ...language.base.failures import UsageError
-from ...traces.judgement import Mark, Reading
-from ...traces.replay import ReplayResult
+from ...support.errors import UsageError
 from ...traces.trace import Outcome
 from ..running.instances import CORRECT
 from ..running.replay import describe, files_of, load, read, run, status_of

@@ -18,14 +18,14 @@ from typing import Annotated
 import typer
 from rich.text import Text
 
-from ...checkers.processes import ProcessDied, apart
 from ...language.base.diagnostics import SpecErrors
-from ...language.base.failures import UsageError
-from ...language.version import VERSION
 from ...reports.changes import Facts, changes, facts_of
 from ...reports.contents import Contents, Protocol
 from ...reports.judged import Judged
 from ...reports.problems import KNOWN, assurance, problems
+from ...support.errors import UsageError
+from ...support.processes import ProcessDied, apart
+from ...support.version import VERSION
 from ..catalog.configuration import Configuration, changed, manifests_of, read_configuration
 from ..catalog.manifest import MANIFEST, Manifest, ManifestError, load
 from ..catalog.registry import find

@@ -9,7 +9,7 @@ from typing import Annotated
 
 import typer
 
-from ...language.base.plurals import counted
+from ...support.plurals import counted
 from ..running.serving import needing_the_runtime
 from ..terminal.options import JsonOption, path_option, text_option
 from ..terminal.outputs import JsonOutput
@@ -33,7 +33,7 @@ def command(
     """Commit or roll back prepared transactions, where the nodes' logs determine the outcome."""
     output = JsonOutput(json)
     with needing_the_runtime("postgres"):
-        from ...implementations.postgres.resolve import Outcome, resolve
+        from ...runtime.postgres.resolve import Outcome, resolve
 
         found = asyncio.run(resolve(database, data or (), dry_run=dry_run))
     outcomes = [one.outcome for one in found]

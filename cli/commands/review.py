@@ -6,7 +6,7 @@ import dataclasses
 from collections.abc import Iterator
 from typing import Annotated, Any
 
-from ...checkers.review.result import Finding, Kind, Review, Worth
+from ...checkers.specs.review.result import Finding, Kind, Review, Worth
 from ...traces.display.fitting import Line
 from ..catalog.registry import find
 from ..judging.reviewing import subject_of
@@ -53,7 +53,7 @@ def command(
     json: JsonOption = None,
 ) -> Status:
     """Find claims that cannot fail, and parts of a spec that no instance uses."""
-    from ...checkers.review.engine import review
+    from ...checkers.specs.review.engine import review
 
     output, found = JsonOutput(json), find(model)
     subject = subject_of(found, instances=instance or (), set_=set_ or (), slow=bool(slow))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Annotated
 
-from ...implementations.runtime.config import USUAL_TIMEOUT, Config
+from ...runtime.node.config import USUAL_TIMEOUT, Config
 from ..running.serving import (
     ProtocolArgument,
     SettingOption,
@@ -41,7 +41,7 @@ def command(
     given = {**locals(), "set": set_}
     with needing_the_runtime():
         config = Config.parse(protocol, given)
-        from ...implementations.runtime.process import serve
+        from ...runtime.node.process import serve
 
         serve(config)
     return Status.HOLDS

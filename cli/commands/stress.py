@@ -12,14 +12,14 @@ from typing import Annotated, Any
 
 import typer
 
-from ...implementations.stress import summary
-from ...implementations.stress.run import Outcome, Setup
-from ...implementations.stress.search import Found, search
-from ...implementations.stress.target import Target
-from ...implementations.stress.workloads import WORKLOADS
-from ...language.base.failures import UsageError
-from ...language.base.plurals import counted
+from ...checkers.code.stress import summary
+from ...checkers.code.stress.run import Outcome, Setup
+from ...checkers.code.stress.search import Found, search
+from ...checkers.code.stress.target import Target
+from ...checkers.code.stress.workloads import WORKLOADS
 from ...reports.timeline import page, timeline
+from ...support.errors import UsageError
+from ...support.plurals import counted
 from ...traces.display.fitting import Line
 from ..catalog.targets import faults_named, find_target, with_settings
 from ..terminal import interrupts, stages

@@ -12,7 +12,7 @@ from typing import Annotated, Any, NamedTuple
 import typer
 from typer.core import TyperCommand, TyperGroup
 
-from ...language.version import VERSION
+from ...support.version import VERSION
 from ..terminal.options import with_detail
 from ..terminal.status import Status, outcome, prepare_process, quit_with, say
 from ..watching.option import with_watch

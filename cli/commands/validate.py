@@ -9,7 +9,7 @@ from typing import Annotated, Any
 
 import typer
 
-from ...checkers.validation import (
+from ...checkers.code.validation import (
     Limits,
     Order,
     Reason,
@@ -21,12 +21,12 @@ from ...checkers.validation import (
     survey,
     validate,
 )
-from ...language.base.failures import UsageError
-from ...language.base.plurals import counted
+from ...harness.log_map import LogMap
 from ...language.instance import Instance
+from ...support.errors import UsageError
+from ...support.plurals import counted
 from ...traces.claims.lassos import unjudged
 from ...traces.display.fitting import Line
-from ...traces.log_map import LogMap
 from ...traces.trace import Setting
 from ..catalog.layers import select
 from ..catalog.registry import Model, find

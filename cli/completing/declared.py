@@ -37,7 +37,7 @@ def _choices(metavar: str) -> list[str]:
 
             return list(built_in_targets())
         case "PROTOCOL":
-            from ...implementations.runtime.service import built_in
+            from ...runtime.node.service import built_in
 
             return built_in()
     return [word for word in metavar.split("|") if word.islower()]

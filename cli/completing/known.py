@@ -7,14 +7,12 @@ import hashlib
 import json
 import os
 from collections.abc import Callable
-from pathlib import Path
 from typing import Any, NamedTuple
 
-from ...checkers.explorer.jit import cache
+from ...checkers.specs.explorer.jit import cache
+from ...support.installation import ROOT
 from .names import Names
 from .names import Words as Words
-
-_ROOT = Path(__file__).resolve().parents[2]
 
 
 class Parameter(NamedTuple):
@@ -81,7 +79,7 @@ def _cached(key: str, folders: list[str], compute: Callable[[], Any]) -> Any:
 @functools.cache
 def _version(folder: str) -> list[tuple[str, int]]:
     found = []
-    for place, inner, files in os.walk(_ROOT / folder):
+    for place, inner, files in os.walk(ROOT / folder):
         inner[:] = [one for one in inner if one != "__pycache__"]
         paths = (os.path.join(place, one) for one in files)
         found += [(path, os.stat(path).st_mtime_ns) for path in paths]

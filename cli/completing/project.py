@@ -6,9 +6,9 @@ import ast
 import contextlib
 from pathlib import Path
 
-from ...language.base.failures import UsageError
-from ...language.base.files import read_python
 from ...language.declare.flaws import manifest_beside
+from ...support.errors import UsageError
+from ...support.files import read_python
 from ..catalog.manifest import Manifest, load
 from ..catalog.projects import project_of
 from .names import Names, Words

@@ -9,8 +9,8 @@ from http import HTTPStatus
 from http.server import BaseHTTPRequestHandler
 from typing import Any
 
-from ...language.base.failures import UsageError
 from ...reports.exploring import frame
+from ...support.errors import UsageError
 from .questions import KINDS, Question
 from .worker import Worker
 

@@ -11,14 +11,14 @@ from pathlib import Path
 from typing import Any
 
 from ...checkers.result import Verdict
-from ...checkers.walking import conditions
-from ...checkers.walking.walker import DEADLOCK, SOUGHT, Walker, Way
-from ...language.base.failures import UsageError
-from ...language.base.plurals import counted
+from ...checkers.specs.walking import conditions
+from ...checkers.specs.walking.walker import DEADLOCK, SOUGHT, Walker, Way
 from ...language.instance import Instance
 from ...language.retries import with_room
 from ...reports.contents import Glossary
 from ...reports.exploring import address, next_part, run_part
+from ...support.errors import UsageError
+from ...support.plurals import counted
 from ...traces import itf
 from ...traces.display.glossary import roles_of
 from ...traces.itf.document import document_of, read_document
@@ -207,7 +207,7 @@ class _Opened:
         return self._compiled(goal, seconds)
 
     def _compiled(self, goal: str, seconds: float) -> Way | None:
-        from ...checkers.explorer import explore
+        from ...checkers.specs.explorer import explore
 
         result = explore(
             self.instance,

@@ -12,8 +12,8 @@ from typing import Any
 
 from ...checkers.errors import SpecProblem
 from ...language.base.diagnostics import SpecErrors
-from ...language.base.failures import UsageError
 from ...language.ir.capacity import LimitError
+from ...support.errors import UsageError
 from ..watching.files import SOURCES, Stamp, Use, drop_bytecode, record, saved, stamp
 from .questions import Options, Question
 

@@ -14,7 +14,7 @@ from ..running.causes import Cause, cause_of
 from .locations import relative
 
 if TYPE_CHECKING:
-    from ...checkers.interleaving import Interleaving
+    from ...checkers.code.interleaving import Interleaving
 
 _MOST = 12
 """Maximum functions per step, to keep reports readable."""

@@ -10,10 +10,10 @@ from functools import cache, partial
 from pathlib import Path
 from types import ModuleType
 
-from ...checkers.mutation.checks import Part, Recorded, Stretch
-from ...checkers.mutation.trials import MutationTarget, implementation_modules, spec_modules
-from ...language.base.failures import UsageError
-from ..catalog.built_in import CORPUS
+from ...checkers.code.mutation.checks import Part, Recorded, Stretch
+from ...checkers.code.mutation.trials import MutationTarget, implementation_modules, spec_modules
+from ...support.errors import UsageError
+from ..catalog.built_in import CODE_PACKAGES, CORPUS
 from ..catalog.flaws import corpus_file
 from ..catalog.manifest import InstanceEntry
 from ..catalog.registry import Model, from_manifest, manifests
@@ -21,7 +21,7 @@ from ..catalog.settings import settle
 from ..running.instances import build
 from ..running.replay import load
 
-_BUILT_IN = "quorate.implementations."
+_BUILT_IN = tuple(f"quorate.{one}." for one in CODE_PACKAGES)
 
 
 @cache

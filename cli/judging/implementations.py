@@ -10,18 +10,18 @@ from pathlib import Path
 from typing import Any
 
 from ...checkers.errors import SpecProblem
+from ...harness.adapter import Control
+from ...harness.judgement import Mark, Reading, of_correct, reading
+from ...harness.replay import ReplayResult
+from ...harness.replaying.coverage import pending_lines, unshown_lines
 from ...language.base.diagnostics import SpecErrors
-from ...language.base.failures import UsageError
-from ...language.base.plurals import counted
 from ...language.instance import Instance
 from ...language.ir.capacity import RoomLimitError
 from ...reports.judged import Judged, SourceLine, Standing
-from ...traces.adapter import Control
+from ...support.errors import UsageError
+from ...support.plurals import counted
 from ...traces.display.glossary import roles_of
 from ...traces.itf.document import Document
-from ...traces.judgement import Mark, Reading, of_correct, reading
-from ...traces.replay import ReplayResult
-from ...traces.replaying.coverage import pending_lines, unshown_lines
 from ...traces.trace import Outcome, Trace
 from ..cache.verdicts import code_key, keep_answer, kept, source_of
 from ..catalog.manifest import ImplementationEntry, InstanceEntry, Manifest

@@ -7,10 +7,10 @@ import re
 from pathlib import Path
 from types import CodeType
 
-from ...language.base.files import from_here
 from ...language.base.source_maps import original_line
 from ...language.declare.parts import written_in
 from ...reports.judged import SourceLine
+from ...support.files import from_here
 
 _NAME = re.compile(r"""\s*name\s*=\s*["']([^"']*)["']""")
 

@@ -16,11 +16,11 @@ from dataclasses import dataclass, replace
 from itertools import zip_longest
 from pathlib import Path
 
-from ...checkers.memory import machine_memory
-from ...checkers.processes import Finished, Overdue, Pool, ProcessDied
-from ...language.base.failures import UsageError
-from ...language.base.plurals import counted
 from ...reports.judged import Judged
+from ...support.errors import UsageError
+from ...support.memory import machine_memory
+from ...support.plurals import counted
+from ...support.processes import Finished, Overdue, Pool, ProcessDied
 from ..cache.verdicts import engine_version
 from ..catalog.loading import is_file, split
 from ..catalog.registry import spec_place
@@ -110,9 +110,9 @@ def _prepare_cache() -> None:
 @functools.cache
 def _prepare() -> None:
     """Load the explorer once, so that forked workers inherit it."""
-    from ...checkers.explorer import check  # noqa: F401
-    from ...checkers.explorer.jit.cache import say_if_closed
-    from ...checkers.explorer.jit.kernel_code import load_kernels
+    from ...checkers.specs.explorer import check  # noqa: F401
+    from ...checkers.specs.explorer.jit.cache import say_if_closed
+    from ...checkers.specs.explorer.jit.kernel_code import load_kernels
     from ...traces import itf  # noqa: F401
 
     say_if_closed()

@@ -15,7 +15,6 @@ from typing import Any
 from ...checkers.errors import SpecProblem
 from ...checkers.result import CheckResult, Verdict
 from ...language.base.diagnostics import SpecErrors
-from ...language.base.failures import UsageError
 from ...language.declare.assumptions import Assumption
 from ...language.declare.declarations import assume
 from ...language.declare.flaws import GENERATED
@@ -29,6 +28,7 @@ from ...language.settable import with_parameters
 from ...language.spec import Spec
 from ...reports.contents import Case, Premise, states
 from ...reports.counterexample import counterexample
+from ...support.errors import UsageError
 from ...traces.display.glossary import roles_of
 from ..catalog.registry import Model
 from ..catalog.settings import assignments, settle, values
@@ -172,7 +172,7 @@ def _of_progress(
 def _without(
     model: Model, entry: str, text: str, claims: list[str], limits: Limits
 ) -> tuple[Instance, CheckResult]:
-    from ...checkers.explorer import explore
+    from ...checkers.specs.explorer import explore
 
     settings = settle(model, instance=entry)
     instance = runnable(model, settings.parameters, ())

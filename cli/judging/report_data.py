@@ -12,13 +12,13 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
+from ...checkers.code.interleaving.table import Row, table_lines
 from ...checkers.errors import SpecProblem
-from ...checkers.interleaving.table import Row, table_lines
 from ...checkers.result import PYTHON
-from ...checkers.review.result import Review
+from ...checkers.specs.review.result import Review
+from ...harness.judgement import of_correct, reading, same_end
+from ...harness.replaying.coverage import unshown_lines
 from ...language import Spec
-from ...language.base.failures import UsageError
-from ...language.base.plurals import counted
 from ...language.instance import Instance
 from ...language.ir.capacity import RoomLimitError
 from ...language.ir.nodes import Kind
@@ -27,10 +27,10 @@ from ...reports.counterexample import STILL_RUNNING, Counterexample, counterexam
 from ...reports.implementations import implementations, instances
 from ...reports.judged import Judged, Standing
 from ...reports.listing import Listing, listing
+from ...support.errors import UsageError
+from ...support.plurals import counted
 from ...traces.display.glossary import attribute_meanings, step_kinds, step_meanings, summary
 from ...traces.itf.document import Document
-from ...traces.judgement import of_correct, reading, same_end
-from ...traces.replaying.coverage import unshown_lines
 from ..catalog.flaws import named, source_of
 from ..catalog.manifest import Manifest
 from ..catalog.registry import Model, from_manifest, manifests
@@ -123,7 +123,7 @@ def _review(model: Model, cases: Iterable[Case], seconds: float) -> Review | Non
     names = [one.name for one in model.instances if one.name in names and not one.violates]
     if not (names and seconds):
         return None
-    from ...checkers.review.engine import review
+    from ...checkers.specs.review.engine import review
 
     return review(subject_of(model, instances=names), time_limit=seconds)
 
@@ -299,7 +299,7 @@ def _conformed(judged: Judged) -> Conformed:
 
 def _listing(model: Model, instance: Instance, entry: str, effort: Effort) -> Listing | None:
     """Measure line coverage; None if the spec is not compiled, or a step fails."""
-    from ...checkers.lines import lines_of
+    from ...checkers.specs.lines import lines_of
 
     if not (instance.compiled and effort.seconds):
         return None

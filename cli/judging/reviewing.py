@@ -7,13 +7,13 @@ import sys
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 
-from ...checkers.review.subject import TOGETHER, Case, Option, Parameters, Subject
-from ...language.base.failures import UsageError
+from ...checkers.specs.review.subject import TOGETHER, Case, Option, Parameters, Subject
 from ...language.declare.members import DeclarationError, DeclarationErrors
 from ...language.schema.shape import shape_of
 from ...language.settable import with_parameters
+from ...support.errors import UsageError
+from ...support.installation import ROOT
 from ...traces.trace import Setting
-from ..catalog.built_in import SUITE
 from ..catalog.manifest import DEADLOCK, InstanceEntry
 from ..catalog.registry import Model, extended, inherited_files
 from ..catalog.settings import Settings, full, settle, values
@@ -40,7 +40,7 @@ def subject_of(
     cases = tuple(_case(model, one) for one in settled)
     unflawed = (one for one in model.instances if not one.flaws)
     settings = [full(model, settle(model, instance=one.name).parameters) for one in unflawed]
-    environment = frozenset(map(str, (SUITE / "models" / "environment").glob("*.py")))
+    environment = frozenset(map(str, (ROOT / "models" / "environment").glob("*.py")))
     inherited = inherited_files(model)
     bases = [one for manifest in extended(model) for one in manifest.instances]
     return Subject(

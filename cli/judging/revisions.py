@@ -11,11 +11,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from ...language.base.failures import UsageError
-from ..catalog.built_in import SUITE
-
-_TOOL = ("checkers", "cli", "language", "reports", "traces")
-"""The folders of Quorate that judge, as opposed to those that are judged."""
+from ...support.errors import UsageError
+from ...support.installation import PACKAGES, ROOT, TOOL_PACKAGES
 
 
 @dataclass(frozen=True)
@@ -39,15 +36,17 @@ class Revision:
         """The files of the commit, in a temporary folder."""
         with tempfile.TemporaryDirectory(prefix="quorate-since-") as name:
             scratch = Path(name).resolve()
-            copy = Copy(self.root, scratch / ("quorate" if self.root == SUITE else "tree"))
+            copy = Copy(self.root, scratch / ("quorate" if self.root == ROOT else "tree"))
             index = {"GIT_INDEX_FILE": str(scratch / "index")}
             _git(self.root, ["read-tree", "--no-sparse-checkout", self.commit], **index)
             _git(self.root, ["checkout-index", "--all", f"--prefix={copy.root}/"], **index)
-            if self.root == SUITE:  # Today's engines judge the models of that day.
-                shutil.copy2(SUITE / "moved.py", copy.root)
-                for folder in _TOOL:
-                    shutil.rmtree(copy.root / folder, ignore_errors=True)
-                    shutil.copytree(SUITE / folder, copy.root / folder)
+            if self.root == ROOT:  # Today's engines judge the models of that day.
+                for file in ROOT.glob("moved.*"):
+                    shutil.copy2(file, copy.root)
+                for folder in PACKAGES:
+                    if folder in TOOL_PACKAGES or not (copy.root / folder).exists():
+                        shutil.rmtree(copy.root / folder, ignore_errors=True)
+                        shutil.copytree(ROOT / folder, copy.root / folder)
             yield copy
 
 
@@ -66,7 +65,7 @@ class Copy:
 
     def search_path(self, entries: Sequence[str]) -> str:
         """A PYTHONPATH on which the copy hides the project, even if that is installed."""
-        if self.original == SUITE:
+        if self.original == ROOT:
             return str(self.root.parent)
         own = [self.of(Path(one)) for one in (*entries, ".", "src") if one]
         own += [self.root, self.root / "src"]

@@ -6,14 +6,15 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from pathlib import Path
 
-from ...checkers.confirmation import Confirmation
-from ...checkers.errors import InternalDisagreement, UsageError
-from ...checkers.processes import apart
+from ...checkers.errors import InternalDisagreement
+from ...checkers.specs.confirmation import Confirmation
 from ...language.base.diagnostics import SpecErrors
 from ...language.instance import Instance
 from ...language.ir.capacity import LimitError
 from ...language.retries import growing
 from ...language.values.labels import Trap
+from ...support.errors import UsageError
+from ...support.processes import apart
 from ...traces.formatting import step_text
 from ...traces.trace import Trace, TraceError
 from ..catalog.manifest import Manifest, RunEntry

@@ -8,14 +8,14 @@ from pathlib import Path
 from typing import Any
 
 from ...checkers.errors import SpecProblem
-from ...checkers.explorer.compiled import chosen
-from ...checkers.explorer.queries.structure import Meaning, meaning
-from ...checkers.opinion.sharing import may_differ
+from ...checkers.specs.explorer.compiled import chosen
+from ...checkers.specs.explorer.queries.structure import Meaning, meaning
+from ...checkers.specs.opinion.sharing import may_differ
 from ...language.base.diagnostics import SpecErrors
-from ...language.base.failures import UsageError
 from ...language.declare.declarations import mark_of
 from ...language.instance import Instance
 from ...reports.judged import Claim, Judged, SourceLine
+from ...support.errors import UsageError
 from ...traces.display.glossary import roles_of
 from ...traces.itf.document import Document
 from ..cache.verdicts import (

@@ -8,8 +8,8 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from pathlib import Path
 
-from ...language.base.files import write_whole
 from ...reports.judged import Judged
+from ...support.files import write_whole
 from ...traces.itf.document import document_of
 
 Texts = Mapping[Path, str]

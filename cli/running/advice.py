@@ -13,16 +13,16 @@ import time
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from ...checkers.memory import free_memory
 from ...language.instance import Instance
+from ...support.memory import free_memory
 from ...traces.trace import stored
 from ..catalog.registry import Model, find
 from ..catalog.settings import Settings
 from .instances import build
 
 if TYPE_CHECKING:
-    from ...checkers.explorer.bfs.search import Progress
-    from ...checkers.explorer.jit.background import Errand
+    from ...checkers.specs.explorer.bfs.search import Progress
+    from ...checkers.specs.explorer.jit.background import Errand
 
 _SHARE = 0.04  # of the seconds of the search, for all trials
 _USUAL = 0.8  # seconds that a trial is expected to take
@@ -63,7 +63,7 @@ class Advice:
             self._trial.give_up()
 
     def _symmetry(self) -> Iterator[str]:
-        from ...checkers.explorer.forecast import symmetry_gain
+        from ...checkers.specs.explorer.forecast import symmetry_gain
 
         if not self._settings.symmetry:
             gain = symmetry_gain(self._instance, self._settings.properties)
@@ -79,7 +79,7 @@ class Advice:
                 yield name, value - 1
 
     def _start(self, name: str, value: int) -> None:
-        from ...checkers.explorer.jit.background import Errand
+        from ...checkers.specs.explorer.jit.background import Errand
 
         settings = self._settings
         reduced = settings.symmetry or settings.partial_order
@@ -97,7 +97,7 @@ class Advice:
 
 def trial(question: bytes) -> bytes:
     """The other process: a short search. Answers with its finished levels, and if they are all."""
-    from ...checkers.explorer import explore
+    from ...checkers.specs.explorer import explore
 
     name, parameters, flaws, options = json.loads(question)
     with contextlib.redirect_stdout(sys.stderr):  # a spec's module may print

@@ -12,9 +12,9 @@ from functools import cache, partial
 from itertools import pairwise
 from types import CodeType
 
-from ...checkers.mutation.trials import implementation_modules
-from ...language.base.failures import UsageError
-from ...language.base.files import from_here
+from ...checkers.code.mutation.trials import implementation_modules
+from ...harness.replaying.watching import How, Visit, Watched, watch
+from ...harness.scheduling.frames import is_own
 from ...language.base.source_maps import original_line
 from ...language.instance import Instance
 from ...language.ir import types
@@ -27,12 +27,12 @@ from ...language.values.frozen_dicts import FrozenDict
 from ...language.values.labels import Trap
 from ...language.values.tuples import field_value
 from ...language.values.universe import Universe
-from ...traces.adapter import IGNORE
+from ...support.errors import UsageError
+from ...support.files import from_here
 from ...traces.claims.verification import variables_read
+from ...traces.differences import differences, hides_anything, state_differences
 from ...traces.display.glossary import summary
-from ...traces.replaying.compare import differences, hides_anything, state_differences
-from ...traces.replaying.watching import How, Visit, Watched, watch
-from ...traces.scheduling.frames import is_own
+from ...traces.partial_states import IGNORE
 from ...traces.trace import Trace
 from ..catalog.registry import Model
 from ..terminal.outputs import stdout_is_ours

@@ -5,8 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 
 from ...checkers.result import NO_START, PYTHON, CheckResult, Verdict
-from ...language.base.failures import UsageError
 from ...language.instance import Instance
+from ...support.errors import UsageError
 from ..catalog.registry import Model
 from ..catalog.settings import Settings, stored
 from .engines import EXPLORE, Limits

@@ -10,8 +10,8 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from ...language.base.failures import UsageError
 from ...language.ir.bounds import bounds
+from ...support.errors import UsageError
 from ...traces.formatting import step_text
 from ...traces.trace import Setting
 from ..catalog.named_code import replay_command
@@ -27,8 +27,8 @@ from .results import sign
 from .saving import file_name, save
 
 if TYPE_CHECKING:
-    from ...checkers.conformance import Conformance, Group
-    from ...checkers.conformance.result import Overlaps
+    from ...checkers.code.conformance import Conformance, Group
+    from ...checkers.code.conformance.result import Overlaps
     from ...language.instance import Instance
 
 ENGINE = "conform"
@@ -90,8 +90,8 @@ def run(
     model: Model, settings: Settings, asked: Asked, trace_dir: Path | None, *, quiet: bool
 ) -> tuple[ConformanceReport, str]:
     """Drive an implementation. Return the report, and the reason if traces were not saved."""
-    from ...checkers.conformance import Cover
-    from ...checkers.conformance import conform as driven
+    from ...checkers.code.conformance import Cover
+    from ...checkers.code.conformance import conform as driven
 
     kinds = [one.value for one in Cover]
     if asked.cover not in kinds:
@@ -179,7 +179,7 @@ def _command(
 
 def status_of(result: Conformance) -> Status:
     """The exit status of an answer."""
-    from ...checkers.conformance import Agreement
+    from ...checkers.code.conformance import Agreement
 
     match result.agreement:
         case Agreement.CONFORMS:

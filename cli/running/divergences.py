@@ -10,15 +10,15 @@ from typing import TYPE_CHECKING
 
 from rich.text import Text
 
-from ...language.base.plurals import counted
+from ...harness.replaying.coverage import pending_lines, unshown_lines
+from ...harness.replaying.run import STATES_DIFFER, STILL_RUNNING
+from ...support.plurals import counted
+from ...traces.differences import Difference
 from ...traces.display.changes import contrast
 from ...traces.display.diagram import sketch
 from ...traces.display.fitting import Line, clipped
 from ...traces.display.render import trace_lines
 from ...traces.formatting import step_text
-from ...traces.replaying.compare import Difference
-from ...traces.replaying.coverage import pending_lines, unshown_lines
-from ...traces.replaying.run import STATES_DIFFER, STILL_RUNNING
 from ...traces.trace import Outcome
 from ..terminal.detail import is_verbose
 from ..terminal.screen import Part, heading, more, show, to_copy, verdict, window
@@ -27,8 +27,8 @@ from .conform import NO_OVERLAP, ConformanceReport, status_of
 from .present import title
 
 if TYPE_CHECKING:
-    from ...checkers.conformance import Conformance, Group
-    from ...checkers.conformance.result import Overlaps
+    from ...checkers.code.conformance import Conformance, Group
+    from ...checkers.code.conformance.result import Overlaps
 
 _COVERED = {"edges": "transitions", "actions": "actions", "paths": "pairs of transitions"}
 

@@ -10,9 +10,9 @@ from pathlib import Path
 from typing import NamedTuple
 
 from ...checkers.result import PYTHON, CheckResult
-from ...language.base.failures import UsageError
 from ...language.instance import Instance
 from ...language.ir.nodes import PropertyKind
+from ...support.errors import UsageError
 from ..catalog.manifest import DEADLOCK
 from ..catalog.registry import Model
 from ..catalog.settings import Settings
@@ -127,7 +127,7 @@ class _Job:
 
 
 def _explore(job: _Job) -> CheckResult:
-    from ...checkers.explorer import explore
+    from ...checkers.specs.explorer import explore
 
     advice = Advice(job.model, job.instance, job.settings)
     stage = ("joining the cluster and " if job.limits.cluster else "") + "compiling the spec"
@@ -153,8 +153,8 @@ def _explore(job: _Job) -> CheckResult:
 
 
 def _python(job: _Job) -> CheckResult:
-    from ...checkers.cpython.search import Limits as Budget
-    from ...checkers.opinion.verdict import under_python
+    from ...checkers.specs.cpython.search import Limits as Budget
+    from ...checkers.specs.opinion.verdict import under_python
 
     limits, settings = job.limits, job.settings
     result = under_python(
@@ -178,8 +178,8 @@ def _stateful(job: _Job) -> CheckResult:
 
 
 def _guided(job: _Job) -> CheckResult:
-    from ...checkers.stateful.findings import Against
-    from ...checkers.stateful.search import Budget, search
+    from ...checkers.specs.stateful.findings import Against
+    from ...checkers.specs.stateful.search import Budget, search
 
     limits, against = job.limits, None
     if limits.against is not None:
@@ -218,7 +218,7 @@ def _simulate(job: _Job) -> CheckResult:
 
 
 def _walk(job: _Job) -> CheckResult:
-    from ...checkers.simulation import walk
+    from ...checkers.code.simulation import walk
 
     return walk(
         job.instance,
@@ -237,7 +237,7 @@ def _for_each_seed(job: _Job, search: Callable[[_Job], CheckResult]) -> CheckRes
             simulation = "parallel simulation needs --against or --seeds"
             raise UsageError(f"--workers: {simulation if search is _walk else 'give --seeds too'}")
         return search(job)
-    from ...checkers.processes import Pool
+    from ...support.processes import Pool
     from .searches import Searches
     from .spreading import pool_for_check
 
@@ -269,7 +269,7 @@ def _with_seed(
 
 
 def _bmc(job: _Job) -> CheckResult:
-    from ...checkers.symbolic.bmc import search
+    from ...checkers.specs.symbolic.bmc import search
 
     return search(
         job.instance,
@@ -282,7 +282,7 @@ def _bmc(job: _Job) -> CheckResult:
 
 
 def _induction(job: _Job) -> CheckResult:
-    from ...checkers.symbolic.induction import prove
+    from ...checkers.specs.symbolic.induction import prove
 
     named = job.named
     return prove(
@@ -297,8 +297,8 @@ def _induction(job: _Job) -> CheckResult:
 
 def _prove(job: _Job) -> CheckResult:
     """The prover compares instances of several sizes to find the terms that depend on a size."""
-    from ...checkers.assertions import asserts
-    from ...checkers.symbolic.prove.engine import prove
+    from ...checkers.specs.assertions import asserts
+    from ...checkers.specs.symbolic.prove.engine import prove
 
     model, settings = job.model, job.settings
     invariants = [p.name for p in job.instance.ir.properties if p.kind is PropertyKind.ALWAYS]

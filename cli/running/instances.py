@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ...harness.adapter import Adapter
 from ...language.base.diagnostics import SpecErrors
-from ...language.base.failures import UsageError
 from ...language.handover import NotCompiled, under_cpython
 from ...language.instance import Instance, instantiate
-from ...traces.adapter import Adapter
+from ...support.errors import UsageError
 from ...traces.trace import Setting, stored
 from ..catalog.registry import Model
 from ..catalog.settings import values

@@ -6,13 +6,13 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 
-from ...checkers.lifting.chain import Chain, refinements_to
-from ...checkers.lifting.engine import Lifting
-from ...language.base.failures import UsageError
+from ...checkers.code.lifting.chain import Chain, refinements_to
+from ...checkers.code.lifting.engine import Lifting
+from ...harness.replay import replay
 from ...language.instance import Instance
 from ...language.retries import with_room
+from ...support.errors import UsageError
 from ...traces.claims.lifted import Lifted
-from ...traces.replay import replay
 from ...traces.trace import Outcome, Setting, Trace, TraceMeta, stored
 from ..catalog.loading import is_file
 from ..catalog.manifest import LiftEntry, ManifestError

@@ -13,19 +13,19 @@ from types import FunctionType
 from typing import TYPE_CHECKING, Any
 
 from ...checkers.errors import SpecProblem
-from ...checkers.measure import units
-from ...checkers.measure.dependencies import Dependencies
-from ...checkers.measure.figures import Figure, Measured, Question, method_of, property_of
-from ...checkers.measure.rates import Rates, Rule, rate_rule
-from ...checkers.measure.tables import Entry
+from ...checkers.specs.measure import units
+from ...checkers.specs.measure.dependencies import Dependencies
+from ...checkers.specs.measure.figures import Figure, Measured, Question, method_of, property_of
+from ...checkers.specs.measure.rates import Rates, Rule, rate_rule
+from ...checkers.specs.measure.tables import Entry
 from ...language import witness
 from ...language.base.diagnostics import SpecErrors
-from ...language.base.failures import UsageError
 from ...language.base.kinds import Kind
 from ...language.declare.declarations import mark_of
 from ...language.ir.capacity import LimitError
 from ...language.spec import Spec
 from ...reports.measures import Measurement, Point
+from ...support.errors import UsageError
 from ..catalog.manifest import RATE_TABLES, MeasureEntry
 from ..catalog.registry import Model, manifests
 from ..catalog.settings import Settings, assignments, settle
@@ -35,7 +35,7 @@ from ..terminal.suggest import brief, unknown
 from .opinions import trusted
 
 if TYPE_CHECKING:  # it needs SciPy
-    from ...checkers.measure.chain import Chain
+    from ...checkers.specs.measure.chain import Chain
 
 _MOST_POINTS, _POINTS = 100, 7
 
@@ -178,7 +178,7 @@ def _measured(
 ) -> Measured:
     if importlib.util.find_spec("scipy") is None:
         raise UsageError("measuring needs SciPy: pip install 'quorate-protocol-checker[measure]'")
-    from ...checkers.measure.engine import Options, measure
+    from ...checkers.specs.measure.engine import Options, measure
 
     export = limits.export
     on_chain = (lambda chain: export(chain, question)) if export else None

@@ -9,8 +9,6 @@ from functools import partial
 import typer
 
 from ...checkers.errors import InternalDisagreement
-from ...checkers.opinion.second import Asking
-from ...checkers.opinion.sharing import may_differ
 from ...checkers.result import (
     INTERRUPTED,
     PYTHON,
@@ -19,10 +17,12 @@ from ...checkers.result import (
     SecondOpinion,
     Verdict,
 )
+from ...checkers.specs.opinion.second import Asking
+from ...checkers.specs.opinion.sharing import may_differ
 from ...language.base.diagnostics import Code, SpecErrors
-from ...language.base.failures import UsageError
 from ...language.handover import SLOWER
 from ...language.instance import Instance
+from ...support.errors import UsageError
 from ...traces.trace import stored
 from ..catalog.registry import Model
 from ..catalog.settings import Settings

@@ -11,10 +11,10 @@ from typing import IO
 
 from rich.text import Text
 
-from ...checkers.growth import keeps_growing
-from ...checkers.memory import size
 from ...checkers.result import CheckResult, PropertyVerdict, Reach, Verdict, Violation, premises
-from ...language.base.plurals import counted
+from ...checkers.specs.growth import keeps_growing
+from ...support.memory import size
+from ...support.plurals import counted
 from ...traces.claims.verification import variables_read
 from ...traces.display.diagram import sketch
 from ...traces.display.fitting import Line

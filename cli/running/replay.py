@@ -9,20 +9,20 @@ from functools import partial
 from pathlib import Path
 from typing import Any, TypeVar
 
-from ...checkers.lifting.engine import Lifting
-from ...language.base.failures import UsageError
+from ...checkers.code.lifting.engine import Lifting
+from ...harness.adapter import Adapter, Control
+from ...harness.judgement import Reading, of_correct, reading
+from ...harness.replay import IMPLEMENTATION, PARTED, ReplayResult, follow, replay, unproven
 from ...language.instance import Instance
 from ...language.retries import with_room
+from ...support.errors import UsageError
 from ...traces import itf
-from ...traces.adapter import Adapter, Control
 from ...traces.claims.continuation import goes_on, way_out
 from ...traces.claims.lifted import Lifted
+from ...traces.differences import state_differences
 from ...traces.display.glossary import roles_of
 from ...traces.formatting import step_text
 from ...traces.itf.document import Document, read_document
-from ...traces.judgement import Reading, of_correct, reading
-from ...traces.replay import IMPLEMENTATION, PARTED, ReplayResult, follow, replay, unproven
-from ...traces.replaying.compare import state_differences
 from ...traces.trace import OF_RUNS, Outcome, Trace, TraceError, TraceMeta
 from ..catalog.named_code import named
 from ..catalog.registry import Model, find
@@ -162,7 +162,7 @@ def _run(loaded: Loaded, against: str | None) -> ReplayResult:
 
 def _overlapped(loaded: Loaded, adapter: Adapter, flaws: tuple[str, ...]) -> ReplayResult:
     """Run steps that overlapped under their saved schedule, if the spec still has the trace."""
-    from ...checkers.conformance.overlap.running import Overlapping
+    from ...checkers.code.conformance.overlap.running import Overlapping
 
     ended = _run(loaded, None)
     if ended.outcome is not Outcome.REPRODUCED:

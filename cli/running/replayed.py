@@ -9,14 +9,14 @@ from functools import partial
 
 from rich.text import Text
 
-from ...language.base.plurals import counted
+from ...harness.judgement import Mark, Reading
+from ...harness.replay import ALL_AGREE, IMPLEMENTATION, PARTED, ReplayResult
+from ...support.plurals import counted
 from ...traces.display.changes import contrast
 from ...traces.display.diagram import sketch
 from ...traces.display.fitting import Line, clipped
 from ...traces.display.printing import printed
 from ...traces.formatting import step_text
-from ...traces.judgement import Mark, Reading
-from ...traces.replay import ALL_AGREE, IMPLEMENTATION, PARTED, ReplayResult
 from ...traces.trace import Outcome
 from ..catalog.settings import assignments, chosen
 from ..terminal.detail import is_quiet, is_verbose

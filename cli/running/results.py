@@ -14,7 +14,7 @@ from ...checkers.result import PYTHON, CheckResult, Verdict, Violation
 from ...language.declare.temporal import left_out_of
 from ...language.instance import Instance
 from ...language.progress import assumptions
-from ...language.version import VERSION
+from ...support.version import VERSION
 from ...traces.display.glossary import roles_of
 from ...traces.trace import Setting, Trace
 from ..catalog.registry import Model

@@ -9,7 +9,7 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from ...language.base.failures import UsageError
+from ...support.errors import UsageError
 from ...traces.itf.document import Document, document_of
 from ...traces.trace import Setting, Trace
 from ..catalog.manifest import InstanceEntry

@@ -10,7 +10,6 @@ from contextlib import closing
 from dataclasses import dataclass, replace
 from functools import partial
 
-from ...checkers.processes import Pool, ProcessDied
 from ...checkers.result import (
     INTERRUPTED,
     NO_START,
@@ -20,9 +19,10 @@ from ...checkers.result import (
     Reach,
     Verdict,
 )
-from ...checkers.stateful.coverage import never_taken
-from ...language.base.failures import UsageError
-from ...language.base.plurals import counted
+from ...checkers.specs.stateful.coverage import never_taken
+from ...support.errors import UsageError
+from ...support.plurals import counted
+from ...support.processes import Pool, ProcessDied
 
 _SLOWER = 20
 """Times the worker's seconds that this machine gets to find a violation again."""

@@ -8,14 +8,14 @@ from contextlib import closing
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from ...checkers.histories import Judgement, check_history
-from ...checkers.processes import Pool, ProcessDied
+from ...checkers.code.histories import Judgement, check_history
+from ...checkers.code.simulation import Judge
 from ...checkers.result import Verdict
-from ...checkers.simulation import Judge
-from ...implementations.simulation import LINEARIZABLE, Run, simulate
-from ...language.base.failures import UsageError
+from ...harness.adapter import Adapter
+from ...harness.simulation import LINEARIZABLE, Run, simulate
 from ...language.instance import Instance
-from ...traces.adapter import Adapter
+from ...support.errors import UsageError
+from ...support.processes import Pool, ProcessDied
 from ..catalog.registry import Model
 from ..catalog.settings import Settings
 from .instances import build

@@ -8,8 +8,8 @@ from typing import Annotated
 
 import typer
 
-from ...implementations.runtime.config import ConfigError
-from ...language.base.failures import UsageError
+from ...runtime.node.config import ConfigError
+from ...support.errors import UsageError
 from ..terminal.options import seconds_option, text_option
 
 _EXTRA = ("grpc", "httptools", "msgspec", "prometheus_client", "uvloop")

@@ -11,8 +11,7 @@ from contextlib import closing, suppress
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any
 
-from ...checkers.assertions import asserts, require_start
-from ...checkers.memory import peak_memory
+from ...checkers.code.simulation import Followed, Judge, follow, tightened
 from ...checkers.result import (
     INTERRUPTED,
     CheckResult,
@@ -21,8 +20,8 @@ from ...checkers.result import (
     Violation,
     of_random_runs,
 )
-from ...checkers.simulation import Followed, Judge, follow, tightened
-from ...implementations.simulation import (
+from ...checkers.specs.assertions import asserts, require_start
+from ...harness.simulation import (
     LINEARIZABLE,
     RAISES,
     SETTLES,
@@ -33,9 +32,10 @@ from ...implementations.simulation import (
     session_of,
     settles,
 )
-from ...language.base.failures import UsageError
-from ...language.base.plurals import counted
 from ...language.instance import Instance
+from ...support.errors import UsageError
+from ...support.memory import peak_memory
+from ...support.plurals import counted
 from ...traces.trace import Trace, stored
 from ..catalog.registry import Model
 from ..catalog.settings import Settings, numbers
@@ -45,8 +45,8 @@ from .seeds import Cluster, Tried, clients_saw, in_processes, judged
 if TYPE_CHECKING:
     from collections.abc import Callable, Generator, Iterator
 
-    from ...checkers.processes import Pool
-    from ...traces.adapter import Adapter
+    from ...harness.adapter import Adapter
+    from ...support.processes import Pool
 
 EVENTS, RUNS = 1000, 100
 """Default events per run, and default number of runs."""

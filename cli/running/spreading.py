@@ -8,11 +8,11 @@ import sys
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 
-from ...checkers.cluster.connection import joined
-from ...checkers.cluster.pool import pool_on
-from ...checkers.cluster.shipment import is_ours
-from ...checkers.processes import Pool
-from ...language.base.failures import UsageError
+from ...support.errors import UsageError
+from ...support.processes import Pool
+from ...support.ray.connection import joined
+from ...support.ray.pool import pool_on
+from ...support.ray.shipment import is_ours
 from ..catalog.loading import project_root
 from ..catalog.manifest import Manifest
 from ..catalog.registry import Model

@@ -8,8 +8,8 @@ import tomllib
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ...language.base.failures import UsageError
-from ..catalog.built_in import SUITE
+from ...support.errors import UsageError
+from ...support.installation import ROOT
 from ..catalog.configuration import configured
 from ..catalog.loading import PROJECT
 from ..catalog.manifest import read_table
@@ -52,10 +52,10 @@ class Plan:
 
 def planned(folder: Path) -> Plan:
     """Decide what to write. Raises UsageError if one of the example's names is taken."""
-    if Path(os.path.realpath(folder)).is_relative_to(SUITE):  # All code there counts as ours.
+    if Path(os.path.realpath(folder)).is_relative_to(ROOT):  # All code there counts as ours.
         raise UsageError(
             f"nothing was written: {folder} is inside Quorate's own folder\n"
-            f"  choose one outside it: quorate init {os.path.relpath(SUITE.parent / 'election')}"
+            f"  choose one outside it: quorate init {os.path.relpath(ROOT.parent / 'election')}"
         )
     plan = Plan(folder)
     for name, (template, about) in _COPIED.items():

@@ -8,7 +8,7 @@ import re
 import subprocess
 from urllib.parse import urlsplit
 
-from ..catalog.built_in import SUITE
+from ...support.installation import ROOT
 
 DISTRIBUTION = "quorate-protocol-checker"
 UNKNOWN = "git+https://HOST/PATH.git@COMMIT"
@@ -34,7 +34,7 @@ def is_remote(url: str) -> bool:
 
 def _origin() -> str | None:
     """The repository that the running clone came from, at the last commit that both have."""
-    if not (SUITE / ".git").exists():
+    if not (ROOT / ".git").exists():
         return None
     try:
         url, commit = _git("remote", "get-url", "origin"), _git("merge-base", "HEAD", "origin/HEAD")
@@ -45,7 +45,7 @@ def _origin() -> str | None:
 
 
 def _git(*words: str) -> str:
-    command = ["git", "-C", str(SUITE), *words]
+    command = ["git", "-C", str(ROOT), *words]
     return subprocess.check_output(command, text=True, stderr=subprocess.DEVNULL, timeout=5).strip()
 
 

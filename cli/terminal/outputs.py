@@ -14,9 +14,9 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from ...language.base.escaping import plain
-from ...language.base.failures import UsageError
-from ...language.base.files import write_whole
+from ...support.errors import UsageError
+from ...support.escaping import plain
+from ...support.files import write_whole
 from .interrupts import answered
 from .stages import erase
 from .status import result_is_in, say, unread

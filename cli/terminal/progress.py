@@ -12,16 +12,16 @@ from collections.abc import Callable, Iterable
 from types import TracebackType
 from typing import TYPE_CHECKING, Self
 
-from ...checkers.growth import keeps_growing
-from ...checkers.memory import machine_memory, size
-from ...language.base.escaping import plain
-from ...language.base.files import from_here
+from ...checkers.specs.growth import keeps_growing
+from ...support.escaping import plain
+from ...support.files import from_here
+from ...support.memory import machine_memory, size
 from .detail import is_quiet
 from .stages import erase, shown, speaks
 
 if TYPE_CHECKING:
-    from ...checkers.explorer.bfs.search import Progress as Figures
-    from ...checkers.explorer.forecast import Forecast
+    from ...checkers.specs.explorer.bfs.search import Progress as Figures
+    from ...checkers.specs.explorer.forecast import Forecast
 
     Adviser = Callable[[Figures], Iterable[str]]
 
@@ -116,7 +116,7 @@ class Progress:
         self._write(line(figures))
 
     def _forecast(self, figures: Figures) -> None:
-        from ...checkers.explorer.forecast import forecast  # small checks do not pay for it
+        from ...checkers.specs.explorer.forecast import forecast  # small checks do not pay for it
 
         if figures.seconds >= self._due and figures.distinct >= _FEWEST:
             self.tell(expected(forecast(figures, self._before), machine_memory()))

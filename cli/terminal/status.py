@@ -13,11 +13,11 @@ from enum import IntEnum
 from typing import NoReturn, ParamSpec
 
 from ...checkers.errors import SpecProblem
-from ...checkers.memory import is_out_of_memory
 from ...language.base.diagnostics import SpecErrors
-from ...language.base.escaping import plain
-from ...language.base.failures import UsageError
 from ...language.ir.capacity import LimitError, OutOfRoom
+from ...support.errors import UsageError
+from ...support.escaping import plain
+from ...support.memory import is_out_of_memory
 from .detail import is_quiet
 from .interrupts import answered, began, ours, release
 from .stages import begin, end, erase, seen

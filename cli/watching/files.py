@@ -17,8 +17,8 @@ from importlib.util import cache_from_source, source_from_cache
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from ...checkers.explorer.jit.cache import cache_directory
-from ..catalog.built_in import SUITE
+from ...checkers.specs.explorer.jit.cache import cache_directory
+from ...support.installation import ROOT
 from ..catalog.loading import project_root
 
 Stamp = list[int] | list[str] | None
@@ -26,7 +26,7 @@ Stamp = list[int] | list[str] | None
 
 SOURCES = (".py", ".toml")
 _LISTED = (*SOURCES, ".json")
-_TOOLS = ("checkers", "cli", "language", "reports")
+_TOOLS = ("checkers", "cli", "language", "reports", "support", "moved.txt")
 _EVENTS = frozenset({"open", "os.rename", "os.listdir", "os.scandir", "subprocess.Popen"})
 
 
@@ -73,7 +73,7 @@ def record(report: Callable[[Use], None], *ignored: str) -> None:
 class _Recorder:
     def __init__(self, report: Callable[[Use], None], ignored: tuple[str, ...]) -> None:
         libraries = [sysconfig.get_path(kind) for kind in ("stdlib", "purelib", "platlib")]
-        tools = [SUITE / folder for folder in _TOOLS]
+        tools = [ROOT / folder for folder in _TOOLS]
         others = [*ignored, *libraries, *tools, cache_directory(), "/dev", "/proc", "/sys"]
         self._others = tuple(os.path.join(os.path.abspath(str(one)), "") for one in others)
         self._project = os.path.join(project_root(Path.cwd()), "")

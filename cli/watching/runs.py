@@ -12,8 +12,8 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from ...checkers import lifeline
-from ...language.base.files import from_here
+from ...support import lifeline
+from ...support.files import from_here
 from ..terminal.status import Status, say
 from .files import SOURCES, Stamp, Use, drop_bytecode, record, saved, stamp
 

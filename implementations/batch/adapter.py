@@ -6,9 +6,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from ...harness import sessions
 from ...models.batch.spec import Batch
 from ...traces.trace import Setting
-from .. import sessions
 from .core import MASTER, Master, Worker
 from .flaws import Truncate
 from .lineage import Lineage, Stage, Task

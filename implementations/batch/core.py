@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Container, Iterable, Sequence
 from typing import Any, Self
 
-from ..contract import (
+from ...runtime.contract import (
     BaseCore,
     Interface,
     LocalError,

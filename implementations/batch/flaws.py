@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
-from ..contract import Flawed, Received, Send
+from ...runtime.contract import Flawed, Received, Send
 from .core import Master, Worker
 from .executor import Executor
 from .lineage import Task

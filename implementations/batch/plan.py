@@ -16,7 +16,7 @@ from pathlib import Path
 from queue import SimpleQueue
 from threading import Lock, Thread
 
-from ..contract import Received, Send
+from ...runtime.contract import Received, Send
 from .core import MASTER
 from .executor import Executor
 from .jobs import Job, Pair, part

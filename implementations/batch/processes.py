@@ -15,8 +15,8 @@ from concurrent.futures import ThreadPoolExecutor
 from multiprocessing.connection import Connection, wait
 from multiprocessing.process import BaseProcess
 
-from ..contract import Persist, ProtocolError, Received, Send, SetTimer, TimedOut
-from ..storage import Log, MemoryLog, SqliteLog, StorageError
+from ...runtime.contract import Persist, ProtocolError, Received, Send, SetTimer, TimedOut
+from ...runtime.storage import Log, MemoryLog, SqliteLog, StorageError
 from .jobs import JOBS, compare, parse, part
 from .messages import Assign, Commit, Fence, Joined, Lost, Order
 from .plan import Plan

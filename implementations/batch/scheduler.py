@@ -10,7 +10,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Any, Self
 
-from ..contract import (
+from ...runtime.contract import (
     BaseCore,
     DamagedRecordError,
     Interface,

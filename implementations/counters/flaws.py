@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from ..contract import (
-    Flawed,
-)
+from ...runtime.contract import Flawed
 from .gossip import PNCounter, Replica
 from .shared import Server, Write
 

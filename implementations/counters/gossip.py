@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Any, Self
 
-from ..contract import (
+from ...runtime.contract import (
     BaseCore,
     Discard,
     Interface,
@@ -20,7 +20,7 @@ from ..contract import (
     TimedOut,
     hand_over,
 )
-from ..contract import Start as Start
+from ...runtime.contract import Start as Start
 
 
 @dataclass(frozen=True)

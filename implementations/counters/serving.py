@@ -5,11 +5,11 @@ from __future__ import annotations
 import asyncio
 from dataclasses import dataclass
 
-from ..contract import Inspect
-from ..runtime.config import ConfigError, Settings
-from ..runtime.node import Node
-from ..runtime.request import Elsewhere, HttpError, Request
-from ..runtime.service import Service, route
+from ...runtime.contract import Inspect
+from ...runtime.node.config import ConfigError, Settings
+from ...runtime.node.node import Node
+from ...runtime.node.request import Elsewhere, HttpError, Request
+from ...runtime.node.service import Service, route
 from . import gossip, shared
 
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from random import Random
 
-from ..stress import Call, Calls, Operation
-from ..stress.workloads import Counter
+from ...checkers.code.stress import Call, Calls, Operation
+from ...checkers.code.stress.workloads import Counter
 
 
 class Increments(Counter):

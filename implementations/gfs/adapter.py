@@ -8,12 +8,12 @@ from dataclasses import replace
 from functools import cached_property
 from typing import Any
 
+from ...harness import sessions
+from ...harness.adapter import StepRefused
+from ...harness.sessions.networks import Given
 from ...models.gfs.spec import Gfs
-from ...traces.adapter import StepRefused
-from .. import sessions
-from ..contract import Clock, Codec, Received, Send, TimedOut
-from ..sessions.networks import Given
-from ..storage import Log
+from ...runtime.contract import Clock, Codec, Received, Send, TimedOut
+from ...runtime.storage import Log
 from . import CODEC, Assign, Backup, Chunkserver, Client, Damaged, Master, Options, handle_of
 from .chunkserver import Lease
 from .events import PULSE, SendData

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import Any
 
-from ..contract import (
+from ...runtime.contract import (
     Codec,
     DamagedRecordError,
     Discard,

@@ -17,9 +17,9 @@ from struct import Struct
 from typing import BinaryIO
 from zlib import crc32
 
-from ..contract import Core, Persist, Send
-from ..storage import StorageError
-from ..storage.file import make_folder, sync_folder
+from ...runtime.contract import Core, Persist, Send
+from ...runtime.storage import StorageError
+from ...runtime.storage.file import make_folder, sync_folder
 from .events import Damaged, Opened, SendData
 from .messages import Clone, Collect, HasVersion, Mutation, Replica
 

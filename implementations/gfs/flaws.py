@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from enum import StrEnum, auto
 
-from ..contract import Flawed
+from ...runtime.contract import Flawed
 from .chunkserver import Chunkserver, Lease
 from .master import Chunk, Master
 from .messages import Mutation

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from ..contract import LocalError
+from ...runtime.contract import LocalError
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -7,7 +7,7 @@ from functools import partial
 from typing import Any
 from zlib import crc32
 
-from ..contract import Persist, Start
+from ...runtime.contract import Persist, Start
 from .chunkserver import Chunkserver
 from .master import Chunk, Master
 from .messages import Clone, Entry, Grant, Locate, Mutation, NewVersion, Pushed, Replica, Written

@@ -7,10 +7,10 @@ import secrets
 from dataclasses import dataclass
 from typing import Any
 
-from ..runtime.config import ConfigError
-from ..runtime.node import Node
-from ..runtime.request import HttpError, Request
-from ..runtime.service import Service, route
+from ...runtime.node.config import ConfigError
+from ...runtime.node.node import Node
+from ...runtime.node.request import HttpError, Request
+from ...runtime.node.service import Service, route
 from . import served_events
 from .chunkserver import Chunkserver
 from .client import Client

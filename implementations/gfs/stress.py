@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import count
 from random import Random
 
-from ..stress import Call, Calls, JsonClient, Operation, Workload
+from ...checkers.code.stress import Call, Calls, JsonClient, Operation, Workload
 
 _CALLS_PER_FILE = 400
 

@@ -8,7 +8,7 @@ from enum import Enum
 from itertools import takewhile
 from typing import Any, Self
 
-from ..contract import (
+from ...runtime.contract import (
     BaseCore,
     CancelTimer,
     Discard,

@@ -2,11 +2,7 @@
 
 from __future__ import annotations
 
-from ..contract import (
-    Flawed,
-    Send,
-    TimedOut,
-)
+from ...runtime.contract import Flawed, Send, TimedOut
 from . import bully, ring
 
 

@@ -6,12 +6,12 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from ..contract import Inspect, Received, Start, TimedOut
-from ..runtime.config import Settings
-from ..runtime.driver import Hosted, Line
-from ..runtime.node import Node
-from ..runtime.request import HttpError, Request
-from ..runtime.service import Service, route
+from ...runtime.contract import Inspect, Received, Start, TimedOut
+from ...runtime.node.config import Settings
+from ...runtime.node.driver import Hosted, Line
+from ...runtime.node.node import Node
+from ...runtime.node.request import HttpError, Request
+from ...runtime.node.service import Service, route
 from .heartbeats import Monitored
 from .ring import Process
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from random import Random
 
-from ..stress import Call, Calls, Operation, Workload
+from ...checkers.code.stress import Call, Calls, Operation, Workload
 
 
 class Leaders(Workload):

@@ -6,7 +6,7 @@ from collections.abc import Collection, Hashable, Iterable, Sequence
 from enum import Enum
 from typing import Any, Self
 
-from ..contract import (
+from ...runtime.contract import (
     BaseCore,
     CancelTimer,
     Clock,

@@ -1,6 +1,6 @@
 """The check of `Clock` events."""
 
-from ..contract import LocalError
+from ...runtime.contract import LocalError
 
 
 def advanced(before: int, now: int) -> int:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from ..contract import JsonCodec
+from ...runtime.contract import JsonCodec
 
 
 @dataclass(frozen=True, order=True)

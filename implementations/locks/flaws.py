@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ..contract import Flawed
+from ...runtime.contract import Flawed
 from .client import Client
 from .database import LockState, Session
 from .distributed import Grant, Host, State

@@ -6,8 +6,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Self
 
-from .. import raft
-from ..contract import (
+from ...runtime.contract import (
     BaseCore,
     CancelTimer,
     Clock,
@@ -20,6 +19,7 @@ from ..contract import (
     Setup,
     TimedOut,
 )
+from .. import raft
 from .clock import advanced
 from .database import CODEC, Database, Session
 from .master import Delay, Master

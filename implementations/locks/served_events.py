@@ -6,8 +6,8 @@ import json
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
+from ...runtime.contract import Call, Clock, Received, Refusal, Send, TimedOut
 from .. import raft
-from ..contract import Call, Clock, Received, Refusal, Send, TimedOut
 from .application import Lock, Put, Status, Unlock
 from .client import Client, Timer
 from .files import FileServer, Write

@@ -12,12 +12,12 @@ from dataclasses import dataclass
 from time import monotonic
 from typing import Any
 
-from ..contract import Inspect, Start
-from ..runtime.config import ConfigError, Settings
-from ..runtime.driver import Hosted
-from ..runtime.node import Node
-from ..runtime.request import Elsewhere, HttpError, Request
-from ..runtime.service import Service, route
+from ...runtime.contract import Inspect, Start
+from ...runtime.node.config import ConfigError, Settings
+from ...runtime.node.driver import Hosted
+from ...runtime.node.node import Node
+from ...runtime.node.request import Elsewhere, HttpError, Request
+from ...runtime.node.service import Service, route
 from .application import Connect, Lock, Put, Status, Unlock
 from .files import FileServer
 from .served_events import NotingClient, NotingReplica, at_file_server

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from random import Random
 from typing import Any
 
-from ..stress import Call, Calls, Endpoint, JsonClient, Operation, Refused, Workload
+from ...checkers.code.stress import Call, Calls, Endpoint, JsonClient, Operation, Refused, Workload
 
 
 class Client(JsonClient):

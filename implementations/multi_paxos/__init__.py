@@ -17,7 +17,7 @@ re-proposals slot by slot, no-ops in gaps. Leaders are elected by time-out, lagg
 up from peers, and a command is executed once however often it is submitted. Membership is fixed.
 """
 
-from ..contract import (
+from ...runtime.contract import (
     DamagedRecordError,
     Discard,
     LocalError,

@@ -12,11 +12,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ...harness import sessions
+from ...harness.adapter import StepRefused
 from ...models.paxos import multi as spec
-from ...traces.adapter import StepRefused
+from ...runtime.storage import Log
 from .. import multi_paxos as core
-from .. import sessions
-from ..storage import Log
 from .adapters.cluster import Cluster
 
 LEADERS = tuple(f"leader{ballot}" for ballot in range(4))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TypeAlias
 
-from ..contract import Discard, Persist, Send, SetTimer
+from ...runtime.contract import Discard, Persist, Send, SetTimer
 from .events import Timer
 from .messages import Command, Message
 from .records import Record

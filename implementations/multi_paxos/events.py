@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import TypeAlias
 
-from ..contract import Received, TimedOut
+from ...runtime.contract import Received, TimedOut
 from .messages import Command, Message
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ..contract import Flawed, Persist
+from ...runtime.contract import Flawed, Persist
 from .effects import Effect
 from .leadership import Leadership
 from .ledger import Ledger

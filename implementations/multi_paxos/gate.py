@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import assert_never
 
-from ..contract import LocalError, Received, RemoteError, TimedOut
+from ...runtime.contract import LocalError, Received, RemoteError, TimedOut
 from ..paxos.messages import Ballot, is_above
 from .events import Checkpoint, Event, Submit, TakeOver, Timer
 from .ledger import Ledger

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from collections.abc import Set as AbstractSet
 from dataclasses import dataclass, field
 
-from ..contract import hand_over
+from ...runtime.contract import hand_over
 from ..paxos.messages import Ballot
 from .ledger import Ledger
 from .messages import Noop, Promise, Value, Vote

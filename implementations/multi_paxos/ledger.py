@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import TypeVar, assert_never
 
-from ..contract import Discard, Persist, hand_over
+from ...runtime.contract import Discard, Persist, hand_over
 from ..paxos.messages import Ballot, is_above
 from .effects import Effect, Execute, Repeated, Restore
 from .messages import Command, Snapshot, Value, Vote

@@ -6,7 +6,7 @@ from collections.abc import Hashable, Iterable, Sequence
 from enum import Enum
 from typing import Any, Self, assert_never
 
-from ..contract import (
+from ...runtime.contract import (
     BaseCore,
     Interface,
     LocalError,

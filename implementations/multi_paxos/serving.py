@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection, Hashable, Iterable
 from dataclasses import replace
 
-from ..contract import NotLeaderError, Refusal, UnknownOutcomeError
-from ..runtime.driver import Done
-from ..runtime.key_value import TextKeyValue
-from ..runtime.node import Node
+from ...runtime.contract import NotLeaderError, Refusal, UnknownOutcomeError
+from ...runtime.node.driver import Done
+from ...runtime.node.key_value import TextKeyValue
+from ...runtime.node.node import Node
 from .effects import Execute, Repeated, Restore
 from .events import Checkpoint, Submit, Timer
 from .messages import Command

@@ -15,7 +15,14 @@ The protocol follows Lamport, "Paxos Made Simple" (2001), section 2. Progress re
 proposer eventually runs undisturbed for long enough (section 2.4).
 """
 
-from ..contract import DamagedRecordError, LocalError, Persist, ProtocolError, RemoteError, Send
+from ...runtime.contract import (
+    DamagedRecordError,
+    LocalError,
+    Persist,
+    ProtocolError,
+    RemoteError,
+    Send,
+)
 from . import flaws as flaws  # registers the flawed variants
 from .acceptor import Acceptor, AcceptorInstance
 from .effects import CancelTimer, Effect, Learned, SetTimer, Wait

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Self, assert_never
 
-from ..contract import Interface, LocalError, Persist, Received, RemoteError, Send, Setup
+from ...runtime.contract import Interface, LocalError, Persist, Received, RemoteError, Send, Setup
 from .effects import Effect
 from .events import AcceptorEvent
 from .messages import (

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import TypeAlias
 
-from .. import contract
+from ...runtime import contract
 from .messages import Message
 from .records import Record
 

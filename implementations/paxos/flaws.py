@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ..contract import Flawed
+from ...runtime.contract import Flawed
 from .acceptor import Acceptor, AcceptorInstance
 from .learner import Learner, LearnerInstance
 from .messages import Ballot, Promise, Vote, is_above

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, Self, assert_never
 
-from ..contract import Interface, LocalError, Received, RemoteError, Send, Setup, TimedOut
+from ...runtime.contract import Interface, LocalError, Received, RemoteError, Send, Setup, TimedOut
 from .effects import CancelTimer, Effect, Learned, SetTimer, Wait
 from .events import Ask, LearnerEvent
 from .messages import (

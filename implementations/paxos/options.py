@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import Enum
 
-from ..contract import hand_over
+from ...runtime.contract import hand_over
 
 
 class Flaw(Enum):

@@ -7,7 +7,16 @@ from dataclasses import dataclass, replace
 from enum import Enum
 from typing import Self, assert_never
 
-from ..contract import Interface, LocalError, Persist, Received, RemoteError, Send, Setup, TimedOut
+from ...runtime.contract import (
+    Interface,
+    LocalError,
+    Persist,
+    Received,
+    RemoteError,
+    Send,
+    Setup,
+    TimedOut,
+)
 from .effects import CancelTimer, Effect, Learned, SetTimer, Wait
 from .events import Abandon, Propose, ProposerEvent
 from .messages import (

@@ -7,7 +7,7 @@ from collections.abc import Hashable, Mapping, Sequence
 from types import MappingProxyType
 from typing import Any, Generic, TypeVar
 
-from ..contract import BaseCore, hand_over
+from ...runtime.contract import BaseCore, hand_over
 from .effects import Effect, Learned
 from .events import Ask, LearnerEvent, Propose, ProposerEvent, instance_of
 from .options import Options

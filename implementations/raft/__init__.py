@@ -24,7 +24,7 @@ Section numbers refer to the paper for the two figures, and to the dissertation 
 Start reading at `server.py` (the state) and `rules.py` (which rule handles which event).
 """
 
-from ..contract import (
+from ...runtime.contract import (
     CancelTimer,
     Clock,
     DamagedRecordError,

@@ -6,12 +6,12 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from typing import Any
 
+from ...harness import sessions
 from ...models.raft import spec
-from ...traces.adapter import IGNORE
+from ...runtime.storage import Log
+from ...traces.partial_states import IGNORE
 from ...traces.trace import Setting
 from .. import raft as core
-from .. import sessions
-from ..storage import Log
 from .adapters.clients import RaftClients
 
 

@@ -5,14 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TypeAlias
 
-from ..contract import (
-    CancelTimer,
-    Persist,
-    Refusal,
-    Reply,
-    Send,
-    SetTimer,
-)
+from ...runtime.contract import CancelTimer, Persist, Refusal, Reply, Send, SetTimer
 from .events import Timer
 from .messages import Command, Message, Snapshot
 from .records import Record

@@ -6,11 +6,7 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import TypeAlias
 
-from ..contract import (
-    Clock,
-    Received,
-    TimedOut,
-)
+from ...runtime.contract import Clock, Received, TimedOut
 from .messages import Message
 
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import replace
 
-from ..contract import Flawed, Persist
+from ...runtime.contract import Flawed, Persist
 from .configuration import Configuration
 from .effects import ReadReady
 from .log import RaftLog

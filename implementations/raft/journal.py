@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ..contract import DamagedRecordError, Persist, RecordLog
+from ...runtime.contract import DamagedRecordError, Persist, RecordLog
 from .effects import Effect
 from .records import CheckpointRecord, Record, decode, encode
 

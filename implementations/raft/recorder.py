@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
-from ..contract import Received, Send, TimedOut
-from ..event_log import Clock, EventLog
+from ...runtime.contract import Received, Send, TimedOut
+from ...runtime.event_log import Clock, EventLog
 from .core import Raft
 from .effects import Effect
 from .events import ClientRequest, Event, Timer

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import assert_never
 
-from ..contract import Clock, DamagedRecordError, LocalError, Received, TimedOut
+from ...runtime.contract import Clock, DamagedRecordError, LocalError, Received, TimedOut
 from .effects import Accepted, AlreadyApplied, Effect
 from .errors import NotLeaderError
 from .events import (

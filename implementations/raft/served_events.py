@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 from zlib import crc32
 
-from ..contract import Call, Persist, Received, Send, Start
+from ...runtime.contract import Call, Persist, Received, Send, Start
 from .configuration import Configuration
 from .core import Raft
 from .events import AddServer, RemoveServer

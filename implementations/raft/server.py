@@ -6,7 +6,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field, replace
 from enum import Enum
 
-from ..contract import CancelTimer, Persist, Send, SetTimer
+from ...runtime.contract import CancelTimer, Persist, Send, SetTimer
 from .configuration import Configuration
 from .effects import Effect, ReadFailed
 from .events import Timer

@@ -8,14 +8,14 @@ from itertools import count
 from time import monotonic
 from typing import Any
 
-from ..contract import Send, SetTimer
-from ..runtime.config import Address, ConfigError
-from ..runtime.driver import Done
-from ..runtime.key_value import KeyValue, StoreSettings
-from ..runtime.node import Node
-from ..runtime.request import HttpError, Request
-from ..runtime.service import route
-from ..runtime.store import Batch, Kind, Operation
+from ...runtime.contract import Send, SetTimer
+from ...runtime.node.config import Address, ConfigError
+from ...runtime.node.driver import Done
+from ...runtime.node.key_value import KeyValue, StoreSettings
+from ...runtime.node.node import Node
+from ...runtime.node.request import HttpError, Request
+from ...runtime.node.service import route
+from ...runtime.node.store import Batch, Kind, Operation
 from .core import Raft
 from .effects import Apply, Restore
 from .events import (

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Any
 
+from ...harness import sessions
 from ...models.sharding.spec import Sharding
-from .. import sessions
-from ..contract import LocalError
-from ..storage import Log
+from ...runtime.contract import LocalError
+from ...runtime.storage import Log
 from .core import CODEC, Give, Put, Shard
 
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from ..contract import LocalError, hand_over
+from ...runtime.contract import LocalError, hand_over
 
 
 @dataclass(frozen=True)

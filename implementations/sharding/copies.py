@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ..contract import Discard, Persist
+from ...runtime.contract import Discard, Persist
 from .store_messages import Round, Snapshot, Update, log_key
 
 SLACK = 16

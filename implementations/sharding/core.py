@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Any, Self
 
-from ..contract import (
+from ...runtime.contract import (
     BaseCore,
     CancelTimer,
     Interface,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any, Self
 
-from ..contract import BaseCore, Interface, LocalError, Persist, Received, Send, Setup
+from ...runtime.contract import BaseCore, Interface, LocalError, Persist, Received, Send, Setup
 from .store_messages import STORE_CODEC, Poll, Publish, Record, View
 
 

@@ -1,6 +1,6 @@
 """The known mistakes of the specs, in the cores."""
 
-from ..contract import Flawed
+from ...runtime.contract import Flawed
 from .chord import Member
 from .core import Shard, Transfer
 from .replica import Replica

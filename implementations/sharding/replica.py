@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ..contract import BusyError, CancelTimer, RemoteError, Send, SetTimer, hand_over
+from ...runtime.contract import BusyError, CancelTimer, RemoteError, Send, SetTimer, hand_over
 from .copies import Copy
 from .store_messages import (
     NO_COPY,

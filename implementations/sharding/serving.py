@@ -9,12 +9,12 @@ from dataclasses import dataclass
 from typing import Any
 from zlib import crc32
 
-from ..contract import Inspect, Persist, Start
-from ..runtime.config import ConfigError, Settings
-from ..runtime.driver import Hosted, Line
-from ..runtime.node import Node
-from ..runtime.request import Elsewhere, HttpError, Request
-from ..runtime.service import Service, route
+from ...runtime.contract import Inspect, Persist, Start
+from ...runtime.node.config import ConfigError, Settings
+from ...runtime.node.driver import Hosted, Line
+from ...runtime.node.node import Node
+from ...runtime.node.request import Elsewhere, HttpError, Request
+from ...runtime.node.service import Service, route
 from .directory import Directory
 from .ring import Ring
 from .store import StoreNode

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from ..contract import JsonCodec
+from ...runtime.contract import JsonCodec
 from .ring import CIRCLE, Ring
 
 NO_COPY = -1

@@ -5,7 +5,7 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections.abc import Iterable, Mapping
 
-from ..contract import hand_over
+from ...runtime.contract import hand_over
 from .ring import CIRCLE, Ring
 
 

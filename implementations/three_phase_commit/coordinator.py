@@ -10,7 +10,16 @@ from collections.abc import Hashable, Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Self, assert_never
 
-from ..contract import BaseCore, Interface, LocalError, Received, RemoteError, Send, Setup, TimedOut
+from ...runtime.contract import (
+    BaseCore,
+    Interface,
+    LocalError,
+    Received,
+    RemoteError,
+    Send,
+    Setup,
+    TimedOut,
+)
 from .messages import (
     Acknowledge,
     Begin,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 
-from ..contract import Flawed
+from ...runtime.contract import Flawed
 from .messages import Decision, State
 from .participant import Participant, Participation, _Step
 from .quorum import QuorumParticipation, QuorumSite, _decided_among, _is_quorum, _to

@@ -18,7 +18,7 @@ from collections.abc import Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Self, assert_never
 
-from ..contract import (
+from ...runtime.contract import (
     BaseCore,
     Interface,
     LocalError,

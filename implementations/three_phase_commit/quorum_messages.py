@@ -6,7 +6,7 @@ import json
 from dataclasses import dataclass
 from enum import Enum
 
-from ..contract import Codec, Discard, LocalError, Received, Send, storable
+from ...runtime.contract import Codec, Discard, LocalError, Received, Send, storable
 from .messages import AskVote, Decide, Forget, Notify, Persist, Vote, VoteCast, VoteRequest
 
 

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import json
 
-from ..contract import Codec, LocalError, storable
+from ...runtime.contract import Codec, LocalError, storable
 from .messages import Entered, State
 
 

@@ -6,11 +6,11 @@ from collections.abc import Collection, Coroutine
 from dataclasses import dataclass
 from typing import Any
 
-from ..contract import Codec
-from ..postgres.records import Name, Stage
-from ..postgres.transactions import CommitSettings, Transactions
-from ..runtime.driver import Hosted
-from ..runtime.node import Node
+from ...runtime.contract import Codec
+from ...runtime.node.driver import Hosted
+from ...runtime.node.node import Node
+from ...runtime.postgres.records import Name, Stage
+from ...runtime.postgres.transactions import CommitSettings, Transactions
 from . import quorum_messages, records
 from .coordinator import Coordinator
 from .messages import AskVote, Begin, Decision, Entered, Forget, Notify, VoteCast

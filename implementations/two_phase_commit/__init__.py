@@ -18,7 +18,14 @@ sites are up and messages arrive again. A transaction's name is used once. Two t
   and their copies. `Wait.DECISION` must outlast the coordinator's voting and all forwarding.
 """
 
-from ..contract import DamagedRecordError, LocalError, Persist, ProtocolError, RemoteError, Send
+from ...runtime.contract import (
+    DamagedRecordError,
+    LocalError,
+    Persist,
+    ProtocolError,
+    RemoteError,
+    Send,
+)
 from . import flaws as flaws  # registers the flawed variants
 from .backup import BackupCoordinator
 from .coordinator import Coordinator, CoordinatorTransaction

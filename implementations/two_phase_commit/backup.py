@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 from types import MappingProxyType
 from typing import Any, Self, assert_never
 
-from ..contract import (
+from ...runtime.contract import (
     BaseCore,
     Interface,
     LocalError,

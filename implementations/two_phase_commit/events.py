@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TypeAlias
 
-from .. import contract
+from ...runtime import contract
 from .messages import Message, Vote
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ..contract import Flawed, Persist
+from ...runtime.contract import Flawed, Persist
 from .backup import BackupCoordinator, BackupTransaction
 from .coordinator import Coordinator, CoordinatorTransaction
 from .effects import Effect, ProceedWhenSent

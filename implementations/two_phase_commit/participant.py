@@ -8,7 +8,7 @@ from enum import Enum
 from types import MappingProxyType
 from typing import Any, Self, assert_never
 
-from ..contract import (
+from ...runtime.contract import (
     BaseCore,
     Interface,
     LocalError,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TypeAlias
 
-from ..contract import JsonCodec
+from ...runtime.contract import JsonCodec
 from .messages import Decision
 
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Coroutine
 from typing import Any
 
-from ..contract import Codec, Discard
-from ..postgres.records import Name, Stage
-from ..postgres.transactions import Transactions
-from ..runtime.config import ConfigError
-from ..runtime.node import Node
+from ...runtime.contract import Codec, Discard
+from ...runtime.node.config import ConfigError
+from ...runtime.node.node import Node
+from ...runtime.postgres.records import Name, Stage
+from ...runtime.postgres.transactions import Transactions
 from .coordinator import Coordinator
 from .effects import Decided, VoteRequested
 from .events import CastVote, Forget, Request

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ...harness import sessions
+from ...harness.adapter import StepRefused
 from ...models.zab.spec import Zab
-from ...traces.adapter import StepRefused
-from .. import sessions
+from ...runtime.contract import RemoteError
+from ...runtime.storage import Log
 from .. import zab as core
-from ..contract import RemoteError
-from ..storage import Log
 from .adapters.application import Application
 from .adapters.cluster import Cluster
 from .disk import CurrentEpoch

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import assert_never
 
-from ..contract import Discard, JsonCodec, Persist
+from ...runtime.contract import Discard, JsonCodec, Persist
 from .events import Effects
 from .messages import ZERO, Change, Entry, Snapshot, Transaction, Zxid
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import Enum
 
-from .. import contract
+from ...runtime import contract
 from .messages import Snapshot, Transaction
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ..contract import Flawed
+from ...runtime.contract import Flawed
 from . import messages as m
 from .disk import CurrentEpoch, Write, apply, last_zxid
 from .election import Election, Vote

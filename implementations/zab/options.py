@@ -6,7 +6,7 @@ from collections.abc import Sized
 from dataclasses import dataclass
 from enum import Enum
 
-from ..contract import LocalError
+from ...runtime.contract import LocalError
 
 
 class Flaw(Enum):

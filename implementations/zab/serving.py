@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ..runtime.config import ConfigError
-from ..runtime.driver import Done
-from ..runtime.key_value import TextKeyValue
-from ..runtime.node import Node
+from ...runtime.node.config import ConfigError
+from ...runtime.node.driver import Done
+from ...runtime.node.key_value import TextKeyValue
+from ...runtime.node.node import Node
 from .events import DURATIONS, Broadcast, Compact, Deliver, Restore, Timer
 from .messages import Snapshot
 from .replica import Phase

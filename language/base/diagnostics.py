@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from enum import Enum
 from functools import lru_cache
 
-from .escaping import plain
-from .files import lines_of, read_python
+from ...support.escaping import plain
+from ...support.files import lines_of, read_python
 from .kinds import Span
 
 REDEFINE = "change the definition of "

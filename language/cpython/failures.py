@@ -10,9 +10,9 @@ import threading
 from collections.abc import Callable, Collection, Iterator
 from types import TracebackType
 
+from ...support.errors import abridged
+from ...support.escaping import plain
 from ..base.diagnostics import read_source
-from ..base.escaping import plain
-from ..base.failures import abridged
 from ..base.kinds import TrapKind
 from ..base.source_maps import original_line
 from ..values.labels import Trap, Trapped

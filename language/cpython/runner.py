@@ -9,7 +9,7 @@ import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import TypeVar
 
-from ..base.failures import UsageError
+from ...support.errors import UsageError
 from ..base.kinds import TrapKind
 from ..base.loggers import printing
 from ..declare.declarations import running

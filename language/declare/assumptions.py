@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable, Mapping
 from enum import Enum
 from typing import Any
 
-from ..base.failures import UsageError
+from ...support.errors import UsageError
 from ..runtime.collections import Nodes
 from ..values.enums import name_of
 

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Mapping
 from enum import Enum
 from typing import Any
 
-from ..base.failures import UsageError
+from ...support.errors import UsageError
 from ..base.kinds import Sort
 from ..runtime.collections import Nodes, OrderedNodes
 from ..values.core import Node

@@ -18,8 +18,8 @@ from functools import cached_property
 from types import CodeType
 from typing import Any
 
+from ...support.errors import UsageError
 from ..base.diagnostics import read_source
-from ..base.failures import UsageError
 from ..ir.types import DictType, MapType, NodeType, OptionType, SetType, Type
 from ..runtime.collections import Nodes
 from ..runtime.frozen import Each

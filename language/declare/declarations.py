@@ -13,7 +13,8 @@ import types
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from typing import Any, TypeVar, dataclass_transform
 
-from ..base.failures import Disabled, LeftOut, UsageError
+from ...support.errors import UsageError
+from ..base.failures import Disabled, LeftOut
 from ..base.kinds import Durability, Kind, PropertyKind
 from ..runtime.frozen import Each, Empty, FrozenSeq, Live, freeze
 from ..values.core import order_key

@@ -17,9 +17,9 @@ from pathlib import Path
 from types import CodeType, FunctionType, ModuleType
 from typing import Any, TypeVar, cast
 
-from ..base.failures import FileError
-from ..base.files import LARGEST_WRITTEN, read_text
-from ..base.toml import toml_table
+from ...support.errors import FileError
+from ...support.files import LARGEST_WRITTEN, read_text
+from ...support.toml import toml_table
 from .declarations import FlawDeclaration, ParameterDeclaration, mark_of
 
 S = TypeVar("S")

@@ -13,7 +13,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from typing import Any
 
-from ..base.failures import UsageError
+from ...support.errors import UsageError
 from .declarations import AtMost, Between
 
 

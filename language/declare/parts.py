@@ -15,9 +15,9 @@ import typing
 from collections.abc import Iterator
 from typing import Any, TypeVar
 
+from ...support.errors import UsageError
+from ...support.files import lines_of
 from ..base.diagnostics import read_source
-from ..base.failures import UsageError
-from ..base.files import lines_of
 from ..base.kinds import PropertyKind
 from .declarations import is_spec_itself, mark_of
 from .part_bounds import require_own_bounds

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable, Iterator
 from types import FunctionType
 from typing import Any, TypedDict, Unpack, overload
 
-from ..base.failures import UsageError
+from ...support.errors import UsageError
 from ..base.kinds import PropertyKind
 from .declarations import Condition, F, Mark, condition_of, mark_of, marker
 from .processes import with_actions

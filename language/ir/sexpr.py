@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from ..base.failures import abridged
+from ...support.errors import abridged
 
 WIDTH = 100
 

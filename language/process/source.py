@@ -10,8 +10,8 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
+from ...support.files import lines_of
 from ..base.diagnostics import Code, Diagnostic, read_source, syntax_tree
-from ..base.files import lines_of
 from ..base.kinds import Span
 from ..base.source_maps import original
 from ..declare.members import MISSING

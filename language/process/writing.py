@@ -10,9 +10,9 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
+from ...support.files import lines_of
 from ..base import source_maps
 from ..base.diagnostics import read_source, syntax_tree
-from ..base.files import lines_of
 from ..base.kinds import Span
 from ..declare.parts import written_in
 from .source import Function, RefusedError, code, origin, span_of

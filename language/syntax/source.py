@@ -12,8 +12,8 @@ from functools import lru_cache
 from types import CodeType
 from typing import Any
 
+from ...support.files import lines_of
 from ..base.diagnostics import read_source
-from ..base.files import lines_of
 from ..base.source_maps import original
 from ..declare.records import own_code
 from ..declare.strings import named_strings

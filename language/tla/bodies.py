@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import assert_never
 
-from ..base.failures import UsageError
+from ...support.errors import UsageError
 from ..ir.nodes import (
     Apply,
     Assign,

@@ -94,7 +94,7 @@ def write(folder: Path, name: str, text: str) -> Path:
 ADAPTER = '''
 """A lock in plain Python, and its adapter."""
 
-from quorate.traces import Control, StepRefused
+from quorate.harness import Control, StepRefused
 
 
 class RealLock:

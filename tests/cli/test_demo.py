@@ -8,7 +8,7 @@ import pytest
 
 from quorate.cli.catalog import registry
 from quorate.cli.terminal.status import Status
-from quorate.cli.tools import demo
+from quorate.tools import demo
 
 
 def test_the_models_shown_are_there() -> None:

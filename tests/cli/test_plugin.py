@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 # What an inner run imports it forgets, and each would import all this again.
-from quorate.checkers.explorer import check  # noqa: F401
+from quorate.checkers.specs.explorer import check  # noqa: F401
 from quorate.cli import testing  # noqa: F401
 from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST
 

@@ -9,9 +9,12 @@ from pathlib import Path
 
 import typer
 
+from quorate import moved
 from quorate.cli.catalog import registry
 from quorate.language import Node, Spec
 from quorate.language.declare.flaws import with_flaws
+from quorate.support.installation import ROOT
+from quorate.tests.meta.repository import module_name, python_files
 
 
 def listed(file):
@@ -85,3 +88,8 @@ def test_a_star_import_hides_no_event_of_the_protocol():
 
 def test_a_spec_is_found_in_a_module_that_has_no_file_now():
     assert registry.find("quorate.models.three_phase_commit_quorum.sites:QuorumCommit").parameters
+
+
+def test_no_module_has_the_name_of_an_old_one():
+    names = [f"quorate.{module_name(ROOT, path)}" for path in python_files(ROOT)]
+    assert [name for name in names if moved.current(name) != name] == []

@@ -10,9 +10,9 @@ import pytest
 
 from quorate.cli.catalog.built_in import CORPUS
 from quorate.cli.running.replay import CORRECT, Loaded, load, run
-from quorate.cli.tools.corpus import expected_traces
+from quorate.harness.replay import ReplayResult
 from quorate.tests.depth import sample
-from quorate.traces.replay import ReplayResult
+from quorate.tools.corpus import expected_traces
 from quorate.traces.trace import Outcome
 
 EXPECTED = {str(name): entry for _, entry, name in expected_traces()}
@@ -20,7 +20,7 @@ ON_CODE = {name: entry for name, entry in EXPECTED.items() if entry.implementati
 
 
 def test_the_corpus_is_what_the_manifests_expect() -> None:
-    """`python -m quorate.cli.tools.corpus` records it."""
+    """`python -m quorate.tools.corpus` records it."""
     kept = {str(path.relative_to(CORPUS)) for path in CORPUS.rglob("*.itf.json")}
     assert kept == set(EXPECTED)
     assert len(kept) > 10

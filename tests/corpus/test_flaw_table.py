@@ -1,4 +1,4 @@
-"""`docs/flaws.md` is what `python -m quorate.cli.tools.flaw_table` would write now.
+"""`docs/flaws.md` is what `python -m quorate.tools.flaw_table` would write now.
 
 Nothing is replayed here: `test_corpus.py` replays everything, and holds the manifests' outcomes and
 `parting.txt` against what comes of it. The table is made from those two.
@@ -21,8 +21,8 @@ from quorate.cli.catalog.settings import settle
 from quorate.cli.running.check import run
 from quorate.cli.running.engines import Limits
 from quorate.cli.terminal.status import Status
-from quorate.cli.tools import corpus, flaw_table
-from quorate.cli.tools.flaw_table import (
+from quorate.tools import corpus, flaw_table
+from quorate.tools.flaw_table import (
     TABLE,
     Replayed,
     clean_instances,
@@ -38,7 +38,7 @@ LISTED = set(re.findall(r"`quorate check (\S+)", TABLE.read_text(encoding="utf-8
 FOLDERS = {one.path.parent for one in manifests().values() if one.name in LISTED}
 MANIFESTS = [one for one in manifests().values() if one.path.parent in FOLDERS]
 MODELS = [from_manifest(manifest) for manifest in MANIFESTS]
-AGAIN = "run `python -m quorate.cli.tools.flaw_table` after the corpus and parting.txt are renewed"
+AGAIN = "run `python -m quorate.tools.flaw_table` after the corpus and parting.txt are renewed"
 
 
 def told(entry: InstanceEntry, name: Path) -> Replayed:

@@ -15,10 +15,10 @@ from quorate.cli.catalog.registry import from_manifest, manifests
 from quorate.cli.judging.scripted_runs import follow
 from quorate.cli.running.replay import load as load_trace
 from quorate.cli.running.replay import run
-from quorate.cli.tools import robustness
-from quorate.cli.tools.flaw_table import RELEASES
-from quorate.cli.tools.robustness import DOCUMENT, RUNS, render, trace_file
 from quorate.tests.depth import sample
+from quorate.tools import robustness
+from quorate.tools.flaw_table import RELEASES
+from quorate.tools.robustness import DOCUMENT, RUNS, render, trace_file
 from quorate.traces.trace import Outcome, TraceError
 
 pytestmark = pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
@@ -26,7 +26,7 @@ pytestmark = pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptio
 MANIFESTS = manifests()
 DEFECTS = [(m, defect) for m in MANIFESTS.values() for defect in m.defects]
 NAMES = [defect.name for _, defect in DEFECTS]
-AGAIN = "run `python -m quorate.cli.tools.robustness`"
+AGAIN = "run `python -m quorate.tools.robustness`"
 
 
 @pytest.fixture(autouse=True)

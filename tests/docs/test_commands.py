@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.histories.models import MODELS
+from quorate.checkers.code.histories.models import MODELS
 from quorate.cli.catalog import registry
 from quorate.cli.catalog.layers import select
 from quorate.cli.commands.table import load_command

@@ -19,7 +19,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.conformance.overlap import running
+from quorate.checkers.code.conformance.overlap import running
 from quorate.tests.cli.conftest import Quorate, own_imports, quorate
 from quorate.tests.depth import by_depth
 

@@ -11,8 +11,8 @@ import pytest
 
 import quorate.language
 from quorate.cli.catalog import manifest
-from quorate.docs.generate import PAGES, renewed
-from quorate.traces import adapter
+from quorate.harness import adapter
+from quorate.tools.reference_pages import PAGES, renewed
 
 REFERENCE = Path(__file__).parents[2] / "docs" / "reference"
 
@@ -27,7 +27,7 @@ def entries(page: str) -> list[str]:
 
 @pytest.mark.parametrize("page", [page.name for page in PAGES])
 def test_a_page_is_current(page: str) -> None:
-    assert renewed(text_of(page)) == text_of(page), "run `python -m quorate.docs.generate`"
+    assert renewed(text_of(page)) == text_of(page), "run `python -m quorate.tools.reference_pages`"
 
 
 def test_an_outdated_region_is_replaced_and_the_rest_is_kept() -> None:

@@ -15,15 +15,15 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from quorate.checkers.histories import check_history
-from quorate.checkers.validation import Limits, read_log, validate
+from quorate.checkers.code.histories import check_history
+from quorate.checkers.code.validation import Limits, read_log, validate
 from quorate.cli.catalog import manifest
 from quorate.language import instantiate
-from quorate.language.base.failures import UsageError
 from quorate.language.ir.text.parser import IRSyntaxError, parse_ir
 from quorate.language.ir.text.printer import print_ir
 from quorate.language.ir.verifier import verify
 from quorate.language.values.labels import Label, Trap
+from quorate.support.errors import UsageError
 from quorate.tests.fuzz.everything import Everything
 from quorate.traces import Trace, TraceMeta, itf
 from quorate.traces.interchange.reading import read_foreign

@@ -3,7 +3,7 @@
 Their names are chosen to meet those that a proof might make up; sizes stand in guards and
 invariants, maps in maps; sets are read after what they were made of has changed. `spec_source`
 makes a module with a class `Sized`, of which nothing need hold. Many invariants are of a kind that
-steps often keep: a proof finds those (`tests/checkers/symbolic/prove/test_generated.py`).
+steps often keep: a proof finds those (`tests/checkers/specs/symbolic/prove/test_generated.py`).
 """
 
 from __future__ import annotations

@@ -6,14 +6,14 @@ from typing import Any
 
 import pytest
 
-from quorate.checkers.conformance import Agreement, Conformance, conform
-from quorate.checkers.simulation import Judge
+from quorate.checkers.code.conformance import Agreement, Conformance, conform
+from quorate.checkers.code.simulation import Judge
 from quorate.cli.catalog import registry
 from quorate.cli.running.instances import build
-from quorate.implementations.simulation import simulate
+from quorate.harness import check_adapter
+from quorate.harness.simulation import simulate
 from quorate.language import Instance
 from quorate.tests.depth import by_depth
-from quorate.traces import check_adapter
 from quorate.traces.trace import stored
 
 

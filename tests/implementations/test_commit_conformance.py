@@ -7,11 +7,11 @@ from typing import Any
 
 import pytest
 
-from quorate.checkers.conformance import conform
-from quorate.checkers.simulation.judge import Judge
+from quorate.checkers.code.conformance import conform
+from quorate.checkers.code.simulation.judge import Judge
 from quorate.cli.catalog.registry import find
-from quorate.implementations.sessions import InProcess
-from quorate.implementations.simulation import simulate
+from quorate.harness.sessions import InProcess
+from quorate.harness.simulation import simulate
 from quorate.implementations.three_phase_commit.messages import FLAWS
 from quorate.language import Instance
 from quorate.tests.depth import by_depth, sample, when_deep

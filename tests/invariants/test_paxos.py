@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from quorate.checkers.explorer import explore
+from quorate.checkers.specs.explorer import explore
 from quorate.cli.catalog import registry
 from quorate.cli.running.instances import build
 from quorate.invariants import consensus, paxos

@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from quorate.language.base.escaping import plain
-from quorate.language.base.files import decoded, lines_of, read_python, read_text, write_whole
+from quorate.support.escaping import plain
+from quorate.support.files import decoded, lines_of, read_python, read_text, write_whole
 
 TEXT = "größer\n\ttwo → three\n"
 

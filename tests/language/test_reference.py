@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from quorate.checkers.explorer import explore
+from quorate.checkers.specs.explorer import explore
 from quorate.language import Instance
 from quorate.language.evaluation.evaluator import Evaluator
 from quorate.language.reference import Reference

@@ -27,55 +27,50 @@ MAX_PUBLIC_NAMES = 20
 MAX_VOCABULARY = 60  # of a language, and of a core: its events, effects, messages and records
 
 EVERYTHING = None
-SHARED = {"implementations.contract", "implementations.event_log", "implementations.storage"}
+SHARED = {"runtime", "runtime.contract", "runtime.event_log", "runtime.storage"}
 ADAPTERS = {"adapter", "adapters", "log_map", "stress", "wire"}
+SPECS = {"support", "language", "traces"}
 LAYERS: dict[str, set[str] | None] = {
     "moved": set(),
-    "language": set(),
-    "models": {"language"},
+    "support": set(),
+    "language": {"support"},
+    "models": {"language", "support"},
     "invariants": {"language", "models"},
-    "traces": {"language"},
-    "checkers": {"language", "traces"},
+    "traces": SPECS,
+    "runtime": set(),
+    "runtime.contract": SHARED,
+    "runtime.event_log": set(),
+    "runtime.storage": {"runtime.contract"},
+    # Neither a node nor a database knows a protocol. A protocol's `serving.py` puts it there.
+    "runtime.node": {"support", *SHARED},
+    "runtime.postgres": {"support", "runtime.node", *SHARED},
+    "serving": {"implementations", "runtime.node", "runtime.postgres", *SHARED},
+    # The harness knows the spec language, but neither models nor cores.
+    "harness": {*SPECS, *SHARED},
+    "checkers": {"harness", *SPECS},
     "implementations": SHARED,
-    "implementations.contract": SHARED,
-    "implementations.event_log": set(),
-    "implementations.storage": {"implementations.contract"},
-    # Sessions and simulation know the spec language, but neither models nor cores.
-    "implementations.sessions": {"traces", "language", *SHARED},
-    "implementations.simulation": {"traces", "language", "implementations.sessions", *SHARED},
-    # The runtime knows no protocol. A protocol's `serving.py` puts it there.
-    "implementations.runtime": SHARED,
-    "serving": {"implementations", "implementations.runtime", "implementations.postgres", *SHARED},
-    # Databases know no protocol either. Their folder has its own log map and fault run.
-    "implementations.postgres": {
-        *("implementations", "implementations.runtime", "implementations.stress"),
-        *("checkers", "traces", "language", *SHARED),
+    "adapters": {"checkers", "harness", "implementations", "models", *SPECS, *SHARED},
+    "integrations": {
+        *("adapters", "checkers", "harness", "implementations", "models"),
+        *("runtime.node", "runtime.postgres", *SPECS, *SHARED),
     },
-    "implementations.stress": {"checkers", "traces", "language", "implementations.simulation"},
-    "adapters": {
-        "implementations.stress",
-        "traces",
-        "models",
-        "language",
-        "implementations",
-        "implementations.sessions",
-        *SHARED,
-    },
-    "reports": {"checkers", "traces", "invariants", "language"},
+    "reports": {"checkers", "harness", "invariants", *SPECS},
     "cli": EVERYTHING,
+    "tools": EVERYTHING,
     "tests": EVERYTHING,
     "benchmarks": EVERYTHING,
     "docs": EVERYTHING,
 }
 STANDARD_LIBRARY_ONLY = {"implementations", *SHARED}
 COMPILER = re.compile(
-    r"quorate\.(checkers\.(explorer|symbolic)|language\.(compiler|ir|inference|tla|schema"
+    r"quorate\.(checkers\.specs\.(explorer|symbolic)|language\.(compiler|ir|inference|tla|schema"
     r"|evaluation|symmetry|syntax|instance|reference|outline))\b"
 )
 HANDLER = re.compile(
     r"quorate\.language\.compiler\.(build\.(?!visitor)|primitives\.|extensions\.(library\.)?)\w+"
 )
 CLAIM = re.compile(r" *@(invariant|step_property|always_\w+|eventually\w*|leads_to)\b")
+CODE = ("implementations.", "integrations.")
 NOT_SHIPPED = {"tests", "benchmarks", "docs"}
 TEMPLATE = ("cli", "starting", "template")  # a user's project, not modules of ours
 
@@ -182,8 +177,7 @@ def layering(root: Path) -> list[str]:
         for line, target, relative, _ in set(imports_of(root, path)):
             head, _, rest = target.partition(".")
             if head != "quorate":
-                known = head in sys.stdlib_module_names or head == path.parent.name  # it wraps that
-                if layer in STANDARD_LIBRARY_ONLY and not known:
+                if layer in STANDARD_LIBRARY_ONLY and head not in sys.stdlib_module_names:
                     found.append(f"{where}:{line}: a core uses the standard library only: {target}")
                 continue
             if not relative:
@@ -386,7 +380,9 @@ def public_names(root: Path) -> list[str]:
         if offered is None:
             found.append(f"{where}: no __all__")
             continue
-        vocabulary = name == "language" or name.startswith("implementations.")
+        vocabulary = name == "language" or name.startswith(
+            ("implementations.", "runtime.", "harness.")
+        )
         most = MAX_VOCABULARY if vocabulary else MAX_PUBLIC_NAMES
         if len(offered) > most:
             found.append(f"{where}: {len(offered)} public names, at most {most}")
@@ -440,15 +436,15 @@ def dead_modules(root: Path) -> list[str]:
     for name, path in files.items():
         wanted = {i.target.removeprefix("quorate.") for i in imports_of(root, path)}
         used |= wanted - {name}
-    named = [*root.glob("models/*/*manifest.toml"), *root.glob("implementations/*/*stress.toml")]
+    named = [*root.glob("models/*/*manifest.toml"), *root.glob("*/*/*stress.toml")]
     for path in [*named, root / "pyproject.toml", root / "Makefile"]:
         if path.exists():
             for word in re.findall(r"[\w.]+", path.read_text(encoding="utf-8")):
                 word = word.removeprefix("quorate.")
-                prefixes = ("", f"models.{path.parent.name}.", "invariants.", "implementations.")
+                prefixes = ("", f"models.{path.parent.name}.", "invariants.", *CODE)
                 used |= {prefix + word for prefix in prefixes}
             models = re.findall(r'\[model\]\nname = "(.*)"', path.read_text(encoding="utf-8"))
-            used |= {f"implementations.{adapter_of(one)}".partition(":")[0] for one in models}
+            used |= {f"{top}{adapter_of(one)}".partition(":")[0] for top in CODE for one in models}
     used |= {name for name in shipped if layer_of(name) == "serving"}  # found by name
     # These load extensions by name.
     for name in ("compiler.dispatch.hooks", "compiler.dispatch.registry", "syntax.rewrites"):

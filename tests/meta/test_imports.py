@@ -20,9 +20,9 @@ def test_a_spec_needs_no_engine():
 def test_a_check_needs_no_other_engine_and_no_replay():
     words = "check", "two-phase-commit", "--confirm", "none"
     found = imported("-c", "from quorate.cli.main import main; main()", *words)
-    assert "quorate.checkers.explorer.check" in found
+    assert "quorate.checkers.specs.explorer.check" in found
     others = {"asyncio", "hypothesis", "networkx", "numba", "z3"}
-    others |= {"quorate.traces.replay", "quorate.checkers.opinion.comparison"}
+    others |= {"quorate.harness.replay", "quorate.checkers.specs.opinion.comparison"}
     assert found & others == set()
 
 

@@ -2,8 +2,8 @@
 
 import sys
 
-from quorate.checkers.cpython.check import check
-from quorate.checkers.cpython.search import Limits
+from quorate.checkers.specs.cpython.check import check
+from quorate.checkers.specs.cpython.search import Limits
 from quorate.language.cpython.machine import Machine
 from quorate.language.cpython.program import Program
 from quorate.models.atomic_commit.two_phase import TwoPhaseCommit

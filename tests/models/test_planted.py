@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from quorate.checkers.explorer import explore
+from quorate.checkers.specs.explorer import explore
 from quorate.cli.catalog.registry import find
 from quorate.cli.running.instances import build
 from quorate.language import Node, deliver, restart

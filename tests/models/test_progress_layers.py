@@ -4,17 +4,17 @@ from dataclasses import replace
 
 import pytest
 
-from quorate.checkers.explorer import explore
+from quorate.checkers.specs.explorer import explore
 from quorate.cli.catalog import registry
 from quorate.cli.catalog.built_in import CORPUS
 from quorate.cli.running.instances import build
 from quorate.cli.running.replay import load
+from quorate.harness.conformance import walk
 from quorate.language import instantiate
 from quorate.models.locks.service import LockService
 from quorate.tests.depth import when_deep
 from quorate.tests.implementations.conforming import check_walks, listed, pair
 from quorate.traces import TraceMeta
-from quorate.traces.conformance import walk
 
 
 def highest_term(session):

@@ -12,7 +12,7 @@ from typing import Any
 
 from playwright.sync_api import sync_playwright
 
-from quorate.checkers.walking.walker import Way
+from quorate.checkers.specs.walking.walker import Way
 from quorate.reports.exploring import address
 from quorate.tests.cli.exploring.serving import served
 

@@ -12,11 +12,11 @@ from quorate.cli.judging.report_data import CORRECT, FLAWED, Effort, glossary_of
 from quorate.cli.judging.specs import cases_of, judge
 from quorate.cli.running import replay
 from quorate.cli.running.engines import Limits
+from quorate.harness.judgement import of_correct, reading
 from quorate.reports.contents import Case, Contents, Flaw, Protocol
 from quorate.reports.counterexample import counterexample
 from quorate.reports.judged import Judged
 from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST, write
-from quorate.traces.judgement import of_correct, reading
 
 IMPLEMENTED = """
 implementation = "real"

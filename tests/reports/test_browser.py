@@ -13,10 +13,10 @@ from typing import Any
 import pytest
 from playwright.sync_api import expect
 
-from quorate.checkers.histories import check_history
+from quorate.checkers.code.histories import check_history
 from quorate.reports import histories, timeline
 from quorate.reports.html import render
-from quorate.tests.checkers.histories.generated import history
+from quorate.tests.checkers.code.histories.generated import history
 from quorate.tests.cli.exploring.serving import served
 from quorate.tests.cli.specs import LOCK, edited, write
 from quorate.tests.depth import by_depth

@@ -5,6 +5,7 @@ from __future__ import annotations
 from copy import copy
 from dataclasses import dataclass, replace
 
+from quorate.harness.adapter import Control, Running, StepRefused
 from quorate.language import (
     Spec,
     always_eventually,
@@ -22,7 +23,6 @@ from quorate.language import (
     weak_fairness,
     within,
 )
-from quorate.traces.adapter import Control, Running, StepRefused
 from quorate.traces.trace import Trace, TraceMeta
 
 

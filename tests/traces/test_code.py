@@ -7,15 +7,15 @@ from typing import Any
 import pytest
 
 from quorate.benchmarks.agreement import instance_of
-from quorate.checkers.explorer import explore
+from quorate.checkers.specs.explorer import explore
 from quorate.cli.catalog.registry import find
+from quorate.harness.conformance import walk
 from quorate.language import Instance, UsageError, choose, choosing, instantiate
 from quorate.language.schema.shape import flaws_of
 from quorate.language.values.labels import Trap
 from quorate.tests.language.feature_specs import SPECS
 from quorate.tests.traces.support import VOTE, disagreement
 from quorate.traces import TraceMeta
-from quorate.traces.conformance import walk
 from quorate.traces.display.code import as_code
 
 STEPS = 12

@@ -15,12 +15,12 @@ from quorate.language.ir.nodes import Kind
 from quorate.language.values.core import FrozenBag
 from quorate.language.values.labels import Label
 from quorate.traces import Trace, TraceMeta
+from quorate.traces.differences import state_differences
 from quorate.traces.display.changes import change_texts, contrast
 from quorate.traces.display.diagram import sketch
 from quorate.traces.display.fitting import Window, shortened, wrapped
 from quorate.traces.display.render import console_for, print_lines
 from quorate.traces.formatting import GenericRecord
-from quorate.traces.replaying.compare import state_differences
 
 
 @given(st.text("ab,  語\n\t", max_size=200), st.integers(10, 60))

@@ -3,10 +3,10 @@
 from collections import deque
 from itertools import product
 
+from quorate.harness.replaying.coverage import hidden_parts, shows_anything
 from quorate.language import record
-from quorate.traces.adapter import IGNORE, any_of
-from quorate.traces.replaying.compare import differences
-from quorate.traces.replaying.coverage import hidden_parts, shows_anything
+from quorate.traces.differences import differences
+from quorate.traces.partial_states import IGNORE, any_of
 
 
 @record

@@ -6,11 +6,12 @@ from functools import cache
 
 import pytest
 
-from quorate.checkers.confirmation import Confirmation, Run
 from quorate.checkers.errors import InternalDisagreement
+from quorate.checkers.specs.confirmation import Confirmation, Run
+from quorate.harness.adapter import Control
+from quorate.harness.replay import replay
 from quorate.language import instantiate
 from quorate.tests.traces.courier import Code, Courier, Unforked, lasso
-from quorate.traces.adapter import Control
 from quorate.traces.claims.continuation import way_out
 from quorate.traces.claims.lassos import judge
 from quorate.traces.display.code import as_code
@@ -20,7 +21,6 @@ from quorate.traces.interchange.reading import read_foreign
 from quorate.traces.interchange.recognising import recognised
 from quorate.traces.interchange.shiviz import shiviz
 from quorate.traces.interchange.tlc import tlc_json
-from quorate.traces.replay import replay
 from quorate.traces.trace import TraceMeta
 
 AROUND, STOPS = "send | lose send", "send lose |"

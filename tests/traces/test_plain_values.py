@@ -7,7 +7,7 @@ import sys
 import pytest
 
 from quorate.tests.generated.sources import instance_of
-from quorate.traces.replaying.compare import state_differences
+from quorate.traces.differences import state_differences
 
 HEAD = """
 from collections import Counter, defaultdict, deque

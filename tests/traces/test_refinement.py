@@ -6,10 +6,11 @@ from dataclasses import replace
 from enum import Enum
 from typing import Annotated
 
+from quorate.harness.conformance import walk
+from quorate.harness.replay import replay
 from quorate.language import Map, Node, Nodes, Spec, action, between, each, refines, require
 from quorate.language.instance import instantiate
-from quorate.traces import Outcome, TraceMeta, replay
-from quorate.traces.conformance import walk
+from quorate.traces import Outcome, TraceMeta
 from quorate.traces.trace import Trace
 
 

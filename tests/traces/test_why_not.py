@@ -6,12 +6,12 @@ from dataclasses import replace
 from enum import Enum
 from pathlib import Path
 
+from quorate.harness.conformance import walk
 from quorate.language import Map, Node, Nodes, Set, Spec, action, choose, each, empty, require
 from quorate.language.instance import Instance, instantiate
 from quorate.language.values.labels import Label
 from quorate.traces import Trace, TraceMeta
 from quorate.traces.claims.disabled import WhyNot, why_not
-from quorate.traces.conformance import walk
 
 
 class Phase(Enum):

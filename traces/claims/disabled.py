@@ -8,7 +8,6 @@ from dataclasses import dataclass
 from itertools import islice
 
 from ...language.base.diagnostics import syntax_tree
-from ...language.base.files import from_here, lines_of, read_python
 from ...language.evaluation.evaluator import Evaluator, _Branch
 from ...language.evaluation.expressions import Frame
 from ...language.ir.nodes import (
@@ -34,6 +33,7 @@ from ...language.semantics import Semantics
 from ...language.values.core import State, Value
 from ...language.values.labels import Label, Trapped
 from ...language.values.universe import Universe
+from ...support.files import from_here, lines_of, read_python
 from ..formatting import show, step_text
 from ..trace import Trace
 

@@ -8,7 +8,7 @@ from typing import Any
 
 from ...language.values.core import FrozenBag, Node, Value
 from ...language.values.frozen_dicts import FrozenDict
-from ..adapter import IGNORE, AnyOf
+from ..partial_states import IGNORE, AnyOf
 
 
 class UnseenError(Exception):

@@ -9,8 +9,8 @@ from collections.abc import Iterator, Sequence
 from rich.text import Text
 
 from ...language.values.tuples import Row
+from ..differences import Difference, state_differences
 from ..formatting import show
-from ..replaying.compare import Difference, state_differences
 from ..trace import Trace
 
 OLD, NEW, STEP, FAINT, BAD = "red", "green", "bold cyan", "dim", "bold red"

@@ -12,9 +12,9 @@ from itertools import pairwise
 from rich.cells import cell_len
 from rich.text import Text
 
-from ...language.base.plurals import counted
 from ...language.ir.nodes import Kind
 from ...language.values.labels import Label
+from ...support.plurals import counted
 from ..formatting import move_text, record_name, show, show_briefly
 from ..trace import Trace
 from .changes import BAD, FAINT, STEP, change_texts, changes_of

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import re
 
-from ...language.base.plurals import counted
 from ...language.ir.nodes import Kind
+from ...support.plurals import counted
 from ..trace import Trace
 from .events import SYSTEM, Event, Participants, events_of, lanes
 from .glossary import ANY_STEP

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from ...language.base.escaping import plain
 from ...language.instance import Instance
 from ...language.reference import Reference
+from ...support.escaping import plain
 from ..trace import Trace
 
 

@@ -10,9 +10,9 @@ from rich.console import Console, ConsoleOptions, RenderableType
 from rich.segment import Segment
 from rich.text import Text
 
-from ...language.base.escaping import plain
-from ...language.base.plurals import counted
 from ...language.ir.nodes import Kind
+from ...support.escaping import plain
+from ...support.plurals import counted
 from ..formatting import move_text, show, show_briefly, step_text
 from ..trace import Trace
 from .changes import BAD, FAINT, OLD, STEP, change_texts, changes_of

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import json
 
-from ...language.base.escaping import plain
 from ...language.values.core import FrozenMap, State, Value
 from ...language.values.labels import Label
+from ...support.escaping import plain
 from ..display.events import Participants, events
 from ..formatting import is_record, record_fields
 from ..trace import Trace

@@ -22,7 +22,6 @@ import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any
 
-from ...language.base.plurals import counted
 from ...language.ir.capacity import exceeds
 from ...language.ir.nodes import SpecIR
 from ...language.ir.types import (
@@ -48,6 +47,7 @@ from ...language.values.domains import values_of
 from ...language.values.frozen_dicts import CLASSES
 from ...language.values.tuples import Row
 from ...language.values.universe import Universe
+from ...support.plurals import counted
 from ..formatting import show
 from ..itf.values import Json, fail, integer, pairs, without_payload
 from ..trace import TraceError

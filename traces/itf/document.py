@@ -12,9 +12,9 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import cast
 
-from ...language.base.files import read_text
 from ...language.ir.nodes import TrapKind
 from ...language.values.labels import Label, Trap
+from ...support.files import read_text
 from ..trace import PROPERTY_KINDS, Outcome, Overlap, Setting, TraceError, TraceMeta, TrapStep
 from .processes import decode_processes
 from .values import Json, fail

@@ -28,7 +28,6 @@ from enum import Enum
 from keyword import iskeyword
 from typing import Any
 
-from ...language.base.plurals import counted
 from ...language.cpython.views import ObjectView, object_view
 from ...language.ir.capacity import admits, exceeds
 from ...language.ir.types import (
@@ -55,6 +54,7 @@ from ...language.values.enums import members_of, name_of
 from ...language.values.frozen_dicts import CLASSES, OrderedItems
 from ...language.values.tuples import Row, assembled, field_names, field_value, is_row
 from ...language.values.universe import Universe
+from ...support.plurals import counted
 from ..formatting import show
 from ..trace import TraceError
 

@@ -3,7 +3,7 @@
 from election import Ask, Vote
 from server import Server
 
-from quorate.traces import Control
+from quorate.harness import Control
 
 MESSAGES = {"ask": Ask, "vote": Vote}
 

@@ -7,13 +7,13 @@ from collections.abc import Hashable, Mapping
 from dataclasses import replace
 from typing import Any
 
+from ....harness import sessions
+from ....harness.adapter import StepRefused
 from ....language.values.core import Value
 from ....models.batch.restart import RestartingBatch
-from ....traces.adapter import StepRefused
+from ....runtime.contract import SetTimer
+from ....runtime.storage import Log
 from ....traces.trace import Setting
-from ... import sessions
-from ...contract import SetTimer
-from ...storage import Log
 from ..adapter import BatchSession
 from ..core import MASTER, Master
 from ..executor import Executor

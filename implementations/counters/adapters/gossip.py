@@ -7,10 +7,10 @@ from itertools import pairwise
 from types import SimpleNamespace
 from typing import Any
 
+from ....harness import sessions
 from ....models.counters import gossip as spec
-from ... import sessions
-from ...contract import Persist, Start
-from ...storage import Log
+from ....runtime.contract import Persist, Start
+from ....runtime.storage import Log
 from .. import gossip as core
 
 

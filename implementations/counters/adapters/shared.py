@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ....harness import sessions
 from ....models.counters import shared as spec
-from ... import sessions
-from ...storage import Log
+from ....runtime.storage import Log
 from .. import shared as core
 
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 
-from ....traces.log_map import Line
-from ...sessions.served import LEASE, ServedLog, busiest
+from ....harness.log_map import Line
+from ....harness.sessions.served import LEASE, ServedLog, busiest
 
 
 class Chunk(ServedLog):

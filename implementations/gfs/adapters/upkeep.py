@@ -7,12 +7,12 @@ from dataclasses import replace
 from functools import cached_property
 from typing import Any, Self
 
+from ....harness import sessions
+from ....harness.sessions.networks import Envelope, Given
 from ....models.gfs.messages import Control
 from ....models.gfs.upkeep import Upkeep
-from ... import sessions
-from ...contract import Persist
-from ...sessions.networks import Envelope, Given
-from ...storage import Log
+from ....runtime.contract import Persist
+from ....runtime.storage import Log
 from .. import Opened, Options
 from ..adapter import HANDLE, GfsSession, SteadySession
 from ..adapter import adapter as plain

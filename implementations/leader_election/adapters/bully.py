@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ....harness import sessions
 from ....models.leader_election import bully as spec
+from ....runtime.contract import Start
+from ....runtime.storage import Log
 from ....traces.trace import Setting
-from ... import sessions
-from ...contract import Start
-from ...storage import Log
 from .. import bully as core
 
 

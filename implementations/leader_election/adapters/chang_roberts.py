@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ....harness import sessions
+from ....harness.adapter import StepRefused
 from ....models.leader_election import chang_roberts as spec
-from ....traces.adapter import Named, StepRefused
-from ... import sessions
-from ...contract import Start
-from ...storage import Log
+from ....runtime.contract import Start
+from ....runtime.storage import Log
+from ....traces.partial_states import Named
 from .. import ring as core
 
 

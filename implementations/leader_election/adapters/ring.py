@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ....harness import sessions
+from ....harness.adapter import StepRefused
 from ....models.leader_election import ring as spec
-from ....traces.adapter import StepRefused
-from ... import sessions
-from ...contract import Start
+from ....runtime.contract import Start
 from .. import ring as core
 
 

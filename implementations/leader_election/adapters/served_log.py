@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ....traces.log_map import Line
-from ...sessions.served import ServedLog
+from ....harness.log_map import Line
+from ....harness.sessions.served import ServedLog
 
 
 class Bully(ServedLog):

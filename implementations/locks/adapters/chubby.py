@@ -6,13 +6,14 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
+from ....harness import sessions
+from ....harness.adapter import StepRefused
 from ....models.locks import chubby as spec
 from ....models.locks import chubby_messages, service
-from ....traces.adapter import StepRefused
+from ....runtime.contract import Clock
+from ....runtime.storage import Log
 from ....traces.trace import Setting
-from ... import locks, raft, sessions
-from ...contract import Clock
-from ...storage import Log
+from ... import locks, raft
 from .. import database, files, messages
 from ..client import Timer
 from ..master import Delay

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ....harness import sessions
 from ....models.locks import distributed as spec
-from ....traces.adapter import Named
-from ... import sessions
-from ...storage import Log
+from ....runtime.storage import Log
+from ....traces.partial_states import Named
 from .. import distributed as core
 
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ....traces.log_map import Line
-from ...sessions.served import LEASE, ServedLog, busiest
+from ....harness.log_map import Line
+from ....harness.sessions.served import LEASE, ServedLog, busiest
 
 _AT_CLIENT = {"Call": "keep_alive", "Expired": "end_grace"}
 _REQUESTS = {"Lock": "acquire", "Unlock": "release", "Put": "write"}

@@ -6,11 +6,12 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
+from ....harness import sessions
+from ....harness.adapter import StepRefused
 from ....models.locks import service as spec
 from ....models.locks.service_progress import LockServiceProgress
-from ....traces.adapter import StepRefused
-from ... import locks, sessions
-from ...storage import Log
+from ....runtime.storage import Log
+from ... import locks
 from .. import files
 from .. import service as core
 

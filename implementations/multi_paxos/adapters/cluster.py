@@ -10,12 +10,12 @@ import json
 from collections.abc import Mapping
 from typing import Any
 
+from ....harness import sessions
+from ....harness.sessions.clients import CountingClients
 from ....models.paxos import multi as spec
+from ....runtime.storage import Log
 from ....traces.trace import Setting
 from ... import multi_paxos as core
-from ... import sessions
-from ...sessions.clients import CountingClients
-from ...storage import Log
 
 CHECKPOINT_EVERY = 8
 

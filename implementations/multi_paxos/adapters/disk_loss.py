@@ -10,13 +10,13 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
+from ....harness import sessions
+from ....harness.adapter import StepRefused
 from ....language.ir.nodes import Kind
 from ....models.paxos import multi_disk_loss as spec
 from ....models.paxos.multi import Accept
-from ....traces.adapter import StepRefused
+from ....runtime.storage import MemoryLog
 from ... import multi_paxos as core
-from ... import sessions
-from ...storage import MemoryLog
 from ..adapter import LEADERS, MultiPaxosSession
 from .cluster import Cluster
 

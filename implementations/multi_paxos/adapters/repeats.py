@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from ....harness import sessions
 from ....models.paxos.multi_repeats import MultiPaxosRepeats
-from ... import sessions
 from ..adapter import MultiPaxosSession
 from .cluster import Cluster
 

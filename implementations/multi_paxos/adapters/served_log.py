@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
 
-from ....traces.log_map import Line, LogMap, Numbered
+from ....harness.log_map import Line, LogMap, Numbered
+from ....runtime.event_log import consistent_cut, distinct_runs
 from ....traces.trace import Setting
-from ...event_log import consistent_cut, distinct_runs
 
 _BALLOTS = 4  # the most that the spec takes
 _Ballot = tuple[int, str]

@@ -6,10 +6,10 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
+from ....harness import sessions
+from ....harness.adapter import StepRefused
 from ....models.paxos import multi_system as spec
-from ....traces.adapter import StepRefused
 from ... import multi_paxos as core
-from ... import sessions
 from ..adapter import LEADERS, MultiPaxosSession
 from .cluster import Cluster
 

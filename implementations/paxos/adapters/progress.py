@@ -7,10 +7,10 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
+from ....harness import sessions
+from ....harness.adapter import StepRefused
 from ....models.paxos import progress as spec
-from ....traces.adapter import StepRefused
 from ... import paxos as core
-from ... import sessions
 from .system import PaxosCluster, PaxosSession
 
 

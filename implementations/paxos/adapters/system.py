@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Hashable, Mapping
 from typing import Any
 
+from ....harness import sessions
+from ....harness.adapter import StepRefused
 from ....models.paxos import system as spec
-from ....traces.adapter import StepRefused
+from ....runtime.storage import Log
 from ... import paxos as core
-from ... import sessions
-from ...storage import Log
 
 T = "t"
 RESENDS = 3

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
+from ....harness.sessions import Site
+from ....harness.sessions.clients import CountingClients
 from ... import raft as core
-from ...sessions import Site
-from ...sessions.clients import CountingClients
 
 
 class RaftClients(CountingClients):

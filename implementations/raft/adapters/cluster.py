@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from ....traces.adapter import StepRefused
+from ....harness import sessions
+from ....harness.adapter import StepRefused
 from ....traces.trace import Setting
 from ... import raft as core
-from ... import sessions
 from ..adapter import RaftSession
 
 

@@ -6,10 +6,10 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
+from ....harness import sessions
 from ....models.raft import full as spec
 from ....models.raft.reads import Reads
 from ... import raft as core
-from ... import sessions
 from ..adapter import RaftSession
 from .cluster import ChangingCluster
 from .membership import MembershipSession

@@ -6,10 +6,10 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
+from ....harness import sessions
 from ....models.raft import reads as spec
-from ....traces.adapter import IGNORE, any_of
+from ....traces.partial_states import IGNORE, any_of
 from ... import raft as core
-from ... import sessions
 from ..adapter import RaftSession
 
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from ....traces.log_map import Line, LogMap, Numbered
+from ....harness.log_map import Line, LogMap, Numbered
+from ....runtime.event_log import consistent_cut
 from ....traces.trace import Setting
-from ...event_log import consistent_cut
 
 _COMMANDS = 8
 """The number of values for commands, whose checksums are taken modulo this."""

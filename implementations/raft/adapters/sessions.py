@@ -6,9 +6,9 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
+from ....harness import sessions
 from ....models.raft import sessions as spec
 from ... import raft as core
-from ... import sessions
 from ..adapter import RaftSession
 
 

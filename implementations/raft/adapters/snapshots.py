@@ -7,11 +7,11 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any, get_args
 
+from ....harness import sessions
+from ....harness.adapter import StepRefused
 from ....models.raft import snapshots as spec
 from ....models.raft import spec as raft
-from ....traces.adapter import StepRefused
 from ... import raft as core
-from ... import sessions
 from ..adapter import RaftSession
 
 

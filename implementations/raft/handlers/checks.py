@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from itertools import pairwise
 
-from ...contract import RemoteError
+from ....runtime.contract import RemoteError
 from ..messages import (
     AppendEntries,
     AppendEntriesReply,

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ...contract import LocalError
+from ....runtime.contract import LocalError
 from ..configuration import Configuration
 from ..events import AddServer, Reconfigure, RemoveServer
 from ..options import Membership

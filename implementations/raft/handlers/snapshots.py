@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ...contract import LocalError
+from ....runtime.contract import LocalError
 from ..effects import Restore
 from ..log import RaftLog
 from ..messages import Command, InstallSnapshot, InstallSnapshotReply, Snapshot

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ...contract import LocalError
+from ....runtime.contract import LocalError
 from ..events import Timer
 from ..messages import TimeoutNow
 from ..server import Server

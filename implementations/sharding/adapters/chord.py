@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ....traces import Control, StepRefused
-from ...contract import LocalError, Received, Send, TimedOut
+from ....harness import Control, StepRefused
+from ....runtime.contract import LocalError, Received, Send, TimedOut
 from ..chord_peer import Found, Join, Peer, Timer
 
 

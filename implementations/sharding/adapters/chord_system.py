@@ -6,13 +6,13 @@ from collections.abc import Hashable, Mapping
 from dataclasses import replace
 from typing import Any
 
+from ....harness import sessions
+from ....harness.adapter import StepRefused
+from ....harness.sessions.networks import Envelope, Given
+from ....harness.sessions.vocabulary import Action
 from ....models.sharding import chord_system as spec
-from ....traces.adapter import StepRefused
+from ....runtime.contract import Received, Send, SetTimer
 from ....traces.trace import Setting
-from ... import sessions
-from ...contract import Received, Send, SetTimer
-from ...sessions.networks import Envelope, Given
-from ...sessions.vocabulary import Action
 from ..chord import Member
 from ..chord_peer import Answer, Found, Join, Peer, Query, Timer
 from .chord import pointers_of

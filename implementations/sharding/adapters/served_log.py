@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from math import factorial, lcm
 
-from ....traces.log_map import Line
-from ...sessions.served import ServedLog, busiest
+from ....harness.log_map import Line
+from ....harness.sessions.served import ServedLog, busiest
 from ..tokens import Tokens
 
 _DELIVERIES = {

@@ -8,14 +8,14 @@ from itertools import count
 from types import SimpleNamespace
 from typing import Any
 
+from ....harness import sessions
+from ....harness.adapter import StepRefused
+from ....harness.sessions.clients import Clients
 from ....models.sharding import store_messages as spec
 from ....models.sharding.store import ShardedStore
-from ....traces.adapter import StepRefused
+from ....runtime.contract import Received, Start
+from ....runtime.storage import Log
 from ....traces.trace import Setting
-from ... import sessions
-from ...contract import Received, Start
-from ...sessions.clients import Clients
-from ...storage import Log
 from ..directory import Directory
 from ..ring import CIRCLE, Ring
 from ..store import StoreNode

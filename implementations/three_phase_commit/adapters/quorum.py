@@ -6,10 +6,11 @@ from collections.abc import Iterable, Mapping
 from functools import lru_cache
 from typing import Any, TypeVar
 
+from ....harness import sessions
+from ....harness.adapter import StepRefused
 from ....models.atomic_commit import three_phase_quorum as spec
-from ....traces.adapter import IGNORE, StepRefused
-from ... import sessions
-from ...storage import Log, MemoryLog
+from ....runtime.storage import Log, MemoryLog
+from ....traces.partial_states import IGNORE
 from .. import AskVote, Decide, Notify, Vote, VoteCast
 from .. import quorum as core
 from .. import quorum_messages as wire

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Iterable, Mapping
 
+from ....harness import sessions
+from ....harness.adapter import StepRefused
 from ....language.ir.nodes import Kind
 from ....models.atomic_commit import three_phase_system as spec
-from ....traces.adapter import StepRefused
-from ... import sessions
+from ....runtime.storage import Log
 from ... import three_phase_commit as core
-from ...storage import Log
 from ..coordinator import decision_of
 
 T = "t"

@@ -6,12 +6,12 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
+from ....harness import sessions
+from ....harness.adapter import StepRefused
 from ....models.atomic_commit import two_phase_backup as spec
 from ....models.atomic_commit.two_phase_system import Decision
-from ....traces.adapter import StepRefused
-from ... import sessions
+from ....runtime.storage import Log
 from ... import two_phase_commit as core
-from ...storage import Log
 from .system import OUTCOMES, VOCABULARY, C, T, TwoPhaseCommitSession
 
 B = "backup"

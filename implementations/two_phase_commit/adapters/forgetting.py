@@ -6,12 +6,12 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
+from ....harness import sessions
+from ....harness.adapter import StepRefused
 from ....language.ir.nodes import Kind
 from ....models.atomic_commit import two_phase_forgetting as spec
-from ....traces.adapter import StepRefused
-from ... import sessions
+from ....runtime.storage import Log
 from ... import two_phase_commit as core
-from ...storage import Log
 from .system import CAST, VOCABULARY, C, T, TwoPhaseCommitSession, called, known
 
 YES = CAST["vote_yes"]

@@ -6,8 +6,8 @@ import dataclasses
 from collections.abc import Mapping
 from typing import Any
 
+from ....harness import sessions
 from ....models.atomic_commit.two_phase_mapped import TwoPhaseCommitMapped
-from ... import sessions
 from .system import VOCABULARY, C, TwoPhaseCommitSession, known
 
 

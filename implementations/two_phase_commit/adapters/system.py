@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Any
 
+from ....harness import sessions
 from ....language.ir.nodes import Kind
 from ....models.atomic_commit import two_phase_system as spec
-from ... import sessions
+from ....runtime.storage import Log
 from ... import two_phase_commit as core
-from ...storage import Log
 
 T = "t"  # the only transaction
 C = "coordinator"

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
+from ....harness import sessions
+from ....runtime.storage import Log
 from ....traces.trace import Setting
-from ... import sessions
 from ... import zab as core
-from ...storage import Log
 from ..disk import last_zxid
 from ..messages import Entry
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ....harness import sessions
 from ....models.zab.spec import Zab
+from ....runtime.storage import Log
 from ....traces.trace import Setting
-from ... import sessions
 from ... import zab as core
-from ...storage import Log
 from .application import Application
 
 

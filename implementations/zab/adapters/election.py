@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ....harness import sessions
+from ....harness.adapter import StepRefused
 from ....models.zab.election import Election
-from ....traces.adapter import StepRefused
-from ... import sessions
 from ... import zab as core
 from .application import options_of
 

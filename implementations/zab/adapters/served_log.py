@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from ....traces.log_map import Line, LogMap, Numbered
+from ....harness.log_map import Line, LogMap, Numbered
+from ....runtime.event_log import consistent_cut
 from ....traces.trace import Setting
-from ...event_log import consistent_cut
 
 _ACTIONS = {
     "Start": "restart",

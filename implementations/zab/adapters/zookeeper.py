@@ -2,8 +2,8 @@
 
 from dataclasses import replace
 
+from ....harness import sessions
 from ....models.zab.zookeeper import ZooKeeper
-from ... import sessions
 from ..adapter import ZabSession
 from .cluster import Cluster
 

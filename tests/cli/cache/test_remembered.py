@@ -16,8 +16,8 @@ from typing import Any
 
 import pytest
 
-from quorate.checkers.explorer.compiled import chosen
-from quorate.checkers.explorer.queries.structure import Meaning, meaning
+from quorate.checkers.specs.explorer.compiled import chosen
+from quorate.checkers.specs.explorer.queries.structure import Meaning, meaning
 from quorate.cli.cache import verdicts
 from quorate.cli.cache.verdicts import Question
 from quorate.cli.catalog.manifest import load

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.explorer.jit import kernel_code
+from quorate.checkers.specs.explorer.jit import kernel_code
 from quorate.cli.cache import verdicts
 from quorate.cli.catalog.manifest import load
 from quorate.cli.judging.specs import Case, cases_of, judge, recalled

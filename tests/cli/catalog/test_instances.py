@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.explorer import tiers
 from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict, Violation
+from quorate.checkers.specs.explorer import tiers
 from quorate.cli.catalog import registry
 from quorate.cli.catalog.expectations import surprises
 from quorate.cli.catalog.manifest import InstanceEntry, Manifest

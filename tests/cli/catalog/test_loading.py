@@ -9,7 +9,7 @@ import pytest
 
 from quorate.cli.catalog import loading, registry
 from quorate.language.base.diagnostics import SpecErrors
-from quorate.language.base.failures import UsageError
+from quorate.support.errors import UsageError
 from quorate.tests.cli.specs import LOCK, MANIFEST, write
 
 
@@ -68,7 +68,7 @@ def test_a_model_of_the_suite_is_found_by_its_name_alone() -> None:
 
 
 def test_a_model_of_the_suite_named_by_its_file_is_the_same_class() -> None:
-    module = loading.load_module(str(loading.SUITE / "language" / "values" / "core.py"))
+    module = loading.load_module(str(loading.ROOT / "language" / "values" / "core.py"))
     assert module.__name__ == "quorate.language.values.core"
 
 

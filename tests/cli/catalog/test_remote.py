@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 
-from quorate.checkers.conformance import conform
+from quorate.checkers.code.conformance import conform
 from quorate.cli.catalog import registry, remote
 from quorate.cli.catalog.built_in import CORPUS
 from quorate.cli.catalog.remote import Remote, RemoteError
@@ -20,9 +20,10 @@ from quorate.cli.catalog.serving import serve
 from quorate.cli.running.instances import build
 from quorate.cli.running.replay import load
 from quorate.cli.terminal.interrupts import unheard
-from quorate.language.base.failures import UsageError
-from quorate.traces import Control, Outcome
-from quorate.traces.replay import follow
+from quorate.harness import Control
+from quorate.harness.replay import follow
+from quorate.support.errors import UsageError
+from quorate.traces import Outcome
 
 
 def answers(*calls: tuple[str, tuple[Any, ...]]) -> list[tuple[Any, Exception | None]]:

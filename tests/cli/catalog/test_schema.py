@@ -11,12 +11,13 @@ from pathlib import Path
 import pytest
 from jsonschema import Draft7Validator
 
-from quorate.checkers.measure import dependencies
+from quorate.checkers.specs.measure import dependencies
 from quorate.cli.catalog import manifest
-from quorate.cli.catalog.built_in import SUITE, manifests_in
+from quorate.cli.catalog.built_in import manifests_in
 from quorate.cli.catalog.schema import schema
 from quorate.cli.running.measure import read_rates
-from quorate.language.base.failures import UsageError
+from quorate.support.errors import UsageError
+from quorate.support.installation import ROOT
 
 SCHEMA = schema()
 VALIDATOR = Draft7Validator(SCHEMA)
@@ -45,13 +46,13 @@ def test_it_is_a_schema_with_a_description_of_each_key():
 
 def test_every_manifest_of_the_repository_is_valid():
     folders = ("models", "cli", "tests", "benchmarks")
-    files = [file for folder in folders for file in manifests_in(SUITE / folder, "**")]
+    files = [file for folder in folders for file in manifests_in(ROOT / folder, "**")]
     assert len(files) > 59
     assert [(file, one) for file in files for one in problems(manifest.read_table(file))] == []
 
 
 def test_every_manifest_and_part_of_one_in_the_documents_is_valid():
-    pages = [SUITE / "README.md", *SUITE.glob("docs/**/*.md"), *SUITE.glob("models/*/*.md")]
+    pages = [ROOT / "README.md", *ROOT.glob("docs/**/*.md"), *ROOT.glob("models/*/*.md")]
     text = "".join(page.read_text(encoding="utf-8") for page in pages)
     tables = map(tomllib.loads, re.findall(r"^```toml\n(.*?)^```", text, re.DOTALL | re.MULTILINE))
     ours = [one for one in tables if one.keys() & SCHEMA["properties"].keys()]

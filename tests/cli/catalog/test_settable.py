@@ -9,7 +9,7 @@ import pytest
 from quorate.cli.catalog.registry import find
 from quorate.cli.running.instances import build
 from quorate.language import Instance, SpecErrors
-from quorate.language.base.failures import UsageError
+from quorate.support.errors import UsageError
 from quorate.tests.cli.conftest import Quorate
 
 SPEC = """

@@ -9,7 +9,7 @@ import pytest
 
 from quorate.cli.catalog import registry, settings
 from quorate.cli.terminal import suggest
-from quorate.language.base.failures import UsageError
+from quorate.support.errors import UsageError
 from quorate.tests.cli.specs import MANIFEST, write
 
 

@@ -11,7 +11,7 @@ import pytest
 
 from quorate.cli.catalog import packages
 from quorate.cli.commands.bisect import Search, Tried
-from quorate.language.base.failures import UsageError
+from quorate.support.errors import UsageError
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.goldens import assert_golden
 from quorate.tests.cli.specs import write
@@ -37,7 +37,7 @@ class Tally(Spec):
 '''
 ADAPTER = """
 import tally
-from quorate.traces import Control
+from quorate.harness import Control
 
 class Session:
     def __init__(self, parameters, flaws):

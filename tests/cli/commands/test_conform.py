@@ -211,7 +211,7 @@ SEATS = """
 import copy
 from typing import Annotated
 from quorate.language import *
-from quorate.traces import Control
+from quorate.harness import Control
 
 
 class Seats(Spec):

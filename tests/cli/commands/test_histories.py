@@ -5,9 +5,9 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.histories.models import MODELS
+from quorate.checkers.code.histories.models import MODELS
 from quorate.cli.commands import histories
-from quorate.tests.checkers.histories.test_limits import HARD
+from quorate.tests.checkers.code.histories.test_limits import HARD
 from quorate.tests.cli.conftest import Quorate
 
 NASTY = "</script><img src=x onerror=alert(1)>\x1b[2J\n::error::/* script */"

@@ -10,9 +10,9 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.mutation.judging import Judged
-from quorate.checkers.mutation.sites import MutationSite
-from quorate.checkers.mutation.sites import functions as functions_of
+from quorate.checkers.specs.mutation.judging import Judged
+from quorate.checkers.specs.mutation.sites import MutationSite
+from quorate.checkers.specs.mutation.sites import functions as functions_of
 from quorate.cli.catalog import registry
 from quorate.cli.catalog.manifest import Manifest, ManifestError, SurvivorEntry, load
 from quorate.cli.catalog.survivors import score
@@ -20,9 +20,9 @@ from quorate.cli.commands.mutate import mutate
 from quorate.cli.judging import code_mutation
 from quorate.cli.judging.code_mutation import code_of
 from quorate.cli.terminal.status import Status
-from quorate.cli.tools import mutation_table
-from quorate.language.base.failures import UsageError
+from quorate.support.errors import UsageError
 from quorate.tests.cli.conftest import Quorate
+from quorate.tools import mutation_table
 
 PLACE = MutationSite(
     "spec.py", 7, "Ballot.count", "not self.passed", "require(not self.passed and True)"
@@ -97,7 +97,7 @@ def test_an_interrupt_leaves_what_is_judged(
         yield SURVIVOR
         raise KeyboardInterrupt
 
-    monkeypatch.setattr("quorate.checkers.mutation.judging.survey", survey)
+    monkeypatch.setattr("quorate.checkers.specs.mutation.judging.survey", survey)
     file = tmp_path / "found.json"
     status = mutate(registry.find("consensus"), instances=(), of_code=None, json=str(file))
     found = json.loads(file.read_text())
@@ -137,7 +137,7 @@ class Door(Spec):
 """,
     "hinge.py": """
 import house.kinds
-from quorate.traces.direct import Direct
+from quorate.harness.direct import Direct
 
 class Hinge:
     leaf = house.kinds.Leaf.SHUT

@@ -243,7 +243,7 @@ def test_what_the_adapter_hides_proves_nothing(quorate: Quorate, stolen: Path) -
 
 VOTE = """
 from quorate.language import Spec, action, flaw, invariant, require
-from quorate.traces import Control
+from quorate.harness import Control
 
 class Vote(Spec):
     small: bool = flaw("one vote is a quorum")

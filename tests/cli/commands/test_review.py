@@ -4,9 +4,9 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.review import claims
-from quorate.checkers.review.options import gaps
-from quorate.checkers.review.session import Session
+from quorate.checkers.specs.review import claims
+from quorate.checkers.specs.review.options import gaps
+from quorate.checkers.specs.review.session import Session
 from quorate.cli.catalog.registry import find
 from quorate.cli.judging.reviewing import subject_of
 

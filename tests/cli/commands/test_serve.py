@@ -10,9 +10,9 @@ import sys
 import psutil
 import pytest
 
-from quorate.implementations.runtime.cluster import LocalNode
+from quorate.runtime.node.cluster import LocalNode
 from quorate.tests.cli.documents import ROOT, block
-from quorate.tests.implementations.runtime.nodes import PATIENCE, answer, eventually
+from quorate.tests.runtime.node.nodes import PATIENCE, answer, eventually
 
 QUORATE = [sys.executable, "-c", "from quorate.cli.main import main; main()"]
 NODE = ["--node", "n1", "--data", "data", "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0"]
@@ -48,7 +48,7 @@ def test_a_wrong_option_gets_one_message(quorate, words, message):
 
 def test_a_missing_extra_is_named(quorate, monkeypatch):
     monkeypatch.setitem(sys.modules, "uvloop", None)
-    monkeypatch.delitem(sys.modules, "quorate.implementations.runtime.process", raising=False)
+    monkeypatch.delitem(sys.modules, "quorate.runtime.node.process", raising=False)
     assert "[serve]" in quorate("serve", "raft", *NODE).err
 
 

@@ -130,7 +130,7 @@ def test_times_that_clocks_take_precedence_over_are_said_to_be_unchecked(quorate
 
 
 def test_too_many_open_values_are_inconclusive(quorate, lease, monkeypatch) -> None:
-    monkeypatch.setattr("quorate.checkers.validation.moves.LISTED", 2)
+    monkeypatch.setattr("quorate.checkers.code.validation.moves.LISTED", 2)
     write(Path(), "open.ndjson", '{"event": "lend", "global": {"owner": "client3"}}')
     ran = quorate("validate", "open.ndjson", *lease)
     assert (ran.status, "client has 3 values: log its value" in ran.out) == (3, True)

@@ -10,11 +10,11 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.walking import walker
+from quorate.checkers.specs.walking import walker
 from quorate.cli.catalog.built_in import CORPUS
 from quorate.cli.exploring import session as sessions
 from quorate.cli.exploring.questions import Options, Question
-from quorate.language.base.failures import UsageError
+from quorate.support.errors import UsageError
 from quorate.tests.cli.exploring.serving import served
 from quorate.tests.cli.specs import LOCK, edited, write
 

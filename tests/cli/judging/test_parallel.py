@@ -8,13 +8,13 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.processes import Overdue
 from quorate.cli.catalog.manifest import load
 from quorate.cli.judging import parallel
 from quorate.cli.judging.parallel import AnyCase, Budget, judge_all
 from quorate.cli.judging.specs import Case, cases_of
 from quorate.cli.running.engines import Limits
 from quorate.reports.judged import Judged, Standing
+from quorate.support.processes import Overdue
 from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST, write
 
 

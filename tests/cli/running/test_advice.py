@@ -7,10 +7,10 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.explorer import Progress, explore
-from quorate.checkers.explorer.bfs import search
-from quorate.checkers.explorer.forecast import Forecast, Range
-from quorate.checkers.explorer.jit.background import Errand
+from quorate.checkers.specs.explorer import Progress, explore
+from quorate.checkers.specs.explorer.bfs import search
+from quorate.checkers.specs.explorer.forecast import Forecast, Range
+from quorate.checkers.specs.explorer.jit.background import Errand
 from quorate.cli.catalog.registry import find
 from quorate.cli.catalog.settings import settle
 from quorate.cli.running import advice

@@ -109,7 +109,7 @@ Counter().up()
 
 
 ADAPTER = """
-from quorate.traces import Control
+from quorate.harness import Control
 class Adapter:
     control = Control.IN_PROCESS
     n = 0

@@ -11,7 +11,7 @@ import pytest
 SPEC = """
 from typing import Annotated
 from quorate.language import *
-from quorate.traces.direct import Direct
+from quorate.harness.direct import Direct
 
 @record
 class Job:

@@ -48,7 +48,7 @@ class Office:
 """
 ADAPTER = """
 from office import Office
-from quorate.traces import Control
+from quorate.harness import Control
 
 
 class Adapter:
@@ -142,7 +142,7 @@ class Forms(Spec):
 """
 SHOWS = """
 from enum import Enum
-from quorate.traces import IGNORE, Control
+from quorate.harness import IGNORE, Control
 
 class Adapter:
     control = Control.IN_PROCESS

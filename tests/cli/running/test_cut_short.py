@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.cpython import search as plain_search
-from quorate.checkers.explorer.bfs import search
+from quorate.checkers.specs.cpython import search as plain_search
+from quorate.checkers.specs.explorer.bfs import search
 from quorate.cli.terminal.progress import Progress
 from quorate.tests.cli.conftest import Quorate, Ran
 

@@ -50,7 +50,7 @@ def test_a_limit_is_inconclusive_and_no_pass(quorate: Quorate, lock: str) -> Non
 
 
 def test_without_a_limit_there_is_one_of_time(quorate, tmp_path, monkeypatch) -> None:
-    monkeypatch.setattr("quorate.checkers.symbolic.bmc.SECONDS", 0.05)
+    monkeypatch.setattr("quorate.checkers.specs.symbolic.bmc.SECONDS", 0.05)
     path = write(tmp_path, "counter.py", COUNTER)
     ran = quorate("check", f"{path}:Many", "--set", "nodes=12", "--engine", "bmc", "--json", "-")
     assert (ran.status, ran.json["verdict"]) == (3, "inconclusive")

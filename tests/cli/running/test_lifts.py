@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
+from quorate.checkers.code.lifting.search import Search
 from quorate.checkers.errors import InternalDisagreement
-from quorate.checkers.lifting.search import Search
 from quorate.cli.catalog.built_in import CORPUS
 from quorate.cli.catalog.configuration import manifests_of, read_configuration
 from quorate.cli.catalog.manifest import RunEntry
@@ -16,9 +16,9 @@ from quorate.cli.catalog.registry import find
 from quorate.cli.judging import report_data
 from quorate.cli.judging.scripted_runs import follow
 from quorate.cli.running import replay
-from quorate.cli.tools import flaw_table
 from quorate.tests.cli.specs import write
 from quorate.tests.depth import when_deep
+from quorate.tools import flaw_table
 from quorate.traces import itf
 
 FILES = {
@@ -99,7 +99,7 @@ class Door(Spec):
         return Badges(people=self.callers, most=self.seats, badge=badge)
 """,
     "specs/porter.py": """
-from quorate.traces.adapter import IGNORE, Control, StepRefused, any_of
+from quorate.harness.adapter import IGNORE, Control, StepRefused, any_of
 
 class Session:
     def __init__(self, seats, ajar):

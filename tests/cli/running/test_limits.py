@@ -7,8 +7,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from quorate.checkers import capacity
-from quorate.checkers.explorer import explore
+from quorate.checkers.specs import capacity
+from quorate.checkers.specs.explorer import explore
 from quorate.language.ir.capacity import OutOfRoom, Room
 from quorate.tests.generated.sources import instance_of
 

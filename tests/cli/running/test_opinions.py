@@ -8,16 +8,16 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.explorer import explore
-from quorate.checkers.opinion import comparison
-from quorate.checkers.opinion.second import Asking
+from quorate.checkers.specs.explorer import explore
+from quorate.checkers.specs.opinion import comparison
+from quorate.checkers.specs.opinion.second import Asking
 from quorate.language import instantiate
 from quorate.language.cpython.views import Viewer
 from quorate.language.handover import under_cpython
-from quorate.tests.checkers.cpython.specs import source
+from quorate.tests.checkers.specs.cpython.specs import source
 from quorate.tests.cli.specs import write
 from quorate.tests.generated.sources import loaded
-from quorate.traces.replaying.compare import differences
+from quorate.traces.differences import differences
 
 JOB = "@dataclass\nclass Job:\n    tries: int = 0\n"
 SHARED = """
@@ -39,7 +39,7 @@ REFUSED = """
     claim: self.job.tries < 2
 """
 ADAPTER = """
-from quorate.traces import Control, StepRefused
+from quorate.harness import Control, StepRefused
 class Job:
     tries = 0
 class Session:

@@ -74,7 +74,7 @@ properties = ["counted", "alone"]
 parameters = {}
 """
 CODE = """\
-from quorate.traces.direct import Direct
+from quorate.harness.direct import Direct
 
 
 class Code:

@@ -41,7 +41,7 @@ CLAIM = "    @invariant\n    def idle(self) -> bool:\n        return not self.mo
 ADAPTER = """
 from collections import OrderedDict
 from math import inf
-from quorate.traces import Control
+from quorate.harness import Control
 class Adapter:
     control = Control.IN_PROCESS
     def start(self, parameters, flaws):

@@ -14,9 +14,9 @@ from types import SimpleNamespace
 import pytest
 from ruamel.yaml import YAML
 
-from quorate.cli.catalog.built_in import SUITE
 from quorate.cli.commands.table import load_command
 from quorate.cli.starting import project, requirement
+from quorate.support.installation import ROOT
 from quorate.tests.cli.specs import write
 from quorate.tests.depth import when_deep
 
@@ -134,8 +134,8 @@ def test_a_failure_at_the_last_file_takes_back_the_others(quorate, monkeypatch, 
 
 
 def test_quorates_own_folder_is_refused(quorate):
-    assert "outside" in quorate("init", SUITE / "out" / "first").err
-    assert not (SUITE / "out" / "first").exists()
+    assert "outside" in quorate("init", ROOT / "out" / "first").err
+    assert not (ROOT / "out" / "first").exists()
 
 
 @pytest.mark.parametrize(
@@ -157,7 +157,7 @@ def test_the_workflow_installs_quorate_from_where_it_came(
 ):
     installed = SimpleNamespace(read_text=lambda _: json.dumps(recorded))
     monkeypatch.setattr(requirement.importlib.metadata, "distribution", lambda _: installed)
-    monkeypatch.setattr(requirement, "SUITE", tmp_path)
+    monkeypatch.setattr(requirement, "ROOT", tmp_path)
     monkeypatch.setattr(requirement, "_git", lambda verb, *_: origin if verb == "remote" else "2")
     if origin:
         (tmp_path / ".git").mkdir()

@@ -94,7 +94,7 @@ async def two_clients():
 """
 
 FILES["adapter.py"] = """\
-from quorate.traces import Control, StepRefused
+from quorate.harness import Control, StepRefused
 from server import Server
 
 

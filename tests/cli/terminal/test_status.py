@@ -17,7 +17,7 @@ from quorate.checkers.errors import InternalDisagreement, SpecProblem
 from quorate.cli.terminal.outputs import JsonOutput, require_writable
 from quorate.cli.terminal.status import Status, outcome
 from quorate.language.base.diagnostics import Code, Diagnostic, SpecErrors
-from quorate.language.base.failures import UsageError
+from quorate.support.errors import UsageError
 from quorate.tests.cli.conftest import run_program
 
 PROGRAM = Path(sys.executable).parent / "quorate"

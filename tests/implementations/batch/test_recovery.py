@@ -4,7 +4,9 @@ import pickle
 
 import pytest
 
-from quorate.checkers.simulation import Judge
+from quorate.checkers.code.simulation import Judge
+from quorate.harness.adapter import StepRefused
+from quorate.harness.simulation import SETTLES, simulate
 from quorate.implementations.batch import Executor, Lineage, Patience, Scheduler, Stage, Task
 from quorate.implementations.batch.adapters.restart import FreeSession, adapter
 from quorate.implementations.batch.core import MASTER
@@ -26,7 +28,11 @@ from quorate.implementations.batch.messages import (
     Run,
 )
 from quorate.implementations.batch.scheduler import TICK
-from quorate.implementations.contract import (
+from quorate.language import instantiate
+from quorate.language.ir.nodes import Kind
+from quorate.language.values.labels import Label
+from quorate.models.batch.restart import RestartingBatch
+from quorate.runtime.contract import (
     DamagedRecordError,
     LocalError,
     Persist,
@@ -36,13 +42,7 @@ from quorate.implementations.contract import (
     SetTimer,
     TimedOut,
 )
-from quorate.implementations.simulation import SETTLES, simulate
-from quorate.language import instantiate
-from quorate.language.ir.nodes import Kind
-from quorate.language.values.labels import Label
-from quorate.models.batch.restart import RestartingBatch
 from quorate.tests.depth import by_depth
-from quorate.traces.adapter import StepRefused
 
 TASK = Task(0, 0)
 FIRST, BACKUP = Attempt(TASK, "a", 0, 0), Attempt(TASK, "b", 0, 1)

@@ -18,7 +18,7 @@ from quorate.implementations.batch.messages import (
     Finished,
     Lost,
 )
-from quorate.implementations.contract import LocalError, ProtocolError, Received
+from quorate.runtime.contract import LocalError, ProtocolError, Received
 from quorate.tests.depth import when_deep
 
 

@@ -15,7 +15,7 @@ from typer.testing import CliRunner
 
 from quorate.cli.commands.table import app
 from quorate.implementations.batch import processes
-from quorate.implementations.pyspark import run
+from quorate.integrations.pyspark import run
 from quorate.tests.depth import sample
 
 RECORDED = Path(__file__).with_name("spark-join.ndjson")
@@ -27,7 +27,7 @@ def validate(log):
 
 
 def test_the_recorded_log_is_valid():
-    options = ["--model", "batch-spark", "--map", "quorate.implementations.pyspark.log_map:log_map"]
+    options = ["--model", "batch-spark", "--map", "quorate.integrations.pyspark.log_map:log_map"]
     assert CliRunner().invoke(app, ["validate", str(RECORDED), *options]).exit_code == 0
     result = validate(RECORDED)
     assert result.exit_code == 0
@@ -37,7 +37,7 @@ def test_the_recorded_log_is_valid():
 def test_a_map_of_ones_own_can_read_a_single_job_line_by_line(tmp_path):
     own = tmp_path / "own_spark_map.py"
     own.write_text(
-        "from quorate.implementations.pyspark.log_map import read\n"
+        "from quorate.integrations.pyspark.log_map import read\n"
         "from quorate.traces import LogMap\n"
         "log_map = LogMap(read=read, unlogged=())\n"
     )

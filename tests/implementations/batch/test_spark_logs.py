@@ -6,10 +6,10 @@ from itertools import count, product
 
 import pytest
 
-from quorate.checkers.validation import read_log, survey, validate
+from quorate.checkers.code.validation import read_log, survey, validate
 from quorate.cli.catalog import registry
 from quorate.cli.running.instances import build
-from quorate.implementations.pyspark.log_map import log_map
+from quorate.integrations.pyspark.log_map import log_map
 from quorate.traces.trace import TraceError
 
 

@@ -4,15 +4,11 @@ from itertools import product
 
 import pytest
 
-from quorate.checkers.conformance import Agreement, conform
-from quorate.implementations.contract import Persist
+from quorate.checkers.code.conformance import Agreement, conform
 from quorate.implementations.counters import gossip, shared
+from quorate.runtime.contract import Persist
+from quorate.tests.harness.simulation.deployment import Deployment, first_failure, vocabulary
 from quorate.tests.implementations.conforming import check_walks, listed, pair
-from quorate.tests.implementations.simulation.deployment import (
-    Deployment,
-    first_failure,
-    vocabulary,
-)
 
 
 @pytest.mark.parametrize(

@@ -2,9 +2,9 @@
 
 import pytest
 
-from quorate.implementations.contract import LocalError, ProtocolError, Received, Send, TimedOut
 from quorate.implementations.counters import gossip, shared
-from quorate.implementations.storage import MemoryLog
+from quorate.runtime.contract import LocalError, ProtocolError, Received, Send, TimedOut
+from quorate.runtime.storage import MemoryLog
 
 
 def test_a_grow_only_counter_does_not_fall_or_keep_empty_entries():

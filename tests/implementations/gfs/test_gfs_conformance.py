@@ -2,6 +2,7 @@
 
 import pytest
 
+from quorate.harness.adapter import StepRefused
 from quorate.implementations.gfs.adapter import GfsSession
 from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.implementations.conforming import (
@@ -11,7 +12,6 @@ from quorate.tests.implementations.conforming import (
     pair,
     violation,
 )
-from quorate.traces.adapter import StepRefused
 
 
 @pytest.mark.parametrize(

@@ -10,15 +10,6 @@ from random import Random
 import pytest
 
 from quorate.implementations import gfs
-from quorate.implementations.contract import (
-    CancelTimer,
-    Clock,
-    ProtocolError,
-    Received,
-    Send,
-    SetTimer,
-    TimedOut,
-)
 from quorate.implementations.gfs.adapter import disk_after
 from quorate.implementations.gfs.messages import (
     Clone,
@@ -30,7 +21,16 @@ from quorate.implementations.gfs.messages import (
     Push,
     Write,
 )
-from quorate.implementations.storage import SqliteLog, StorageError
+from quorate.runtime.contract import (
+    CancelTimer,
+    Clock,
+    ProtocolError,
+    Received,
+    Send,
+    SetTimer,
+    TimedOut,
+)
+from quorate.runtime.storage import SqliteLog, StorageError
 
 HANDLE = gfs.handle_of("file", 0)
 TEXT = b"abcdefghijklmnopqrst"

@@ -5,7 +5,10 @@ from dataclasses import replace
 import pytest
 
 from quorate.implementations import gfs
-from quorate.implementations.contract import (
+from quorate.implementations.gfs import messages as m
+from quorate.implementations.gfs.adapter import SteadySession
+from quorate.implementations.gfs.events import PULSE
+from quorate.runtime.contract import (
     CancelTimer,
     Clock,
     LocalError,
@@ -15,9 +18,6 @@ from quorate.implementations.contract import (
     SetTimer,
     TimedOut,
 )
-from quorate.implementations.gfs import messages as m
-from quorate.implementations.gfs.adapter import SteadySession
-from quorate.implementations.gfs.events import PULSE
 
 H, NEXT = gfs.handle_of("f", 0), gfs.handle_of("f", 1)
 OPTIONS = gfs.Options(

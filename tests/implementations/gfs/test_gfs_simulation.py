@@ -4,18 +4,14 @@ from dataclasses import replace
 
 import pytest
 
+from quorate.harness.simulation import Faults
 from quorate.implementations import gfs
-from quorate.implementations.contract import Clock, Persist
 from quorate.implementations.gfs.adapter import RECORDS, disk_after, filled
 from quorate.implementations.gfs.events import SendData
 from quorate.implementations.gfs.messages import Collect
-from quorate.implementations.simulation import Faults
+from quorate.runtime.contract import Clock, Persist
 from quorate.tests.depth import by_depth
-from quorate.tests.implementations.simulation.deployment import (
-    Deployment,
-    first_failure,
-    vocabulary,
-)
+from quorate.tests.harness.simulation.deployment import Deployment, first_failure, vocabulary
 
 FAULTS = Faults(loss=0.05, duplicate=0.1, slow=0.05, stale=0.02, crash=1.5, partition=0.5)
 OPTIONS = gfs.Options(chunk_size=24, lease=600, drift=70, dead_after=400)

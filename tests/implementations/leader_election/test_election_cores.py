@@ -2,10 +2,10 @@
 
 import pytest
 
-from quorate.checkers.conformance import Agreement, conform
+from quorate.checkers.code.conformance import Agreement, conform
 from quorate.implementations.leader_election import bully, heartbeats, ring
+from quorate.tests.harness.simulation.deployment import Deployment, vocabulary
 from quorate.tests.implementations.conforming import check_walks, pair, violation
-from quorate.tests.implementations.simulation.deployment import Deployment, vocabulary
 
 
 @pytest.mark.parametrize(

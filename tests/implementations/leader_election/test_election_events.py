@@ -4,7 +4,8 @@ from copy import deepcopy
 
 import pytest
 
-from quorate.implementations.contract import (
+from quorate.implementations.leader_election import bully, heartbeats, ring
+from quorate.runtime.contract import (
     LocalError,
     ProtocolError,
     Received,
@@ -13,7 +14,6 @@ from quorate.implementations.contract import (
     Start,
     TimedOut,
 )
-from quorate.implementations.leader_election import bully, heartbeats, ring
 
 
 def elector(name, *events):

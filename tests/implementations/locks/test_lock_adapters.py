@@ -2,12 +2,12 @@
 
 import pytest
 
+from quorate.harness.adapter import StepRefused
 from quorate.implementations import locks, raft
-from quorate.implementations.contract import Clock, Received
 from quorate.implementations.locks.adapters.chubby import CellSession
 from quorate.implementations.locks.adapters.service import ProgressSession
 from quorate.implementations.locks.client import Timer
-from quorate.traces.adapter import StepRefused
+from quorate.runtime.contract import Clock, Received
 
 
 class Prompt(CellSession):

@@ -2,9 +2,9 @@
 
 import pytest
 
-from quorate.checkers.conformance import Agreement, conform
-from quorate.checkers.simulation import Judge
-from quorate.implementations.simulation import Faults, simulate
+from quorate.checkers.code.conformance import Agreement, conform
+from quorate.checkers.code.simulation import Judge
+from quorate.harness.simulation import Faults, simulate
 from quorate.tests.depth import when_deep
 from quorate.tests.implementations.conforming import case, check_walks, pair
 

@@ -5,7 +5,11 @@ import pickle
 import pytest
 
 from quorate.implementations import locks
-from quorate.implementations.contract import (
+from quorate.implementations.locks import distributed, messages, service
+from quorate.implementations.locks.client import Timer
+from quorate.implementations.locks.database import Session
+from quorate.implementations.locks.master import Delay
+from quorate.runtime.contract import (
     CancelTimer,
     Clock,
     LocalError,
@@ -15,10 +19,6 @@ from quorate.implementations.contract import (
     SetTimer,
     TimedOut,
 )
-from quorate.implementations.locks import distributed, messages, service
-from quorate.implementations.locks.client import Timer
-from quorate.implementations.locks.database import Session
-from quorate.implementations.locks.master import Delay
 
 OPTIONS = locks.Options(lease=10, drift=1, lock_delay=5)
 CALL = TimedOut(Timer.KEEP_ALIVE)

@@ -5,19 +5,11 @@ import pickle
 import pytest
 
 from quorate.implementations import locks, raft
-from quorate.implementations.contract import (
-    Clock,
-    ProtocolError,
-    Received,
-    Send,
-    Setup,
-    Start,
-    TimedOut,
-)
 from quorate.implementations.locks import distributed, files, messages
 from quorate.implementations.locks.client import Timer
 from quorate.implementations.locks.database import Session
-from quorate.implementations.storage import MemoryLog
+from quorate.runtime.contract import Clock, ProtocolError, Received, Send, Setup, Start, TimedOut
+from quorate.runtime.storage import MemoryLog
 
 CELL, OPTIONS = ("r1", "r2", "r3"), locks.Options(lease=1000, drift=100)
 

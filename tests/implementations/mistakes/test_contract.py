@@ -7,22 +7,23 @@ from dataclasses import replace
 
 import pytest
 
-from quorate.checkers.conformance import Agreement, conform
-from quorate.implementations.sessions import Need
-from quorate.implementations.sessions.torn_steps import Sent, Wrote, tears
-from quorate.implementations.simulation import NO_FAULTS, RAISES, Faults, simulate
-from quorate.implementations.simulation.replaying import Replay
-from quorate.implementations.simulation.steps import Ask, Deliver, Restart
-from quorate.implementations.simulation.workload import struck
-from quorate.implementations.storage import MemoryLog
+from quorate.checkers.code.conformance import Agreement, conform
+from quorate.harness.adapter import Tear
+from quorate.harness.replay import replay
+from quorate.harness.replaying.torn_steps import is_covered
+from quorate.harness.sessions import Need
+from quorate.harness.sessions.torn_steps import Sent, Wrote, tears
+from quorate.harness.simulation import NO_FAULTS, RAISES, Faults, simulate
+from quorate.harness.simulation.replaying import Replay
+from quorate.harness.simulation.steps import Ask, Deliver, Restart
+from quorate.harness.simulation.workload import struck
 from quorate.language import instantiate
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.labels import Label
+from quorate.runtime.storage import MemoryLog
 from quorate.tests.implementations.mistakes.conftest import loaded
 from quorate.tests.implementations.mistakes.planted import AGAIN, ANSWER, CORE, WRITES, Mistake
-from quorate.traces import Outcome, replay
-from quorate.traces.adapter import Tear
-from quorate.traces.replaying.torn_steps import is_covered
+from quorate.traces import Outcome
 
 NUMBERED = Mistake(
     "each request has a number",

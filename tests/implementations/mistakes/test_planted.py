@@ -7,12 +7,12 @@ from typing import Any
 
 import pytest
 
-from quorate.checkers.conformance import Agreement, conform
+from quorate.checkers.code.conformance import Agreement, conform
+from quorate.checkers.code.simulation import Judge
 from quorate.checkers.result import Verdict
-from quorate.checkers.simulation import Judge
-from quorate.checkers.stateful.findings import Against
-from quorate.checkers.stateful.search import Budget, search
-from quorate.implementations.simulation import simulate
+from quorate.checkers.specs.stateful.findings import Against
+from quorate.checkers.specs.stateful.search import Budget, search
+from quorate.harness.simulation import simulate
 from quorate.language import Instance, UsageError, instantiate
 from quorate.tests.implementations.mistakes.conftest import loaded
 from quorate.tests.implementations.mistakes.planted import CORE, HARMLESS, MISTAKES, Mistake

@@ -6,11 +6,11 @@ from dataclasses import replace
 
 import pytest
 
-from quorate.checkers.conformance import Agreement, conform
-from quorate.checkers.simulation import Judge
-from quorate.implementations.sessions import Need
-from quorate.implementations.simulation import NO_FAULTS, RAISES, SETTLES, Faults, simulate
-from quorate.implementations.simulation.steps import Deliver
+from quorate.checkers.code.conformance import Agreement, conform
+from quorate.checkers.code.simulation import Judge
+from quorate.harness.sessions import Need
+from quorate.harness.simulation import NO_FAULTS, RAISES, SETTLES, Faults, simulate
+from quorate.harness.simulation.steps import Deliver
 from quorate.language import UsageError, instantiate
 from quorate.tests.implementations.mistakes.conftest import loaded
 from quorate.tests.implementations.mistakes.planted import (

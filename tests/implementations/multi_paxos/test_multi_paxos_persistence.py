@@ -38,8 +38,8 @@ from quorate.implementations.multi_paxos import (
     load,
     persist,
 )
-from quorate.implementations.storage import Log, MemoryLog, SqliteLog
-from quorate.tests.implementations.storage.crashes import crashed, killed_after
+from quorate.runtime.storage import Log, MemoryLog, SqliteLog
+from quorate.tests.runtime.storage.crashes import crashed, killed_after
 
 ABC = ("a", "b", "c")
 A0, C1 = Ballot(0, "a"), Ballot(1, "c")

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from quorate.harness.simulation import RAISES
 from quorate.implementations import multi_paxos
 from quorate.implementations.multi_paxos.gate import Gate
-from quorate.implementations.simulation import RAISES
 from quorate.tests.implementations.conforming import divergences, violation
 
 

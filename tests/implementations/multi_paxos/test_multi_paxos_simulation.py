@@ -6,17 +6,12 @@ from dataclasses import replace
 
 import pytest
 
+from quorate.harness import sessions
 from quorate.implementations import multi_paxos as core
-from quorate.implementations import sessions
 from quorate.implementations.multi_paxos import Flaw, Options
-from quorate.implementations.storage import MemoryLog
+from quorate.runtime.storage import MemoryLog
 from quorate.tests.depth import by_depth
-from quorate.tests.implementations.simulation.deployment import (
-    ROUGH,
-    Deployment,
-    first_failure,
-    vocabulary,
-)
+from quorate.tests.harness.simulation.deployment import ROUGH, Deployment, first_failure, vocabulary
 
 SEEDS = range(by_depth(10, 60))
 

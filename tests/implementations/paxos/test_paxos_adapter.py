@@ -6,8 +6,8 @@ import pytest
 
 from quorate.cli.catalog.built_in import CORPUS
 from quorate.cli.running.replay import load
+from quorate.harness.replay import follow
 from quorate.implementations.paxos.adapters.system import adapter
-from quorate.traces.replay import follow
 from quorate.traces.trace import Outcome
 
 

@@ -8,11 +8,12 @@ from __future__ import annotations
 
 import pytest
 
-from quorate.checkers.conformance import Agreement, Divergence, conform
+from quorate.checkers.code.conformance import Agreement, Divergence, conform
 from quorate.cli.catalog import registry
 from quorate.cli.catalog.built_in import CORPUS
 from quorate.cli.running import replay
 from quorate.cli.running.instances import build
+from quorate.harness.replay import follow
 from quorate.tests.depth import by_depth, sample, when_deep
 from quorate.tests.implementations.conforming import (
     case,
@@ -24,7 +25,6 @@ from quorate.tests.implementations.conforming import (
 )
 from quorate.traces import Outcome
 from quorate.traces.claims.continuation import goes_on
-from quorate.traces.replay import follow
 
 SYSTEM = "proposers=1 acceptors=1 learners=1 values=1 ballots=1 max_crashes=0"
 COPIES = f"{SYSTEM} ballots=2 duplicating=true"

@@ -27,8 +27,8 @@ from quorate.implementations.paxos import (
     load,
     persist,
 )
-from quorate.implementations.storage import MemoryLog, SqliteLog
-from quorate.tests.implementations.storage.crashes import crashed, killed_after
+from quorate.runtime.storage import MemoryLog, SqliteLog
+from quorate.tests.runtime.storage.crashes import crashed, killed_after
 
 B1, B2 = Ballot(1, "p"), Ballot(2, "q")
 

@@ -5,17 +5,12 @@ from dataclasses import replace
 
 import pytest
 
+from quorate.harness import sessions
+from quorate.harness.simulation import NO_FAULTS
 from quorate.implementations import paxos as core
-from quorate.implementations import sessions
 from quorate.implementations.paxos import Flaw, Options, Phase
-from quorate.implementations.simulation import NO_FAULTS
 from quorate.tests.depth import by_depth
-from quorate.tests.implementations.simulation.deployment import (
-    ROUGH,
-    Deployment,
-    first_failure,
-    vocabulary,
-)
+from quorate.tests.harness.simulation.deployment import ROUGH, Deployment, first_failure, vocabulary
 
 SEEDS = range(by_depth(20, 60))
 INSTANCES = ("i0", "i1")

@@ -32,7 +32,7 @@ from quorate.implementations.raft import (
     Timer,
 )
 from quorate.implementations.raft.log import RaftLog
-from quorate.implementations.storage import MemoryLog
+from quorate.runtime.storage import MemoryLog
 
 ASKS = RequestVote
 VOTES = RequestVoteReply

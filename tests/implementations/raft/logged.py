@@ -6,10 +6,10 @@ from dataclasses import replace
 from typing import Any
 
 from quorate.implementations import raft
-from quorate.implementations.event_log import EventLog
 from quorate.implementations.raft.recorder import Recorder
+from quorate.runtime.event_log import EventLog
+from quorate.tests.harness.simulation.deployment import Deployment, vocabulary
 from quorate.tests.implementations.raft.service import FAULTS, TIMERS
-from quorate.tests.implementations.simulation.deployment import Deployment, vocabulary
 
 
 class Lines(list[str]):

@@ -5,11 +5,11 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import Any
 
+from quorate.harness.sessions import Site, TimerWords
+from quorate.harness.simulation import Faults
 from quorate.implementations import raft
-from quorate.implementations.sessions import Site, TimerWords
-from quorate.implementations.simulation import Faults
+from quorate.tests.harness.simulation.deployment import Deployment, vocabulary
 from quorate.tests.implementations.raft.safety import Safety
-from quorate.tests.implementations.simulation.deployment import Deployment, vocabulary
 
 TIMERS = TimerWords(lasts={raft.Timer.HEARTBEAT: 20, raft.Timer.QUORUM: 100})
 FAULTS = Faults(loss=0.1, duplicate=0.1, slow=0.1, partition=1, crash=1.5, within=0.2, skew=0.025)

@@ -8,8 +8,10 @@ from typing import Any
 
 import pytest
 
-from quorate.checkers.conformance import conform
+from quorate.checkers.code.conformance import conform
 from quorate.cli.catalog import registry
+from quorate.harness.adapter import StepRefused
+from quorate.harness.replay import replay
 from quorate.language import Instance
 from quorate.language.evaluation.evaluator import Evaluator
 from quorate.language.ir.nodes import Const, Fairness, Kind, Property, PropertyKind
@@ -25,9 +27,8 @@ from quorate.tests.implementations.conforming import (
     pair,
     with_each,
 )
-from quorate.traces.adapter import Named, StepRefused
-from quorate.traces.replay import replay
-from quorate.traces.replaying.compare import state_differences
+from quorate.traces.differences import state_differences
+from quorate.traces.partial_states import Named
 from quorate.traces.trace import Outcome, Trace, TraceMeta, stored
 
 # Small instances: every edge of the state graph

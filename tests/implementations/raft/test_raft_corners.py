@@ -46,7 +46,7 @@ from quorate.implementations.raft import (
 )
 from quorate.implementations.raft.log import RaftLog
 from quorate.implementations.raft.records import encode
-from quorate.implementations.storage import MemoryLog
+from quorate.runtime.storage import MemoryLog
 from quorate.tests.implementations.raft.cluster import entry, follower, leader, of_kind, sends
 
 A, B, C = entry(1, "a"), entry(1, "b"), entry(1, "c")

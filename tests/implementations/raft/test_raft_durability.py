@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from quorate.harness.sessions import Site
 from quorate.implementations.raft import (
     AppendEntries,
     AppendEntriesReply,
@@ -39,12 +40,11 @@ from quorate.implementations.raft import (
     decode,
     encode,
 )
-from quorate.implementations.sessions import Site
-from quorate.implementations.storage import MemoryLog, SqliteLog
+from quorate.runtime.storage import MemoryLog, SqliteLog
 from quorate.tests.implementations.raft.cluster import entry
 from quorate.tests.implementations.raft.service import FAULTS, Service
 from quorate.tests.implementations.raft.test_raft_simulation import VARIANTS
-from quorate.tests.implementations.storage.crashes import killed_after
+from quorate.tests.runtime.storage.crashes import killed_after
 
 ABC = Configuration.of("abc")
 JOINT = ABC.entering("cde")

@@ -6,7 +6,6 @@ from itertools import chain, combinations
 
 import pytest
 
-from quorate.implementations.contract import Call, Cancel, Reply
 from quorate.implementations.raft import (
     AddServer,
     AppendEntries,
@@ -29,6 +28,7 @@ from quorate.implementations.raft import (
     TimedOut,
     Timer,
 )
+from quorate.runtime.contract import Call, Cancel, Reply
 from quorate.tests.implementations.raft.cluster import Cluster, entry, follower, leader, sends
 
 NAMES = "abcde"

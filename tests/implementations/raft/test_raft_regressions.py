@@ -7,9 +7,9 @@ from typing import Any
 
 import pytest
 
+from quorate.harness.simulation import SETTLES
 from quorate.implementations.raft.adapters.membership import MembershipSession
 from quorate.implementations.raft.rules import Rules
-from quorate.implementations.simulation import SETTLES
 from quorate.tests.depth import by_depth, sample, when_deep
 from quorate.tests.implementations.conforming import divergences, violation
 

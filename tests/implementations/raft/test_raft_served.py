@@ -14,15 +14,9 @@ from quorate.cli.catalog.layers import select
 from quorate.cli.catalog.registry import find
 from quorate.cli.commands.validate import Options, validate_log
 from quorate.cli.terminal.status import Status
-from quorate.implementations.runtime.cluster import LocalCluster
-from quorate.implementations.storage.file import tear
-from quorate.tests.implementations.runtime.nodes import (
-    PATIENCE,
-    answer,
-    eventually,
-    health,
-    leader_of,
-)
+from quorate.runtime.node.cluster import LocalCluster
+from quorate.runtime.storage.file import tear
+from quorate.tests.runtime.node.nodes import PATIENCE, answer, eventually, health, leader_of
 
 OPTIONS = ["--set=snapshot_every=5", "--set=snapshot_chunk=50"]
 OK = 200, {"ok": True}

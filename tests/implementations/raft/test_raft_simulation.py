@@ -7,12 +7,12 @@ from typing import Any, get_args
 
 import pytest
 
+from quorate.harness.simulation import NO_FAULTS
+from quorate.harness.simulation.steps import Restart
 from quorate.implementations import raft
 from quorate.implementations.raft import Flaw, Membership, Options, Reads
-from quorate.implementations.simulation import NO_FAULTS
-from quorate.implementations.simulation.steps import Restart
+from quorate.tests.harness.simulation.deployment import first_failure
 from quorate.tests.implementations.raft.service import FAULTS, Service
-from quorate.tests.implementations.simulation.deployment import first_failure
 
 # Without these, removed servers begin elections for ever (dissertation 4.2.3).
 CALM: Any = {"check_quorum": True, "stickiness": True, "conflict_hints": True}

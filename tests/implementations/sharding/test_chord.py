@@ -2,7 +2,7 @@
 
 import pytest
 
-from quorate.checkers.explorer import explore
+from quorate.checkers.specs.explorer import explore
 from quorate.language import instantiate
 from quorate.models.sharding.chord import Chord
 from quorate.models.sharding.chord_system import ChordSystem

@@ -4,15 +4,6 @@ import pickle
 
 import pytest
 
-from quorate.implementations.contract import (
-    CancelTimer,
-    LocalError,
-    Received,
-    RemoteError,
-    Send,
-    SetTimer,
-    TimedOut,
-)
 from quorate.implementations.sharding.chord import Member, Pointers
 from quorate.implementations.sharding.chord_peer import (
     Answer,
@@ -24,6 +15,15 @@ from quorate.implementations.sharding.chord_peer import (
     Peer,
     Query,
     Timer,
+)
+from quorate.runtime.contract import (
+    CancelTimer,
+    LocalError,
+    Received,
+    RemoteError,
+    Send,
+    SetTimer,
+    TimedOut,
 )
 
 IDS = 2**160

@@ -2,11 +2,11 @@
 
 import pytest
 
+from quorate.harness import StepRefused
 from quorate.implementations.sharding.adapters.chord_system import SimulatedChord
 from quorate.implementations.sharding.chord_peer import Answer, Join, Notify, Query, Timer
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.labels import Label
-from quorate.traces import StepRefused
 
 
 @pytest.fixture

@@ -2,8 +2,8 @@
 
 import pytest
 
-from quorate.implementations.contract import LocalError, Received
 from quorate.implementations.sharding import Give, Put, Shard
+from quorate.runtime.contract import LocalError, Received
 from quorate.tests.depth import by_depth
 from quorate.tests.implementations.conforming import check_edges, pair, violation
 

@@ -8,17 +8,6 @@ from pathlib import Path
 
 import pytest
 
-from quorate.implementations.contract import (
-    CancelTimer,
-    Discard,
-    LocalError,
-    Received,
-    RemoteError,
-    Send,
-    SetTimer,
-    Start,
-    TimedOut,
-)
 from quorate.implementations.sharding import (
     STORE_CODEC,
     Directory,
@@ -43,7 +32,18 @@ from quorate.implementations.sharding.store_messages import (
     Stored,
     Update,
 )
-from quorate.implementations.storage import MemoryLog
+from quorate.runtime.contract import (
+    CancelTimer,
+    Discard,
+    LocalError,
+    Received,
+    RemoteError,
+    Send,
+    SetTimer,
+    Start,
+    TimedOut,
+)
+from quorate.runtime.storage import MemoryLog
 
 
 class Cluster:

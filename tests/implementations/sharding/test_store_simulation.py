@@ -5,7 +5,7 @@ from itertools import count
 
 import pytest
 
-from quorate.implementations.contract import Start
+from quorate.harness.simulation import Faults
 from quorate.implementations.sharding import (
     STORE_CODEC,
     Directory,
@@ -18,13 +18,9 @@ from quorate.implementations.sharding import (
     Unknown,
     Write,
 )
-from quorate.implementations.simulation import Faults
+from quorate.runtime.contract import Start
 from quorate.tests.depth import by_depth, when_deep
-from quorate.tests.implementations.simulation.deployment import (
-    Deployment,
-    first_failure,
-    vocabulary,
-)
+from quorate.tests.harness.simulation.deployment import Deployment, first_failure, vocabulary
 
 FAULTS = Faults(loss=0.05, duplicate=0.15, slow=0.1, stale=0.03, crash=1.5, partition=0.5)
 KEYS = "abcdef"

@@ -6,8 +6,6 @@ from pathlib import Path
 
 import pytest
 
-from quorate.implementations.contract import Discard
-from quorate.implementations.storage import MemoryLog, SqliteLog
 from quorate.implementations.three_phase_commit import (
     AskVote,
     Decide,
@@ -47,6 +45,8 @@ from quorate.implementations.three_phase_commit.quorum_messages import (
     load,
     persist,
 )
+from quorate.runtime.contract import Discard
+from quorate.runtime.storage import MemoryLog, SqliteLog
 
 SITES = ("S1", "S2", "S3")
 FIVE = (*SITES, "S4", "S5")

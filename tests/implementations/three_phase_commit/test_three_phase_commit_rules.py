@@ -6,7 +6,6 @@ from pathlib import Path
 
 import pytest
 
-from quorate.implementations.storage import MemoryLog, SqliteLog
 from quorate.implementations.three_phase_commit import (
     Acknowledge,
     AskVote,
@@ -45,6 +44,7 @@ from quorate.implementations.three_phase_commit import (
 )
 from quorate.implementations.three_phase_commit.flaws import rule
 from quorate.implementations.three_phase_commit.termination import Ruling
+from quorate.runtime.storage import MemoryLog, SqliteLog
 
 COMMIT, ABORT = Decision.COMMIT, Decision.ABORT
 SITES = ("P1", "P2", "P3")

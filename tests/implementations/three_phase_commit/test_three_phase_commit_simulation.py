@@ -9,16 +9,11 @@ from dataclasses import replace
 
 import pytest
 
-from quorate.implementations import sessions
+from quorate.harness import sessions
+from quorate.harness.adapter import StepRefused
 from quorate.implementations import three_phase_commit as core
 from quorate.tests.depth import when_deep
-from quorate.tests.implementations.simulation.deployment import (
-    ROUGH,
-    Deployment,
-    first_failure,
-    vocabulary,
-)
-from quorate.traces.adapter import StepRefused
+from quorate.tests.harness.simulation.deployment import ROUGH, Deployment, first_failure, vocabulary
 
 
 class Commit(Deployment):

@@ -17,7 +17,7 @@ from quorate.implementations.two_phase_commit import (
     encode,
     load,
 )
-from quorate.tests.implementations.storage.crashes import killed_after
+from quorate.tests.runtime.storage.crashes import killed_after
 
 
 def test_the_durable_form_stays_readable() -> None:

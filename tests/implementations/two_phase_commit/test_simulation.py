@@ -5,9 +5,10 @@ from dataclasses import replace
 
 import pytest
 
-from quorate.implementations import sessions
+from quorate.harness import sessions
+from quorate.harness.adapter import StepRefused
+from quorate.harness.simulation import NO_FAULTS
 from quorate.implementations import two_phase_commit as core
-from quorate.implementations.simulation import NO_FAULTS
 from quorate.implementations.two_phase_commit import (
     Decision,
     Flaw,
@@ -19,13 +20,7 @@ from quorate.implementations.two_phase_commit import (
 from quorate.implementations.two_phase_commit.coordinator import CoordinatorPhase
 from quorate.implementations.two_phase_commit.participant import ParticipantPhase
 from quorate.tests.depth import by_depth
-from quorate.tests.implementations.simulation.deployment import (
-    ROUGH,
-    Deployment,
-    first_failure,
-    vocabulary,
-)
-from quorate.traces.adapter import StepRefused
+from quorate.tests.harness.simulation.deployment import ROUGH, Deployment, first_failure, vocabulary
 
 SEEDS = range(by_depth(25, 100))
 CRASH_STOP = {"stay_down": True, "no_votes": 0, "faults": replace(ROUGH, crash=1, within=1)}

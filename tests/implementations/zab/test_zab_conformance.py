@@ -7,11 +7,11 @@ from random import Random
 
 import pytest
 
-from quorate.implementations import sessions
+from quorate.harness import sessions
 from quorate.implementations import zab as core
-from quorate.implementations.contract import TimedOut
 from quorate.implementations.zab import messages as m
 from quorate.implementations.zab.adapter import ZabSession
+from quorate.runtime.contract import TimedOut
 from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.implementations.conforming import case, check_edges, check_walks, pair, violation
 

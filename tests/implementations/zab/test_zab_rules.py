@@ -8,12 +8,12 @@ from pathlib import Path
 import pytest
 
 from quorate.implementations import zab as core
-from quorate.implementations.contract import LocalError, Received, RemoteError, Send, TimedOut
-from quorate.implementations.storage import MemoryLog, SqliteLog
 from quorate.implementations.zab import messages as m
 from quorate.implementations.zab.disk import AcceptedEpoch, CurrentEpoch, Disk, Started
 from quorate.implementations.zab.election import Leading, Notification, Vote
 from quorate.implementations.zab.link import Frame, Link
+from quorate.runtime.contract import LocalError, Received, RemoteError, Send, TimedOut
+from quorate.runtime.storage import MemoryLog, SqliteLog
 
 OPTIONS = core.Options(("a", "b", "c"))
 DISK, TICK = TimedOut(core.Timer.DISK), TimedOut(core.Timer.TICK)

@@ -2,10 +2,10 @@
 
 import pytest
 
+from quorate.harness.adapter import StepRefused
 from quorate.implementations import zab as core
 from quorate.implementations.zab.adapter import ZabSession
 from quorate.implementations.zab.adapters.cluster import Cluster
-from quorate.traces.adapter import StepRefused
 
 
 @pytest.mark.parametrize("who", ["itself", "down", "following"])

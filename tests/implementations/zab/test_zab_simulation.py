@@ -8,12 +8,7 @@ from quorate.implementations import zab as core
 from quorate.implementations.zab.adapters.cluster import Cluster
 from quorate.implementations.zab.disk import last_zxid
 from quorate.tests.depth import by_depth
-from quorate.tests.implementations.simulation.deployment import (
-    ROUGH,
-    Deployment,
-    first_failure,
-    vocabulary,
-)
+from quorate.tests.harness.simulation.deployment import ROUGH, Deployment, first_failure, vocabulary
 
 FAULTS = replace(ROUGH, crash=2, stale=0.05, slow=0.03, partition=1)
 

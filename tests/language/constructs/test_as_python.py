@@ -6,10 +6,10 @@ from textwrap import indent
 
 import pytest
 
-from quorate.checkers.explorer import explore
 from quorate.checkers.result import Verdict
+from quorate.checkers.specs.explorer import explore
 from quorate.language import Instance, SpecErrors
-from quorate.language.base.failures import UsageError
+from quorate.support.errors import UsageError
 from quorate.tests.generated.sources import instance_of
 from quorate.tests.reference_search import reference_search
 

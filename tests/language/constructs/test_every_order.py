@@ -6,9 +6,9 @@ import random
 
 import pytest
 
-from quorate.checkers.explorer import explore
 from quorate.checkers.result import Verdict
-from quorate.checkers.symbolic.bmc import search
+from quorate.checkers.specs.explorer import explore
+from quorate.checkers.specs.symbolic.bmc import search
 from quorate.language import SpecErrors
 from quorate.language.symmetry.order_dependence import dependences
 from quorate.tests.depth import by_depth

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from quorate.checkers.explorer import explore
 from quorate.checkers.result import Verdict
-from quorate.checkers.symbolic.bmc import search
+from quorate.checkers.specs.explorer import explore
+from quorate.checkers.specs.symbolic.bmc import search
 from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.text.printer import print_ir
 from quorate.language.ir.verifier import verify

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from quorate.checkers.explorer import explore
 from quorate.checkers.result import Verdict
+from quorate.checkers.specs.explorer import explore
 from quorate.language import Instance, SpecErrors
 from quorate.language.evaluation.traps import ORDER_MATTERS
 from quorate.language.ir.nodes import Apply

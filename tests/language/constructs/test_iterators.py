@@ -6,8 +6,8 @@ from textwrap import indent
 
 import pytest
 
-from quorate.checkers.explorer import explore
 from quorate.checkers.result import Verdict
+from quorate.checkers.specs.explorer import explore
 from quorate.language import Instance, SpecErrors
 from quorate.language.evaluation.traps import is_limit
 from quorate.language.values.labels import Trap

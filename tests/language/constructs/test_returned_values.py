@@ -6,10 +6,10 @@ from textwrap import indent
 
 import pytest
 
-from quorate.checkers.explorer import explore
-from quorate.checkers.opinion.verdict import under_python
 from quorate.checkers.result import Verdict
-from quorate.checkers.symbolic.bmc import search
+from quorate.checkers.specs.explorer import explore
+from quorate.checkers.specs.opinion.verdict import under_python
+from quorate.checkers.specs.symbolic.bmc import search
 from quorate.language import SpecErrors
 from quorate.language.base.diagnostics import Code
 from quorate.language.handover import under_cpython

@@ -7,10 +7,10 @@ from typing import Annotated
 
 import pytest
 
-from quorate.checkers.explorer import explore
 from quorate.checkers.result import CheckResult, Verdict
-from quorate.checkers.symbolic.bmc import search
-from quorate.checkers.symbolic.induction import prove
+from quorate.checkers.specs.explorer import explore
+from quorate.checkers.specs.symbolic.bmc import search
+from quorate.checkers.specs.symbolic.induction import prove
 from quorate.language import (
     Map,
     Seq,

@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 
 from quorate.benchmarks import tlc
-from quorate.checkers.explorer import explore
+from quorate.checkers.code.validation.patterns import Reader
+from quorate.checkers.code.validation.sharing import shared
 from quorate.checkers.result import Verdict
-from quorate.checkers.validation.patterns import Reader
-from quorate.checkers.validation.sharing import shared
+from quorate.checkers.specs.explorer import explore
 from quorate.language.ir.dicts import dict_of
 from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.text.printer import print_ir
@@ -22,9 +22,9 @@ from quorate.language.values.core import order_key
 from quorate.language.values.domains import values_of
 from quorate.tests.generated.sources import instance_of
 from quorate.tests.reference_search import reference_search
+from quorate.traces.differences import differences
 from quorate.traces.formatting import show
 from quorate.traces.itf.values import ValueCodec
-from quorate.traces.replaying.compare import differences
 
 JOBS = (
     (Path(__file__).parent / "jobs.txt")

@@ -11,8 +11,8 @@ from typing import Any
 
 import pytest
 
-from quorate.checkers.explorer import explore
 from quorate.checkers.result import Verdict
+from quorate.checkers.specs.explorer import explore
 from quorate.language import Instance
 from quorate.language.ir.verifier import verify
 from quorate.language.values.labels import Trap

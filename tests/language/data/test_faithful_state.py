@@ -7,8 +7,8 @@ from textwrap import indent
 import pytest
 
 from quorate.language import Instance, SpecErrors
-from quorate.language.base.failures import UsageError
 from quorate.language.retries import with_room
+from quorate.support.errors import UsageError
 from quorate.tests.generated.sources import instance_of
 
 SOURCE = """

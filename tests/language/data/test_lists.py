@@ -7,8 +7,8 @@ import random
 
 import pytest
 
-from quorate.checkers.explorer import explore
 from quorate.checkers.result import Verdict
+from quorate.checkers.specs.explorer import explore
 from quorate.language import SpecErrors
 from quorate.language.symmetry.order_dependence import dependences
 from quorate.tests.depth import by_depth

@@ -9,11 +9,11 @@ from types import ModuleType
 
 import pytest
 
-from quorate.checkers.explorer import explore
+from quorate.checkers.code.validation.patterns import Reader
+from quorate.checkers.code.validation.sharing import shared
 from quorate.checkers.result import Verdict
-from quorate.checkers.symbolic.bmc import search
-from quorate.checkers.validation.patterns import Reader
-from quorate.checkers.validation.sharing import shared
+from quorate.checkers.specs.explorer import explore
+from quorate.checkers.specs.symbolic.bmc import search
 from quorate.language import Instance, SpecErrors
 from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.text.printer import print_ir

@@ -6,11 +6,11 @@ from textwrap import indent
 
 import pytest
 
-from quorate.checkers.explorer import explore
+from quorate.checkers.code.simulation import walk
 from quorate.checkers.result import Verdict
-from quorate.checkers.simulation import walk
-from quorate.checkers.stateful.search import search
-from quorate.checkers.symbolic import bmc, induction
+from quorate.checkers.specs.explorer import explore
+from quorate.checkers.specs.stateful.search import search
+from quorate.checkers.specs.symbolic import bmc, induction
 from quorate.language import Instance, SpecErrors
 from quorate.language.ir import capacity
 from quorate.language.ir.verifier import verify

@@ -7,10 +7,10 @@ from textwrap import indent
 
 import pytest
 
-from quorate.checkers.explorer import explore
-from quorate.checkers.validation.patterns import Reader
-from quorate.checkers.validation.sharing import shared
-from quorate.checkers.validation.steps import Steps
+from quorate.checkers.code.validation.patterns import Reader
+from quorate.checkers.code.validation.sharing import shared
+from quorate.checkers.code.validation.steps import Steps
+from quorate.checkers.specs.explorer import explore
 from quorate.language import Instance, SpecErrors, string_survey
 from quorate.language.compiler.extensions import tabulation
 from quorate.language.evaluation.traps import ARGUMENTS, NO_METHOD, OTHER_TYPE

@@ -6,8 +6,8 @@ from typing import Annotated
 
 import pytest
 
-from quorate.checkers.explorer import explore
 from quorate.checkers.result import PropertyVerdict
+from quorate.checkers.specs.explorer import explore
 from quorate.language import (
     Map,
     Node,

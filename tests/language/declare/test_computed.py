@@ -6,11 +6,11 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.symbolic.prove.lifting import NotGeneric, lifted
+from quorate.checkers.specs.symbolic.prove.lifting import NotGeneric, lifted
 from quorate.language import Instance, SpecErrors
-from quorate.language.base.failures import UsageError
 from quorate.language.declare.computed import advice_at
 from quorate.language.ir.verifier import verify
+from quorate.support.errors import UsageError
 from quorate.tests.generated.sources import instance_of
 
 SOURCE = """from quorate.language import *

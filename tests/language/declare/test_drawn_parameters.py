@@ -7,8 +7,8 @@ from typing import Annotated, Generic, TypeVar
 
 import pytest
 
-from quorate.checkers.explorer import explore
 from quorate.checkers.result import Verdict
+from quorate.checkers.specs.explorer import explore
 from quorate.language import (
     Bag,
     Seq,

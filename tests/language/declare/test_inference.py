@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from quorate.checkers.symbolic.prove.lifting import NotGeneric, lifted
+from quorate.checkers.specs.symbolic.prove.lifting import NotGeneric, lifted
 from quorate.language import Instance, SpecErrors
 from quorate.language.inference.hints import written
 from quorate.language.ir.verifier import verify

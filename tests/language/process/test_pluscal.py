@@ -8,7 +8,7 @@ from types import SimpleNamespace
 import pytest
 
 from quorate.benchmarks import tlc
-from quorate.checkers.explorer import explore
+from quorate.checkers.specs.explorer import explore
 from quorate.language import instantiate
 from quorate.language.tla.module import Checked, write_module
 from quorate.tests.depth import when_deep

@@ -36,10 +36,10 @@ from quorate.language import (
     require,
 )
 from quorate.language import Node as Member
-from quorate.language.base.failures import UsageError
 from quorate.language.evaluation.evaluator import Evaluator
 from quorate.language.ir.text.parser import parse_ir
 from quorate.language.tla.module import Checked, Module, write_module
+from quorate.support.errors import UsageError
 from quorate.tests.depth import by_depth
 from quorate.tests.generated.ir.specs import random_spec
 from quorate.tests.reference_search import reference_search

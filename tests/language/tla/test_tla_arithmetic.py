@@ -17,8 +17,8 @@ from typing import Any
 import pytest
 
 from quorate.benchmarks import tlc
-from quorate.checkers.explorer import explore
 from quorate.checkers.result import Verdict
+from quorate.checkers.specs.explorer import explore
 from quorate.language.evaluation.expressions import Expressions, Frame
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import (

@@ -7,7 +7,8 @@ from typing import Any
 
 import pytest
 
-from quorate.checkers.explorer import explore
+from quorate.checkers.specs.explorer import explore
+from quorate.harness.replay import replay
 from quorate.language import (
     Map,
     Node,
@@ -35,7 +36,7 @@ from quorate.models.environment import (
     UnorderedNetwork,
 )
 from quorate.tests.reference_search import Found, reference_search
-from quorate.traces import Outcome, replay
+from quorate.traces import Outcome
 
 
 @record

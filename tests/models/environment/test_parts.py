@@ -2,8 +2,8 @@
 
 import pytest
 
-from quorate.checkers.mutation.sites import place_of
-from quorate.checkers.mutation.specs import mistakes
+from quorate.checkers.specs.mutation.sites import place_of
+from quorate.checkers.specs.mutation.specs import mistakes
 from quorate.language import (
     Node,
     Nodes,

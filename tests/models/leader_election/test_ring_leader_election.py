@@ -7,7 +7,7 @@ import math
 
 import pytest
 
-from quorate.checkers.explorer import explore
+from quorate.checkers.specs.explorer import explore
 from quorate.cli.catalog import registry
 from quorate.cli.catalog.manifest import InstanceEntry
 from quorate.language import action, instantiate, require

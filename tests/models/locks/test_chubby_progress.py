@@ -3,8 +3,8 @@
 import pytest
 
 from quorate.benchmarks import tlc
-from quorate.checkers.explorer import explore
 from quorate.checkers.result import Verdict
+from quorate.checkers.specs.explorer import explore
 from quorate.invariants.chubby import served
 from quorate.language import deliver, instantiate, request, require, timeout, weak_fairness
 from quorate.language.tla.module import Checked, write_module

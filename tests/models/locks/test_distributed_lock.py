@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from quorate.checkers.explorer import explore
+from quorate.checkers.specs.explorer import explore
 from quorate.cli.catalog import registry
 from quorate.cli.catalog.manifest import InstanceEntry
 from quorate.cli.running.instances import build

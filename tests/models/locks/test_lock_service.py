@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 import pytest
 
-from quorate.checkers.explorer import explore
+from quorate.checkers.specs.explorer import explore
 from quorate.cli.catalog import registry
 from quorate.language import deliver, instantiate, request, require
 from quorate.language.base.failures import Disabled

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from quorate.checkers.explorer import explore
+from quorate.checkers.specs.explorer import explore
 from quorate.cli.catalog import registry
 from quorate.cli.running.instances import build
 from quorate.tests.reference_search import always_possible, reference_search

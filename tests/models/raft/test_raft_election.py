@@ -7,7 +7,7 @@ from collections import Counter
 
 import pytest
 
-from quorate.checkers.explorer import explore
+from quorate.checkers.specs.explorer import explore
 from quorate.cli.catalog import registry
 from quorate.cli.running.instances import build
 from quorate.language import Node, deliver, instantiate, require

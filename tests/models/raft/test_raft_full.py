@@ -8,12 +8,13 @@ from typing import Any
 import pytest
 
 from quorate.language import Node
-from quorate.language.base.failures import Disabled, UsageError
+from quorate.language.base.failures import Disabled
 from quorate.models.raft.full import RaftFull
 from quorate.models.raft.membership import Membership
 from quorate.models.raft.reads import Call, Confirmation, Reads
 from quorate.models.raft.snapshots import InstallSnapshot, InstallSnapshotReply
 from quorate.models.raft.spec import AppendEntries, AppendEntriesReply, Role
+from quorate.support.errors import UsageError
 
 
 def cluster(**given: Any) -> tuple[RaftFull, list[Node]]:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from quorate.checkers.validation.log import is_declared
+from quorate.checkers.code.validation.log import is_declared
 from quorate.cli.catalog import registry
 from quorate.cli.running.instances import build
 from quorate.models.raft.full import RaftFull

@@ -1,0 +1,1 @@
+"""Engines that judge an implementation, or what it has done."""

@@ -1,0 +1,57 @@
+"""Conformance: an implementation driven through the state graph of a spec, edge by edge."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from ....harness.adapter import Adapter
+from ....language.instance import Instance
+from ....support.errors import UsageError
+from .engine import Options, run
+from .result import Agreement, Conformance, Cover, Divergence, Group
+
+__all__ = ["Agreement", "Conformance", "Cover", "Divergence", "Group", "conform"]
+
+
+def conform(
+    instance: Instance,
+    adapter: Adapter,
+    *,
+    cover: Cover = Cover.EDGES,
+    flaws: tuple[str, ...] | None = None,
+    beyond: bool = False,
+    roomy: Instance | None = None,
+    workers: int = 1,
+    max_states: int | None = None,
+    time_limit: float | None = None,
+    step_limit: float = 10.0,
+    progress: Callable[[str], None] = lambda _: None,
+    schedules: int | None = None,
+    seed: int = 0,
+) -> Conformance:
+    """Drive an implementation along few runs of the spec that together cover its state graph.
+
+    States are compared after each step. Each run is one session. If a step fails, the rest of its
+    run is covered by other routes where possible. If all agree and the adapter is `SCHEDULED`,
+    steps then overlap in that many `schedules`, which `seed` decides.
+
+    `flaws` are enabled in the implementation (None: those of the instance). With `beyond`, each
+    step that the spec forbids in a state, except the environment's, is tried on a copy of the
+    session (`fork`), or on a new session that is driven to that state. It must refuse the step, do
+    nothing, or take another step of the spec. If `roomy` is the same instance with larger bounds,
+    steps forbidden only by bounds are counted separately. `workers` is the number of processes.
+
+    `max_states` limits the graph, `time_limit` the whole check and `step_limit` each adapter call,
+    both in seconds. `progress` is called a few times a second.
+
+    Raises UsageError, SpecErrors, and SpecProblem if a step of the spec traps.
+    """
+    if not 1 <= workers <= 64:
+        raise UsageError(f"workers is {workers}; allowed: 1 to 64")
+    for name, limit in (("max_states", max_states), ("time_limit", time_limit)):
+        if limit is not None and limit <= 0:
+            raise UsageError(f"{name} is {limit}; it has to be above 0")
+    chosen = instance.flaws if flaws is None else flaws
+    limits = max_states, time_limit, step_limit
+    options = Options(cover, chosen, beyond, roomy, workers, *limits, progress, schedules, seed)
+    return run(instance, adapter, options)

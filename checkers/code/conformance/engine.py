@@ -1,0 +1,326 @@
+"""Plans and drives walks in rounds until every reachable move is covered."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import dataclass, field, replace
+from itertools import chain, islice
+
+import numpy as np
+
+from ....harness.adapter import Adapter, Control, Trusts
+from ....harness.awaiting import strict_awaiting
+from ....harness.replaying.run import LONG_WAIT, call_limit
+from ....language.instance import Instance
+from ....language.ir.bounds import bounds
+from ....support.plurals import counted
+from ....traces.claims.lassos import unjudged
+from ....traces.claims.verification import variables_read
+from ....traces.trace import stored
+from ...result import BEYOND_CONSTRAINT
+from ...specs.explorer.bfs.search import Reason
+from ...specs.explorer.queries.graph import Graph, graph_of
+from ...specs.opinion.graph import python_graph
+from .driving import Drive, Driven, Failure, Walk
+from .findings import Findings
+from .graph import Ground
+from .moves import Mask, pairs, single
+from .planning import Tree, least, plan
+from .result import Agreement, Conformance, Cover
+from .timeouts import Ended, watched
+from .workers import Wire, together
+
+_STUCK = 3  # hanging calls after which the check gives up
+_FEW = 50  # moves that are not worth a process
+
+
+@dataclass(frozen=True)
+class Options:
+    """The options documented at `conform`."""
+
+    cover: Cover
+    flaws: tuple[str, ...]
+    beyond: bool
+    roomy: Instance | None
+    workers: int
+    max_states: int | None
+    time_limit: float | None
+    step_limit: float
+    progress: Callable[[str], None]
+    schedules: int | None = None
+    seed: int = 0
+
+
+def run(instance: Instance, adapter: Adapter, options: Options) -> Conformance:
+    """See `conform`."""
+    started = time.perf_counter()
+    options.progress("exploring")
+    explored = graph_of if instance.compiled else python_graph
+    graph = explored(instance, max_states=options.max_states, time_limit=options.time_limit)
+    engine = _Engine(graph, adapter, options, started)
+    with strict_awaiting(adapter):
+        engine.drive()
+        result = engine.result()
+        scheduled = adapter.control is Control.SCHEDULED and instance.spec is not None
+        undecided = instance.processes and result.agreement is Agreement.INCONCLUSIVE
+        is_open = undecided or not result.divergences
+        if not (scheduled and is_open) or engine.ended in (Ended.INTERRUPTED, Ended.STUCK):
+            return result
+        return _with_overlaps(result, engine)
+
+
+def _with_overlaps(result: Conformance, engine: _Engine) -> Conformance:
+    """Let steps overlap. A search that was hindered makes the result inconclusive."""
+    from .overlap.running import SCHEDULES, SECONDS, Overlapping
+
+    options, left = engine.options, 1e9
+    if options.time_limit is not None:
+        left = max(1, options.time_limit - (time.perf_counter() - engine.started))
+    overlaps, group = Overlapping(engine.graph.instance, engine.adapter, options.flaws).searched(
+        engine.ground,
+        options.schedules or SCHEDULES,
+        left if options.schedules else min(left, SECONDS),
+        seed=options.seed,
+        workers=options.workers,
+        progress=lambda runs: options.progress(f"overlapping steps: {runs}"),
+    )
+    if group is not None:
+        found = (group.first, *result.divergences), (group, *result.groups)
+        return replace(result, overlaps=overlaps, divergences=found[0], groups=found[1])
+    reasons = [f"while steps overlapped: {one}" for one in overlaps.search.hindrances]
+    if overlaps.unjudged:
+        pairs = "; ".join(overlaps.unjudged)
+        reasons.append(f"steps overlap only beyond a declared bound, so raise it: {pairs}")
+    if overlaps.blind:
+        cases = counted(overlaps.blind, "combination")
+        note = f"races in {cases} of steps that can exceed a declared bound"
+        result = replace(result, not_checked=(*result.not_checked, note))
+    return replace(result, overlaps=overlaps, reasons=(*result.reasons, *reasons))
+
+
+@dataclass
+class _Engine:
+    graph: Graph
+    adapter: Adapter
+    options: Options
+    started: float
+    ended: Ended = Ended.DONE
+    explored: float = field(default_factory=time.perf_counter)
+
+    def __post_init__(self) -> None:
+        """Nothing is driven yet."""
+        moves = pairs(self.graph) if self.options.cover is Cover.PATHS else single(self.graph)
+        self.moves = moves
+        self.ground = Ground(
+            self.graph,
+            moves,
+            beyond=self.options.beyond,
+            trusted=self.adapter.trusted if isinstance(self.adapter, Trusts) else (),
+            roomy=self.options.roomy,
+        )
+        self.done = Driven(np.zeros(moves.number, bool), np.zeros(moves.number, bool))
+        self.parameters = stored(self.graph.instance.parameters)
+
+    # -- driving -----------------------------------------------------------------------------------
+
+    def drive(self) -> None:
+        """Drive in rounds, planning again for the moves that failures cut off."""
+        stuck = 0
+        starts = self.moves.initial
+        # The plan may skip an initial state that has no successor or is one of several.
+        alone = len(starts) == 1 and self.moves.first[starts[0]] < self.moves.first[starts[0] + 1]
+        walks: Iterator[Walk] = iter([] if alone else [Walk(one, ()) for one in starts.tolist()])
+        wanted, planned = self._planned()
+        walks = chain(walks, planned)
+        while self.ended is Ended.DONE:
+            for ended in self._round(walks, wanted):
+                stuck += ended is Ended.STUCK
+                if ended in (Ended.LATE, Ended.INTERRUPTED):
+                    self.ended = ended
+            if stuck >= _STUCK:
+                self.ended = Ended.STUCK
+            if self.ended is Ended.DONE:
+                wanted, walks = self._planned()
+                if not wanted:
+                    break
+
+    def _planned(self) -> tuple[int, Iterator[Walk]]:
+        """Return the number of reachable moves left, and walks that cover them."""
+        usable = ~self.done.failing
+        tree = Tree.of(self.moves, usable, self.moves.initial)
+        wanted = self._wanted(usable & tree.reached()[self.moves.source])
+        runs = plan(tree, wanted)
+        if self.graph.instance.processes and self.adapter.control is Control.SCHEDULED:
+            # Steering goes back over a whole run when a step fails, so runs are kept short.
+            moves = np.flatnonzero(wanted).tolist()
+            runs = ([*tree.way(int(self.moves.source[one])), one] for one in moves)
+        walks = (Walk(int(self.moves.source[run[0]]), run) for run in runs)
+        return int(wanted.sum()), self._with_tries(walks) if self.ground.others else walks
+
+    def _wanted(self, possible: Mask) -> Mask:
+        """The moves that are still to be driven, of those that are possible."""
+        covered, failing = self.done.covered, self.done.failing
+        if self.options.cover is not Cover.ACTIONS:
+            return possible & ~covered
+        settled = np.isin(self.graph.action, self.graph.action[covered | failing])
+        left = np.flatnonzero(possible & ~settled)
+        _, firsts = np.unique(self.graph.action[left], return_index=True)
+        wanted = np.zeros(self.moves.number, bool)
+        wanted[left[firsts]] = True
+        return wanted
+
+    def _with_tries(self, walks: Iterable[Walk]) -> Iterator[Walk]:
+        """Schedule the forbidden steps for the first visit of each state."""
+        tried = set(self.done.tried)
+        for walk in walks:
+            tries = []
+            for taken in range(len(walk.moves) + 1):
+                state = self.ground.state_after(walk.start, walk.moves, taken)
+                if state not in tried and state < self.graph.expanded:
+                    tried.add(state)
+                    tries.append(taken)
+            yield replace(walk, tries=frozenset(tries))
+
+    def _round(self, walks: Iterator[Walk], wanted: int) -> list[Ended]:
+        """Drive walks, in parallel if there are enough of them."""
+        workers = min(self.options.workers, 1 + wanted // _FEW)
+        if workers == 1:
+            answers = [self._driven(walks, self._tell)]
+        else:
+
+            def job(wire: Wire) -> tuple[Driven, Ended]:
+                # Each process has the plan, and takes its part of it.
+                return self._driven(islice(walks, wire.number, None, workers), wire.tell)
+
+            answers = together(job, workers, self._tell)
+        for driven, _ in answers:
+            self.done.add(driven)
+        return [ended for _, ended in answers]
+
+    def _driven(
+        self, walks: Iterable[Walk], tell: Callable[[int], None], done: Driven | None = None
+    ) -> tuple[Driven, Ended]:
+        """Drive walks in this process, reporting the step count to `tell`.
+
+        Earlier results are taken into account. If `done` is given, it replaces them and there is no
+        deadline.
+        """
+        limit, patience = self.options.time_limit, self.options.step_limit
+        deadline = None if limit is None or done is not None else self.started + limit
+        done = done or Driven(self.done.covered.copy(), self.done.failing.copy())
+        flaws = self.options.flaws
+        drive = Drive(
+            self.ground, self.adapter, self.parameters, flaws, patience, done, spare=LONG_WAIT
+        )
+
+        def give_up() -> None:
+            drive.given_up = True
+
+        ended = watched(
+            lambda: drive(walks),
+            drive.calls,
+            call_limit=call_limit(patience, self.adapter, self.graph.instance.processes),
+            deadline=deadline,
+            tick=lambda: tell(done.steps),
+            give_up=give_up,
+        )
+        if ended is Ended.STUCK:
+            failure = drive.stuck()
+            done.failures.append(failure)
+            if failure.move is not None:
+                done.failing[failure.move] = True
+        return done, ended
+
+    def _tell(self, steps: int) -> None:
+        steps += self.done.steps
+        seconds = time.perf_counter() - self.explored
+        rate = steps / max(seconds, 1e-9)
+        self.options.progress(
+            f"{self.moves.number:,} transitions, {steps:,} steps, {rate:,.0f}/s, {seconds:.0f} s"
+        )
+
+    def _again(self, walk: Walk) -> Sequence[Failure]:
+        """Repeat a walk in a new session, ignoring earlier results, and return its failures."""
+        nothing = Driven(np.zeros(self.moves.number, bool), np.zeros(self.moves.number, bool))
+        return self._driven([walk], lambda _: None, nothing)[0].failures
+
+    # -- the result --------------------------------------------------------------------------------
+
+    def result(self) -> Conformance:
+        """Summarise coverage and failures."""
+        graph, done = self.graph, self.done
+        seconds = time.perf_counter() - self.explored
+        driven = np.zeros(graph.edges, bool)
+        driven[self.moves.edge[done.covered]] = True
+        ir = graph.instance.ir
+        names = [action.name for action in ir.actions]
+        taken = np.bincount(graph.action[driven], minlength=len(names)).tolist()
+        there = np.bincount(graph.action, minlength=len(names)).tolist()
+        wanted, covered = self.moves.number, int(done.covered.sum())
+        if self.options.cover is Cover.ACTIONS:
+            wanted, covered = sum(map(bool, there)), sum(map(bool, taken))
+        own = graph.instance.process_variables - done.compared.times.keys()
+        shown = [name for name in self.ground.names if name not in own]
+        findings = Findings(self.ground, self.parameters, self._again, done.steps)
+        return Conformance(
+            cover=self.options.cover,
+            control=self.adapter.control,
+            states=graph.states,
+            edges=graph.edges,
+            driven=int(driven.sum()),
+            wanted=wanted,
+            covered=covered,
+            actions={n: (d, t) for n, d, t in zip(names, taken, there, strict=False)},
+            steps=done.steps,
+            sessions=done.sessions,
+            least=None if self.options.cover is Cover.ACTIONS else least(self.moves),
+            graph_seconds=self.explored - self.started,
+            seconds=seconds,
+            divergences=tuple(map(findings.divergence, done.failures)),
+            groups=findings.groups(done.failures),
+            attempts=done.attempts,
+            refused={one.action: done.refused[one.action] for one in self.ground.others},
+            bounded=done.excused.total(),
+            excused=done.excused,
+            compared={name: done.compared.times.get(name, 0) for name in shown},
+            hidden=tuple(sorted(set().union(*done.compared.hidden.values()))),
+            reasons=tuple(self._reasons()),
+            not_driven=(*bounds(ir), *([BEYOND_CONSTRAINT] if ir.constraint else [])),
+            overlooked=tuple(sorted(n for n, seen in done.compared.effects.items() if not seen)),
+            tears=done.tears,
+            not_checked=tuple(unjudged(ir)),
+            halfway=done.compared.halfway,
+            pending=tuple(sorted(done.compared.pending)),
+        )
+
+    def _claimed(self) -> set[str]:
+        """Return the variables that properties read; all of them if there are no properties."""
+        ir = self.graph.instance.ir
+        names = [item.name for item in ir.properties]
+        read = [variables_read(name, ir) or frozenset(self.ground.names) for name in names]
+        return set().union(*read) or set(self.ground.names)
+
+    def _reasons(self) -> Iterable[str]:
+        options = self.options
+        if not self.graph.edges:
+            yield "the instance has no step that could be tried"
+        elif self.done.covered.any() and not self.done.compared.stepped & self._claimed():
+            yield "the adapter shows nothing that a property reads, so little was compared"
+        elif self.done.compared.idle:
+            yield "the adapter shows nothing that a step changes, so little was compared"
+        match self.graph.reason:
+            case Reason.MAX_STATES:
+                yield f"the limit of {counted(options.max_states or 0, 'state')} was reached"
+            case Reason.TIME_LIMIT:
+                seconds = counted(options.time_limit or 0, "second")
+                yield f"the limit of {seconds} was reached while exploring"
+            case Reason.MEMORY:
+                yield "the memory limit was reached while exploring"
+        match self.ended:
+            case Ended.LATE if self.graph.reason is not Reason.TIME_LIMIT:
+                yield f"the limit of {counted(options.time_limit or 0, 'second')} was reached"
+            case Ended.INTERRUPTED:
+                yield "interrupted"
+            case Ended.STUCK:
+                yield f"{_STUCK} calls of the adapter did not return"

@@ -1,0 +1,136 @@
+"""The state graph as drivers need it, with named variables and labelled moves."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from contextlib import suppress
+from functools import cached_property, lru_cache, partial
+
+from ....harness.replaying.run import BY_ENVIRONMENT, UNAIMED, with_strings
+from ....harness.replaying.torn_steps import crashed
+from ....language.instance import Instance
+from ....language.ir.nodes import Kind, PropertyKind
+from ....language.retries import Growing
+from ....language.semantics import Semantics
+from ....language.values.core import State
+from ....language.values.labels import Label, Trap, Trapped
+from ....traces.claims.disabled import FalseGuard, false_guards
+from ....traces.partial_states import Named
+from ...specs.explorer.queries.graph import Graph
+from .moves import Moves
+
+_KEPT = 1 << 16  # states, and labels of states, that are kept in memory
+
+
+class Ground:
+    """The graph and moves that all drivers share.
+
+    With `beyond`, `others` has every step of the graph except the environment's and the `trusted`
+    ones. `roomy` is the instance with larger bounds, if known.
+    """
+
+    def __init__(
+        self,
+        graph: Graph,
+        moves: Moves,
+        *,
+        beyond: bool,
+        trusted: Collection[str | Kind] = (),
+        roomy: Instance | None = None,
+    ) -> None:
+        self._roomy = None if roomy is None else Growing(roomy, graph.instance)
+        self.graph = graph
+        self.moves = moves
+        self.names = tuple(variable.name for variable in graph.instance.ir.variables)
+        self.texts = with_strings(graph.instance.ir)
+        self.state = lru_cache(_KEPT)(self._state)
+        self.labels = lru_cache(_KEPT)(graph.labels)
+        every: dict[Label, None] = {}
+        for state in range(graph.expanded if beyond else 0):
+            every |= dict.fromkeys(self.labels(state))
+        left_out = {*BY_ENVIRONMENT, *trusted}
+        self.others = tuple(one for one in every if not {one.kind, one.action} & left_out)
+
+    @cached_property
+    def _own(self) -> Growing:
+        return Growing(self.graph.instance, self.graph.instance)
+
+    def _state(self, number: int) -> Named:
+        return dict(zip(self.names, self.graph.state(number), strict=True))
+
+    def _steps(self, state: int) -> Iterator[tuple[Label, int]]:
+        return zip(self.labels(state), self.graph.targets(state), strict=True)
+
+    def like(self, state: int, label: Label) -> Iterator[Named]:
+        """Yield the targets of the steps that may happen in place of this one; see `UNAIMED`."""
+        if label.kind in UNAIMED:
+            yield from (self.state(to) for one, to in self._steps(state) if one.kind is label.kind)
+
+    def crashed(self, state: int) -> Iterator[Named]:
+        """The states that a crash at a step out of this state leads to in the spec.
+
+        The graph may end here, at a limit or a constraint, so the evaluator is asked.
+        """
+        for one in self._own(lambda own: list(crashed(self.graph.state(state), own))):
+            yield dict(zip(self.names, one, strict=True))
+
+    def beyond_bounds(self, state: int, label: Label) -> Iterator[Named]:
+        """Yield the targets of a step that only the instance's bounds forbid.
+
+        Bounds keep the graph finite and do not apply to implementations. The step must still
+        preserve the invariants: a number that they depend on is not a mere bound.
+        """
+        if self._roomy is not None:
+            for taken in self._roomy(lambda roomy: roomy.taken(self.graph.state(state), label)):
+                if not isinstance(taken.target, Trap) and self._own(
+                    partial(self._keeps, state, taken.target)
+                ):
+                    yield dict(zip(self.names, taken.target, strict=True))
+
+    def _keeps(self, state: int, after: State, own: Semantics) -> bool:
+        """False if a step breaks an invariant or a step property of this instance."""
+        before, holds = self.graph.state(state), own.holds
+        for one in self.graph.instance.ir.properties:
+            with suppress(Trapped, LookupError):  # it has no value beyond the bounds
+                if one.kind is PropertyKind.STEP and not holds(one.name, before, after):
+                    return False
+                held = one.kind is PropertyKind.ALWAYS and holds(one.name, before)
+                if held and not holds(one.name, after):
+                    return False
+        return True
+
+    def guards(self, state: int, label: Label) -> tuple[FalseGuard, ...]:
+        """Return the false guards that disable a step in a state."""
+        instance = self.graph.instance
+        ir = instance.ir
+        action = next(one for one in ir.actions if one.name == label.action)
+        return false_guards(action, label, self.graph.state(state), ir, instance.universe)
+
+    def at(self, position: int) -> Named:
+        """The state at a position."""
+        return self.state(int(self.moves.state[position]))
+
+    def label(self, move: int) -> Label:
+        """The label of a move."""
+        edge = int(self.moves.edge[move])
+        source = int(self.graph.source[edge])
+        return self.labels(source)[edge - int(self.graph.first[source])]
+
+    def moves_of(self, start: int, labels: Iterable[Label]) -> tuple[int, ...]:
+        """The moves with these labels, one after another, without those that are not possible."""
+        position, found = start, []
+        for label in labels:
+            there = range(int(self.moves.first[position]), int(self.moves.first[position + 1]))
+            move = next((one for one in there if self.label(one) == label), None)
+            if move is not None:
+                found.append(move)
+                position = int(self.moves.target[move])
+        return tuple(found)
+
+    def position_after(self, start: int, moves: Sequence[int], taken: int) -> int:
+        """Return the position after a prefix of the moves."""
+        return int(self.moves.target[moves[taken - 1]]) if taken else start
+
+    def state_after(self, start: int, moves: Sequence[int], taken: int) -> int:
+        """Return the state's number after a prefix of the moves."""
+        return int(self.moves.state[self.position_after(start, moves, taken)])

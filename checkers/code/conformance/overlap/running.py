@@ -1,0 +1,391 @@
+"""Runs cases on the code, under many schedules."""
+
+from __future__ import annotations
+
+import asyncio
+import math
+import time
+from collections.abc import Callable, Sequence
+from copy import deepcopy
+from dataclasses import dataclass, field, replace
+from functools import partial
+from itertools import count, takewhile
+from typing import Any, cast
+
+from .....harness.adapter import AnyAdapter, Concurrent, NondeterministicStep, StepRefused
+from .....harness.replaying.run import is_passive
+from .....harness.replaying.scheduled import LATE
+from .....harness.scheduling.loop import Loop
+from .....harness.scheduling.schedule import Schedule
+from .....harness.scheduling.scheduler import Chooser, Ending, Event, Kind
+from .....harness.scheduling.sessions import Driver, process_name
+from .....language.declare.processes import move_of
+from .....language.instance import Instance
+from .....language.values.labels import Label
+from .....support.processes import Pool
+from .....traces.differences import Difference, state_differences
+from .....traces.display.events import SYSTEM
+from .....traces.formatting import show, step_text
+from .....traces.partial_states import Named
+from .....traces.trace import Outcome, Overlap, Trace, TraceMeta, stored
+from ...interleaving import Interleaving, interleave
+from ...interleaving.result import Saved
+from ...interleaving.running import run
+from ...interleaving.search import SEEDS, quietly
+from ..graph import Ground
+from ..result import Divergence, Group, Overlaps
+from .cases import Case, Cases, Paths, Step, client, orders
+from .judging import REFUSED, Call, Oracle, told
+
+SCHEDULES, SECONDS = 1000, 120.0
+_DELAY = 0.05
+"""The seconds of all delays in a run. More would let the code's leases run out unasked."""
+_RESTS = 40  # times that the state of free processes is read
+
+
+@dataclass(frozen=True)
+class _Unexplained:
+    """The order of the steps that comes nearest to what the code did, and the differences."""
+
+    order: tuple[Label, ...] = ()
+    differences: tuple[Difference, ...] = ()
+
+
+@dataclass
+class Overlapping:
+    """An adapter with `Control.SCHEDULED`, and the instance that is its oracle."""
+
+    instance: Instance
+    adapter: AnyAdapter
+    flaws: tuple[str, ...]
+    cases: list[Case] = field(default_factory=list)
+
+    def __post_init__(self) -> None:
+        self._oracle, self._paths = Oracle(self.instance), Paths(self.instance)
+
+    def searched(
+        self, ground: Ground, schedules: int, seconds: float, **options: Any
+    ) -> tuple[Overlaps, Group | None]:
+        """Search a sample of the cases of a graph. The options are those of `interleave`."""
+        deadline = time.monotonic() + seconds
+        concurrent = isinstance(self.adapter, Concurrent) and bool(self.adapter.concurrent)
+        cases = Cases(ground, options["seed"], concurrent=concurrent)
+        each = partial(self._each, workers=options["workers"], deadline=deadline)
+        returns = any(self._oracle.returns(one.name) for one in self.instance.ir.actions)
+        walks, chosen = list(cases.walks()) if returns else [], cases.chosen()[:schedules]
+        answered = each(self._wrong_result, walks)
+        wrong = sorted(filter(None, answered), key=lambda one: len(one.labels))[:1]
+        fair = wrong or each(self._fair, chosen)
+        self.cases = [one for one in fair if one is not None]
+        found, most = Interleaving(), min(schedules, 200 * len(self.cases))
+        if self.cases:
+            left = max(deadline - time.monotonic(), 1)
+            found = interleave(
+                self.overlap, schedules=most, time_limit=left, max_delay=_DELAY, **options
+            )
+        if (
+            len(answered) < len(walks)
+            or len(fair) < len(chosen)
+            or found.schedules < len(self.cases)
+        ):
+            found = replace(found, hindrances=(*found.hindrances, "the time limit was reached"))
+        ran = [one for one in self.cases[: found.schedules] if len(one.lanes) > 1]
+        pairs = [one for one in ran if len(one.steps) == 2]
+        never = {one.actions for one in pairs} - {one.actions for one in pairs if not one.is_blind}
+        blind = sum(one.is_blind for one in ran), tuple(sorted(never))
+        left_out = len(fair) - len(self.cases)
+        return Overlaps(found, len(ran), left_out, *blind, concurrent), self._group(found)
+
+    def _each(
+        self, work: Callable[[Case], Case | None], cases: list[Case], workers: int, deadline: float
+    ) -> list[Case | None]:
+        """Work on cases in other processes, for as many as there is time."""
+
+        def share(first: int) -> list[Case | None]:
+            early = takewhile(lambda _: time.monotonic() < deadline, cases[first::workers])
+            return list(map(work, early))
+
+        pool = Pool(workers, ordered=True, deadline=deadline + 2 * SECONDS)
+        tasks = range(workers if cases else 0)
+        shares = [one.result() for one in pool.run(partial(quietly, share), tasks)]
+        return [one[at] for at in range(len(cases)) for one in shares if at < len(one)]
+
+    def repeated(self, trace: Trace) -> tuple[Interleaving, Group | None]:
+        """Run the overlap that a trace has saved. Raises ValueError if that is damaged."""
+        overlap = trace.meta.overlap
+        assert overlap is not None
+        states, labels = trace.states[: overlap.start + 1], trace.labels[: overlap.start]
+        self.cases = [Case(states, labels, overlap.lanes, overlap.strict)]
+        found = interleave(self.overlap, saved=Saved.of(overlap.schedule))
+        return found, self._group(found)
+
+    # -- in the processes of the search ------------------------------------------------------------
+
+    def _wrong_result(self, walk: Case) -> Case | None:
+        """The part of a walk up to the first step whose result is not the spec's."""
+        labels, calls = (*walk.labels, *walk.steps), list[Call]()
+        self._ran(walk, self._paths.lane(walk.states[-1], walk.steps), calls)
+        if self._oracle.explains(calls, strict=True):
+            return None
+        wrong = (
+            at
+            for at in range(len(labels))
+            if not self._oracle.explains(calls[: 2 * at + 2], strict=True)
+        )
+        at = next(wrong, len(labels) - 1)
+        return Case(walk.states[: at + 1], labels[:at], ((labels[at],),))
+
+    def _ran(self, case: Case, order: Sequence[Step], calls: list[Call]) -> bool:
+        """Take steps one by one; False if the code fails on the way."""
+        program = partial(self._one_by_one, case, order, calls)
+        return run(program, Chooser(Schedule()), patience=math.inf, limit=SECONDS).ending is None
+
+    def _fair(self, case: Case) -> Case | None:
+        """The case as it can be judged; None if the code fails it even one step at a time.
+
+        That happens if one step disables another, and the adapter relies on the spec's guard.
+        """
+        if self._is_of_processes(case):
+            return case
+        every = list(orders([self._paths.lane(case.states[-1], lane) for lane in case.lanes]))
+        for order in every:
+            if len(self._paths.taken(case.states[-1], (one.label for one in order))) == len(order):
+                continue
+            calls: list[Call] = []
+            ran = self._ran(case, order, calls)
+            if ran and self._oracle.explains(calls, strict=case.strict):
+                continue
+            if not (ran and self._oracle.explains(calls, strict=False)):
+                return None
+            case = replace(case, strict=False)
+        way = [Call(None, 0, 0, self._paths.named(case.states[0]), is_of_spec=True)]
+        for step in self._paths.steps(case.states, case.labels):
+            way += Call(step.label, 0), Call(None, 0, 0, step.after, is_of_spec=True)
+        labels = ([one.label for one in order] for order in every)
+        return replace(case, is_blind=self._oracle.can_leave(way, labels))
+
+    async def _one_by_one(self, case: Case, order: Sequence[Step], calls: list[Call]) -> None:
+        driver, clock = await self._arrive(case, calls), count(2 * len(calls))
+        for step in order:
+            await _called(step, driver.step, clock, calls)
+        calls.append(Call(None, next(clock), next(clock), await driver.shown()))
+        await driver.close()
+
+    async def _arrive(self, case: Case, calls: list[Call]) -> Driver:
+        """Start a session, and take it to the state of a case."""
+        driver, clock = Driver(cast(Loop, asyncio.get_running_loop())), count()
+        driver.loop.scheduler.calm = True
+        await driver.start(self.adapter, stored(self.instance.parameters), self.flaws)
+        await driver.begin(first := self._paths.named(case.states[0]))
+        calls.append(Call(None, next(clock), next(clock), first, is_of_spec=True))
+        for step in self._paths.steps(case.states, case.labels):
+            await _called(step, driver.step, clock, calls)
+            calls.append(Call(None, next(clock), next(clock), step.after, is_of_spec=True))
+        return driver
+
+    def _case_of(self, schedule: Schedule) -> Case:
+        return self.cases[schedule.seed % SEEDS % len(self.cases)]
+
+    def _is_of_processes(self, case: Case) -> bool:
+        return move_of(self.instance.processes, case.lanes[0][0]) is not None
+
+    async def overlap(self) -> None:
+        """The program of the search: the seed of a run picks its case."""
+        try:
+            await self._overlap()
+        except NondeterministicStep as error:
+            _not_controlled(cast(Loop, asyncio.get_running_loop()), error)
+
+    async def _overlap(self) -> None:
+        calls: list[Call] = []
+        scheduler = cast(Loop, asyncio.get_running_loop()).scheduler
+        case = self._case_of(schedule := scheduler.chooser.schedule)
+        if schedule.seed % SEEDS < len(self.cases):  # each case first runs without delays
+            scheduler.chooser = Chooser(schedule)
+        driver = await self._arrive(case, calls)
+        scheduler.calm, driver.loop.hidden = False, asyncio.current_task()
+        work = self._free_processes if self._is_of_processes(case) else self._lanes
+        for task in await work(driver, case, calls):
+            task.cancel()
+        await driver.loop.idle()
+        await driver.close()
+
+    async def _lanes(
+        self, driver: Driver, case: Case, calls: list[Call]
+    ) -> list[asyncio.Task[Any]]:
+        clock, way = count(2 * len(calls)), len(calls)
+        lanes = [self._paths.lane(case.states[-1], lane) for lane in case.lanes]
+
+        async def apply(*step: Any) -> Any:
+            result = await driver.call("apply", *step)
+            if driver.has("quiet"):  # its work may go on after it has returned
+                await driver.settle()
+            return result
+
+        async def lane(steps: list[Step]) -> None:
+            for step in steps:
+                await _called(step, apply, clock, calls)
+
+        names = [_name(case.lanes, at) for at in range(len(case.lanes))]
+        tasks = [_begun(driver, n, partial(lane, one)) for n, one in zip(names, lanes, strict=True)]
+        await driver.finished(tasks)
+        driver.loop.scheduler.calm = True
+        driver.loop.find_unretrieved()
+        await driver.settle()
+        last = next(clock)
+        for at, one in enumerate(calls[way:]):
+            if not one.ended:  # it is blocked, so the spec must forbid it in the end
+                one.began, one.ended = last + 2 * at + 1, last + 2 * at + 2
+        shown, end = await driver.shown(), last + 2 * len(calls)
+        if not self._oracle.explains([*calls, Call(None, end, end + 1, shown)], strict=case.strict):
+            self._diverge(driver, case, lanes, calls[way:], shown)
+        elif is_passive(self.instance.ir) and all(one.done() for one in tasks):
+            pending = driver.pending()
+            await asyncio.sleep(LATE)
+            if found := state_differences(shown, await driver.shown()):
+                steps = " and ".join(step_text(one) for lane in case.lanes for one in lane)
+                text = f"{_fields(found)} changed after {steps} had ended{pending}"
+                data = _Unexplained(case.steps, found)
+                driver.loop.scheduler.end(Ending(Kind.RAISED, text, "late", data=data))
+        return tasks
+
+    def _diverge(
+        self, driver: Driver, case: Case, lanes: list[list[Step]], calls: list[Call], shown: Named
+    ) -> None:
+        found = []
+        for order in orders(lanes):
+            taken = self._paths.taken(case.states[-1], (one.label for one in order))
+            last = self._paths.named(taken[-1][1] if taken else case.states[-1])
+            found.append(
+                _Unexplained(tuple(one for one, _ in taken), state_differences(last, shown))
+            )
+        nearest = min(found, key=lambda one: len(one.differences))
+        answers = list(told(calls, self._oracle))
+        steps = [step_text(label) + result for label, result in answers]
+        fields = _fields(nearest.differences)
+        what = "what the code answered" if any(text for _, text in answers) else "the state"
+        what = f"the state ({fields})" if fields else what
+        how = "overlap, and no order of them explains" if lanes[1:] else "ran; the spec differs in"
+        text = f"{' and '.join(steps)} {how} {what}"
+        driver.loop.scheduler.end(Ending(Kind.RAISED, text, f"unexplained {fields}", data=nearest))
+
+    async def _free_processes(
+        self, driver: Driver, case: Case, calls: list[Call]
+    ) -> list[asyncio.Task[Any]]:
+        """Let processes run, and read the state whenever all of them sleep or wait."""
+        loop, tasks, seen = driver.loop, list[asyncio.Task[Any]](), list[Named]()
+        for (label,) in case.lanes:
+            move = move_of(self.instance.processes, label)
+            assert move is not None
+            name = process_name(move)
+            tasks.append(
+                _begun(driver, name, partial(driver.process, move.process.name, move.arguments))
+            )
+        await loop.idle()
+        end = ""
+        for rest in range(_RESTS + 1):
+            if rest == _RESTS and case.strict:
+                await driver.finished(tasks)
+                await loop.idle()
+            if not loop.scheduler.pending:
+                loop.scheduler.calm = True
+                seen.append(await driver.shown())
+                loop.scheduler.calm = False
+                if all(one.done() for one in tasks) or not loop.deadlines():
+                    end = "ended" if all(one.done() for one in tasks) else "stuck"
+                    break
+            if not await driver.next_timer(math.inf):
+                await loop.idle()
+        loop.scheduler.calm = True
+        follows = (
+            self._oracle.follows(calls, seen, end if case.strict else "idle" * (end == "stuck"))
+            if seen
+            else True
+        )
+        if not follows:
+            state = ", ".join(f"{name}={show(value)}" for name, value in seen[-1].items())
+            how = {"ended": "end with", "stuck": "wait for ever with", "": "come to"}[end]
+            text = f"the processes {how} {state}, and no run of the spec does"
+            text += driver.pending() if end == "stuck" else ""
+            kind = Kind.RAISED if follows is False else Kind.OUT_OF_TIME
+            text += "" if follows is False else ", as far as it was searched"
+            loop.scheduler.end(
+                Ending(kind, text, f"unexplained {end}", data=_Unexplained(case.steps))
+            )
+        return tasks
+
+    # -- the finding -------------------------------------------------------------------------------
+
+    def _group(self, found: Interleaving) -> Group | None:
+        if found.failure is None or found.ending is None or found.saved is None:
+            return None
+        case, ending = self._case_of(found.failure.schedule), found.ending
+        nearest = ending.data or _Unexplained(case.steps)
+        taken = self._paths.taken(case.states[-1], nearest.order)
+        reason = "; ".join([ending.text, *ending.details[:3]])
+        if ending.data is None:
+            steps = (step_text(one) for lane in case.lanes for one in lane)
+            reason += (
+                "" if self._is_of_processes(case) else f", while {' and '.join(steps)} overlap"
+            )
+        meta = TraceMeta(
+            model=self.instance.name,
+            parameters=stored(self.instance.parameters),
+            flaws=self.instance.flaws,
+            engine="conform",
+            processes=self.instance.processes,
+            note=reason,
+            overlap=Overlap(len(case.labels), case.lanes, case.strict, found.saved.document()),
+        )
+        states = (*case.states, *(state for _, state in taken))
+        names = tuple(one.name for one in self.instance.ir.variables)
+        trace = Trace(names, states, (*case.labels, *(label for label, _ in taken)), meta)
+        outcome = Outcome.RAISED if ending.data is None else Outcome.STATE_MISMATCH
+        label = taken[-1][0] if taken else case.lanes[0][0]
+        first = Divergence(case.states[-1], label, outcome, reason, nearest.differences)
+        return Group(first, 1, trace, found)
+
+
+async def _called(
+    step: Step, apply: Callable[..., Any], clock: count[int], calls: list[Call]
+) -> None:
+    """Take a step. Its call is added to `calls` as it begins."""
+    calls.append(call := Call(step.label, next(clock)))
+    try:
+        call.result = deepcopy(await apply(step.label, dict(step.before), dict(step.after)))
+    except StepRefused:
+        call.result = REFUSED
+    call.ended = next(clock)
+
+
+def _begun(driver: Driver, name: str, work: Callable[[], Any]) -> asyncio.Task[Any]:
+    """Start a task whose beginning is an event, which can be late."""
+    go = asyncio.Event()
+    driver.loop.scheduler.issue(Event(f"{name} begins", name, f"{name} begins", go.set))
+
+    async def when_due() -> None:
+        await go.wait()
+        try:
+            await work()
+        except NondeterministicStep as error:
+            _not_controlled(driver.loop, error)
+        except Exception as error:  # noqa: BLE001 - whatever the code raises
+            driver.loop.raised(name, error, handled=True)
+
+    return driver.spawn(when_due(), name)
+
+
+def _not_controlled(loop: Loop, error: NondeterministicStep) -> None:
+    loop.scheduler.end(Ending(Kind.ESCAPED, f"not under the adapter's control: {error}"))
+
+
+def _fields(found: Sequence[Difference]) -> str:
+    return ", ".join(dict.fromkeys(one.field for one in found))
+
+
+def _name(lanes: Sequence[Sequence[Label]], number: int) -> str:
+    """The name of a lane's task: its nodes, with its number where others have them too."""
+    names = ["+".join(dict.fromkeys(x for x in map(client, one) if x != SYSTEM)) for one in lanes]
+    if names[number] and names.count(names[number]) == 1:
+        return names[number]
+    return f"{names[number] or lanes[number][0].action}#{number + 1}"

@@ -1,0 +1,170 @@
+"""Plans a small set of runs that covers the wanted moves.
+
+A position must be entered as often as it is left. Each missing entry repeats the shortest path to
+it; these demands are propagated up a shortest-path tree, deepest first. The balanced graph splits
+into runs and cycles, and cycles are spliced into runs. `least` gives a lower bound.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+import numpy as np
+
+from ...specs.explorer.bfs.expansion import Numbers
+from .moves import Mask, Moves, out_of
+
+_LONG = 100  # moves of a run, at most, unless the way to its first new one is long
+_MANY = 500_000  # steps that are not planned before the first is driven
+
+
+@dataclass(frozen=True)
+class Tree:
+    """A shortest-path tree. `came` is the last move to each position, or -1; `levels` groups the
+    positions by distance.
+    """
+
+    moves: Moves
+    came: Numbers
+    levels: tuple[Numbers, ...]
+
+    @classmethod
+    def of(cls, moves: Moves, usable: Mask, starts: Numbers) -> Tree:
+        """Build the tree over the usable moves."""
+        came = np.full(moves.positions, -1)
+        seen = np.zeros(moves.positions, bool)
+        seen[starts] = True
+        levels = [starts]
+        while len(levels[-1]):
+            out = out_of(moves.first, levels[-1])
+            out = out[usable[out]]
+            out = out[~seen[moves.target[out]]]
+            reached, places = np.unique(moves.target[out], return_index=True)
+            came[reached] = out[places]
+            seen[reached] = True
+            levels.append(reached)
+        return cls(moves, came, tuple(levels[:-1]))
+
+    def reached(self) -> Mask:
+        """Return the mask of reachable positions."""
+        found = np.zeros(self.moves.positions, bool)
+        found[np.concatenate([np.zeros(0, np.int64), *self.levels])] = True
+        return found
+
+    def way(self, position: int) -> list[int]:
+        """Return the moves of the path to a position."""
+        way = []
+        while (move := int(self.came[position])) >= 0:
+            way.append(move)
+            position = int(self.moves.source[move])
+        return way[::-1]
+
+
+def plan(tree: Tree, wanted: Mask) -> Iterator[list[int]]:
+    """Yield runs, as lists of moves, that cover the wanted moves, connected by tree moves.
+
+    The tree must reach all wanted moves from the initial positions. Runs are generated lazily,
+    since a time limit may stop the caller early.
+    """
+    moves, times = tree.moves, wanted.astype(np.int64)
+    lacking = _lacking(moves, times)
+    for level in tree.levels[:0:-1]:
+        short = level[lacking[level] > 0]
+        entering = tree.came[short]
+        times[entering] += lacking[short]
+        np.add.at(lacking, moves.source[entering], lacking[short])
+        lacking[short] = 0
+    starts = [(int(p), int(lacking[p])) for p in moves.initial if lacking[p] > 0]
+    for run in _Walks(moves, times, tree).runs(starts):
+        yield from _parts(tree, run)
+
+
+def _parts(tree: Tree, run: list[int]) -> Iterator[list[int]]:
+    """Split a long run; each part starts with the path to the end of the previous one.
+
+    Short runs can be distributed and lose less when a session fails. A part is longer than the path
+    to it, so most steps are new.
+    """
+    start, way = 0, list[int]()
+    while start < len(run):
+        end = start + max(_LONG, 2 * len(way))
+        yield way + run[start:end]
+        if end < len(run):
+            way = tree.way(int(tree.moves.source[run[end]]))
+        start = end
+
+
+def least(moves: Moves) -> int:
+    """Return a lower bound on the steps needed to cover all moves.
+
+    Each move is a step. A position that is left more often than it is entered has to be entered
+    again, by a way that begins where a run can: at the start, or where more moves end than begin.
+    """
+    every = np.ones(moves.number, bool)
+    lacking = _lacking(moves, every.astype(np.int64))
+    starts = np.union1d(moves.initial, np.flatnonzero(lacking < 0))
+    levels = Tree.of(moves, every, starts).levels
+    again = sum(int(np.maximum(lacking[one], 0).sum()) * far for far, one in enumerate(levels))
+    return moves.number + again
+
+
+def _lacking(moves: Moves, times: Numbers) -> Numbers:
+    """Return out-degree minus in-degree for each position."""
+    left = np.bincount(moves.source, times, moves.positions)
+    entered = np.bincount(moves.target, times, moves.positions)
+    return (left - entered).astype(np.int64)
+
+
+class _Walks:
+    """Assembles runs from a multiset of moves."""
+
+    def __init__(self, moves: Moves, times: Numbers, tree: Tree) -> None:
+        self._tree = tree
+        self._sources = np.unique(moves.source[times > 0])
+        self._at_once = times.sum() <= _MANY
+        # Single elements are read faster from views than from arrays.
+        self._target = moves.target.data
+        self._left = times.data
+        self._next = moves.first[:-1].copy().data
+        self._end = moves.first[1:].data
+
+    def runs(self, starts: list[tuple[int, int]]) -> Iterator[list[int]]:
+        """Yield the open runs, with cycles spliced in where that is easy, then the other cycles."""
+        open_ones = ((start, self._trail(start)) for start, count in starts for _ in range(count))
+        if self._at_once:
+            for start, run in list(open_ones):
+                yield self._with_circles(start, run)
+        yield from (run for _, run in open_ones)
+        for position in self._sources.tolist():
+            if self._more(position):
+                yield self._tree.way(position) + self._with_circles(position, [])
+
+    def _more(self, position: int) -> bool:
+        """Advance to the next unused move out of a position; return False if there is none."""
+        move, end = self._next[position], self._end[position]
+        while move < end and not self._left[move]:
+            move += 1
+        self._next[position] = move
+        return bool(move < end)
+
+    def _trail(self, position: int) -> list[int]:
+        trail = []
+        while self._more(position):
+            move = self._next[position]
+            self._left[move] -= 1
+            trail.append(move)
+            position = self._target[move]
+        return trail
+
+    def _with_circles(self, start: int, run: list[int]) -> list[int]:
+        """Splice the remaining cycles into a run that passes them."""
+        done: list[int] = []
+        ahead = [-1, *run][::-1]  # moves still to be made; the first only stands for the start
+        while ahead:
+            move = ahead.pop()
+            if move >= 0:
+                done.append(move)
+            position = start if move < 0 else self._target[move]
+            ahead += self._trail(position)[::-1]
+        return done

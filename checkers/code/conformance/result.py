@@ -1,0 +1,187 @@
+"""The result of a conformance check."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from enum import Enum
+from typing import TYPE_CHECKING
+
+from ....harness.adapter import Control
+from ....harness.replay import IMPLEMENTATION, SPEC
+from ....language.values.core import State
+from ....language.values.labels import Label
+from ....traces.differences import Difference, unified
+from ....traces.trace import Outcome, Trace
+
+if TYPE_CHECKING:
+    from ..interleaving import Interleaving
+
+
+class Cover(Enum):
+    """The coverage criterion.
+
+    EDGES: every transition (0-switch coverage). ACTIONS: every action once. PATHS: every pair of
+    consecutive transitions (1-switch coverage), which exposes hidden state in the code.
+    """
+
+    EDGES = "edges"
+    ACTIONS = "actions"
+    PATHS = "paths"
+
+
+class Agreement(Enum):
+    """The verdict of a conformance check.
+
+    CONFORMS: coverage is complete and all states agreed. DIVERGED: a step was refused, reached
+    another state or had extra effects, or a task or thread raised. INCONCLUSIVE: no divergence, but
+    coverage is incomplete. ERROR: the adapter failed.
+    """
+
+    CONFORMS = "conforms"
+    DIVERGED = "diverged"
+    INCONCLUSIVE = "inconclusive"
+    ERROR = "error"
+
+
+@dataclass(frozen=True)
+class Divergence:
+    """A step on which spec and implementation disagree.
+
+    1. `label` is the step out of `state`, None where they differ at the start.
+    2. With `beyond`, the spec has no such step there; the implementation takes one all the same.
+    """
+
+    state: State
+    label: Label | None
+    outcome: Outcome
+    reason: str
+    differences: tuple[Difference, ...] = ()
+    beyond: bool = False
+
+    @property
+    def is_untried(self) -> bool:
+        """True for a forbidden step on which the adapter failed or hung."""
+        return self.beyond and self.outcome in (Outcome.ADAPTER_ERROR, Outcome.INCONCLUSIVE)
+
+    @property
+    def fields(self) -> tuple[str, ...]:
+        """The variables that differ."""
+        names = (re.split(r"[\[.]", one.field)[0] for one in self.differences)
+        return tuple(dict.fromkeys(names))
+
+    @property
+    def diff(self) -> tuple[str, ...]:
+        """Unified diff of the fields, `-` the spec, `+` the implementation."""
+        return unified(self.differences, SPEC, IMPLEMENTATION)
+
+
+@dataclass(frozen=True)
+class Group:
+    """Divergences of the same action, outcome and variables: how many, and one of them.
+
+    `trace` is a run to it: the shortest that shows it. A step beyond the spec is not in it, but
+    comes after its last state. If steps overlapped, `race` has their delays and their table.
+    """
+
+    first: Divergence
+    count: int
+    trace: Trace
+    race: Interleaving | None = None
+
+
+@dataclass(frozen=True)
+class Overlaps:
+    """The search through schedules of overlapping steps, in a sample of `cases`.
+
+    `left_out` counts the cases that the code fails even one step at a time, because one step
+    disables another and the adapter relies on that guard. In `blind` of the `cases`, an order
+    of the steps leaves the spec's types. `unjudged` are the pairs of actions with only such cases.
+    `same_node` is true if steps of one node overlapped as well.
+    """
+
+    search: Interleaving
+    cases: int
+    left_out: int
+    blind: int = 0
+    unjudged: tuple[str, ...] = ()
+    same_node: bool = False
+
+
+@dataclass(frozen=True)
+class Conformance:
+    """Coverage and divergences of a conformance check.
+
+    1. `states` and `edges` measure the spec's graph. The implementation agreed on `driven` edges.
+    2. `covered` of `wanted` is the progress in edges, actions or edge pairs. `actions` has the
+       driven and total edges per action.
+    3. `steps`, `sessions` and `seconds` are the cost, without building the graph. `least` is a
+       lower bound on the steps; None for action coverage.
+    4. `divergences` has every step that disagreed; `groups` groups them.
+    5. `attempts` counts the forbidden steps tried. `refused` counts, per action, those that changed
+       nothing; `excused`, per step, those taken that only bounds forbid (total: `bounded`).
+    6. `reasons` explain incomplete coverage.
+    7. `not_driven` lists the steps that the spec's own bounds and constraint cut off.
+    8. `compared` counts the states in which each variable was compared. `hidden` has the parts that
+       the adapter never showed, `overlooked` the kinds of effect never checked.
+    9. `tears` counts the crashes tried between two effects of a step.
+    10. `halfway` counts, per action, the attempts that ended between two events of one step, in a
+       state that the spec cannot judge.
+    11. `not_checked` names the claims that agreement on every step does not carry over,
+       and the overlaps that the spec cannot judge.
+    12. `pending` names the tasks, timers and threads that were unfinished at the end of a step.
+    13. `overlaps` is None unless the adapter is `SCHEDULED` and single steps have agreed.
+    """
+
+    cover: Cover
+    control: Control
+    states: int
+    edges: int
+    driven: int
+    wanted: int
+    covered: int
+    actions: Mapping[str, tuple[int, int]]
+    steps: int
+    sessions: int
+    least: int | None
+    graph_seconds: float
+    seconds: float
+    divergences: tuple[Divergence, ...]
+    groups: tuple[Group, ...]
+    attempts: int
+    bounded: int
+    reasons: tuple[str, ...]
+    refused: Mapping[str, int] = field(default_factory=dict)
+    excused: Mapping[str, int] = field(default_factory=dict)
+    compared: Mapping[str, int] = field(default_factory=dict)
+    hidden: tuple[str, ...] = ()
+    not_driven: tuple[str, ...] = ()
+    overlooked: tuple[str, ...] = ()
+    tears: int = 0
+    halfway: Mapping[str, int] = field(default_factory=dict)
+    not_checked: tuple[str, ...] = ()
+    pending: tuple[str, ...] = ()
+    overlaps: Overlaps | None = None
+
+    @property
+    def never_shown(self) -> tuple[str, ...]:
+        """The variables, and the parts of others, that the adapter hid in every state."""
+        return (*(name for name, times in self.compared.items() if not times), *self.hidden)
+
+    @property
+    def agreement(self) -> Agreement:
+        """The verdict. An adapter error takes precedence, since it makes divergences unreliable.
+
+        One on a forbidden step does not: it had a session to itself.
+        """
+        outcomes = {one.outcome for one in self.divergences if not one.is_untried}
+        if outcomes <= {Outcome.INCONCLUSIVE}:
+            outcomes = {one.outcome for one in self.divergences}
+        if Outcome.ADAPTER_ERROR in outcomes:
+            return Agreement.ERROR
+        if outcomes - {Outcome.INCONCLUSIVE}:
+            return Agreement.DIVERGED
+        if outcomes or self.reasons or self.covered < self.wanted:
+            return Agreement.INCONCLUSIVE
+        return Agreement.CONFORMS

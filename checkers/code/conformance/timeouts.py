@@ -1,0 +1,72 @@
+"""Runs work in a thread while the caller enforces time limits."""
+
+from __future__ import annotations
+
+import threading
+import time
+from collections.abc import Callable
+from concurrent.futures import Future, wait
+from contextlib import closing
+from enum import Enum
+
+from ....harness.replaying.run import Here
+from ....language.base.stack import on_large_stack
+
+_EVERY = 0.1  # polling interval in seconds
+
+
+class Ended(Enum):
+    """The reason work ended: completion, the deadline, an interrupt or a call that hangs."""
+
+    DONE = "done"
+    LATE = "late"
+    INTERRUPTED = "interrupted"
+    STUCK = "stuck"
+
+
+def watched(
+    work: Callable[[], None],
+    calls: Here,
+    *,
+    call_limit: float,
+    deadline: float | None,
+    tick: Callable[[], None],
+    give_up: Callable[[], None],
+) -> Ended:
+    """Run work that makes adapter calls, and call `tick` regularly.
+
+    `deadline` is a `time.perf_counter()` value. `give_up` asks the work to stop early; it then has
+    `call_limit` seconds to finish its current call.
+    """
+    future: Future[None] = Future()
+    # A daemon: a call that never returns must not keep the process from ending.
+    threading.Thread(target=_done, args=(work, calls, future), daemon=True).start()
+    number, since = -1, time.perf_counter()
+    ended = Ended.DONE
+    while True:
+        try:
+            if wait([future], _EVERY).done:
+                future.result()
+                return ended
+            tick()
+        except KeyboardInterrupt:
+            ended = Ended.INTERRUPTED
+            give_up()
+        now = time.perf_counter()
+        if calls.number != number:
+            number, since = calls.number, now
+        elif now - since > call_limit:
+            give_up()
+            return Ended.STUCK if ended is Ended.DONE else ended
+        if ended is Ended.DONE and deadline is not None and now > deadline:
+            ended = Ended.LATE
+            give_up()
+
+
+def _done(work: Callable[[], None], calls: Here, future: Future[None]) -> None:
+    try:
+        with closing(calls):
+            on_large_stack(work)
+        future.set_result(None)
+    except BaseException as error:  # noqa: BLE001 - raised again in the waiting thread
+        future.set_exception(error)

@@ -1,0 +1,191 @@
+"""Records what one's own clients ask and are answered, from threads or asyncio tasks."""
+
+from __future__ import annotations
+
+import functools
+import inspect
+import json
+import sys
+import threading
+import time
+from collections.abc import Awaitable, Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from os import PathLike
+from pathlib import Path
+from typing import Any, TypeVar, cast
+from weakref import WeakKeyDictionary
+
+from ....support.errors import UsageError
+from ....support.files import write_whole
+from .values import frozen, thawed
+
+T = TypeVar("T")
+Errors = type[BaseException] | tuple[type[BaseException], ...]
+
+
+@dataclass
+class Call:
+    """An operation that is under way. Set `result` to what the client was answered."""
+
+    result: Any = None
+
+
+class Recorder:
+    """A history in the making. Each thread or task is a process.
+
+    An exception leaves an operation open for ever, since it may still take effect. Only those in
+    `fails`, which can also be set as an attribute, say that it did not happen.
+    """
+
+    def __init__(self, *, fails: Errors = ()) -> None:
+        # The garbage collector may end an abandoned call while the lock is held.
+        self.fails, self._lock = fails, threading.RLock()
+        self._events: list[dict[str, Any]] = []
+        self._idle: WeakKeyDictionary[Any, int] = WeakKeyDictionary()
+        self._processes = 0
+
+    @property
+    def events(self) -> list[dict[str, Any]]:
+        """The events so far, with Jepsen's keys."""
+        with self._lock:
+            return list(self._events)
+
+    def _add(self, process: int | str, kind: str, f: str, key: Any, value: Any) -> None:
+        event = {"process": process, "type": kind, "f": f, "value": _data(value)}
+        if key is not None:
+            event["key"] = _data(key)
+        with self._lock:
+            self._events.append(event | {"time": time.monotonic_ns()})
+
+    @contextmanager
+    def call(self, f: str, value: Any = None, *, key: Any = None) -> Iterator[Call]:
+        """Record the operation that the block carries out. The block may `await`."""
+        owner, made = _owner(), Call()
+        with self._lock:
+            process = self._idle.pop(owner, self._processes)
+            self._processes += process == self._processes
+        self._add(process, "invoke", f, key, value)
+        try:
+            yield made
+        except self.fails:
+            self._add(process, "fail", f, key, value)
+            self._idle[owner] = process
+            raise
+        except BaseException:
+            self._add(process, "info", f, key, value)  # As in Jepsen, this process ends here.
+            raise
+        self._add(process, "ok", f, key, made.result)
+        self._idle[owner] = process
+
+    def wrap(self, client: T, *, keyed: bool = False, **names: str) -> T:
+        """A stand-in for a client that records each call of a public method, `async` or not.
+
+        The method's name is `f`, unless `names` gives another: `set="put"`. With `names`, only
+        these methods are recorded. The positional arguments are the value, a list if there are
+        several. With `keyed`, the first is the key. Keyword arguments count if they are required,
+        or named `key` or `value`. A call that returns a future ends when the future does.
+        """
+        for name in names:
+            if not callable(getattr(client, name, None)):
+                raise UsageError(f"{type(client).__name__} has no method {name} to record")
+        return cast(T, _Wrapped(client, functools.partial(self._recording, keyed), names))
+
+    def _recording(self, keyed: bool, f: str, method: Callable[..., Any]) -> Callable[..., Any]:
+        def recorded(*given: Any, **options: Any) -> Any:
+            every = _positional(method, given, options)
+            key, rest = (every[0], every[1:]) if keyed and every else (None, every)
+            block = self.call(f, rest[0] if len(rest) == 1 else rest or None, key=key)
+            made = block.__enter__()
+            try:
+                result = method(*given, **options)
+            except BaseException:
+                block.__exit__(*sys.exc_info())
+                raise
+            if all(hasattr(type(result), name) for name in ("add_done_callback", "result", "done")):
+                if result.done():
+                    _settled(block, made, result)
+                else:
+                    result.add_done_callback(functools.partial(_settled, block, made))
+                return result
+            if inspect.isawaitable(result):
+                return _finished(block, made, result)
+            made.result = result
+            block.__exit__(None, None, None)
+            return result
+
+        async def when_awaited(*given: Any, **options: Any) -> Any:
+            return await recorded(*given, **options)
+
+        return when_awaited if inspect.iscoroutinefunction(method) else recorded
+
+    def fault(self, name: str, value: Any = None) -> None:
+        """Note a fault, such as a partition. It is drawn, and changes no verdict."""
+        self._add("nemesis", "info", name, None, value)
+
+    def save(self, path: str | PathLike[str]) -> None:
+        """Write the events as JSON lines, which `quorate histories` reads."""
+        rows = ({name: thawed(one) for name, one in event.items()} for event in self.events)
+        write_whole(Path(path), "".join(json.dumps(row) + "\n" for row in rows))
+
+
+def _data(value: Any) -> Any:
+    """A copy of a value, with the text of each object that is no data, such as a UUID."""
+    try:
+        return frozen(value, repr)
+    except RecursionError:  # A server's response may refer to itself.
+        return repr(value)
+
+
+def _settled(block: Any, made: Call, future: Any) -> None:
+    """End a call whose future is done. The exception stays in the future, for the caller."""
+    try:
+        made.result = future.result()
+    except BaseException:  # noqa: BLE001
+        block.__exit__(*sys.exc_info())
+    else:
+        block.__exit__(None, None, None)
+
+
+async def _finished(block: Any, made: Call, answer: Awaitable[Any]) -> Any:
+    try:
+        made.result = await answer
+    except BaseException:
+        block.__exit__(*sys.exc_info())
+        raise
+    block.__exit__(None, None, None)
+    return made.result
+
+
+def _positional(method: Any, given: tuple[Any, ...], options: dict[str, Any]) -> tuple[Any, ...]:
+    """The arguments, with `key`, `value` and the required ones that are given by name."""
+    if not options:
+        return given
+    try:
+        later = list(inspect.signature(method).parameters.values())[len(given) :]
+    except ValueError:  # a built-in one
+        later = []
+    usual = ("key", "value")
+    names = [one.name for one in later if one.default is one.empty or one.name in usual]
+    return *given, *(options[name] for name in dict.fromkeys((*names, *usual)) if name in options)
+
+
+def _owner() -> object:
+    """The current task, or else the current thread."""
+    asyncio = sys.modules.get("asyncio")
+    running = asyncio and asyncio._get_running_loop() and asyncio.current_task()
+    return running or threading.current_thread()
+
+
+class _Wrapped:
+    def __init__(self, client: Any, recording: Callable[..., Any], names: dict[str, str]) -> None:
+        vars(self)["_Wrapped__parts"] = client, recording, names
+
+    def __getattr__(self, name: str) -> Any:
+        client, recording, names = self.__parts
+        found = getattr(client, name)
+        wanted = name in names if names else not name.startswith("_")
+        return recording(names.get(name, name), found) if wanted and callable(found) else found
+
+    def __setattr__(self, name: str, value: Any) -> None:
+        setattr(self.__parts[0], name, value)

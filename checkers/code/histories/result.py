@@ -1,0 +1,152 @@
+"""The verdict about a history, as a value, as text and as JSON."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from ....support.escaping import plain
+from ....support.plurals import counted
+from ...result import Verdict
+from .history import NEVER, History, Operation
+from .values import named, thawed
+
+_ROWS = 20
+_FAULTS = 3
+
+
+@dataclass(frozen=True)
+class Judgement:
+    """The answer about one history. It is true only if the verdict is HOLDS; `str` explains it."""
+
+    history: History = field(repr=False)
+    model: str
+    verdict: Verdict
+    sequential: bool = False
+    reason: str = ""
+    """The limit that has stopped the search, or the explanation."""
+    right: int | None = None
+    """The number of events in the longest prefix that is known to be linearizable."""
+    wrong: int | None = None
+    """The position of an event with which it is not. That is `right`, unless a limit was hit."""
+    conflict: Sequence[Operation] = field(default=(), repr=False)
+    """Operations that have no order, with the writes whose values they saw."""
+    minimal: bool = False
+    """True if none of them but those writes can be spared."""
+    why: Sequence[str] = ()
+    configurations: int = 0
+    seconds: float = 0.0
+
+    def __bool__(self) -> bool:
+        return self.verdict is Verdict.HOLDS
+
+    def __str__(self) -> str:
+        return plain("\n".join([self.headline, *self.lines()]))
+
+    @property
+    def word(self) -> str:
+        """`linearizable`, `not linearizable` or `not decided`; or the like for `sequential`."""
+        claim = "sequentially consistent" if self.sequential else "linearizable"
+        return {Verdict.HOLDS: claim, Verdict.VIOLATED: f"not {claim}"}.get(
+            self.verdict, "not decided"
+        )
+
+    @property
+    def headline(self) -> str:
+        """The name of the history, the verdict and the size."""
+        size = counted(len(self.history.operations), "operation")
+        return f"{self.history.name}: {self.word} ({self.model}, {size}, {self.seconds:.2f} s)"
+
+    @property
+    def caption(self) -> str:
+        """The words above the operations of the conflict."""
+        size = len(self.conflict)
+        those = "this operation" if size == 1 else f"these {size:,} operations"
+        return f"{those} cannot be ordered{'' if self.minimal else ' (fewer may do)'}"
+
+    def summary(self) -> Iterator[str]:
+        """The notes, the limit, and the prefix that is right."""
+        yield from self.history.notes
+        if self and not any(one.outcome == "ok" for one in self.history.operations):
+            yield "no operation was answered, so nothing could be wrong"
+        if self.verdict is Verdict.INCONCLUSIVE:
+            searched = f", after {counted(self.configurations, 'configuration')} of the search"
+            yield self.reason + (searched if self.configurations else "")
+        elif self.reason:
+            yield f"the explanation is not complete: {self.reason}"
+        if self.right is not None and self.right < len(lines := self.history.lines):
+            answers = sum(one.answered < self.right for one in self.history.operations)
+            first = f"the {counted(self.right, 'event')} before line {lines[self.right]}"
+            prefix = (
+                "the longest linearizable prefix is"
+                if self.right == self.wrong
+                else ("known to be linearizable:")
+            )
+            yield f"{prefix} {first}, with {counted(answers, 'answered operation')}"
+
+    def lines(self, width: int = 100) -> Iterator[str]:
+        """The text below the headline."""
+        yield from (f"  {line}" for line in self.summary())
+        if not self.conflict:
+            return
+        last = f"; the last {_ROWS} are shown" if len(self.conflict) > _ROWS else ""
+        yield f"  {self.caption}{last}"
+        yield ""
+        yield from self._bars(self.conflict[-_ROWS:], width)
+        yield ""
+        yield from (f"  {line}" for line in self.why)
+
+    def _bars(self, operations: Sequence[Operation], width: int) -> Iterator[str]:
+        """A row for each operation and the latest faults. Events are evenly spaced."""
+        ends = {one: one.end if one.outcome in ("ok", "fail") else NEVER for one in operations}
+        places = {one.call for one in operations} | set(ends.values()) - {NEVER}
+        faults = [one for one in self.history.faults if one[0] < max(places)]
+        # Where there is no room for all, the beginning of a fault says more than its end.
+        faults = sorted(sorted(faults, key=lambda x: not x[1].startswith("end-"))[-_FAULTS:])
+        places |= {at for at, _ in faults}
+        step = max(1, min(5, width // 3 // len(places)))
+        column = {at: step * number for number, at in enumerate(sorted(places))}
+        size, lines = step * len(column), self.history.lines
+        rows = [(at, "nemesis", " " * column[at] + "↯", f"line {lines[at]}", x) for at, x in faults]
+        for one, end in ends.items():
+            start, where = column[one.call], f"line {lines[one.call]}"
+            bar, text = "├" + "┄" * (size - start), f"{one}, {'open' if end == NEVER else 'failed'}"
+            if end != NEVER:
+                bar = "├" + "─" * (column[end] - start - 1) + "┤"
+                where = f"lines {lines[one.call]}-{lines[end]}"
+            text = str(one) if one.outcome == "ok" else text
+            rows.append((one.call, f"process {named(one.process)}", " " * start + bar, where, text))
+        who, bars, wheres = (max(len(str(row[at])) for row in rows) for at in (1, 2, 3))
+        for _, name, bar, where, text in sorted(rows):
+            yield f"    {name:<{who}}  {bar:<{bars}}  {where:<{wheres}}  {text}"
+
+    def document(self) -> dict[str, Any]:
+        """JSON data. Lines are those of the file."""
+        lines = self.history.lines
+
+        def line(at: int | None) -> int | None:
+            return lines[at] if at is not None and at < len(lines) else None
+
+        return {
+            "file": self.history.name,
+            "model": self.model,
+            "verdict": self.word,
+            "limit": self.reason or None,
+            "operations": len(self.history.operations),
+            "order": "time" if self.history.by_time else "lines",
+            "right_events": self.right,
+            "right_before_line": line(self.right),
+            "wrong_with_line": line(self.wrong),
+            "conflict": [
+                {name: thawed(getattr(one, name)) for name in ("process", "f", "key", "value")}
+                | {"type": one.outcome, "result": thawed(one.result)}
+                | {"call_line": line(one.call), "end_line": line(one.end)}
+                for one in self.conflict
+            ],
+            "minimal": self.minimal,
+            "why": list(self.why),
+            "notes": self.history.notes,
+            "configurations": self.configurations,
+            "seconds": round(self.seconds, 3),
+        }

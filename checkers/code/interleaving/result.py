@@ -1,0 +1,169 @@
+"""The result of a search through schedules, and the file that keeps a failure."""
+
+from __future__ import annotations
+
+import json
+import os
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any, Self
+
+from ....harness.scheduling.schedule import Schedule, duration
+from ....harness.scheduling.scheduler import Ending, Kind
+from ....support.errors import UsageError
+from ....support.files import read_text, write_whole
+from ....support.plurals import counted
+from .running import Run
+from .table import table_lines
+
+INTERRUPTED = "interrupted"
+FORMAT, VERSION = "quorate-schedule", 1
+FAILED, NOTHING_FOUND, NOT_SCHEDULED = "failed", "nothing found", "not scheduled"
+
+
+@dataclass(frozen=True)
+class Saved:
+    """A failing schedule with all that its repetition needs.
+
+    `patience` is the number of turns after which the run is suspected never to end. `hash_seed` is
+    PYTHONHASHSEED, which orders sets of strings; empty if it was not set.
+    """
+
+    schedule: Schedule
+    patience: int
+    hash_seed: str = field(default_factory=lambda: os.environ.get("PYTHONHASHSEED", ""))
+
+    def document(self) -> dict[str, Any]:
+        """The JSON object."""
+        about = {"format": FORMAT, "version": VERSION, "hash_seed": self.hash_seed}
+        return {**about, "patience": self.patience, "schedule": self.schedule.document()}
+
+    @classmethod
+    def of(cls, found: Any) -> Self:
+        """The inverse of `document`. Raises ValueError."""
+        if not isinstance(found, dict) or found.get("format") != FORMAT:
+            raise ValueError(f'it has no "format": "{FORMAT}"')
+        if found.get("version") != VERSION:
+            raise ValueError(f"its version is {found.get('version')!r}; known is {VERSION}")
+        patience, seed = found.get("patience"), found.get("hash_seed")
+        if type(patience) is not int or patience < 1 or type(seed) is not str:
+            raise ValueError("`patience` must be a number of turns, and `hash_seed` a string")
+        return cls(Schedule.read(found.get("schedule")), patience, seed)
+
+    @classmethod
+    def read(cls, path: Path) -> Self:
+        """Read a file. Raises UsageError."""
+        try:
+            return cls.of(json.loads(read_text(path)))
+        except OSError as error:
+            raise UsageError(f"cannot read {path}: {error.strerror}") from None
+        except (ValueError, RecursionError) as error:
+            raise UsageError(f"{path}: is not a saved schedule: {error}") from None
+
+
+@dataclass(frozen=True)
+class Interleaving:
+    """The result of `interleave`. It is true if nothing was found.
+
+    1. `failure` has run twice alike, in new processes, and `saved` repeats it.
+    2. `obstacle` kept the program from being searched at all.
+    3. `schedules` counts the runs, and `different` their different orders of events.
+    4. `faults` counts the injected faults by kind. `notes` say what the search left out.
+    5. `hindrances` are the reasons why a failure may have been seen, but not reported.
+       The result `is_doubtful` if one did not repeat, or a fault's function never ran.
+    """
+
+    failure: Run | None = None
+    saved: Saved | None = None
+    obstacle: Ending | None = None
+    schedules: int = 0
+    different: int = 0
+    seconds: float = 0.0
+    max_delay: float = 0.0
+    faults: Mapping[str, int] = field(default_factory=dict)
+    notes: tuple[str, ...] = ()
+    hindrances: tuple[str, ...] = ()
+    is_doubtful: bool = False
+
+    def __bool__(self) -> bool:
+        return self.verdict == NOTHING_FOUND
+
+    @property
+    def verdict(self) -> str:
+        """`failed`, `nothing found` or `not scheduled`."""
+        return FAILED if self.failure else NOT_SCHEDULED if self.obstacle else NOTHING_FOUND
+
+    @property
+    def ending(self) -> Ending | None:
+        """The failure or the obstacle."""
+        return self.failure.ending if self.failure else self.obstacle
+
+    @property
+    def reason(self) -> str:
+        """The reason for the verdict, in one line."""
+        if self.ending is not None:
+            return self.ending.text
+        different = counted(self.different, "different schedule")
+        return f"{different} in {counted(self.schedules, 'run')}, {self.seconds:.1f} s"
+
+    def details(self) -> Iterator[str]:
+        """The rest of a message, or the tasks that wait."""
+        ending = self.ending
+        details = ending.details if ending else ()
+        prefix = "" if ending and ending.kind is Kind.RAISED else "waiting: "
+        yield from (f"  {prefix}{one}" for one in details[:13])
+        if details[13:]:
+            yield f"  and {len(details) - 13:,} more"
+
+    def course(self, width: int = 100) -> Iterator[str]:
+        """The delays of the failure, and its table."""
+        if (failure := self.failure) is not None:
+            yield "it takes" if failure.told else "it takes no delay and no fault"
+            yield from (f"  {one}" for one in failure.told[:20])
+            if failure.told[20:]:
+                yield f"  and {len(failure.told) - 20:,} more"
+            yield from ("", *table_lines(failure.rows, width)) if failure.rows else ()
+
+    def lines(self, width: int = 100) -> Iterator[str]:
+        """The result as text, after the verdict and its reason."""
+        yield from self.details()
+        yield from self.course(width)
+        if self.failure is not None and self.schedules:
+            yield f"\nfound in run {self.schedules:,}, shrunk and run twice; {self.seconds:.1f} s"
+        elif self and self.max_delay:
+            faults = ", ".join(f"{kind} {count:,} times" for kind, count in self.faults.items())
+            yield f"delays of up to {duration(self.max_delay)} a run; {faults or 'no faults'}"
+        yield from (f"note: {one}" for one in self.notes)
+
+    def save(self, path: Path, program: str) -> str:
+        """Write the failing schedule to a file. Return the reason if that fails."""
+        assert self.saved is not None
+        about = {"program": program, "failure": self.reason, **self.saved.document()}
+        try:
+            path.parent.mkdir(parents=True, exist_ok=True)
+            write_whole(path, json.dumps(about, indent=2) + "\n")
+        except OSError as error:
+            return f"the schedule was not saved in {path.parent}: {error.strerror}"
+        return ""
+
+    def __str__(self) -> str:
+        return "\n".join((f"{self.verdict}: {self.reason}", *self.lines()))
+
+    def document(self) -> dict[str, Any]:
+        """The JSON object."""
+        failure, ending = self.failure, self.ending
+        return {
+            "verdict": self.verdict,
+            "reason": self.reason,
+            "kind": ending and ending.kind.value,
+            "details": list(ending.details) if ending else [],
+            "decisions": list(failure.told) if failure else [],
+            "table": [one._asdict() for one in failure.rows] if failure else [],
+            "schedules": self.schedules,
+            "different_schedules": self.different,
+            "seconds": self.seconds,
+            "max_delay": self.max_delay,
+            "faults": dict(self.faults),
+            "notes": list(self.notes),
+        }

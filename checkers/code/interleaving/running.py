@@ -1,0 +1,205 @@
+"""One run of a program under a schedule, in this process."""
+
+from __future__ import annotations
+
+import asyncio
+import gc
+import random
+import signal
+import sys
+import time
+from collections.abc import Awaitable, Callable, Iterator
+from contextlib import ExitStack, contextmanager, suppress
+from dataclasses import dataclass, replace
+from types import FrameType
+from typing import Any
+
+from ....harness.scheduling.frames import stack, where
+from ....harness.scheduling.loop import Loop
+from ....harness.scheduling.schedule import CANCEL, Schedule, duration
+from ....harness.scheduling.scheduler import Chooser, Ending, Kind, Over, Stuck
+from .strategies import Randomly, Shape
+from .table import Row, Table, told
+
+Program = Callable[[], Awaitable[Any]]
+
+_NO_RUN = Shape(0, 0, 0, ())
+_HOUR, _LAST_TURNS = 3600.0, 100_000
+"""The virtual seconds and the turns that a run still gets before it counts as endless."""
+
+
+@dataclass(frozen=True)
+class Run:
+    """A finished run. Its `schedule` has the decisions that took effect, and `told` describes them.
+
+    `digest` is a hash of the order and the turns of its events. `is_cut_short` if an injected
+    cancellation ended the program. `refused` are the addresses that it dialled and never bound.
+    """
+
+    schedule: Schedule
+    ending: Ending | None = None
+    told: tuple[str, ...] = ()
+    shape: Shape = _NO_RUN
+    digest: int = 0
+    seconds: float = 0.0
+    rows: tuple[Row, ...] = ()
+    threads: tuple[str, ...] = ()
+    refused: tuple[str, ...] = ()
+    functions: frozenset[str] = frozenset()
+    is_cut_short: bool = False
+
+    @property
+    def course(self) -> tuple[object, ...]:
+        """All that a repetition must share."""
+        lines = [(one.who, one.file, one.line) for one in self.rows]
+        return self.ending and self.ending.signature, self.digest, self.shape.turns, lines
+
+
+class _Patience:
+    """Ends a run that goes on for many turns after its last delay.
+
+    With a table, the run is to be reported, so it first gets an hour and all its pending timers.
+    """
+
+    def __init__(self, loop: Loop, turns: float, table: Table | None) -> None:
+        self._loop, self._turns, self._table = loop, turns, table
+        self._calm = self._taken = self._left = 0
+        self.stride = 0.0
+
+    def __call__(self) -> None:
+        loop, scheduler = self._loop, self._loop.scheduler
+        scheduler.now += self.stride
+        if loop.turns % 256:
+            return
+        if not loop.turns % 32_768:
+            gc.collect(1)  # at a fixed turn, since finalizers are part of the run
+        if self.stride:
+            if loop.turns >= self._left:
+                self._end()
+        elif self._taken < len(scheduler.taken) or any(
+            one.due > scheduler.now for one in scheduler.pending
+        ):
+            self._calm, self._taken = loop.turns, len(scheduler.taken)
+        elif loop.turns - self._calm > self._turns:
+            loop.find_unretrieved()  # the likelier cause
+            if self._table is None or scheduler.ending is not None:
+                self._end()
+                return
+            self._table.open, self._left = False, loop.turns + _LAST_TURNS
+            far = max(loop.deadlines(), default=0) - scheduler.now
+            self.stride = max(_HOUR, 2 * far) / _LAST_TURNS
+
+    def _end(self) -> None:
+        loop, scheduler = self._loop, self._loop.scheduler
+        time = duration(scheduler.now - scheduler.began)
+        text = f"it has not ended after {time} of virtual time and {loop.turns:,} turns"
+        scheduler.end(Ending(Kind.ENDLESS, text, "endless", tuple(loop.waiting())))
+
+
+def run(
+    program: Program, chooser: Chooser, *, patience: float, limit: float, traced: bool = False
+) -> Run:
+    """Run a program as `asyncio.run` would. The process must be `intercepting`, and its own.
+
+    `patience` is in turns, and `limit` in real seconds.
+    """
+    began = time.perf_counter()
+    loop = Loop(chooser)
+    scheduler, table = loop.scheduler, Table(loop) if traced else None
+    waiting = loop.before_turn = _Patience(loop, patience, table)
+    if isinstance(chooser, Randomly):
+        chooser.loop = loop
+    random.seed(chooser.schedule.seed)
+    is_cut_short = False
+    with ExitStack() as contexts, suppress(Over):
+        contexts.callback(asyncio.set_event_loop, None)
+        asyncio.set_event_loop(loop)
+        contexts.enter_context(_alarm(loop, limit))
+        contexts.enter_context(loop.entered())
+        if table is not None:
+            contexts.enter_context(table.recording())
+        try:
+            is_cut_short = _to_the_end(loop, program)
+        except Stuck:
+            loop.stuck()
+    shape = Shape(scheduler.events, loop.timers, loop.turns, tuple(_durations(loop))[:64])
+    found = Run(
+        replace(chooser.schedule, decisions=tuple(one for one, _ in scheduler.taken)),
+        _judged(scheduler.ending, loop, hurried=bool(waiting.stride)),
+        tuple(told(*one) for one in scheduler.taken) if traced else (),
+        shape,
+        scheduler.digest,
+        time.perf_counter() - began,
+        tuple(table.rows) if table else (),
+        tuple(loop.threads.started),
+        tuple(filter(None, loop.network.refused.values())),
+        frozenset(loop.faults.met),
+        is_cut_short,
+    )
+    loop.close()
+    return found
+
+
+def _judged(ending: Ending | None, loop: Loop, *, hurried: bool) -> Ending | None:
+    """An ending, unless the scheduler itself may have caused it."""
+    if ending is None or ending.kind in (Kind.ESCAPED, Kind.OUT_OF_TIME, Kind.ENDLESS):
+        return ending
+    if loop.threads.blocked:
+        text = f"{loop.threads.blocked} waits in native code, while all other threads stand still"
+        return Ending(Kind.ESCAPED, f"{text}; then {ending.text}")
+    return None if hurried else ending  # the hurried clock fires the program's time-outs
+
+
+def _to_the_end(loop: Loop, program: Program) -> bool:
+    """Run the program and wind up. Return True if an injected cancellation ended it."""
+    main: Any = None
+    try:
+        main = asyncio.ensure_future(program(), loop=loop)
+        loop.run_until_complete(main)
+    except (Over, Stuck) as stop:
+        if main is None or not main.done():
+            raise
+        loop.raised(main.label, stop)
+    except BaseException as error:  # noqa: BLE001 - whatever the program raises
+        cancels = any(one.kind == CANCEL for one, _ in loop.scheduler.taken)
+        if cancels and isinstance(error, asyncio.CancelledError):
+            return True
+        if not (isinstance(error, SystemExit) and not error.code):
+            loop.raised(getattr(main, "label", "it").removesuffix("#1"), error, handled=True)
+    if loop.scheduler.ending is None:
+        loop.run_until_complete(loop.cancel_all())
+        loop.find_unretrieved()
+        gc.collect(0)  # a future tells of its unread exception when it is freed
+    return False
+
+
+def _durations(loop: Loop) -> Iterator[float]:
+    return (one for one in loop.durations if 0 < one < _HOUR)
+
+
+@contextmanager
+def _alarm(loop: Loop, seconds: float) -> Iterator[None]:
+    """End a run that takes too much real time, and name the line at which it stands."""
+    turns: list[int] = []
+
+    def ring(_: int, frame: FrameType | None) -> None:
+        turns.append(loop.turns)
+        if len(turns) < 2:  # the second ring shows if the loop still turns
+            return
+        if (thread := loop.threads.running) is not None:
+            frame = sys._current_frames().get(thread.real.ident or 0)
+        if turns[0] == turns[-1]:
+            text = f"it blocks or computes outside the scheduler ({where(stack(frame))})"
+        else:
+            loop.find_unretrieved()
+            passed = duration(loop.scheduler.now - loop.scheduler.began)
+            text = f"it was still running after {passed} of virtual time"
+        loop.scheduler.end(Ending(Kind.OUT_OF_TIME, text, details=tuple(loop.waiting())))
+        raise Over
+
+    signal.signal(signal.SIGALRM, ring)
+    signal.setitimer(signal.ITIMER_REAL, min(seconds, 1e7), 0.1)
+    try:
+        yield
+    finally:
+        signal.setitimer(signal.ITIMER_REAL, 0)

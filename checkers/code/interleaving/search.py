@@ -1,0 +1,424 @@
+"""The search: batches of seeds in forked workers, until one fails in a way that repeats.
+
+The caller's process never runs the program. It forks one that intercepts the standard library, and
+that one forks a process for each batch. So a run in a new process starts from the state on import.
+"""
+
+from __future__ import annotations
+
+import gc
+import math
+import multiprocessing
+import os
+import sys
+import time
+import warnings
+from collections import Counter
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import closing, suppress
+from dataclasses import dataclass, field, replace
+from functools import partial
+from itertools import count
+from typing import Any, TypeVar
+
+from ....harness.scheduling.intercepting import intercepting
+from ....harness.scheduling.schedule import CANCEL, CRASH, FAULTS, PARTITION, Schedule, duration
+from ....harness.scheduling.scheduler import Chooser, Ending, Kind
+from ....support.errors import UsageError
+from ....support.memory import usable_cores
+from ....support.plurals import counted
+from ....support.processes import Overdue, Pool, ProcessDied
+from .addresses import hash_by_number
+from .result import INTERRUPTED, Interleaving, Saved
+from .running import Program, Run, run
+from .shrinking import shrunk
+from .strategies import strategy
+
+T = TypeVar("T")
+
+TIME_LIMIT, MAX_DELAY = 10.0, 120.0
+SEEDS = 1 << 32
+"""The seeds of runs that each seed of a search has."""
+_PATIENT = 1.0
+"""Seconds of delay beyond which a program may give up at a time-out, unless told otherwise."""
+_NOT_REPEATED = "failed in a way that did not repeat"
+_BATCH = 0.25  # seconds
+_OTHERS = 200  # runs in which a smaller failure is looked for
+_GRACE = 5.0  # seconds that a process gets beyond its runs' own limits
+_FAILURES = Kind.RAISED, Kind.STUCK, Kind.ENDLESS
+
+
+def interleave(
+    program: Program,
+    *,
+    time_limit: float = TIME_LIMIT,
+    schedules: int | None = None,
+    seed: int = 0,
+    faults: Sequence[str] = (),
+    max_delay: float | None = None,
+    workers: int | None = None,
+    saved: Saved | None = None,
+    progress: Callable[[str], None] = lambda _: None,
+) -> Interleaving:
+    """Run an async function without arguments under many schedules, or under a `saved` one.
+
+    The search ends at a failure, after `time_limit` seconds, or after that many `schedules`.
+    `faults` are `KIND` or `KIND=FUNCTION`. `max_delay` bounds the seconds of a run's delays.
+    Raises UsageError.
+    """
+    faults = [faults] if isinstance(faults, str) else faults
+    _require(
+        faults, time_limit=time_limit, schedules=schedules, max_delay=max_delay, workers=workers
+    )
+    plain = Schedule(seed=seed * SEEDS, faults=tuple(faults))
+    shared = multiprocessing.RawArray("q", 2)  # the runs so far; 1 after Ctrl-C
+    cores = workers or usable_cores()
+    most = schedules or math.inf
+
+    def searching(_: None) -> Interleaving:
+        with intercepting():
+            hash_by_number()
+            gc.disable()  # `run` collects at fixed points
+            gc.freeze()
+            # Only now the time begins: in a large process, the above takes seconds.
+            search = _Search(program, plain, time_limit, most, max_delay, cores, shared)
+            return search.result() if saved is None else search.repeated(saved)
+
+    def stop() -> None:
+        shared[1] = 1
+
+    pool = Pool(on_wait=lambda: progress(counted(shared[0], "run")), on_interrupt=stop)
+    (finished,) = pool.run(searching, [None])
+    return finished.result()
+
+
+def _require(faults: Sequence[str], **numbers: float | None) -> None:
+    for name, value in numbers.items():
+        if value is not None and not (isinstance(value, int | float) and 0 < value < math.inf):
+            raise UsageError(f"{name} is {value!r}; it has to be a number above 0")
+    for fault in faults:
+        kind, equals, function = str(fault).partition("=")
+        if kind not in FAULTS:
+            raise UsageError(f"unknown fault {kind!r}; allowed: {', '.join(FAULTS)}")
+        if equals and kind not in (CANCEL, PARTITION, CRASH):
+            raise UsageError(f"the fault {kind} takes no function")
+        if (equals or kind == CRASH) and not all(map(str.isidentifier, function.split("."))):
+            raise UsageError(f"write {kind}=FUNCTION, with an async function that runs as a task")
+
+
+@dataclass
+class _Tally:
+    """The outcome of some runs. The last of them is `failed`, if one is."""
+
+    runs: int = 0
+    digests: set[int] = field(default_factory=set)
+    faults: Counter[str] = field(default_factory=Counter)
+    notes: Counter[str] = field(default_factory=Counter)
+    functions: set[str] = field(default_factory=set)
+    failed: Run | None = None
+
+    def add(self, other: _Tally) -> None:
+        self.runs += other.runs
+        self.digests |= other.digests
+        self.faults += other.faults
+        self.notes.update(other.notes)  # it keeps the notes without a count
+        self.functions |= other.functions
+
+
+@dataclass
+class _Search:
+    program: Program
+    plain: Schedule
+    time_limit: float
+    most: float
+    max_delay: float | None
+    workers: int
+    shared: Any
+    patience: float = math.inf
+    isolated: bool = False
+    """True if each run needs a new process."""
+
+    def __post_init__(self) -> None:
+        self.began, self.limit, self.tally = time.monotonic(), min(self.time_limit, 120), _Tally()
+        self.deadline = self.began + self.time_limit
+        self.first = Run(self.plain)
+
+    # -- runs --------------------------------------------------------------------------------------
+
+    def _limit(self, *, traced: bool) -> float:
+        """The real seconds for one run."""
+        return 10 * self.limit + 30 if traced else self.limit
+
+    def _run(self, chooser: Chooser, *, traced: bool = False) -> Run:
+        limit = self._limit(traced=traced)
+        found = run(self.program, chooser, patience=self.patience, limit=limit, traced=traced)
+        gc.collect(0)
+        return found
+
+    def _apart(self, work: Callable[[], T], seconds: float, *, loud: bool = False) -> T:
+        """Do work in a new process. Raises ProcessDied, Overdue, KeyboardInterrupt."""
+        pool = Pool(time_limit=lambda _: seconds + _GRACE, on_wait=self._require_wanted)
+        (finished,) = pool.run(partial(quietly, lambda _: work(), loud=loud), [None])
+        return finished.result()
+
+    def _require_wanted(self) -> None:
+        if self.shared[1]:
+            raise KeyboardInterrupt
+
+    def _fresh(self, schedule: Schedule, *, traced: bool = False, loud: bool = False) -> Run:
+        work = partial(self._run, Chooser(schedule), traced=traced)
+        try:
+            return self._apart(work, self._limit(traced=traced), loud=loud)
+        except (ProcessDied, Overdue) as error:
+            return Run(schedule, _lost(error))
+
+    def _fails(self, found: Run) -> bool:
+        return (
+            found.ending is not None and found.ending.kind in _FAILURES and not self._gave_up(found)
+        )
+
+    def _gave_up(self, found: Run) -> bool:
+        timed_out = found.ending is not None and found.ending.timed_out
+        return timed_out and self.max_delay is None and found.schedule.delay > _PATIENT
+
+    def _count(self, tally: _Tally, found: Run) -> None:
+        tally.runs += 1
+        tally.digests.add(found.digest)
+        tally.faults.update(one.kind for one in found.schedule.decisions if one.kind in FAULTS)
+        tally.functions |= found.functions
+        for line in found.threads:
+            tally.notes[f"a thread starts at {line}; it gives way only where it blocks"] = 0
+        if self._fails(found):
+            tally.failed = found
+        elif self._gave_up(found):
+            text = f"ended at a time-out of the program, after over {duration(_PATIENT)} of delays"
+            tally.notes[f"{text}; with --max-delay, that is a failure"] += 1
+        elif found.ending is not None:
+            cut = "were cut off" if found.ending.kind is Kind.OUT_OF_TIME else "escaped the loop"
+            tally.notes[f"{cut}: {found.ending.text}"] += 1
+        elif found.is_cut_short:
+            tally.notes["ended early, as a cancellation reached the main task"] += 1
+
+    def _batch(self, numbers: range) -> _Tally:
+        tally, budget = _Tally(), self.max_delay or MAX_DELAY
+        for number in numbers:
+            schedule = replace(self.plain, seed=self.plain.seed + number)
+            found = self._run(strategy(schedule, self.first.shape, budget))
+            self._count(tally, found)
+            if tally.failed or self.shared[1] or time.monotonic() > self.deadline:
+                break
+            if found.ending is not None and found.ending.kind is Kind.OUT_OF_TIME:
+                break  # a thread may still be running
+        return tally
+
+    def _batches(self, start: int) -> Iterator[range]:
+        most = 1 if self.isolated else max(1, min(500, int(_BATCH / self.first.seconds)))
+        for doubled in count(4):
+            size = min(most, 1 << min(doubled, 10), self.most - start)
+            if size <= 0 or time.monotonic() > self.deadline:
+                return
+            yield range(start, start := start + int(size))
+
+    # -- the search --------------------------------------------------------------------------------
+
+    def result(self) -> Interleaving:
+        """Search, and describe the outcome."""
+        try:
+            return self._searched()
+        except KeyboardInterrupt:
+            return self._ended()
+
+    def _searched(self) -> Interleaving:
+        first = self.first = self._fresh(self.plain)
+        self._count(self.tally, first)
+        self.patience = 5000 + 20 * first.shape.turns
+        if first.ending is not None:
+            return self._at_once(first, first.ending)
+        self.limit = max(min(self.time_limit / 2, 10), 2, 50 * first.seconds)
+        self._try_reuse()
+        start = 1
+        while (failed := self._next_failure(start)) is not None:
+            if self._fresh(self.plain).ending is not None:
+                text = "a run changes something outside its process, such as a file, so the next"
+                return self._ended(
+                    obstacle=Ending(Kind.ESCAPED, f"{text} one fails: {_text(failed)}")
+                )
+            if (confirmed := self._confirmed(self._smallest(failed))) is not None:
+                return self._ended(confirmed)
+            start = failed.schedule.seed - self.plain.seed + 1
+        return self._ended()
+
+    def _at_once(self, first: Run, ending: Ending) -> Interleaving:
+        """The result if even the plain run fails, or cannot be scheduled."""
+        self.tally.notes.clear()
+        if ending.kind not in _FAILURES:
+            return self._ended(obstacle=ending)
+        if first.refused:
+            text = f"it needs a real socket: nothing in the program listens on {first.refused[0]}"
+            return self._ended(obstacle=Ending(Kind.ESCAPED, f"{text}, and {ending.text}"))
+        self.isolated, self.workers = True, 1
+        if (confirmed := self._confirmed(first)) is not None:
+            return self._ended(confirmed)
+        self.tally.notes.clear()
+        return self._ended(obstacle=Ending(Kind.ESCAPED, f"this did not repeat: {ending.text}"))
+
+    def _try_reuse(self) -> None:
+        """See if a process can make several runs: a second plain one must be like the first."""
+
+        def second() -> Run:
+            return [self._run(Chooser(self.plain)) for _ in range(2)][-1]
+
+        try:
+            again = self._apart(second, 2 * self.limit)
+        except (ProcessDied, Overdue):
+            again = Run(self.plain)
+        self.isolated = again.course != self.first.course
+        self.first = self.first if self.isolated else again  # its time is without imports
+
+    def _next_failure(self, start: int) -> Run | None:
+        shape = self.first.shape
+        pool = Pool(
+            self.workers,
+            ordered=True,
+            deadline=self.deadline + self.limit + 1,
+            on_wait=self._require_wanted,
+        )
+        if not (shape.events or shape.durations or shape.timers or self.plain.faults):
+            self.most = min(self.most, 200)  # only `random` and the clock can differ
+        with closing(pool.run(partial(quietly, self._batch), self._batches(start))) as batches:
+            for one in batches:
+                if isinstance(one.error, ProcessDied | Overdue):
+                    self.tally.notes[f"were lost: {_lost(one.error).text}"] += 1
+                    continue
+                self.tally.add(tally := one.result())
+                self.shared[0] = self.tally.runs
+                if tally.failed is not None:
+                    return tally.failed
+        return None
+
+    def _smallest(self, failed: Run) -> Run:
+        """Shrink a failure. If it keeps several decisions, a like one may need fewer."""
+        best, first = self._shrunk(failed), failed.schedule.seed - self.plain.seed + 1
+        if len(best.schedule.decisions) < 2 or self.isolated or best.course[0] == "endless":
+            return best
+
+        def other() -> Run:
+            found, budget = best, self.max_delay or MAX_DELAY
+            deadline = time.monotonic() + 4 * _BATCH
+            for seed in range(first, first + _OTHERS):
+                schedule = replace(self.plain, seed=self.plain.seed + seed)
+                one = self._run(strategy(schedule, self.first.shape, budget))
+                if self._fails(one) and one.course[0] == best.course[0]:
+                    one = replace(one, schedule=shrunk(one.schedule, self._like(one, deadline)))
+                    found = min(found, one, key=lambda each: len(each.schedule.decisions))
+                if len(found.schedule.decisions) < 2 or time.monotonic() > deadline:
+                    break
+            return found
+
+        with suppress(ProcessDied, Overdue):
+            return self._apart(other, self.limit)
+        return best
+
+    def _like(self, failed: Run, deadline: float) -> Callable[[Schedule], Schedule | None]:
+        """The test for shrinking: does a schedule fail in the same way?"""
+
+        def fails(schedule: Schedule) -> Schedule | None:
+            if time.monotonic() > deadline:
+                return None
+            found = self._fresh(schedule) if self.isolated else self._run(Chooser(schedule))
+            is_like = self._fails(found) and found.course[0] == failed.course[0]
+            return found.schedule if is_like else None
+
+        return fails
+
+    def _shrunk(self, failed: Run) -> Run:
+        deadline = time.monotonic() + max(TIME_LIMIT, self.time_limit)
+        work = partial(shrunk, failed.schedule, self._like(failed, deadline))
+        try:
+            seconds = deadline - time.monotonic() + self.limit
+            schedule = work() if self.isolated else self._apart(work, seconds)
+        except (ProcessDied, Overdue):
+            return failed
+        if time.monotonic() > deadline:
+            self.tally.notes["there was no time to shrink the failure fully"] = 0
+        return replace(failed, schedule=schedule)
+
+    def _confirmed(self, failed: Run) -> Run | None:
+        """Run a failure twice in new processes. If it does not repeat, take more care from now."""
+        once = self._fresh(failed.schedule, traced=True)
+        if self._fails(once) and self._fresh(failed.schedule, traced=True).course == once.course:
+            return once
+        if failed.ending is not None and failed.ending.kind is Kind.ENDLESS and not once.ending:
+            self.patience = max(self.patience, once.shape.turns) * 2  # it was only long
+            return None
+        if self.isolated and (self.workers == 1 or time.monotonic() > self.deadline):
+            self.tally.notes[f"{_NOT_REPEATED}: {_text(failed)}"] += 1
+        self.workers, self.isolated = 1 if self.isolated else self.workers, True
+        return None
+
+    def repeated(self, saved: Saved) -> Interleaving:
+        """Run a saved schedule, once with the program's output."""
+        self.patience = saved.patience
+        once = self._fresh(saved.schedule, traced=True, loud=True)
+        if once.ending is not None and once.ending.kind not in _FAILURES:
+            return Interleaving(obstacle=once.ending)
+        if once.ending is None:
+            wanted, taken = saved.schedule.decisions, once.schedule.decisions
+            note = f"{len(taken)} of its {counted(len(wanted), 'decision')} took effect"
+            notes = [note] * bool(wanted)
+            if saved.hash_seed != os.environ.get("PYTHONHASHSEED", ""):
+                notes.append(f"it was found with PYTHONHASHSEED={saved.hash_seed or 'random'}")
+            return Interleaving(schedules=1, different=1, seconds=once.seconds, notes=tuple(notes))
+        if self._fresh(saved.schedule, traced=True).course != once.course:
+            return Interleaving(
+                obstacle=Ending(Kind.ESCAPED, f"this did not repeat: {_text(once)}")
+            )
+        return Interleaving(once, saved)
+
+    def _ended(self, failure: Run | None = None, obstacle: Ending | None = None) -> Interleaving:
+        tally, asked = self.tally, [one.partition("=") for one in self.plain.faults]
+        notes = [text for text, number in tally.notes.items() if not number][:6]
+        counted_ones = [f"{n:,} of the runs {text}" for text, n in tally.notes.items() if n]
+        missed = {function for _, _, function in asked} - {"", *tally.functions}
+        doubts = [one for one in counted_ones if _NOT_REPEATED in one]
+        doubts += [f"{one} was never started as a task, so no fault struck it" for one in missed]
+        hindrances = [*dict.fromkeys([*doubts, *counted_ones])][:6]
+        if failure is not None or obstacle is not None:
+            hindrances = doubts = [obstacle.text] if obstacle else []
+        elif self.isolated:
+            notes.append("runs differ within one process, so each had its own, which is slower")
+        hindrances += [INTERRUPTED] * bool(self.shared[1] and failure is None)
+        return Interleaving(
+            failure,
+            None if failure is None else Saved(failure.schedule, int(self.patience)),
+            obstacle,
+            tally.runs,
+            len(tally.digests),
+            time.monotonic() - self.began,
+            self.max_delay or MAX_DELAY,
+            {kind: tally.faults[kind] for kind, _, _ in asked},
+            tuple(notes if obstacle else (*hindrances, *notes)),
+            tuple(hindrances),
+            bool(doubts),
+        )
+
+
+def _text(found: Run) -> str:
+    return found.ending.text if found.ending else ""
+
+
+def _lost(error: Exception) -> Ending:
+    if isinstance(error, Overdue):
+        return Ending(Kind.OUT_OF_TIME, "it blocks in native code")
+    return Ending(Kind.ESCAPED, f"its process ended with {error}")
+
+
+def quietly(work: Callable[[Any], T], task: Any, *, loud: bool = False) -> T:
+    """Do work in a worker, without input. Its output is dropped, or with `loud` goes to stderr."""
+    null = os.open(os.devnull, os.O_RDWR)
+    for number, target in enumerate((null, 2, 2) if loud else (null, null, null)):
+        os.dup2(target, number)
+    sys.stdout = sys.stderr = open(2, "w", buffering=1 if loud else -1, closefd=False)  # noqa: SIM115
+    sys.unraisablehook = lambda _: None  # of tasks that a failed run leaves behind
+    warnings.simplefilter("ignore")
+    return work(task)

@@ -1,0 +1,139 @@
+"""Draws the delays and faults of a run from its seed.
+
+Most races need few departures from the plain order, but exact ones: an answer in the very turn in
+which a time-out fires. So a delay is more often aimed at another event than drawn from a range.
+"""
+
+from __future__ import annotations
+
+import math
+from random import Random
+from typing import NamedTuple
+
+from ....harness.scheduling.loop import Loop
+from ....harness.scheduling.schedule import CRASH, LATE, LOSS, PARTITION, STALL, Decision, Schedule
+from ....harness.scheduling.scheduler import SLACK, Chooser, Event
+
+
+class Shape(NamedTuple):
+    """The size of the plain run, by which chances are scaled, and the times of its timers."""
+
+    events: int
+    timers: int
+    turns: int
+    durations: tuple[float, ...]
+
+
+class Randomly(Chooser):
+    """Delays each event, timer and turn with a chance. All delays together stay within `budget`."""
+
+    loop: Loop
+
+    def __init__(self, schedule: Schedule, shape: Shape, budget: float) -> None:
+        super().__init__(schedule)
+        self.chance = chance = Random(f"delays {schedule.seed}")
+        self.shape, self.left = shape, budget
+        scales = [0.005, 0.05, 0.2, 1, 1, *(4 * one for one in shape.durations[:8]), budget]
+        self.scale = min(chance.choice(scales), budget)
+        """The longest single delay in this run."""
+        few = chance.choice((1, 2, 3, 5, 8)) / max(1, shape.events)
+        self.of_event = chance.choice((few, few, few, 0.3, 0.7))
+        self.of_timer = chance.choice((0, 0, 1, 2, 4)) / (shape.timers + 1)
+        self.of_turn = chance.choice((0, 0, 0, 1, 3)) / (shape.turns + 1)
+        self.kinds = [one.partition("=")[0] for one in schedule.faults]
+        self.of_fault = chance.choice((0, 1, 1, 1, 2, 4)) / (shape.turns + 1) * bool(self.kinds)
+        self.of_loss = chance.choice((0, few / 2, 0.1)) * (LOSS in self.kinds)
+        self.free = 6 * (shape.events + shape.timers) + 10
+        """The decisions that are left. A run must be left alone at last, so that it can end."""
+        self._overtaken: dict[str, int] = {}
+
+    def event(self, event: Event) -> Decision | None:
+        """See `Chooser`."""
+        if event.is_datagram and self.chance.random() < self.of_loss:
+            return self._within(event.key, LOSS, 0, target=event.actor)
+        return self._late(event)
+
+    def _late(self, event: Event) -> Decision | None:
+        chance = self.chance
+        if chance.random() >= self.of_event:
+            return None
+        how, turns = chance.random(), chance.choice((0, 0, 0, 1, 1, 2, 3, chance.randint(4, 9)))
+        if how < 0.2:
+            return self._within(event.key, LATE, 0, turns or 1)
+        if how < 0.35 and (seconds := self._aimed()) > 3 * SLACK:
+            # It comes first, and the other one follows while its callbacks still run.
+            self._overtaken[event.key] = turns or 1
+            return self._within(event.key, LATE, seconds - 2 * SLACK)
+        seconds = self._time()
+        return self._within(event.key, LATE, seconds, turns if how < 0.7 else 0)
+
+    def turn(self, key: str, timer: bool) -> Decision | None:
+        """See `Chooser`."""
+        drawn, scheduler = self.chance.random(), self.loop.scheduler
+        if self._overtaken and self._overtaken.get(scheduler.last) == scheduler.since:
+            return self._within(key, STALL, 2 * SLACK)
+        if drawn < self.of_fault:
+            return self._fault(key)
+        if 1 - drawn < (self.of_timer if timer else self.of_turn):
+            return self._within(key, STALL, self._time())
+        return None
+
+    def _fault(self, key: str) -> Decision | None:
+        kind = self.chance.choice(self.kinds)
+        if kind == LOSS or not (targets := [*self.loop.faults.targets(kind)]):
+            return None
+        seconds = self._time() if kind in (PARTITION, CRASH) else 0
+        return self._within(key, kind, seconds, target=self.chance.choice(targets))
+
+    def _aimed(self) -> float:
+        """The time until a timer fires or another event completes; 0 if none does soon."""
+        scheduler = self.loop.scheduler
+        times = (*self.loop.deadlines(), *(one.due for one in scheduler.pending))
+        near = sorted(left for one in times if 0 < (left := one - scheduler.now) <= self.scale)
+        return self.chance.choice(near[: self.chance.choice((1, 3, len(near)))]) if near else 0
+
+    def _time(self) -> float:
+        how, known = self.chance.random(), [t for t in self.shape.durations if t <= self.scale]
+        if how < 0.4 and (seconds := self._aimed()):
+            return seconds + self.chance.choice((-1, 1)) * SLACK / 4
+        if how < 0.6 and known:
+            return self.chance.choice(known) * self.chance.choice((0.5, 1, 1, 1, 1.1, 2))
+        return self.scale * self.chance.randint(1, 10) / 10
+
+    def _within(
+        self, at: str, kind: str, seconds: float, turns: int = 0, target: str = ""
+    ) -> Decision | None:
+        seconds = round(max(0.0, seconds), 6)
+        if seconds > self.left or not self.free or not (seconds or turns or target):
+            return None
+        self.left, self.free = self.left - seconds, self.free - 1
+        return Decision(at, kind, seconds, turns, target)
+
+
+class ByPriority(Randomly):
+    """PCT (Burckhardt et al., 2010), with time for priority: a lower one waits longer each time.
+
+    Tasks and connections get random priorities. At up to three random events, that of the event
+    drops below all others.
+    """
+
+    def __init__(self, schedule: Schedule, shape: Shape, budget: float) -> None:
+        super().__init__(schedule, shape, budget)
+        events, changes = range(1, shape.events + 2), self.chance.randint(0, 3)
+        self._changes = sorted(self.chance.sample(events, min(changes, len(events))))
+        self._waits: dict[str, float] = {}
+        self.scale = min(self.scale, budget / math.sqrt(shape.events + 1))
+
+    def _late(self, event: Event) -> Decision | None:
+        number = self.loop.scheduler.events
+        if number in self._changes:
+            self._waits[event.actor] = self.scale * 2 ** self._changes.index(number) / 2
+        elif event.actor not in self._waits:
+            self._waits[event.actor] = self.scale * self.chance.choice((0, 0, 1, 3, 9, 27)) / 81
+        return self._within(event.key, LATE, self._waits[event.actor])
+
+
+def strategy(schedule: Schedule, shape: Shape, budget: float) -> Randomly:
+    """The chooser for a seed: one in three goes by priorities."""
+    by_priority = Random(schedule.seed).random() < 1 / 3 and shape.events > 1
+    return (ByPriority if by_priority else Randomly)(schedule, shape, budget)

@@ -1,0 +1,150 @@
+"""Records a run as a table: who ran when, and up to which lines of the program."""
+
+from __future__ import annotations
+
+import asyncio
+import linecache
+import sys
+import threading
+from collections import deque
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
+from types import FrameType
+from typing import Any, NamedTuple
+
+from ....harness.exceptions import place
+from ....harness.scheduling.frames import Line, awaiting, is_own, own, stack
+from ....harness.scheduling.loop import Loop, label
+from ....harness.scheduling.schedule import LATE, LOSS, STALL, Decision, duration
+from ....harness.scheduling.threads import Thread
+
+_KEPT = 5000
+
+
+class Row(NamedTuple):
+    """A line that a task or thread has reached; or, without `who`, a delay or a fault.
+
+    `depth` counts the calls between the first row of that stretch and this one.
+    """
+
+    time: float
+    who: str
+    file: str
+    line: int
+    text: str
+    depth: int = 0
+
+
+def told(decision: Decision, subject: str) -> str:
+    """Describe a decision about a subject."""
+    time = duration(decision.seconds) if decision.seconds else ""
+    if decision.kind in (LATE, STALL):
+        turns = f"{decision.turns} turn{'s' * (decision.turns > 1)}" if decision.turns else ""
+        return f"{subject} {' and '.join(filter(None, (time, turns)))} late"
+    if decision.kind == LOSS:
+        return f"{subject}: lost"
+    return f"{subject} for {time}" if time else subject
+
+
+class Table:
+    """The last rows of a run. A stretch between two waits has a row for each call that moved."""
+
+    def __init__(self, loop: Loop) -> None:
+        self.rows: deque[Row] = deque(maxlen=_KEPT)
+        self.open = True
+        self._loop, self._scheduler = loop, loop.scheduler
+        self._moved: set[FrameType] = set()
+        self._last: Line | None = None
+        loop.scheduler.note = self._decided
+        loop.threads.around = self._thread
+
+    @contextmanager
+    def recording(self) -> Iterator[None]:
+        """Follow the callbacks of all loops in this process."""
+        run, before = asyncio.Handle._run, (sys.gettrace(), threading.gettrace())
+        asyncio.Handle._run = lambda handle: self._callback(handle, run)  # type: ignore[assignment, method-assign]
+        sys.settrace(self._entered)
+        threading.settrace(self._entered)
+        try:
+            yield
+        finally:
+            asyncio.Handle._run = run  # type: ignore[method-assign]
+            sys.settrace(before[0])
+            threading.settrace(before[1])
+
+    def _entered(self, frame: FrameType, *_: Any) -> Any:
+        return self._line if self.open and is_own(frame.f_code.co_filename) else None
+
+    def _line(self, frame: FrameType, event: str, arg: Any) -> Any:
+        leaves = self._last is not None and _source(frame, frame.f_lineno).startswith(_BLOCKS)
+        arrives = event == "exception" and self._last is None and arg[0] is not StopIteration
+        if arrives or (event == "line" and not leaves):
+            self._last = frame, frame.f_lineno
+        if event == "line":
+            self._moved.add(frame)
+        return self._line
+
+    def _callback(self, handle: Any, run: Callable[[Any], None]) -> None:
+        task = getattr(handle._callback, "__self__", None)
+        began, calm = self._scheduler.now, self._scheduler.calm
+        run(handle)
+        if calm or (task is not None and task is self._loop.hidden):
+            self._moved, self._last = set(), None
+        elif isinstance(task, asyncio.Task):
+            self._stretch(began, label(task), awaiting(task.get_coro()))
+        else:
+            self._stretch(began, "callback", [])
+
+    def _thread(self, thread: Thread, run: Callable[[], None]) -> None:
+        outer, self._moved, self._last = (self._moved, self._last), set(), None
+        began, name = self._scheduler.now, thread.name
+        run()
+        lines = stack(sys._current_frames().get(thread.real.ident or 0))
+        self._stretch(began, name or thread.name or "thread", lines)
+        self._moved, self._last = outer
+
+    def _stretch(self, began: float, who: str, waits: list[Line]) -> None:
+        lines = [one for one in own(waits) if one[0] in self._moved]
+        shown = lines or ([self._last] if self._last else [])
+        for depth, (frame, line) in enumerate(
+            shown if self.open and not self._scheduler.calm else ()
+        ):
+            file, text = frame.f_code.co_filename, _source(frame, line)
+            self.rows.append(Row(began - self._scheduler.began, who, file, line, text, depth))
+        self._moved, self._last = set(), None
+
+    def _decided(self, decision: Decision, subject: str) -> None:
+        time = self._scheduler.now - self._scheduler.began
+        self.rows.append(Row(time, "", "", 0, told(decision, subject)))
+
+
+_BLOCKS = "with ", "async with ", "finally"  # their lines run again when the block is left
+
+
+def _source(frame: FrameType, line: int) -> str:
+    return linecache.getline(frame.f_code.co_filename, line or 0).strip()[:200]
+
+
+def table_lines(rows: Sequence[Row], width: int, most: int = 60) -> Iterator[str]:
+    """The rows as text. Of a long run, those around the delays and at the end."""
+    marks = [at for at, one in enumerate(rows) if not one.who][: most // 6]
+    near = {at + step for at in marks for step in range(-2, 3)}
+    tail = len(rows) - max(most // 3, most - len(near))
+    kept = [at for at in range(len(rows)) if at in near or at >= tail or len(rows) <= most]
+    files = {one.file for one in rows if one.who}
+    cells = {at: _cells(rows[at], with_file=len(files) > 1) for at in kept}
+    head = "time", "task", "line"
+    wide = [max(len(one[at]) for one in (head, *cells.values())) for at in range(3)]
+    yield f"{head[0]:>{wide[0]}}  {head[1]:<{wide[1]}}  {head[2]}"
+    for before, at in zip([-1, *kept], kept, strict=False):
+        if at - before > 1:
+            yield f"{'':>{wide[0]}}  ... {at - before - 1:,} more"
+        (time, who, where), row = cells[at], rows[at]
+        middle = f"{who:<{wide[1]}}  {where:<{wide[2]}}  {'  ' * row.depth}" if row.who else ">> "
+        text = f"{time:>{wide[0]}}  {middle}{row.text}"
+        yield text if len(text) <= width else f"{text[: width - 1]}…"
+
+
+def _cells(row: Row, *, with_file: bool) -> tuple[str, str, str]:
+    where = place(row.file, row.line) if with_file and row.who else str(row.line or "")
+    return ("", "", where) if row.depth else (f"{row.time:.3f}", row.who[-32:], where)

@@ -1,0 +1,261 @@
+"""The checks that mutated code must pass: runs of its specs, and stored counterexamples."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import closing
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import Protocol
+
+import numpy as np
+
+from ....harness.adapter import Adapter
+from ....harness.awaiting import strict_awaiting
+from ....harness.replay import follow
+from ....harness.replaying.run import Here, Run, Stopped
+from ....language.instance import Instance
+from ....language.ir.nodes import Span
+from ....traces.trace import Outcome, Setting, Trace, stored
+from ...specs.explorer.queries.graph import graph_of
+from ..conformance.driving import Drive, Driven, Failure, Walk
+from ..conformance.graph import Ground
+from ..conformance.moves import Moves, single
+from ..conformance.planning import Tree, plan
+from ..conformance.timeouts import Ended, watched
+
+STATES = 10_000
+"""The maximum number of states explored per instance."""
+EDGES = 40
+"""The number of edges sampled from a graph. The paths to them are driven too."""
+TRIES = 3
+"""The number of runs, per guard, on which a step that it forbids is tried."""
+RUNS = 8
+"""The maximum number of instances tried per mutant."""
+STEP = 2.0
+"""Seconds allowed per replayed step, since a mutant may loop forever."""
+
+
+class Part(Protocol):
+    """One check of a course."""
+
+    @property
+    def spec(self) -> str:
+        """The spec that it is about."""
+
+    @property
+    def quick(self) -> bool:
+        """True if the check is cheap enough to run for every mutant."""
+
+    def prepare(self) -> None:
+        """Precompute everything that does not depend on the implementation."""
+
+    def require(self) -> None:
+        """Record the unmutated code's behaviour. Raises ValueError if it fails."""
+
+    def apart(self) -> str:
+        """Name the check on which a mutant behaves differently; empty if there is none."""
+
+
+@dataclass(frozen=True)
+class Stretch:
+    """Runs of an instance, spread over its graph."""
+
+    name: str
+    adapter: Callable[[], Adapter]
+    instance: Instance
+    quick = False
+
+    @property
+    def spec(self) -> str:
+        """The name of the spec."""
+        return self.instance.ir.name
+
+    @cached_property
+    def _ground(self) -> Ground:
+        graph = graph_of(self.instance, max_states=STATES)
+        return Ground(graph, single(graph), beyond=True)
+
+    @cached_property
+    def _walks(self) -> tuple[Walk, ...]:
+        moves = self._ground.moves
+        walks = [Walk(int(moves.source[run[0]]), tuple(run)) for run in _spread(moves)]
+        asking = tuple(_asking(self._ground, walks))
+        with strict_awaiting():
+            if not walks or self._copied(walks[0].start) or self._returns(asking):
+                return asking
+        return tuple(walks)
+
+    def _returns(self, walks: Sequence[Walk]) -> bool:
+        """Return False if a call hangs: code may block on a forbidden step, as a lock does."""
+        drive = self._drive()
+
+        def give_up() -> None:
+            drive.given_up = True
+
+        ended = watched(
+            lambda: drive(walks),
+            drive.calls,
+            call_limit=STEP,
+            deadline=None,
+            tick=lambda: None,
+            give_up=give_up,
+        )
+        if ended is Ended.INTERRUPTED:
+            raise KeyboardInterrupt
+        return ended is Ended.DONE
+
+    def _drive(self) -> Drive:
+        moves = self._ground.moves
+        done = Driven(np.zeros(moves.number, bool), np.zeros(moves.number, bool))
+        flaws = self.instance.flaws
+        return Drive(self._ground, self.adapter(), self._parameters, flaws, STEP, done)
+
+    def _copied(self, start: int) -> bool:
+        """Return True if sessions can be copied."""
+        calls = Here()
+        run = Run(self.adapter(), self._ground.names, calls, STEP, texts=self._ground.texts)
+        try:
+            run.start(self._parameters, self.instance.flaws, self._ground.at(start))
+            return run.forks
+        except Stopped as stopped:
+            raise ValueError(f"it does not begin {self.name}: {stopped.reason}") from None
+        finally:
+            run.close()
+            calls.close()
+
+    @property
+    def _parameters(self) -> dict[str, Setting]:
+        return stored(self.instance.parameters)
+
+    @cached_property
+    def _known(self) -> frozenset[tuple[int, int | None]]:
+        """Forbidden steps that even the unmutated code takes."""
+        return frozenset(self._key(one) for one in self._failures())
+
+    def prepare(self) -> None:
+        """Plan the runs."""
+        assert self._walks is not None
+
+    def require(self) -> None:
+        """Drive the unmutated code along all runs."""
+        if any(beyond is None for _, beyond in self._known):
+            raise ValueError(f"it does not follow {self.name}")
+
+    def apart(self) -> str:
+        """Drive the code up to the first run that it does not follow."""
+        for failure in self._failures(self._known):
+            if self._key(failure) not in self._known:
+                return f"{'steps beyond ' if failure.beyond is not None else ''}{self.name}"
+        return ""
+
+    def _failures(self, known: frozenset[tuple[int, int | None]] | None = None) -> list[Failure]:
+        """All failures; or those up to the first run that has one which is not known."""
+        planned, drive = self._walks, self._drive()
+        done = drive.done
+
+        def walks() -> Iterator[Walk]:
+            for walk in planned:
+                yield walk
+                if known is not None and any(self._key(one) not in known for one in done.failures):
+                    return
+
+        with strict_awaiting(drive.adapter), closing(drive.calls):
+            drive(walks())
+        return done.failures
+
+    def _key(self, failure: Failure) -> tuple[int, int | None]:
+        """The state in which something failed, and the step beyond the spec, if it was one."""
+        walk = failure.walk
+        return self._ground.state_after(walk.start, walk.moves, failure.taken), failure.beyond
+
+
+@dataclass(frozen=True)
+class Recorded:
+    """A stored counterexample, whose replay must end as it does on the unmutated code."""
+
+    name: str
+    adapter: Callable[[], Adapter]
+    instance: Instance
+    trace: Trace
+    quick = True
+
+    @property
+    def spec(self) -> str:
+        """The name of the spec."""
+        return self.instance.ir.name
+
+    @cached_property
+    def _known(self) -> tuple[Outcome, int]:
+        return self._ended()
+
+    def prepare(self) -> None:
+        """There is nothing to do."""
+
+    def require(self) -> None:
+        """Replay the trace on the unmutated code."""
+        if self._known[0] is Outcome.ADAPTER_ERROR:
+            raise ValueError(f"the replay of {self.name} ends in an error of the adapter")
+
+    def apart(self) -> str:
+        """Replay it, and compare the end."""
+        return f"replay of {self.name}" if self._ended() != self._known else ""
+
+    def _ended(self) -> tuple[Outcome, int]:
+        result = follow(self.trace, self.adapter(), ir=self.instance.ir, step_limit=STEP)
+        return result.outcome, result.step
+
+
+def turns(course: Sequence[Part], breadth: Sequence[int]) -> dict[int, int]:
+    """Rank the slow parts of a course: index -> rank.
+
+    Specs take turns. Within a spec, parts that execute more lines come first.
+    """
+    taken: Counter[str] = Counter()
+    rounds = {}
+    slow = [number for number, part in enumerate(course) if not part.quick]
+    for number in sorted(slow, key=lambda one: -breadth[one]):
+        rounds[number] = taken[course[number].spec]
+        taken[course[number].spec] += 1
+    order = sorted(rounds, key=lambda one: (rounds[one], one))
+    return {number: place for place, number in enumerate(order)}
+
+
+def select(course: Sequence[Part], parts: Sequence[int], order: Mapping[int, int]) -> list[Part]:
+    """Choose all quick parts that reach a line, and up to `RUNS` slow ones."""
+    slow = sorted((one for one in parts if not course[one].quick), key=order.__getitem__)
+    return [course[one] for one in (*(p for p in parts if course[p].quick), *slow[:RUNS])]
+
+
+def _spread(moves: Moves) -> Iterator[list[int]]:
+    """Plan a few runs that cover an evenly spread sample of moves."""
+    wanted = np.zeros(moves.number, bool)
+    wanted[:: max(1, moves.number // EDGES)] = True
+    return plan(Tree.of(moves, np.ones(moves.number, bool), moves.initial), wanted)
+
+
+def _asking(ground: Ground, walks: Sequence[Walk]) -> Iterator[Walk]:
+    """Add attempts at forbidden steps to some of the runs.
+
+    The code must refuse whatever a guard forbids, so forbidden steps are chosen for each guard, on
+    several runs. One step per action is considered in each state.
+    """
+    actions: dict[str, list[int]] = {}
+    for number, label in enumerate(ground.others):
+        actions.setdefault(label.action, []).append(number)
+    tried: Counter[tuple[str, Span | None]] = Counter()
+    for turn, walk in enumerate(walks):
+        # Alternate between the end and the start, to try steps both too late and too early.
+        order = range(len(walk.moves) + 1)[:: 1 if turn % 2 else -1]
+        new: dict[tuple[str, Span | None], tuple[int, int]] = {}
+        for taken in order:
+            state = ground.state_after(walk.start, walk.moves, taken)
+            for action, numbers in actions.items():
+                number = numbers[(turn + taken) % len(numbers)]
+                for guard in ground.guards(state, ground.others[number]):
+                    if tried[action, guard.span] < TRIES:
+                        new.setdefault((action, guard.span), (taken, number))
+        tried.update(new.keys())
+        tries, asked = (frozenset(one[part] for one in new.values()) for part in (0, 1))
+        yield replace(walk, tries=tries, asked=asked)

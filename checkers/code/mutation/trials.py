@@ -1,0 +1,261 @@
+"""Checks mutants of an implementation against runs of its specs.
+
+Each trial is forked from a process that has already prepared the runs, and replaces one module.
+"""
+
+from __future__ import annotations
+
+import ast
+import importlib
+import importlib.util
+import math
+import sys
+import sysconfig
+import threading
+import time
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, is_dataclass
+from enum import Enum
+from functools import partial
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from types import CodeType, FrameType, MethodType, ModuleType
+from typing import Any
+
+from ....language.base.diagnostics import read_source
+from ....support.processes import Overdue, Pool, ProcessDied, shared
+from ...specs.mutation.judging import Judged
+from .checks import Part, select, turns
+from .import_hook import Mistaken
+from .sources import source_mutants
+from .testing import Suite
+
+PATIENCE = 10.0
+"""Seconds allowed for a trial, on top of ten times the unmutated code's time."""
+
+
+@dataclass(frozen=True)
+class MutationTarget:
+    """The modules to mutate and the checks they must pass.
+
+    `tests` are pytest paths, run on mutants that survive the course. `kept` are modules that are
+    never imported again; see `spec_modules`.
+    """
+
+    modules: tuple[str, ...]
+    course: tuple[Part, ...]
+    tests: tuple[str, ...] = ()
+    kept: frozenset[str] = frozenset()
+
+
+_OURS = "quorate."
+_CODE = ("quorate.implementations.", "quorate.integrations.", "quorate.runtime.event_log")
+
+
+def implementation_modules(adapter: ModuleType) -> tuple[str, ...]:
+    """List the adapter's module and the implementation modules it imports, transitively.
+
+    Installed packages, code shared by all adapters and known flaws (`flaws.py`) are excluded.
+    """
+    found: dict[str, None] = {}
+    todo = [adapter.__name__]
+    while todo:
+        name = todo.pop()
+        if name in found or not _is_code(name) or _has_flaws(name):
+            continue
+        found[name] = None
+        todo += _imported(name)
+    return tuple(sorted(found))
+
+
+def spec_modules(spec: type) -> set[str]:
+    """The modules of a spec, and those it imports that define enumerations or records.
+
+    The prepared runs hold values of their classes, which equal no value of a second import.
+    """
+    own = {base.__module__ for base in spec.__mro__ if _is_code(base.__module__)}
+    imported = {name for one in own for name in implementation_modules(sys.modules[one])}
+    return own | set(filter(_defines_values, imported))
+
+
+def _defines_values(name: str) -> bool:
+    classes = (one for one in vars(sys.modules[name]).values() if isinstance(one, type))
+    return any(
+        one.__module__ == name and (issubclass(one, Enum | tuple) or is_dataclass(one))
+        for one in classes
+    )
+
+
+def _has_flaws(name: str) -> bool:
+    return "flaws" in name.split(".")
+
+
+def _imported(name: str) -> Iterator[str]:
+    """Yield the modules that a loaded module imports from."""
+    if not name.startswith(_OURS):
+        yield from _named_in(sys.modules[name])
+    for value in vars(sys.modules[name]).values():
+        if isinstance(value, MethodType):  # such as the `persist` of a codec
+            yield value.__module__
+            yield type(value.__self__).__module__
+        elif not isinstance(value, ModuleType):
+            yield str(getattr(value, "__module__", None) or "")
+        elif not value.__name__.startswith(f"{name}."):  # others may have imported the submodule
+            yield value.__name__
+
+
+def _named_in(module: ModuleType) -> Iterator[str]:
+    """Yield what may be modules in a module's import statements.
+
+    Its namespace shows neither the `b` of `import a.b` nor the origin of an imported constant.
+    """
+    try:
+        tree = ast.parse(read_source(module.__file__ or ""))
+    except (OSError, SyntaxError):  # the file has changed since it was imported
+        return
+    for node in ast.walk(tree):
+        if isinstance(node, ast.Import):
+            yield from (alias.name for alias in node.names)
+        elif isinstance(node, ast.ImportFrom):
+            with suppress(ImportError):  # a relative import outside a package
+                written = "." * node.level + (node.module or "")
+                base = importlib.util.resolve_name(written, module.__package__)
+                yield from (base, *(f"{base}.{alias.name}" for alias in node.names))
+
+
+def with_importers(modules: Sequence[str]) -> set[str]:
+    """Add all transitive importers, which would otherwise keep using the unmutated code."""
+    others = {name: set(_imported(name)) for name in list(sys.modules) if _is_code(name)}
+    found, grown = set(modules), True
+    while grown:
+        more = {name for name, imported in others.items() if imported & found} - found
+        found |= more
+        grown = bool(more)
+    return found
+
+
+def _is_code(name: str) -> bool:
+    """Return True for implementation code, as opposed to the checker or an installed package."""
+    file = getattr(sys.modules.get(name), "__file__", None)
+    if not file or not file.endswith(".py"):
+        return False
+    installed = (sysconfig.get_path(kind) for kind in ("stdlib", "purelib", "platlib"))
+    if name.startswith(_OURS):
+        return name.startswith(_CODE)
+    return not any(Path(file).is_relative_to(folder) for folder in installed)
+
+
+def trials(
+    code: MutationTarget,
+    *,
+    most: int | None = None,
+    workers: int = 1,
+    progress: Callable[[str], None] | None = None,
+) -> Iterator[Judged]:
+    """Check the mutants of an implementation, or an evenly spread sample of at most `most`.
+
+    Raises ValueError if the unmutated code does not follow its specs.
+    """
+    say = progress or (lambda _: None)
+    tests = Suite.of(code.tests, PATIENCE)
+    for number, part in enumerate(code.course, 1):
+        say(f"part {number} of {len(code.course)} of the course")
+        part.prepare()
+    say("the unmutated code")
+    reached = _reached(code)
+    stale = with_importers(code.modules) - code.kept
+    started = time.perf_counter()
+    passed = _tried(stale, code.course, None, math.inf)
+    if passed:
+        raise ValueError(f"the implementation is not deterministic: {passed}")
+    patience = PATIENCE + 10 * (time.perf_counter() - started)
+    found = [
+        (name, mutant)
+        for name in code.modules
+        for mutant in source_mutants(sys.modules[name].__file__ or "")
+    ]
+    chosen = found[:: 1 if most is None else max(1, -(-len(found) // most))]
+
+    def judge(number: int) -> Judged:
+        name, mutant = chosen[number]
+        place = mutant.place
+        noticed, hint = "", "no run gets there"
+        parts = reached.get((place.file, place.line))
+        if parts:
+            noticed = _tried(stale, parts, (name, mutant.code), patience)
+            hint = "" if noticed else "the code passes all the same"
+        noticed = noticed or tests.notice(name, mutant.code, scratch)
+        return Judged(mutant.mistake, place, (noticed,) if noticed else (), hint=hint)
+
+    # A worker that is killed cannot remove its own files.
+    with TemporaryDirectory(ignore_cleanup_errors=True) as scratch:
+        for number, judged in enumerate(shared(judge, len(chosen), workers), 1):
+            where = f"{Path(judged.place.file).name}:{judged.place.line}"
+            say(f"mistake {number} of {len(chosen)}: {where}")
+            yield judged
+
+
+def _reached(code: MutationTarget) -> dict[tuple[str, int], list[Part]]:
+    """Map each executed line to the checks to run on its mutants."""
+    files = {sys.modules[name].__file__ for name in code.modules}
+    reached: dict[tuple[str, int], list[int]] = {}
+    breadth: list[int] = []
+    found: set[tuple[str, int]] = set()
+
+    def trace(frame: FrameType, event: str, _: Any) -> Any:
+        if frame.f_code.co_filename not in files:
+            return None
+        if event == "line":
+            found.add((frame.f_code.co_filename, frame.f_lineno))
+        return trace
+
+    before = sys.gettrace()
+    threading.settrace(trace)
+    sys.settrace(trace)
+    try:
+        for number, part in enumerate(code.course):
+            found.clear()
+            part.require()
+            breadth.append(len(found))
+            for line in found:
+                reached.setdefault(line, []).append(number)
+    finally:
+        sys.settrace(before)
+        threading.settrace(None)
+    order = turns(code.course, breadth)
+    return {line: select(code.course, parts, order) for line, parts in reached.items()}
+
+
+def _tried(
+    stale: set[str], parts: Sequence[Part], wrong: tuple[str, CodeType] | None, patience: float
+) -> str:
+    """Run a trial in a new process. Return the check that failed, or "" if the mutant survives."""
+    (trial,) = Pool(time_limit=lambda _: patience).run(partial(_trial, stale, parts), [wrong])
+    try:
+        return trial.result()
+    except Overdue:
+        return "it does not end"
+    except ProcessDied:
+        return "it ends its process"
+
+
+def _trial(stale: set[str], parts: Sequence[Part], wrong: tuple[str, CodeType] | None) -> str:
+    """Import the stale modules again, one of them mutated, and run the checks."""
+    for module in stale:
+        del sys.modules[module]
+        package, _, last = module.rpartition(".")
+        vars(sys.modules.get(package, sys)).pop(last, None)  # `from package import` looks there
+    if wrong is not None:
+        sys.meta_path.insert(0, Mistaken(*wrong))
+    try:
+        for module, loaded in list(sys.modules.items()):
+            package, _, last = module.rpartition(".")
+            if package in stale and not module.startswith(_OURS):  # importing it would not bind it
+                setattr(importlib.import_module(package), last, loaded)
+        # Flaws register on import, and the package that imported them may not be stale.
+        for module in sorted(filter(_has_flaws, stale)):
+            importlib.import_module(module)
+        return next(filter(None, (part.apart() for part in parts)), "")
+    except Exception as error:  # noqa: BLE001 - code with a mistake raises anything
+        return type(error).__name__

@@ -1,0 +1,111 @@
+"""The interface between a run and the Python of a target: its client and its workload."""
+
+from __future__ import annotations
+
+from collections.abc import Generator, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+from random import Random
+from typing import Any
+
+from ..histories.history import Operation
+
+HOST = "127.0.0.1"
+
+
+class Refused(Exception):
+    """Raised by a client: the operation has certainly not happened, and never will.
+
+    After any other exception its outcome is unknown.
+    """
+
+
+@dataclass(frozen=True)
+class Endpoint:
+    """The node that a client is made for. `ports` and `others` lead through proxies."""
+
+    name: str
+    ports: Mapping[str, int]
+    timeout: float
+    """Seconds after which the client should give an operation up."""
+    client: int = 0
+    others: Mapping[str, Mapping[str, int]] = field(default_factory=dict)
+    """The ports of every node, by its name."""
+    routes: Mapping[int, int] = field(default_factory=dict)
+    """The port to connect to, for each port that a node may name in a redirection."""
+    parameters: Mapping[str, str] = field(default_factory=dict)
+    memory: dict[str, Any] = field(default_factory=dict)
+    """For what the client keeps from one connection to the next."""
+    host: str = HOST
+
+
+@dataclass
+class Call:
+    """An operation: the client's method `f` with the key, if any, and the value or its items.
+
+    Once it has been yielded, `outcome` is `ok`, `fail` or `info` (unknown).
+    """
+
+    f: str
+    key: Any = None
+    value: Any = None
+    outcome: str = ""
+    result: Any = None
+
+    @property
+    def arguments(self) -> tuple[Any, ...]:
+        """The arguments of the client's method."""
+        values = self.value if isinstance(self.value, tuple) else (self.value,)
+        return tuple(one for one in (self.key, *values) if one is not None)
+
+
+Calls = Generator[Call, None, None]
+
+
+class Workload:
+    """Says what clients ask, and judges the answers. Each run makes one, which all clients share.
+
+    Only one of its generators runs at a time, so they need no locks.
+    """
+
+    model: str | None = None
+    """A model of `quorate histories`, for which the history must be linearizable."""
+    needs: Sequence[str] = ()
+    """The operations that every client must have. A run shows nothing unless each succeeds."""
+    has: frozenset[str] = frozenset()
+    """The operations that the target's client has; set before the first call."""
+
+    def first(self) -> Iterable[Call]:
+        """Calls before the faults begin, each repeated until it succeeds."""
+        return ()
+
+    def calls(self, client: int, random: Random) -> Calls:
+        """The calls of one client, without end."""
+        raise NotImplementedError
+
+    def answer(self, call: Call, result: Any) -> Any:
+        """The result for the history. Raises Refused if it says that nothing has happened."""
+        return result
+
+    def last(self) -> Iterable[Call]:
+        """Reads at each node once the faults have stopped, each repeated until it succeeds."""
+        return ()
+
+    def wrong(self, operations: Sequence[Operation]) -> Iterable[str]:
+        """Violations besides those of `model`. The history may be cut, with operations open."""
+        return ()
+
+    def untested(self, operations: Sequence[Operation]) -> str:
+        """The reason why a history could hardly have shown a violation, if there is one."""
+        return ""
+
+    def unsettled(
+        self, operations: Sequence[Operation], last: Mapping[str, Sequence[Operation]]
+    ) -> Iterable[str]:
+        """Complaints about the `last` reads, by node. They count if they outlast the patience."""
+        return ()
+
+    def lost(
+        self, operations: Sequence[Operation], last: Mapping[str, Sequence[Operation]]
+    ) -> Sequence[Operation] | None:
+        """The acknowledged writes that no node's `last` reads show; None if they cannot tell."""
+        return None

@@ -1,0 +1,244 @@
+"""Concurrent clients, each a thread, and the file in which they record their history."""
+
+from __future__ import annotations
+
+import json
+import threading
+import time
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import suppress
+from itertools import count
+from pathlib import Path
+from random import Random
+from typing import Any
+
+from ....support.errors import UsageError
+from .calls import Call, Refused, Workload
+from .cluster import Cluster, Node
+from .loopback import NotLoopback, confined
+from .processes import bind_forks
+from .target import Client
+
+_MOST_ERRORS = 50
+_BREATH = 0.02  # seconds after a failure, so that an outage does not fill the history
+_WANDER = 0.02  # the chance that a client moves on without a reason
+
+
+class Journal:
+    """Writes events straight to a file: memory does not grow, and a killed run leaves its history.
+
+    A call is written before it is made and an answer after it came, so the lines are in real order.
+    """
+
+    def __init__(self, path: Path) -> None:
+        self._file, self._began = path.open("wb", buffering=0), time.monotonic()
+        self.lock = threading.RLock()
+        self.lines = 0
+        self.outcomes = Counter[tuple[str, str]]()
+        """The number of events, by operation and type."""
+        self.errors = Counter[str]()
+        self.last_success = 0.0
+
+    def now(self) -> float:
+        """The seconds since the run began."""
+        return round(time.monotonic() - self._began, 6)
+
+    def write(self, process: Any, kind: str, f: str, **fields: Any) -> int:
+        """Add an event, and return its position. After `close` an operation stays open."""
+        with self.lock:
+            if not self._file.closed:
+                event = {"process": process, "type": kind, "f": f, **fields, "time": self.now()}
+                self._file.write(f"{json.dumps(event)}\n".encode())
+                self.lines += 1
+                self.outcomes[f, kind] += process != "nemesis"
+                if kind == "ok":
+                    self.last_success = event["time"]
+            return self.lines - 1
+
+    def blame(self, error: BaseException, doing: str) -> str:
+        """Count an error, and return its text."""
+        kind = "" if isinstance(error, Refused) else type(error).__name__
+        text = ": ".join(filter(None, (kind, " ".join(str(error).split())[:120])))
+        with self.lock:
+            if (key := f"{doing}: {text}") in self.errors or len(self.errors) < _MOST_ERRORS:
+                self.errors[key] += 1
+        return text
+
+    def close(self) -> None:
+        """End the history."""
+        with self.lock:
+            self._file.close()
+
+
+def timings(history: Path) -> Iterator[tuple[float, float]]:
+    """The times of the call and the answer, for each operation of a journal that succeeded."""
+    called: dict[Any, float] = {}
+    with history.open("rb") as lines:
+        for event in map(json.loads, lines):
+            if event["type"] == "ok":
+                yield called[event["process"]], event["time"]
+            called[event["process"]] = event["time"]
+
+
+class _Session:
+    """One process of the history, with its connection."""
+
+    def __init__(self, clients: Clients, number: int, nodes: Sequence[Node]) -> None:
+        self._clients, self.number, self._nodes = clients, number, nodes
+        self._at = number
+        self._client: Client | None = None
+
+    def connected(self) -> bool:
+        """Connect unless that has been done. A node that is down is passed over."""
+        if self._client and not self._node.up:
+            self.move()
+        for _ in self._nodes:
+            if self._client is None and self._node.up:
+                try:
+                    self._client = self._clients.cluster.connect(self._node, self.number)
+                except NotLoopback:
+                    raise
+                except Exception as error:  # noqa: BLE001 - the target's code may raise anything
+                    self._clients.journal.blame(error, "connect")
+            if self._client:
+                return True
+            self._at += 1
+        time.sleep(_BREATH)
+        return False
+
+    @property
+    def _node(self) -> Node:
+        return self._nodes[self._at % len(self._nodes)]
+
+    def perform(self, call: Call) -> int:
+        """Make a call, and note its outcome in it. Returns its position in the history."""
+        assert self._client
+        journal, workload = self._clients.journal, self._clients.workload
+        known = {"key": call.key, "value": call.value, "node": self._node.place.name}
+        position = journal.write(self.number, "invoke", call.f, **known)
+        result = None
+        try:
+            result = self._client.perform(call)
+            with journal.lock:
+                result = workload.answer(call, result)
+            result = json.loads(json.dumps(result, default=_plain, allow_nan=False))
+        except NotLoopback:
+            raise
+        except Exception as error:  # noqa: BLE001 - as above
+            call.outcome = "fail" if isinstance(error, Refused) else "info"
+            is_usual = call.f == "cas" and result is False
+            known["error"] = str(error) if is_usual else journal.blame(error, call.f)
+        else:
+            call.outcome, call.result, known["value"] = "ok", result, result
+        journal.write(self.number, call.outcome, call.f, **known)
+        # After an unknown outcome a late answer could be taken for that of the next call.
+        if call.outcome == "info" or (call.outcome == "fail" and call.f != "cas"):
+            self.move()
+            time.sleep(_BREATH)
+        return position
+
+    def move(self) -> None:
+        """Close the connection. The next one goes to the next node."""
+        client, self._client, self._at = self._client, None, self._at + 1
+        with suppress(Exception):
+            if client:
+                client.close()
+
+
+def _plain(value: Any) -> Any:
+    if isinstance(value, set | frozenset):
+        return sorted(value)
+    raise TypeError(f"a result is JSON data, not {type(value).__name__}")
+
+
+class Clients:
+    """The clients of a run. `failure` is an error that must end it."""
+
+    def __init__(self, cluster: Cluster, workload: Workload, journal: Journal, seed: int) -> None:
+        self.cluster, self.workload, self.journal = cluster, workload, journal
+        self.failure: BaseException | None = None
+        self._going, self._over = threading.Event(), threading.Event()
+        self._busy: set[int] = set()
+        self._numbers = count(cluster.target.clients)
+        for number in range(cluster.target.clients):
+            session = _Session(self, number, cluster.served)
+            self._spawn(self._work, session, Random(f"{seed} {number}"))
+
+    def go(self) -> None:
+        """Let the clients make calls."""
+        self._going.set()
+
+    def halt(self) -> Callable[[], bool]:
+        """Let them make no further calls. The function tells if those under way have ended."""
+        with self.journal.lock:
+            self._going.clear()
+        return lambda: not self._busy
+
+    def close(self) -> None:
+        """End all threads, but do not wait for one that hangs in the target's code."""
+        self._over.set()
+        self._going.set()
+
+    def insist(self, nodes: Sequence[Node], calls: Iterable[Call], until: float) -> Errand:
+        """Start repeating each call at one of the nodes until it succeeds."""
+        errand, session = Errand(), _Session(self, next(self._numbers), nodes)
+        self._spawn(self._repeat, session, list(calls), until, errand)
+        return errand
+
+    def _spawn(self, work: Callable[..., None], session: _Session, *given: Any) -> None:
+        def guarded() -> None:
+            bind_forks()
+            try:
+                with confined():
+                    try:
+                        work(session, *given)
+                    finally:
+                        session.move()
+            except BaseException as error:  # noqa: BLE001 - the main thread raises it
+                self.failure = error
+
+        threading.Thread(target=guarded, daemon=True).start()
+
+    def _work(self, session: _Session, random: Random) -> None:
+        calls, target = self.workload.calls(session.number, random), self.cluster.target
+        due = 0.0
+        while self._going.wait():
+            now = time.monotonic()
+            due = max(due, now - 0.05) + random.expovariate(target.rate / target.clients)
+            if self._over.wait(max(0.0, due - now)):
+                return
+            if not session.connected():
+                continue
+            with self.journal.lock:
+                if not self._going.is_set():
+                    continue
+                try:
+                    call = next(calls, None)
+                except Exception as error:
+                    raise UsageError(f"the workload raised {error!r}") from error
+                if call is None:
+                    return
+                self._busy.add(session.number)
+            session.perform(call)
+            self._busy.discard(session.number)
+            if random.random() < _WANDER:
+                session.move()
+
+    def _repeat(self, session: _Session, calls: list[Call], until: float, errand: Errand) -> None:
+        while calls and time.monotonic() < until and not self._over.is_set():
+            if session.connected():
+                position = session.perform(calls[0])
+                if calls[0].outcome == "ok":
+                    errand.positions.append(position)
+                    del calls[0]
+        errand.complete = not calls
+
+
+class Errand:
+    """Calls that are being repeated. `complete` is None until that has ended."""
+
+    def __init__(self) -> None:
+        self.positions: list[int] = []
+        """The positions in the history of those that have succeeded."""
+        self.complete: bool | None = None

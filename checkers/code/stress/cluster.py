@@ -1,0 +1,274 @@
+"""The processes of a target, and the faults that strike them."""
+
+from __future__ import annotations
+
+import socket
+import subprocess
+from collections import Counter
+from collections.abc import Sequence
+from contextlib import ExitStack
+from dataclasses import dataclass
+from pathlib import Path
+from random import Random
+from shutil import chown
+from typing import Any
+
+from ....support.errors import UsageError
+from .calls import HOST, Endpoint
+from .loopback import require_text
+from .network import Network
+from .places import Place
+from .processes import Stream, Tree, scratch_folder, socket_between
+from .proxies import Proxies
+from .schedule import CLIENTS, Fault
+from .target import Client, Group, Target
+from .tearing import Tear, stamps
+
+_LAST_LINES = 20  # enough for an error above its stack
+
+
+@dataclass(eq=False)
+class Node:
+    """A node through all its restarts."""
+
+    group: Group
+    place: Place
+    log: Path
+    command: Sequence[str] = ()
+    tree: Tree | None = None
+    up: bool = False
+    """True from the moment at which it serves until it is killed."""
+
+    def last_words(self) -> str:
+        """The end of what it has printed, and the file that has all."""
+        with self.log.open("rb") as stream:
+            stream.seek(max(0, self.log.stat().st_size - (1 << 16)))
+            lines = stream.read().decode(errors="replace").strip().splitlines()
+        shown = [one if len(one) <= 200 else f"{one[:200]}..." for one in lines[-_LAST_LINES:]]
+        if shown != lines:
+            shown.append(f"(all is in {self.log})")
+        return "".join(f"\n    {line}" for line in shown)
+
+
+class Cluster:
+    """Nodes with their folders. Subclasses link them. Only `connect` is for other threads."""
+
+    network: Network
+
+    def __init__(self, target: Target, logs: Path, stack: ExitStack) -> None:
+        """Start nothing yet. When `stack` unwinds, processes and data are gone."""
+        self.target, self._stack = target, stack
+        self.nodes: dict[str, Node] = {}
+        self.problem = ""
+        """A breach of the rules by a node, after which the run cannot go on."""
+        self._holds = Counter[tuple[str, str]]()
+        root, places = stack.enter_context(scratch_folder()), list[Place]()
+        root.chmod(0o711)  # for nodes that run as another user
+        values = {"here": str(target.folder), "target": target.name, **target.values}
+        for group in target.groups:
+            for index in range(1, group.count + 1):
+                name, ports = f"{group.name}{index}", {one: self._port() for one in group.ports}
+                (root / name).mkdir(0o700)
+                where = name, group.name, index, root / name
+                places.append(Place(*where, ports, name, places, self._proxy, values))
+                self.nodes[name] = Node(group, places[-1], logs / f"{name}.log")
+        self.served = [one for one in self.nodes.values() if one.group is target.groups[0]]
+
+    def connect(self, node: Node, client: int) -> Client:
+        """A new client of a node."""
+        raise NotImplementedError
+
+    def _proxy(self, source: str | None, node: str, port: int) -> int:
+        return port
+
+    def _serves(self, node: Node) -> bool:
+        raise NotImplementedError
+
+    def _port(self) -> int:
+        """A port that stays ours while its node is down: a stranger would give wrong answers."""
+        held = self._stack.enter_context(socket.socket())
+        held.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        held.bind((HOST, 0))
+        return int(held.getsockname()[1])
+
+    def start(self) -> None:
+        """Write the files of all nodes, and then start them. Raises UsageError."""
+        for node in self.nodes.values():
+            _prepare(node)
+        self._stack.callback(self.stop)
+        for node in self.nodes.values():
+            self._launch(node)
+
+    def stop(self) -> None:
+        """Kill all nodes."""
+        self._kill([*self.nodes.values()])
+
+    def poll(self) -> list[tuple[Node, int]]:
+        """Note the nodes that have come up. Return those that have ended, with their status."""
+        ended = []
+        for node in self.nodes.values():
+            if node.tree and (status := node.tree.keeper.poll()) is not None:
+                self._kill([node])
+                ended.append((node, status))
+            elif node.tree and not node.up and not self._holds["pause", node.place.name]:
+                node.up = self._serves(node)
+        return ended
+
+    def restart(self) -> None:
+        """Start the nodes that are down although no fault holds them."""
+        for name, node in self.nodes.items():
+            if node.tree is None and not self._holds["crash", name]:
+                self._launch(node)
+
+    def usage(self, node: Node) -> tuple[int | None, int]:
+        """The bytes of a node in memory, if it is up, and on disk."""
+        disk = sum(size for _, size, _ in stamps(node.place.data).values())
+        return node.tree.memory() if node.tree and node.up else None, disk
+
+    def begin(self, fault: Fault) -> bool:
+        """Inject a fault. True if it has torn a write."""
+        nodes = [self.nodes[name] for name in fault.nodes]
+        if fault.kind in ("crash", "outage"):
+            self._holds.update(("crash", name) for name in fault.nodes)
+            self._kill(nodes)
+        elif fault.kind == "pause":
+            self._holds.update(("pause", name) for name in fault.nodes)
+            if nodes[0].tree:
+                nodes[0].tree.pause()
+        else:
+            self.network.run(self.network.switch(fault, on=True))
+        return False
+
+    def end(self, fault: Fault) -> None:
+        """Take a fault back."""
+        if fault.kind in ("crash", "outage"):
+            self._holds.subtract(("crash", name) for name in fault.nodes)
+            self.restart()
+        elif fault.kind == "pause":
+            self._holds.subtract(("pause", name) for name in fault.nodes)
+            if tree := self.nodes[fault.nodes[0]].tree:
+                tree.resume()
+        else:
+            self.network.run(self.network.switch(fault, on=False))
+
+    def _launch(self, node: Node, pipe: Stream | None = None) -> None:
+        with node.log.open("ab") as log:
+            node.tree = Tree(
+                node.command,
+                source=pipe or subprocess.DEVNULL,
+                output=pipe or log,
+                errors=log,
+                folder=node.group.folder or node.place.data,
+                environment={k: node.place.fill(v) for k, v in node.group.environment.items()},
+                user=node.group.user,
+            )
+
+    def _kill(self, nodes: Sequence[Node]) -> None:
+        trees = [node.tree for node in nodes if node.tree]
+        for tree in trees:
+            tree.kill()
+        for node in nodes:
+            node.tree, node.up = None, False
+        for tree in trees:
+            tree.keeper.wait()
+
+
+def _prepare(node: Node) -> None:
+    group, place = node.group, node.place
+    for name, template in group.files.items():
+        require_text(text := place.fill(template), f"{place.name}: {name}")
+        (place.data / name).parent.mkdir(parents=True, exist_ok=True)
+        (place.data / name).write_text(text, encoding="utf-8")
+    try:
+        given = group.command
+        node.command = [*map(str, given(place) if callable(given) else place.arguments(given))]
+        node.command += map(str, group.more(place) if group.more else ())
+    except UsageError:
+        raise
+    except Exception as error:
+        raise UsageError(f"{place.name}: no command: {type(error).__name__}: {error}") from error
+    for word in (*node.command, *map(place.fill, group.environment.values())):
+        require_text(word, place.name)
+    if not node.command or "\0" in "".join(node.command):
+        raise UsageError(f"{place.name}: {node.command} is no command")
+    for path in (place.data, *place.data.rglob("*")) if group.user else ():
+        try:
+            chown(path, group.user)
+        except PermissionError:  # Only root changes its user.
+            break
+        except LookupError as error:
+            raise UsageError(f"{place.name}: {error}") from None
+
+
+class Servers(Cluster):
+    """Nodes that listen on ports."""
+
+    network: Proxies
+
+    def __init__(self, target: Target, logs: Path, stack: ExitStack) -> None:
+        self.network = Proxies(self._caller)
+        stack.callback(self.network.close)
+        super().__init__(target, logs, stack)
+        self._memories: dict[int, dict[str, Any]] = {}
+        self._doors = {
+            name: {key: self._proxy(CLIENTS, name, port) for key, port in one.place.ports.items()}
+            for name, one in self.nodes.items()
+        }
+
+    def connect(self, node: Node, client: int) -> Client:
+        """A new client, whose ports lead through proxies."""
+        routes = {
+            port: self._doors[name][key]
+            for name, one in self.nodes.items()
+            for key, port in one.place.ports.items()
+        }
+        routes |= {proxy: routes[port] for proxy, port in self.network.destinations().items()}
+        name, target, memory = node.place.name, self.target, self._memories.setdefault(client, {})
+        own = name, self._doors[name], target.timeout, client
+        assert target.connect
+        return target.connect(Endpoint(*own, self._doors, routes, target.parameters, memory))
+
+    def begin(self, fault: Fault) -> bool:
+        """Also reset connections, and tear writes."""
+        if fault.kind == "reset":
+            self.network.run(self.network.reset(fault.nodes[0]))
+        node, random = self.nodes[fault.nodes[0]], Random(fault.number)
+        tree, group, data = node.tree, node.group, node.place.data
+        if not (fault.torn and group.torn and tree and node.up):
+            return super().begin(fault)
+        if group.tear:
+            super().begin(fault)
+            file = next(data.glob(group.torn), None)
+            return file is not None and group.tear(file, random) is not False
+        tree.pause()
+        self.network.run(self.network.silence(node.place.name))
+        tear = Tear(data, group.torn)
+        tree.resume()
+        tear.wait()
+        super().begin(fault)
+        return tear.apply(random)
+
+    def _proxy(self, source: str | None, node: str, port: int) -> int:
+        return self.network.port(source, node, port)
+
+    def _caller(self, port: int, proxy: int) -> str | None:
+        inode = socket_between(port, proxy)
+        trees = ((name, one.tree) for name, one in self.nodes.items() if inode)
+        return next((name for name, tree in trees if tree and tree.holds(inode)), None)
+
+    def _serves(self, node: Node) -> bool:
+        with socket.socket() as probe:
+            probe.settimeout(0.1)
+            return not probe.connect_ex((HOST, node.place.ports[node.group.ports[0]]))
+
+    def _launch(self, node: Node, pipe: Stream | None = None) -> None:
+        self.network.run(self.network.revive(node.place.name))
+        super()._launch(node)
+
+    def _kill(self, nodes: Sequence[Node]) -> None:
+        # An answer that ends with its connection must not look complete when the node dies in it.
+        for node in nodes:
+            self.network.run(self.network.silence(node.place.name))
+        super()._kill(nodes)
+        for node in nodes:
+            self.network.run(self.network.reset(node.place.name))

@@ -1,0 +1,268 @@
+"""Nodes that speak Maelstrom's protocol: JSON lines on stdin and stdout, which a router carries."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import math
+import os
+import shlex
+import shutil
+import subprocess
+from collections import deque
+from collections.abc import Callable, Coroutine, Sequence
+from contextlib import ExitStack
+from functools import partial
+from itertools import count
+from pathlib import Path
+from random import Random
+from typing import IO, Any
+
+from ....support.errors import UsageError
+from .calls import Call, Refused, Workload
+from .cluster import Cluster, Node
+from .loopback import require_text
+from .network import Network
+from .processes import Stream
+from .schedule import CLIENTS
+from .target import Client, Group, Target
+from .workloads import Broadcast
+
+Body = dict[str, Any]
+
+DEFINITE = (1, 10, 11, 12, 14, 20, 21, 22, 30)
+"""The codes of errors after which an operation has not happened. All others say nothing."""
+SERVICES = ("lin-kv", "seq-kv", "lww-kv", "lin-tso")
+
+_NO_NODE, _UNSUPPORTED, _NO_KEY, _MISMATCH = 1, 10, 20, 22
+_ARGUMENTS = {
+    "read": ("key",),
+    "write": ("key", "value"),
+    "cas": ("key", "from", "to"),
+    "echo": ("echo",),
+    "broadcast": ("message",),
+    "add": ("delta",),
+}
+# No crashes or duplicates: Maelstrom promises its nodes that there are none.
+_RATES = {
+    "partition": 0.1,
+    "one_way": 0.04,
+    "pause": 0.04,
+    "delay": 0.04,
+    "loss": 0.02,
+    "slow": 0.05,
+}
+_GREETER = "c0"
+_SLOWEST = 0.2
+_MOST_BYTES = 1 << 24  # of a line, and of what waits for a node that does not read
+
+
+def maelstrom_target(command: str, workload: type[Workload]) -> Target:
+    """The target for a command line, whose paths may be relative. Raises UsageError."""
+    try:
+        words = shlex.split(command)
+    except ValueError as error:
+        raise UsageError(f"--maelstrom {command}: {error}") from None
+    require_text(command, "--maelstrom")
+    if not words or not (program := shutil.which(words[0])):
+        raise UsageError(f"--maelstrom: {' '.join(words[:1])!r} is not a program that can be run")
+    name = Path(next(filter(os.path.isfile, reversed(words)), program)).stem
+    nodes = Group("n", 3, lambda _: words, folder=Path.cwd())
+    return Target(name, [nodes], workload, frozenset(_ARGUMENTS), None, _RATES, rate=100, lasts=3)
+
+
+class Router(Network):
+    """Carries messages between nodes, clients and services. Only those between nodes get lost."""
+
+    def __init__(self, nodes: Sequence[str], seed: int, complain: Callable[[str], None]) -> None:
+        super().__init__()
+        self._nodes, self._random, self._complain = nodes, Random(seed), complain
+        self._inputs: dict[str, asyncio.WriteTransport] = {}
+        self._waiting: dict[tuple[str, int], asyncio.Future[Body]] = {}
+        self._early = {node: deque[bytes](maxlen=1000) for node in nodes}
+        self.ready: set[str] = set()
+        self._numbers = count(1)
+        self._stores: dict[tuple[str, str], Any] = {}
+
+    async def serve(
+        self,
+        node: str,
+        stdin: IO[bytes],
+        stdout: IO[bytes],
+        greet: Callable[[], Coroutine[Any, Any, None]],
+    ) -> None:
+        """Greet a process before anything else reaches it, and carry its messages until it ends."""
+        with stdin, stdout, ExitStack() as stack:
+            lines, line = asyncio.StreamReader(_MOST_BYTES), b""
+            protocol = asyncio.StreamReaderProtocol(lines)
+            stack.callback((await self.loop.connect_read_pipe(lambda: protocol, stdout))[0].close)
+            pipe = (await self.loop.connect_write_pipe(asyncio.Protocol, stdin))[0]
+            stack.callback(lambda: None if pipe.is_closing() else pipe.abort())
+            self._inputs[node] = pipe
+            self.ready.discard(node)
+            stack.callback(asyncio.create_task(greet()).cancel)
+            try:
+                while (line := await lines.readline()).endswith(b"\n"):
+                    if line.strip():
+                        self._send(node, _message(line))
+            except (ValueError, RecursionError) as error:
+                text = line[:200].decode(errors="replace").strip()
+                self._complain(f"{node} printed what is no message ({error}): {text}")
+
+    async def ask(self, client: str, node: str, body: Body, timeout: float | None) -> Body:
+        """Send a request, and wait for the reply. Raises TimeoutError."""
+        number = next(self._numbers)
+        self._waiting[client, number] = reply = self.loop.create_future()
+        try:
+            self._send(CLIENTS, {"src": client, "dest": node, "body": {**body, "msg_id": number}})
+            return await asyncio.wait_for(reply, timeout)
+        finally:
+            del self._waiting[client, number]
+
+    def _send(self, sender: str, message: Body) -> None:
+        """A node may pass a message on with another's `src`, so the sender decides on the link."""
+        link = sender, message["dest"] if message["dest"] in self._nodes else CLIENTS
+        struck = {x.kind for x in self.faults if not x.nodes and self._random.random() < x.amount}
+        if CLIENTS in link:
+            struck &= {"slow"}
+        if "loss" in struck or self.is_cut(link):
+            return
+        for _ in range(1 + ("duplicate" in struck)):
+            if delay := self.delay(link) + ("slow" in struck) * self._random.uniform(0, _SLOWEST):
+                self.loop.call_later(delay, self._deliver, message)
+            else:
+                self._deliver(message)
+
+    def _deliver(self, message: Body) -> None:
+        to, body = message["dest"], message["body"]
+        if to in self._nodes:
+            line = f"{json.dumps({**message, 'id': next(self._numbers)})}\n".encode()
+            if to not in self.ready and message["src"] not in (_GREETER, *SERVICES):
+                self._early[to].append(line)
+            else:
+                self._write(to, line)
+        elif type(number := body.get("in_reply_to")) is int:
+            if (reply := self._waiting.get((to, number))) and not reply.done():
+                reply.set_result(body)
+        elif "msg_id" in body and message["src"] in self._nodes:
+            answer = self._service(to, body) | {"in_reply_to": body["msg_id"]}
+            self._send(CLIENTS, {"src": to, "dest": message["src"], "body": answer})
+
+    def open(self, node: str) -> None:
+        """Give a node that has been greeted the messages that came before."""
+        self.ready.add(node)
+        while self._early[node]:
+            self._write(node, self._early[node].popleft())
+
+    def _write(self, node: str, line: bytes) -> None:
+        pipe = self._inputs[node]
+        if not pipe.is_closing() and pipe.get_write_buffer_size() < _MOST_BYTES:
+            pipe.write(line)
+
+    def _service(self, name: str, body: Body) -> Body:
+        """All stores are linearizable, which is among what the weaker ones may do."""
+        kind, key = body.get("type"), (name, json.dumps(body.get("key"), sort_keys=True))
+        if name not in SERVICES:
+            return _error(_NO_NODE, f"there is no node {name}")
+        if kind not in (("ts",) if name == "lin-tso" else ("read", "write", "cas")):
+            return _error(_UNSUPPORTED, f"{name} has no operation {kind}")
+        if kind == "ts":
+            return {"type": "ts_ok", "ts": next(self._numbers)}
+        if key not in self._stores:
+            if kind == "read" or (kind == "cas" and not body.get("create_if_not_exists")):
+                return _error(_NO_KEY, "key does not exist")
+        elif kind == "read":
+            return {"type": "read_ok", "value": self._stores[key]}
+        elif kind == "cas" and self._stores[key] != body.get("from"):
+            return _error(_MISMATCH, "the key has another value")
+        self._stores[key] = body.get("to" if kind == "cas" else "value")
+        return {"type": f"{kind}_ok"}
+
+
+def _error(code: int, text: str) -> Body:
+    return {"type": "error", "code": code, "text": text}
+
+
+def _message(line: bytes) -> Body:
+    found = json.loads(line)
+    form = {"src": str, "dest": str, "body": dict}
+    if type(found) is not dict or any(type(found.get(key)) is not form[key] for key in form):
+        raise ValueError("it needs src, dest and body; logs belong on stderr")
+    return found
+
+
+class Unknown(Exception):
+    """An error after which the operation may have happened."""
+
+
+class _Asking:
+    """A client of one node."""
+
+    def __init__(self, router: Router, name: str, node: str, target: Target) -> None:
+        self._router, self._name, self._node, self._timeout = router, name, node, target.timeout
+        read = "messages" if issubclass(target.workload, Broadcast) else "value"
+        self._results = {"read": read, "echo": "echo"}
+
+    def perform(self, call: Call) -> Any:
+        names = _ARGUMENTS[call.f]
+        body = {"type": call.f, **dict(zip(names, call.arguments, strict=False))}
+        reply = self._router.run(self._router.ask(self._name, self._node, body, self._timeout))
+        if reply.get("type") == "error":
+            if reply.get("code") == _NO_KEY and call.f == "read" and call.key is not None:
+                return None
+            if reply.get("code") in (_NO_KEY, _MISMATCH) and call.f == "cas":
+                return False
+            definite = type(reply.get("code")) is int and reply["code"] in DEFINITE
+            said = f"error {reply.get('code')} {reply.get('text') or ''}".strip()
+            raise (Refused if definite else Unknown)(said)
+        field = self._results.get(call.f)
+        if reply.get("type") != f"{call.f}_ok" or (field and field not in reply):
+            raise ValueError(f"not a reply to {call.f}: it has the type {reply.get('type')}")
+        return reply[field] if field else None
+
+    def close(self) -> None:
+        pass
+
+
+class Programs(Cluster):
+    """Nodes that are up once they have answered `init`, and `topology` where there is one."""
+
+    network: Router
+
+    def __init__(self, target: Target, logs: Path, stack: ExitStack, seed: int) -> None:
+        self.network = Router(target.nodes, seed, lambda text: setattr(self, "problem", text))
+        stack.callback(self.network.close)
+        super().__init__(target, logs, stack)
+
+    def connect(self, node: Node, client: int) -> Client:
+        """A client whose messages the router carries."""
+        return _Asking(self.network, f"c{client + 1}", node.place.name, self.target)
+
+    def _serves(self, node: Node) -> bool:
+        return node.place.name in self.network.ready
+
+    def _launch(self, node: Node, pipe: Stream | None = None) -> None:
+        self.network.ready.discard(node.place.name)
+        super()._launch(node, subprocess.PIPE)
+        process: Any = node.tree and node.tree.keeper
+        greet = partial(self._greet, node.place.name)
+        life = self.network.serve(node.place.name, process.stdin, process.stdout, greet)
+        asyncio.run_coroutine_threadsafe(life, self.network.loop)
+
+    async def _greet(self, name: str) -> None:
+        names = self.target.nodes
+        bodies: list[Body] = [{"type": "init", "node_id": name, "node_ids": names}]
+        if issubclass(self.target.workload, Broadcast):
+            bodies.append({"type": "topology", "topology": grid(names)})
+        for body in bodies:
+            reply = await self.network.ask(_GREETER, name, body, None)
+            if reply.get("type") != f"{body['type']}_ok":
+                self.problem = f"{name} answered {body['type']} with {reply!r:.200}"
+        self.network.open(name)
+
+
+def grid(nodes: Sequence[str]) -> dict[str, list[str]]:
+    """The neighbours of each node in a square, which is Maelstrom's usual topology."""
+    side = math.ceil(math.sqrt(len(nodes)))
+    places = {name: divmod(at, side) for at, name in enumerate(nodes)}
+    return {a: [b for b in nodes if math.dist(places[a], places[b]) == 1] for a in nodes}

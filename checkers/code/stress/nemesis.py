@@ -1,0 +1,131 @@
+"""Injects the faults of a schedule at their times, and watches the nodes meanwhile."""
+
+from __future__ import annotations
+
+import math
+import time
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass, replace
+
+from ....support.errors import UsageError
+from .clients import Clients
+from .schedule import Fault
+
+_TICK = 0.02
+_RESTART = 1.0  # seconds after which a node that has ended by itself is started again
+_MOST_SAMPLES = 600
+
+
+@dataclass
+class Struck:
+    """A fault as it happened, in the times of the history."""
+
+    fault: Fault
+    start: float
+    end: float = math.inf
+    torn: bool = False
+
+    def __str__(self) -> str:
+        return str(replace(self.fault, torn=self.torn))
+
+
+class Nemesis:
+    """The main thread of a run. The schedule's clock runs only in `strike`."""
+
+    def __init__(self, clients: Clients, faults: Iterable[Fault]) -> None:
+        self._clients, self._cluster, self._journal = clients, clients.cluster, clients.journal
+        self._faults = iter(faults)
+        self._next = next(self._faults, None)
+        self._on: list[Struck] = []
+        self._suspended: list[Fault] = []
+        self._restart, self._sample, self._every = math.inf, 0.0, 0.5
+        self.clock = 0.0
+        self.struck: list[Struck] = []
+        self.exits: list[tuple[float, str, str]] = []
+        """The time, the node and the last words, each time that one has ended by itself."""
+        self.usage: list[tuple[float, list[tuple[int | None, int]]]] = []
+        """Times, with the memory and disk of each node. They get sparser as a run gets longer."""
+
+    def wait(self, done: Callable[[], object], until: float, *, starting: bool = False) -> bool:
+        """Watch the nodes until `done` or a monotonic time. Raises UsageError."""
+        while True:
+            self._watch(starting=starting)
+            if done():
+                return True
+            if (left := until - time.monotonic()) <= 0:
+                return False
+            time.sleep(min(_TICK, left))
+
+    def strike(self, clock: float, until: float) -> None:
+        """Follow the schedule up to a time of its own, or a monotonic one."""
+        zero = time.monotonic() - self.clock
+        while self._suspended:
+            self._begin(self._suspended.pop(0))
+        while True:
+            first = min(self._on, key=_due, default=None)
+            end, begin = (
+                _due(first) if first else math.inf,
+                self._next.at if self._next else math.inf,
+            )
+            self.wait(bool, min(zero + min(begin, end, clock), until))
+            self.clock = min(time.monotonic() - zero, clock)
+            if min(begin, end) > clock or time.monotonic() >= until:
+                return
+            if first and end <= begin:
+                self._end(first)
+            elif self._next:
+                self._begin(self._next)
+                self._next = next(self._faults, None)
+
+    def heal(self) -> None:
+        """End all faults. Those that last for ever come back with `strike`."""
+        self._suspended += [one.fault for one in self._on if one.fault.lasts == math.inf]
+        for one in [*self._on]:
+            self._end(one)
+
+    def _begin(self, fault: Fault) -> None:
+        one = Struck(fault, self._journal.now())
+        self._journal.write("nemesis", "info", fault.kind, value=_detail(fault))
+        self.struck.append(one)
+        self._on.append(one)
+        one.torn = self._cluster.begin(fault)
+
+    def _end(self, one: Struck) -> None:
+        self._on.remove(one)
+        self._cluster.end(one.fault)
+        one.end = self._journal.now()
+        if one.fault.lasts:
+            self._journal.write(
+                "nemesis", "info", f"end-{one.fault.kind}", value=_detail(one.fault)
+            )
+
+    def _watch(self, *, starting: bool) -> None:
+        now = self._journal.now()
+        for node, status in self._cluster.poll():
+            name, words = node.place.name, f"with status {status}{node.last_words()}"
+            if starting:
+                raise UsageError(self._cluster.problem or f"{name} ended at its start, {words}")
+            self.exits.append((now, name, words))
+            self._journal.write("nemesis", "info", "exit", value=name)
+            self._restart = min(self._restart, now + _RESTART)
+        if self._cluster.problem:
+            raise UsageError(self._cluster.problem)
+        if self._clients.failure:
+            raise self._clients.failure
+        if now >= self._restart:
+            self._restart = math.inf
+            self._cluster.restart()
+        if now >= self._sample and not starting:
+            if len(self.usage) == _MOST_SAMPLES:
+                self.usage, self._every = self.usage[::2], 2 * self._every
+            self.usage.append((now, [*map(self._cluster.usage, self._cluster.nodes.values())]))
+            # Measuring a database's thousands of files must not hold the faults up.
+            self._sample = now + max(self._every, 20 * (self._journal.now() - now))
+
+
+def _due(one: Struck) -> float:
+    return one.fault.at + one.fault.lasts
+
+
+def _detail(fault: Fault) -> str:
+    return str(replace(fault, torn=False)).partition(" ")[2]

@@ -1,0 +1,333 @@
+"""One run: start a cluster, strike it while clients work, let it recover, and judge."""
+
+from __future__ import annotations
+
+import errno
+import math
+import sys
+import time
+from collections import Counter
+from collections.abc import Callable, Iterable, Sequence
+from contextlib import ExitStack
+from dataclasses import dataclass, field
+from functools import cached_property
+from pathlib import Path
+from typing import Any
+
+from ....support.errors import UsageError
+from ....support.plurals import counted
+from ...result import Verdict
+from ..histories import Judgement
+from ..histories.check import judge_history, model_of
+from ..histories.history import History, Operation
+from ..histories.limits import Budget, Undecided
+from ..histories.reading import read_history
+from . import events
+from .calls import Workload
+from .clients import Clients, Journal, timings
+from .cluster import Cluster, Servers
+from .maelstrom import Programs
+from .nemesis import Nemesis, Struck
+from .schedule import Fault
+from .target import Target
+
+FIRST_LOOK = 3.0
+"""The seconds after which a history is first judged. Each further look comes twice as late."""
+
+_FEWEST, _LEAST_SHARE = 20, 0.05  # of successes, below which a run has shown nothing
+_MOST_COMPLAINTS = 10
+_LINE = 60e-6  # seconds to judge and report one line of a history, on a busy machine
+
+
+@dataclass(frozen=True)
+class Setup:
+    """The settings that all runs of a search share. `deadline` is a monotonic time."""
+
+    target: Target
+    seed: int
+    deadline: float
+    max_memory: int | None = None
+    progress: Callable[[str], None] = lambda _: None
+
+
+@dataclass
+class Outcome:
+    """A run that has ended. Times are those of its history."""
+
+    folder: Path
+    judgement: Judgement | None = None
+    """The verdict of the workload's model. Without a model it only holds the history."""
+    complaints: list[str] = field(default_factory=list)
+    """The violations that the workload itself has found."""
+    lost: Sequence[Operation] | None = None
+    validated: events.Validated | None = None
+    nothing: str = ""
+    """The reason why the run has shown nothing."""
+    notes: list[str] = field(default_factory=list)
+    """The checks at the end that could not be made."""
+    interrupted: bool = False
+    window: tuple[float, float] = (0.0, 0.0)
+    """The times at which the clients began and stopped."""
+    outcomes: Counter[tuple[str, str]] = field(default_factory=Counter)
+    errors: Counter[str] = field(default_factory=Counter)
+    struck: Sequence[Struck] = ()
+    exits: Sequence[tuple[float, str, str]] = ()
+    usage: Sequence[tuple[float, Sequence[tuple[int | None, int]]]] = ()
+
+    @property
+    def history(self) -> Path:
+        """The file of the history."""
+        return self.folder / "history.jsonl"
+
+    @property
+    def is_wrong(self) -> bool:
+        """True if the clients have seen a violation."""
+        refuted = self.judgement is not None and self.judgement.verdict is Verdict.VIOLATED
+        return refuted or bool(self.complaints)
+
+    @property
+    def violated(self) -> bool:
+        """True if the history or the event logs show a violation."""
+        return self.is_wrong or (
+            self.validated is not None and self.validated.verdict == "not valid"
+        )
+
+    @cached_property
+    def latency(self) -> dict[str, float]:
+        """The seconds that successful operations took."""
+        taken = sorted(end - call for call, end in timings(self.history))
+        shares = {"median": 0.5, "p99": 0.99, "max": 1.0} if taken else {}
+        return {name: round(taken[int(x * (len(taken) - 1))], 6) for name, x in shares.items()}
+
+    def count(self, kind: str) -> int:
+        """The number of events of a type."""
+        return sum(number for (_, one), number in self.outcomes.items() if one == kind)
+
+
+def run(setup: Setup, faults: Iterable[Fault], folder: Path, seconds: float = math.inf) -> Outcome:
+    """Strike a new cluster for some seconds, or until the deadline. Raises UsageError."""
+    if sys.platform != "linux":
+        raise UsageError("fault runs need Linux, where no process can escape them")
+    try:
+        return _Run(setup, folder).run(faults, seconds)
+    except OSError as error:
+        if error.errno != errno.EMFILE:
+            raise
+        raise UsageError("too many links for the limit of open files: raise `ulimit -n`") from None
+
+
+class _Run:
+    _cluster: Cluster
+    _clients: Clients
+    _nemesis: Nemesis
+
+    def __init__(self, setup: Setup, folder: Path) -> None:
+        self._setup, self._target, self._found = setup, setup.target, Outcome(folder)
+        self._workload = setup.target.workload()
+        self._workload.has = setup.target.operations
+        if lacks := sorted({*self._workload.needs} - setup.target.operations):
+            raise UsageError(f"{setup.target.name}: the client has no {' and no '.join(lacks)}")
+        if self._workload.model:
+            model_of(self._workload.model)
+        self._eventual = type(self._workload).unsettled is not Workload.unsettled
+        self._last: dict[str, list[int]] = {}
+        self._judged = -1
+        self._has_settled, self._untested = False, ""
+        self._under_faults = Counter[tuple[str, str]]()
+
+    def run(self, faults: Iterable[Fault], seconds: float) -> Outcome:
+        found, setup, target = self._found, self._setup, self._target
+        with ExitStack() as stack:
+            self._journal = Journal(found.history)
+            stack.callback(self._journal.close)
+            if target.connect:
+                self._cluster = Servers(target, found.folder, stack)
+            else:
+                self._cluster = Programs(target, found.folder, stack, setup.seed)
+            self._clients = Clients(self._cluster, self._workload, self._journal, setup.seed)
+            stack.callback(self._clients.close)
+            self._nemesis = Nemesis(self._clients, faults)
+            try:
+                self._cluster.start()
+                self._work(seconds)
+            except KeyboardInterrupt:
+                found.interrupted = True
+            self._journal.close()
+            self._clients.close()
+            self._cluster.stop()
+            if target.events:
+                events.collect(self._cluster, target.events, found.folder / "events.ndjson")
+        self._judge(min(setup.deadline, time.monotonic() + 5 if found.interrupted else math.inf))
+        self._sum_up()
+        if target.events and self._nemesis.usage and not (found.interrupted or found.is_wrong):
+            found.validated = self._validate(target.events.validate)
+        return found
+
+    def _work(self, seconds: float) -> None:
+        """Leave time at the end: for the nodes to recover, for the judge and for the event logs."""
+        found, nemesis, target = self._found, self._nemesis, self._target
+        whole, patience = self._setup.deadline - time.monotonic(), target.patience
+        after = 0.2 + min(whole / (4 if target.events and seconds == math.inf else 50), 60)
+        calm = min(
+            patience + 2 * target.timeout + 1, 0.6 * whole if self._eventual else 1 + whole / 10
+        )
+
+        def end() -> float:
+            return self._setup.deadline - after - calm - _LINE * self._journal.lines
+
+        if not self._start(end()):
+            return
+        began, look = self._journal.now(), FIRST_LOOK if seconds == math.inf else seconds
+        while True:
+            self._clients.go()
+            while nemesis.clock < look and time.monotonic() < end():
+                nemesis.strike(min(look, nemesis.clock + 1), end())
+                found.window = began, self._journal.now()
+                with self._journal.lock:
+                    self._under_faults = self._journal.outcomes.copy()
+                faults = counted(len(nemesis.struck), "fault")
+                self._setup.progress(f"{faults}, {self._under_faults.total() // 2:,} operations")
+            over, look = look >= seconds or time.monotonic() >= end(), 2 * look
+            if not (over or self._eventual):
+                self._judge(min(end(), time.monotonic() + max(1, look / 20)))
+            if over or found.is_wrong or self._eventual:
+                self._calm(end() + calm)
+                if over or found.is_wrong or time.monotonic() >= end():
+                    return
+
+    def _start(self, until: float) -> bool:
+        nodes = self._cluster.nodes.values()
+        self._setup.progress("starting the nodes")
+        if not self._nemesis.wait(lambda: all(one.up for one in nodes), until, starting=True):
+            late = next(one for one in nodes if not one.up)
+            how = "listen" if self._target.connect else "answer init"
+            self._found.nothing = f"{late.place.name} did not {how} in time{late.last_words()}"
+            return False
+        errand = self._clients.insist(self._cluster.served, self._workload.first(), until)
+        self._nemesis.wait(lambda: errand.complete is not None, until)
+        if not errand.complete:
+            self._found.nothing = "the first operations did not succeed in time"
+            if any("HTTP 404" in one for one in self._journal.errors):
+                self._found.nothing += "; if 404 means no such key, write `missing = [404]`"
+        return bool(errand.complete)
+
+    def _calm(self, until: float) -> None:
+        """End the faults, and read at every node until all is settled or patience has run out."""
+        found, nemesis, target = self._found, self._nemesis, self._target
+        self._setup.progress("the last reads")
+        nemesis.heal()
+        nemesis.wait(self._clients.halt(), min(until, time.monotonic() + 2 * target.timeout))
+        nodes, pause = self._cluster.nodes.values(), 0.1
+        nemesis.wait(
+            lambda: all(x.up for x in nodes), min(until, time.monotonic() + target.patience)
+        )
+        due, exits = time.monotonic() + target.patience, len(nemesis.exits)
+        while True:
+            asked = time.monotonic()
+            self._read_last(min(until, asked + (1 if found.is_wrong else target.patience)))
+            if not self._eventual:
+                return
+            unsettled = self._judge(self._setup.deadline)
+            if not unsettled or found.is_wrong:
+                self._has_settled |= bool(self._last)
+                return
+            if asked >= due and len(nemesis.exits) == exits and all(one.up for one in nodes):
+                found.complaints += [
+                    f"{one}, {target.patience:g} s after the faults" for one in unsettled
+                ]
+                return
+            if asked >= due or time.monotonic() + pause >= until:
+                found.notes.append(f"{unsettled[0]}, and the nodes had no time to settle")
+                return
+            nemesis.wait(bool, min(due, time.monotonic() + pause))
+            pause = min(2 * pause, 1.0)
+
+    def _read_last(self, until: float) -> None:
+        with self._journal.lock:
+            errands = {
+                one.place.name: self._clients.insist([one], self._workload.last(), until)
+                for one in self._cluster.served
+            }
+        self._nemesis.wait(lambda: all(x.complete is not None for x in errands.values()), until)
+        self._last = {name: one.positions for name, one in errands.items() if one.complete}
+
+    def _judge(self, until: float) -> list[str]:
+        """Judge the history so far. Returns the complaints that time may mend."""
+        found, workload = self._found, self._workload
+        if self._judged == self._journal.lines or not self._journal.lines:
+            return []
+        self._judged, history = self._journal.lines, History(str(found.history))
+        if not found.is_wrong:
+            found.judgement = None  # for its memory
+        seconds = round(max(until - time.monotonic(), 1), 1)
+        budget = Budget(seconds, self._setup.max_memory, in_all=True)
+        try:
+            read_history(found.history, history, budget, order="lines", drop_cut_line=True)
+        except Undecided as stop:
+            if not found.is_wrong:
+                model = workload.model or ""
+                found.judgement = Judgement(history, model, Verdict.INCONCLUSIVE, reason=str(stop))
+            return []
+        operations, judged = history.operations, Judgement(history, "", Verdict.HOLDS)
+        if workload.model:
+            judged = judge_history(history, model_of(workload.model), budget)
+        if found.judgement is None or judged.verdict is not Verdict.INCONCLUSIVE:
+            found.judgement = judged
+        wanted = {at for positions in self._last.values() for at in positions}
+        reads = {one.call: one for one in operations if one.call in wanted}
+        last = {node: [reads[at] for at in some] for node, some in self._last.items()}
+        found.complaints = _asked(workload.wrong, operations) or found.complaints
+        self._untested = workload.untested(operations)
+        found.lost = workload.lost(operations, last) if last else None
+        return _asked(workload.unsettled, operations, last)
+
+    def _sum_up(self) -> None:
+        found, nemesis = self._found, self._nemesis
+        found.outcomes, found.errors = self._journal.outcomes, self._journal.errors
+        found.struck, found.exits, found.usage = nemesis.struck, nemesis.exits, nemesis.usage
+        for one in found.struck:
+            one.end = min(one.end, self._journal.now())
+        if self._eventual and not found.is_wrong:
+            found.lost = None if found.lost else found.lost  # They may yet have arrived.
+        elif found.lost and not found.is_wrong:
+            found.complaints.append(f"{found.lost[0]} was acknowledged, and is lost")
+        elif found.is_wrong:
+            found.lost = found.lost or None  # A lost write may have been overwritten since.
+        silent = [
+            one.place.name for one in self._cluster.served if one.place.name not in self._last
+        ]
+        if silent and found.window[1] and not found.is_wrong:
+            found.notes.append(f"the last reads did not succeed in time at {', '.join(silent)}")
+        found.nothing = found.nothing or self._why_nothing()
+
+    def _why_nothing(self) -> str:
+        seen, found, last = self._under_faults, self._found, self._journal.last_success
+        good, every = (
+            sum(n for (_, x), n in seen.items() if x == kind) for kind in ("ok", "invoke")
+        )
+        never = [f for f in self._workload.needs if not seen[f, "ok"]]
+        if never and good:
+            return f"no {never[0]} succeeded"
+        if good < max(_FEWEST, _LEAST_SHARE * every):
+            return f"{good:,} of {counted(every, 'operation')} succeeded"
+        began, ended = found.window
+        if last < (began + ended) / 2:  # Clients of a dead system make few calls, or none.
+            return f"no operation succeeded after {last - began:.1f} of {ended - began:.1f} s"
+        if self._eventual and not self._has_settled:
+            return found.notes[0] if found.notes else "the last reads were not judged"
+        return self._untested
+
+    def _validate(self, arguments: Sequence[str]) -> events.Validated:
+        if any(one.torn for one in self._found.struck) and not self._target.groups[0].tear:
+            return events.Validated("not decided", "a torn write has undone what was logged")
+        self._setup.progress("validating the event logs")
+        words = self._cluster.served[0].place.arguments(arguments)
+        return events.validate(self._found.folder / "events.ndjson", words, self._setup.deadline)
+
+
+def _asked(check: Callable[..., Iterable[str]], *given: Any) -> list[str]:
+    """The first complaints of a check, which may be a user's."""
+    try:
+        return [text for _, text in zip(range(_MOST_COMPLAINTS), check(*given), strict=False)]
+    except Exception as error:
+        raise UsageError(f"the workload's `{check.__name__}` raised {error!r}") from error

@@ -1,0 +1,132 @@
+"""Looks for a violation under the faults of a seed, and then for the fewest that still show it."""
+
+from __future__ import annotations
+
+import shutil
+import time
+from collections.abc import Collection, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from itertools import count, takewhile
+from pathlib import Path
+
+from ....support.errors import UsageError
+from ....support.plurals import counted
+from ....support.shrinking import fewer
+from .run import FIRST_LOOK, Outcome, Setup, run
+from .schedule import Fault, draw, packed
+
+_AFTER = 1.0  # seconds for which clients go on after the last fault of a repetition
+_TRIES = 2  # A run of real processes may miss what it could show.
+
+
+@dataclass
+class Found:
+    """The first run that failed, or else the last; and what shrinking has made of it."""
+
+    first: Outcome
+    faults: tuple[Fault, ...] = ()
+    """The fewest faults that are known to show the violation."""
+    shrunk: Outcome | None = None
+    """The run that had only these."""
+    minimal: bool = False
+    """True if the violation did not show without any one of them."""
+    runs: int = 1
+
+
+class _OutOfTime(Exception):
+    pass
+
+
+def search(setup: Setup, folder: Path, only: Collection[int] | None = None) -> Found:
+    """Run until a violation or the deadline, and shrink. Raises UsageError.
+
+    With `only`, short runs repeat just the faults of those numbers, and nothing is shrunk.
+    """
+    if only is not None:
+        return _repeat(setup, folder, only)
+    found = Found(run(setup, _schedule(setup), folder))
+    if found.first.violated:
+        found.faults = _before_failure(found.first)
+        with suppress(_OutOfTime, KeyboardInterrupt):
+            _shrink(setup, found)
+        shutil.rmtree(folder / "trial", ignore_errors=True)
+    return found
+
+
+def _schedule(setup: Setup) -> Iterator[Fault]:
+    return draw(setup.target.faults, setup.target.nodes, setup.target.lasts, setup.seed)
+
+
+def _briefly(setup: Setup, faults: Sequence[Fault], folder: Path) -> Outcome:
+    moved, end = packed(faults)
+    return run(setup, moved, folder, max(end + _AFTER, FIRST_LOOK))
+
+
+def _repeat(setup: Setup, folder: Path, only: Collection[int]) -> Found:
+    most = max(only, default=0)
+    faults = [
+        x for x in takewhile(lambda x: x.number <= most, _schedule(setup)) if x.number in only
+    ]
+    if len(faults) < len(only):
+        raise UsageError(f"the seed has no fault {most}")
+    for runs in count(1):
+        began = time.monotonic()
+        outcome = _briefly(setup, faults, folder)
+        ends = outcome.violated or outcome.interrupted or outcome.nothing
+        if ends or 2.5 * time.monotonic() - 1.5 * began > setup.deadline:
+            return Found(outcome, tuple(faults), runs=runs)
+        for log in folder.glob("*.log"):
+            log.unlink()
+    raise AssertionError
+
+
+def _before_failure(outcome: Outcome) -> tuple[Fault, ...]:
+    """The faults that had begun when the history went wrong."""
+    faults, judged = [one.fault for one in outcome.struck], outcome.judgement
+    if judged is not None and judged.wrong is not None:
+        early = [text for at, text in judged.history.faults if at < judged.wrong]
+        del faults[sum(not text.startswith(("end-", "exit")) for text in early) :]
+    return tuple(dict.fromkeys(faults))
+
+
+def _shrink(setup: Setup, found: Found) -> None:
+    first = found.first
+    if first.interrupted:
+        return
+    if first.is_wrong:  # Validating takes long, and would find another violation.
+        setup = replace(setup, target=replace(setup.target, events=None))
+    trial, kept, passed = first.folder / "trial", first.folder / "shrunk", dict[object, int]()
+
+    def tried(faults: tuple[Fault, ...], tries: int = 1) -> tuple[Fault, ...] | None:
+        while passed.get(faults, 0) < tries:
+            needed = first.window[0] + max(packed(faults)[1] + _AFTER, FIRST_LOOK)
+            if time.monotonic() + 1.5 * needed + 1 > setup.deadline:
+                raise _OutOfTime
+            shutil.rmtree(trial, ignore_errors=True)
+            trial.mkdir()
+            setup.progress(
+                f"shrinking: trying {len(faults)} of {counted(len(found.faults), 'fault')}"
+            )
+            outcome = _briefly(replace(setup, progress=lambda _: None), faults, trial)
+            found.runs += 1
+            if outcome.violated:
+                shutil.rmtree(kept, ignore_errors=True)
+                outcome.folder = trial.rename(kept)
+                if outcome.judgement is not None:
+                    outcome.judgement.history.name = str(outcome.history)
+                found.faults, found.shrunk = _before_failure(outcome), outcome
+                numbers = {one.number for one in found.faults}
+                found.faults = tuple(one for one in faults if one.number in numbers)
+                return found.faults
+            if outcome.interrupted or time.monotonic() > setup.deadline - 1:
+                raise _OutOfTime
+            passed[faults] = passed.get(faults, 0) + 1
+        return None
+
+    # Most failures come from the last fault alone.
+    if len(found.faults) > 2:
+        tried(found.faults[-1:])
+    for tries in range(1, _TRIES + 1):
+        fewer(found.faults, lambda faults, tries=tries: tried(faults, tries))  # type: ignore[misc]
+    found.minimal = True

@@ -1,0 +1,228 @@
+"""The built-in workloads. No value is written twice, so that each read names its write."""
+
+from __future__ import annotations
+
+from bisect import bisect
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from itertools import accumulate, count
+from random import Random
+from typing import Any
+
+from ....support.plurals import counted
+from ..histories.history import NEVER, Operation
+from ..histories.values import shown
+from .calls import Call, Calls, Refused, Workload
+
+Last = Mapping[str, Sequence[Operation]]
+
+
+class Registers(Workload):
+    """Reads, writes and, if the client has it, compare-and-set.
+
+    Clients fight over a few keys that move round a ring. So a store's size stays flat, and yet a
+    write that it loses is not overwritten before somebody looks.
+    """
+
+    model, needs = "cas-register", ("read", "write")
+    KEYS, BUSY, CALLS_PER_KEY = 32, 2, 40
+
+    def __init__(self) -> None:
+        self._numbers = count(1)
+        self._seen: dict[int, Any] = {}
+
+    def first(self) -> Iterable[Call]:
+        """Wait until the store serves."""
+        return [Call("read", 0)]
+
+    def calls(self, client: int, random: Random) -> Calls:
+        """Every other client only reads: a write would drive it away from a deposed leader.
+
+        Some reads are of a key that has been left alone for a while.
+        """
+        for number in self._numbers:
+            key = (number // self.CALLS_PER_KEY + random.randrange(self.BUSY)) % self.KEYS
+            seen, dice = self._seen.setdefault(key, None), random.random()
+            if dice < 0.2 or client % 2:
+                call = Call("read", key if dice > 0.1 else random.choice([*self._seen]))
+            elif dice < 0.5 and "cas" in self.has and type(seen) is int:
+                call = Call("cas", key, (seen, number))
+            else:
+                call = Call("write", key, number)
+            yield call
+            if call.outcome == "ok":
+                self._seen[call.key] = call.result if call.f == "read" else number
+
+    def answer(self, call: Call, result: Any) -> Any:
+        """Take `false` for a failure, and an answer that is in doubt for no success."""
+        result = _meant(result)
+        if call.f == "read":
+            return result
+        if result is False:
+            raise Refused("answered false")
+        parts = [*result.values()] if isinstance(result, dict) else result
+        if call.f == "cas" and isinstance(parts, list | tuple) and any(x is False for x in parts):
+            raise ValueError(f"the result must be true or false alone, not {result}")
+        if result == 0:
+            raise ValueError("answered 0, which some stores mean as success and others as failure")
+        return call.value
+
+    def last(self) -> Iterable[Call]:
+        """Read every key that was used."""
+        return [Call("read", key) for key in sorted(self._seen)]
+
+    def untested(self, operations: Sequence[Operation]) -> str:
+        """Reads of missing keys say nothing about what becomes of a write."""
+        has_seen = any(one.result is not None for one in _reads(operations))
+        return "" if has_seen else "no read has returned a value"
+
+    def lost(self, operations: Sequence[Operation], last: Last) -> Sequence[Operation] | None:
+        """Writes that began after those had been answered whose values the last reads saw."""
+        reads: dict[Any, list[Operation]] = {}
+        for read in (one for some in last.values() for one in some):
+            reads.setdefault(read.key, []).append(read)
+        if len(reads) < len(self._seen):
+            return None
+        writes = [one for one in operations if one.f != "read"]
+        ended = {(one.key, _written(one)): one.answered for one in writes}
+
+        def is_older(read: Operation, write: Operation) -> bool:
+            end = -1 if read.result is None else ended.get((read.key, read.result), NEVER)
+            return end < write.call and write.answered < read.call
+
+        return [one for one in writes if all(is_older(read, one) for read in reads[one.key])]
+
+
+def _meant(result: Any) -> Any:
+    """A result, with the number or `false` that a store has given as text."""
+    text = result.decode(errors="replace") if isinstance(result, bytes) else result
+    if not isinstance(text, str):
+        return text
+    word = text.strip().lower()
+    return int(word) if word.isdecimal() else False if word == "false" else text
+
+
+def _written(one: Operation) -> Any:
+    return one.value[1] if one.f == "cas" else one.value
+
+
+class Echo(Workload):
+    """Each node answers with what it is sent."""
+
+    needs = ("echo",)
+
+    def calls(self, client: int, random: Random) -> Calls:
+        """Texts that differ."""
+        for number in count():
+            yield Call("echo", value=f"Please echo {client}.{number}")
+
+    def wrong(self, operations: Sequence[Operation]) -> Iterator[str]:
+        """Answers that differ from the call."""
+        for one in operations:
+            if one.outcome == "ok" and one.result != one.value:
+                yield f"echo({shown(one.value)}) was answered {shown(one.result)}"
+
+
+class Broadcast(Workload):
+    """Every acknowledged message reaches every node in the end, and no other than those sent."""
+
+    needs = ("broadcast", "read")
+
+    def __init__(self) -> None:
+        self._numbers = count(1)
+
+    def calls(self, client: int, random: Random) -> Calls:
+        """Reads get rarer as their answers get longer."""
+        for number in self._numbers:
+            reads = random.random() < min(0.3, 20 / number)
+            yield Call("read") if reads else Call("broadcast", value=number)
+
+    def answer(self, call: Call, result: Any) -> Any:
+        """A node without messages may answer null."""
+        if call.f == "read" and isinstance(result, list | tuple | set | frozenset | None):
+            return [*map(_meant, result or ())]
+        return _meant(result)
+
+    def last(self) -> Iterable[Call]:
+        """One read."""
+        return [Call("read")]
+
+    def wrong(self, operations: Sequence[Operation]) -> Iterator[str]:
+        """Messages that are read before anybody sends them."""
+        sent = {x.value: x.call for x in operations if x.f == "broadcast" and x.outcome != "fail"}
+        for one in _reads(operations):
+            if not isinstance(one.result, tuple):
+                yield f"a read was answered {shown(one.result)}, which is no list"
+            elif early := [x for x in one.result if sent.get(x, NEVER) > one.answered]:
+                yield f"a read has the message {shown(early[0])}, which had not been broadcast"
+
+    def unsettled(self, operations: Sequence[Operation], last: Last) -> Iterator[str]:
+        """Messages that a node lacks."""
+        for node, reads in last.items():
+            if lacks := self.lost(operations, {node: reads}):
+                size = counted(len(lacks), "acknowledged message")
+                yield f"{node} lacks {size}, such as {lacks[0].value}"
+
+    def lost(self, operations: Sequence[Operation], last: Last) -> Sequence[Operation] | None:
+        """Messages that all nodes lack."""
+        reads = [one for some in last.values() for one in some if isinstance(one.result, tuple)]
+        if not reads:
+            return None
+        seen, asked = {x for one in reads for x in one.result}, min(one.call for one in reads)
+        sent = (one for one in operations if one.f == "broadcast" and one.answered < asked)
+        return [one for one in sent if one.value not in seen]
+
+
+class Counter(Workload):
+    """A counter that only grows. In the end each node has the sum of what was added."""
+
+    needs = ("add", "read")
+
+    def calls(self, client: int, random: Random) -> Calls:
+        """Additions of 1 to 5, and reads."""
+        while True:
+            yield Call("read") if random.random() < 0.3 else Call("add", value=random.randint(1, 5))
+
+    def answer(self, call: Call, result: Any) -> Any:
+        """A counter may be missing until something is added."""
+        return 0 if call.f == "read" and result is None else _meant(result)
+
+    def last(self) -> Iterable[Call]:
+        """One read."""
+        return [Call("read")]
+
+    def wrong(self, operations: Sequence[Operation]) -> Iterator[str]:
+        """Answers that are no numbers, or more than all that anybody has tried to add."""
+        adds = [one for one in operations if one.f == "add" and one.outcome != "fail"]
+        calls, sums = [one.call for one in adds], [0, *accumulate(one.value for one in adds)]
+        for one in _reads(operations):
+            most = sums[bisect(calls, one.answered)]
+            if type(one.result) not in (int, float):
+                yield f"a read was answered {shown(one.result)}, which is no number"
+            elif not 0 <= one.result <= most:
+                yield f"a read was answered {one.result}, but 0 to {most} had been added"
+
+    def unsettled(self, operations: Sequence[Operation], last: Last) -> Iterator[str]:
+        """Values that no choice of the additions with unknown outcome explains."""
+        adds = [one for one in operations if one.f == "add" and one.outcome != "fail"]
+        for node, read in ((node, one) for node, reads in last.items() for one in reads):
+            sure = sum(one.value for one in adds if one.answered < read.call)
+            unknown = [one.value for one in adds if one.answered > read.call]
+            possible = 1  # bit n: some of them add up to n
+            for amount in unknown:
+                possible |= possible << amount
+            more = read.result - sure if type(read.result) in (int, float) else -1
+            if not (0 <= more <= sum(unknown) and more == int(more) and possible >> int(more) & 1):
+                known = f"{sure} was acknowledged, and {sum(unknown)} more may have been added"
+                yield f"{node} counts {shown(read.result)}, but {known}"
+
+
+def _reads(operations: Sequence[Operation]) -> Iterator[Operation]:
+    return (one for one in operations if one.f == "read" and one.outcome == "ok")
+
+
+WORKLOADS: dict[str, type[Workload]] = {
+    "lin-kv": Registers,
+    "echo": Echo,
+    "broadcast": Broadcast,
+    "g-counter": Counter,
+}

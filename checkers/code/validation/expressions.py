@@ -1,0 +1,140 @@
+"""Python source for expressions over shared values (`sharing.py`), with all bounds checked."""
+
+from __future__ import annotations
+
+from ....language.evaluation.expressions import Expressions, Frame
+from ....language.evaluation.python import PythonWriter
+from ....language.ir.capacity import room_of
+from ....language.ir.nodes import Apply, Const, Expr, Op, TrapKind, Var
+from ....language.ir.signatures import max_size
+from ....language.ir.types import (
+    BagType,
+    DictType,
+    IntType,
+    MapType,
+    RecordType,
+    SeqType,
+    SetType,
+    Type,
+    cardinality,
+    is_subtype,
+)
+from ....language.ir.unions import family, is_variant
+from ....language.ir.walk import reads_names
+from ....language.values.labels import Trapped
+from ....language.values.universe import Universe
+from . import runtime, sharing
+from .sharing import shared
+
+LISTED = 4096
+"""The largest domain that is listed once and kept."""
+
+
+class Source(PythonWriter):
+    """Writes the expressions of an action. `variables` names the local of each state variable."""
+
+    def __init__(self, universe: Universe) -> None:
+        super().__init__(universe)
+        self.constants |= runtime.FUNCTIONS
+        self.variables: dict[str, str] = {}
+        self._meaning = Expressions(universe)
+
+    def variable(self, expr: Var) -> str:
+        """Read a state variable."""
+        return self.variables[expr.name]
+
+    def domain(self, expr: Apply) -> str:
+        """The values of a type, in order; a long list is made anew each time it is needed."""
+        assert isinstance(expr.type, SetType)
+        kind = expr.type.element
+        if is_listed(expr.type):
+            return self.constant(tuple(runtime.domain(kind, self.universe)))
+        return f"domain({self.constant(kind)}, {self.constant(self.universe)})"
+
+    def collected(self, text: str, kind: Type) -> str:
+        """Convert a new collection to shared form if it can be large."""
+        return _settled(f"FrozenMap({text})" if isinstance(kind, MapType) else text, kind)
+
+    def in_order(self, source: Expr) -> str:
+        """Iterate over a collection in canonical order."""
+        return f"ordered({self.expr(source)})"
+
+    def expr(self, expr: Expr) -> str:
+        """Translate an expression, folding it if it is constant."""
+        return self._known(expr) or super().expr(expr)
+
+    def _known(self, expr: Expr) -> str | None:
+        """A constant, where the expression reads nothing; one that traps does so when it runs."""
+        if isinstance(expr, Const) or reads_names(expr):
+            return None
+        if isinstance(expr, Apply) and expr.op is Op.DOMAIN and not is_listed(expr.type):
+            return None
+        try:
+            value = self._meaning.value(expr, Frame({}, None, {}))
+        except Trapped:
+            return None
+        return self.constant(shared(value))
+
+    def operator(self, expr: Apply, args: list[str]) -> str:
+        """Apply a strict operator to translated operands."""
+        match expr.op, expr.type:
+            case Op.FIELD, _ if is_variant(expr.args[0].type) and family(expr.type):
+                return f"shared({args[0]}.real)"  # A box holds the plain form.
+            case Op.RECORD, DictType(name):
+                return f"{self._class(name)}({args[0]})"
+            case Op.RECORD, RecordType(name, fields):
+                items = ", ".join(f"{n!r}: {a}" for (n, _), a in zip(fields, args, strict=True))
+                return f"record({self._class(name)}, {{{items}}})"
+            case Op.EACH, MapType(key):
+                keys = self.constant(tuple(runtime.domain(key, self.universe)))
+                return _settled(f"each({keys}, {args[0]})", expr.type)
+            case Op.WITH, _:
+                return _settled("{}.with_item({}, {})".format(*args), expr.type)
+            case Op.BAG, _:
+                return _settled(f"FrozenBag(Counter([{', '.join(args)}]))", expr.type)
+            case Op.AT, _:
+                return f"at({args[0]}, {args[1]}, {self.constant(expr)})"
+            case Op.COERCE, _:
+                return self._coerced(expr, args[0])
+        return super().operator(expr, args)
+
+    def _coerced(self, expr: Apply, text: str) -> str:
+        source, target = expr.args[0].type, expr.type
+        if is_subtype(source, target):
+            return text
+        value = self.held(text)
+        slowly = f"coerced({value}, {self.constant(expr)}, {self.constant(self._meaning)})"
+        match source, target:
+            case IntType(), IntType(low, high):
+                wrong = f"not {low} <= {value} <= {high}"
+            case (SetType(inner), SetType(wanted, capacity)) if is_subtype(inner, wanted):
+                wrong = f"len({value}) > {capacity}"
+            case (SeqType(inner), SeqType(wanted, capacity)) if is_subtype(inner, wanted):
+                wrong = f"len({value}) > {capacity}"
+            case _:
+                return slowly
+        with self.below(f"if {wrong}:"):
+            if room_of(target):  # raises OutOfRoom
+                self.write(slowly)
+            self.write(self.trap(TrapKind.BOUND, expr))
+        return value
+
+
+def _settled(text: str, kind: Type) -> str:
+    return f"settled({text})" if may_be_large(kind) else text
+
+
+def may_be_large(kind: Type) -> bool:
+    """True if a collection of this type can have more than `MANY` elements."""
+    match kind:
+        case SetType() | SeqType() | BagType():
+            return max_size(kind) > sharing.MANY
+        case MapType(key):
+            return cardinality(key) > sharing.MANY
+    return False
+
+
+def is_listed(kind: Type) -> bool:
+    """True if a set's element type is small enough to list once."""
+    assert isinstance(kind, SetType)
+    return cardinality(kind.element) <= LISTED

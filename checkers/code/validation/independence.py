@@ -1,0 +1,299 @@
+"""Events whose order does not matter: they touch different parts of the state.
+
+Orders that differ only in independent events are equivalent, so one of them is enough. An enabled
+event may go first if it is independent of every concurrent event. This makes it feasible to cover
+all orders that clocks or times allow, even in long logs.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from dataclasses import dataclass
+from enum import Enum
+
+from ....language.ir.nodes import (
+    Action,
+    Apply,
+    Assign,
+    Bind,
+    Binder,
+    Change,
+    Choose,
+    Expr,
+    Key,
+    Local,
+    Mutate,
+    Op,
+    Path,
+    Var,
+)
+from ....language.ir.types import RecordType
+from ....language.ir.walk import children, parts_of
+from ....language.values.tuples import field_value
+from ....language.values.universe import Universe
+from .log import Candidate, Event, Told
+from .order import Cut, Runs
+from .patterns import Exact, Fields, Pattern
+
+_PUTS = (Change.ADD, Change.UNITE)
+
+
+class _Use(Enum):
+    """The kind of a step's access to a part of the state.
+
+    The last four are about sets that never keep anything from happening by having more elements
+    (`unlogged.rooms`). DRAWS: which elements are there decides which steps an event may be.
+    """
+
+    READS = "reads"
+    WRITES = "writes"
+    HAS = "has"
+    DRAWS = "draws"
+    PUTS = "puts"
+    TAKES = "takes"
+
+
+_FREE = {
+    (_Use.READS, _Use.READS),
+    *((_Use.HAS, other) for other in (_Use.HAS, _Use.DRAWS, _Use.PUTS, _Use.TAKES)),
+    *((_Use.DRAWS, other) for other in (_Use.HAS, _Use.DRAWS, _Use.TAKES)),
+    *((_Use.PUTS, other) for other in (_Use.HAS, _Use.DRAWS, _Use.PUTS)),
+    (_Use.TAKES, _Use.PUTS),
+}
+"""Uses of the same thing: by an event that is possible, and by one that it may come before as well
+as after. What is put there later stays, and what is there already need not wait for more."""
+
+
+@dataclass(frozen=True)
+class _Touch:
+    """A use of a variable: at some keys, or of one element, as far as they are known."""
+
+    variable: str
+    use: _Use
+    where: tuple[Pattern | None, ...] = ()
+
+    def allows(self, other: _Touch) -> bool:
+        """True if an event with this use may be moved before another use of the same variable."""
+        return (self.use, other.use) in _FREE or any(map(_differ, self.where, other.where))
+
+
+Touches = frozenset[_Touch]
+_Found = tuple[str, _Use, tuple[Expr, ...]]
+"""A use of a variable, before anything is known of the expressions that say where."""
+
+
+class Independence:
+    """Finds events that can go first without loss of generality."""
+
+    def __init__(
+        self,
+        runs: Runs,
+        actions: Mapping[str, Action],
+        universe: Universe,
+        growing: Collection[str],
+        unlogged: Iterable[Candidate],
+    ) -> None:
+        self._runs = runs
+        self._actions = actions
+        self._universe = universe
+        self._growing = growing
+        self._uses: dict[str, _Uses] = {}
+        self._kept = set(growing) - set(_taken_from(actions.values()))
+        self._unlogged = frozenset(t for one in unlogged for t in self._of_step(one, True))
+        self._touches: dict[int, Touches] = {}
+        self._same: dict[Touches, Touches] = {}  # few are different
+        self._allowed: dict[tuple[Touches, Touches], bool] = {}
+        self._next: dict[tuple[Touches, int], tuple[int, int]] = {}
+
+    def waits(self, event: Event) -> bool:
+        """True if other events may enable this one by adding to a set."""
+        return any(touch.use in (_Use.HAS, _Use.DRAWS) for touch in self._of(event))
+
+    def may_be_first(self, event: Event, cut: Cut) -> bool:
+        """True if no behaviour is lost when an enabled event goes next at a cut."""
+        touches = self._of(event)
+        if not self._allows(touches, self._unlogged):
+            return False
+        for number, row in enumerate(self._runs.rows):
+            if cut[number] < len(row) and row[cut[number]] is event:
+                continue
+            place = self._next_in_the_way(touches, number, cut[number])
+            if place < len(row) and not self._runs.before(event, row[place]):
+                return False
+        return True
+
+    def _next_in_the_way(self, touches: Touches, number: int, begin: int) -> int:
+        """The first event of a row, from a place on, that does not allow another to come first."""
+        row, (since, place) = self._runs.rows[number], self._next.get((touches, number), (0, -1))
+        if not since <= begin <= place:
+            place = begin
+            while place < len(row) and self._allows(touches, self._of(row[place])):
+                place += 1
+            self._next[touches, number] = begin, place
+        return place
+
+    def _allows(self, touches: Touches, others: Touches) -> bool:
+        pair = touches, others
+        if pair not in self._allowed:
+            same = ((a, b) for a in touches for b in others if a.variable == b.variable)
+            self._allowed[pair] = all(one.allows(other) for one, other in same)
+        return self._allowed[pair]
+
+    def _of(self, event: Event) -> Touches:
+        if event.line not in self._touches:
+            unseen = bool(event.before) or len(event.candidates) > 1
+            steps = (*event.candidates, *event.before)
+            found = {touch for one in steps for touch in self._of_step(one, unseen)}
+            is_open = unseen or any(map(self._is_open, steps))
+            found.update(self._of_told(one, is_open) for one in event.told)
+            touches = frozenset(found)
+            self._touches[event.line] = self._same.setdefault(touches, touches)
+        return self._touches[event.line]
+
+    def _of_told(self, told: Told, is_open: bool) -> _Touch:
+        asks = _Use.DRAWS if is_open else _Use.HAS
+        use = asks if told.variable in self._growing else _Use.READS
+        return _Touch(told.variable, use, tuple(map(Exact, told.at)))
+
+    def _is_open(self, step: Candidate) -> bool:
+        return not step.is_whole or self._uses[step.action.name].chooses
+
+    def _of_step(self, step: Candidate, is_open: bool) -> Iterator[_Touch]:
+        """The accesses of a step. `is_open`: the event may also be another step."""
+        name = step.action.name
+        if name not in self._uses:
+            self._uses[name] = _Uses(self._actions[name], self._universe, self._growing)
+        uses = self._uses[name]
+        is_open |= self._is_open(step)
+        for touch in uses.touches(step.parameters):
+            if touch.use is not _Use.HAS:
+                yield touch
+            elif is_open:
+                yield _Touch(touch.variable, _Use.DRAWS, touch.where)
+            else:  # which element it is matters only where one can be taken
+                kept = touch.variable in self._kept
+                yield _Touch(touch.variable, _Use.HAS, () if kept else touch.where)
+
+
+def _taken_from(actions: Iterable[Action]) -> Iterator[str]:
+    """The variables that actions may take elements out of."""
+    for part in parts_of(tuple(one.body for one in actions)):
+        if isinstance(part, Mutate) and part.change not in _PUTS:
+            yield part.place.var
+
+
+class _Uses:
+    """The accesses of an action to the state, for arbitrary parameters."""
+
+    def __init__(self, action: Action, universe: Universe, growing: Collection[str]) -> None:
+        parts = list(parts_of(action.body))
+        bound = [part for part in parts if isinstance(part, Bind | Binder)]
+        self._names = [one.name for one in action.parameters]
+        times = Counter([*self._names, *(one.name for one in bound)])
+        self._once = {name for name, count in times.items() if count == 1}
+        self._bound = {
+            one.name: one.value for one in bound if isinstance(one, Bind) and one.name in self._once
+        }
+        self._universe = universe
+        self._growing = growing
+        self.chooses = any(isinstance(part, Choose) for part in parts)
+        self._found = tuple(dict.fromkeys(self._in(action.body)))
+
+    def touches(self, told: Iterable[Pattern | None]) -> Iterator[_Touch]:
+        """The accesses, refined by the logged parameters."""
+        given = {n: one for n, one in zip(self._names, told, strict=True) if n in self._once}
+        for variable, use, where in self._found:
+            yield _Touch(variable, use, tuple(self._known(one, given) for one in where))
+
+    def _in(self, node: object) -> Iterator[_Found]:
+        """Uses in statements or in an expression."""
+        match node:
+            case tuple():
+                for one in node:
+                    yield from self._in(one)
+                return
+            case Var(name=name):
+                yield name, _Use.HAS if name in self._growing else _Use.READS, ()
+            case Apply(op=Op.CONTAINS, args=(Var(name=name), element)) if name in self._growing:
+                yield name, _Use.HAS, (element,)
+                yield from self._in(element)
+                return
+            case Apply(op=Op.GET):
+                yield from self._place(node)
+                return
+            case Mutate(change, Path(var=name), args) if name in self._growing:
+                puts = change in _PUTS
+                where = () if change is Change.UNITE else args
+                yield name, _Use.PUTS if puts else _Use.TAKES, where
+                if change is Change.REMOVE:
+                    yield name, _Use.HAS, where
+            case Assign(place) | Mutate(_, place):
+                yield place.var, _Use.WRITES, tuple(_keys(place))
+        for child in children(node):
+            yield from self._in(child)
+
+    def _place(self, expr: Expr) -> Iterator[_Found]:
+        """The accesses of a lookup in a map, or in nested maps."""
+        keys: list[Expr] = []
+        while isinstance(expr, Apply) and expr.op is Op.GET:
+            expr, key = expr.args
+            keys.insert(0, key)
+        if isinstance(expr, Var):
+            yield expr.name, _Use.READS, tuple(keys)
+        else:
+            yield from self._in(expr)
+        yield from self._in(tuple(keys))
+
+    def _known(self, expr: Expr, given: Mapping[str, Pattern | None]) -> Pattern | None:
+        """The state-independent knowledge about a value."""
+        match expr:
+            case Local(name=name) if name in self._bound:
+                return self._known(self._bound[name], given)
+            case Local(name=name):
+                return given.get(name)
+            case Apply(op=Op.COERCE | Op.NARROW, args=(inner,)):
+                return self._known(inner, given)
+            case Apply(op=Op.FIELD, args=(inner,), name=name):
+                return _field(self._known(inner, given), name)
+            case Apply(type=RecordType(name, fields), op=Op.RECORD, args=args):
+                values = [
+                    (n, self._known(one, given)) for (n, _), one in zip(fields, args, strict=True)
+                ]
+                known = tuple((n, value) for n, value in values if value is not None)
+                return Fields(known, self._universe.records[name])
+        return None
+
+
+def _keys(place: Path) -> Iterator[Expr]:
+    """The keys on the way to a place, up to the first sequence."""
+    for step in place.steps:
+        if not isinstance(step, Key):
+            return
+        yield step.key
+
+
+def _field(told: Pattern | None, name: str) -> Pattern | None:
+    match told:
+        case Exact(value) if hasattr(value, name):  # Another variant never comes to read it.
+            return Exact(getattr(value, name))
+        case Fields(parts, kind) if kind is not None:
+            return dict(parts).get(name)
+    return None
+
+
+def _differ(one: Pattern | None, other: Pattern | None) -> bool:
+    """True if two values certainly differ."""
+    match one, other:
+        case Exact(value), Exact(another):
+            return bool(value != another)
+        case Fields(), Exact():
+            return _differ(other, one)
+        case Exact(value), Fields(parts, kind) if kind is not None:
+            return type(value) is not kind or any(
+                _differ(Exact(field_value(value, name)), part) for name, part in parts
+            )
+        case Fields(parts, kind), Fields(others, another) if kind is not None:
+            known = dict(others)
+            return kind is not another or any(_differ(p, known.get(n)) for n, p in parts)
+    return False

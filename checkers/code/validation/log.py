@@ -1,0 +1,413 @@
+"""The log of a running implementation: one JSON object a line, and what each says of the spec.
+
+| key | meaning |
+| --- | --- |
+| `event` | what happened: the name of an action, or one that a `LogMap` knows |
+| `node` | where: the action's first parameter that is a node, or the receiver of its message |
+| `parameters` | the action's parameters by name, as far as they are known |
+| `message` | the same for the one parameter that is a record |
+| `state` | variables after the event; of one that has a value for each node, that of `node` |
+| `global` | variables after the event, whole |
+| `clock` | a vector clock: for each node, how many of its events came before or are this one |
+| `time` | when: `[earliest, latest]`, or a number |
+| `unmodelled` | something that the spec may not cover, from here on: a mismatch is inconclusive |
+
+Only `event` is required. Other keys are left alone. `patterns.py` has the form of values.
+"""
+
+from __future__ import annotations
+
+import difflib
+import json
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass, replace
+from functools import cached_property
+
+from ....harness.log_map import Line, LogMap, Numbered
+from ....language.declare.flaws import with_flaws
+from ....language.instance import Instance
+from ....language.ir.nodes import Action, Kind
+from ....language.ir.types import (
+    DictType,
+    MapType,
+    NodeType,
+    OptionType,
+    RecordType,
+    Type,
+    UnionType,
+)
+from ....language.retries import with_room
+from ....language.values.core import Value
+from ....language.values.frozen_dicts import FrozenDict
+from ....support.errors import UsageError
+from ....support.memory import free_memory, without_collector
+from ....traces.itf.values import fail
+from ....traces.trace import Setting, TraceError
+from .patterns import (
+    Exact,
+    Fields,
+    Includes,
+    Pattern,
+    Reader,
+    addressed,
+    counted_from_zero,
+    hides_adds,
+)
+
+UNLOGGED = (Kind.DROP, Kind.DUPLICATE, Kind.PARTITION, Kind.HEAL)
+"""Steps of the network, which no node could log."""
+
+NAMED = 8
+"""Nodes that a message lists, at most."""
+
+
+@dataclass(frozen=True)
+class Candidate:
+    """An action that an event may stand for, with its logged parameters."""
+
+    action: Action
+    parameters: tuple[Pattern | None, ...]
+
+    @cached_property
+    def is_whole(self) -> bool:
+        """True if all parameters are logged in full."""
+        return all(isinstance(one, Exact) for one in self.parameters)
+
+
+@dataclass(frozen=True)
+class Told:
+    """The logged value of a variable after an event, or of its entry at the keys `at`."""
+
+    variable: str
+    position: int
+    at: tuple[Value, ...]
+    pattern: Pattern
+
+    def admits(self, state: tuple[Value, ...]) -> bool:
+        """True if the state matches the logged value."""
+        return self.pattern.admits(self.value(state))
+
+    def value(self, state: tuple[Value, ...]) -> Value:
+        """The part of a state that was logged."""
+        value = state[self.position]
+        for key in self.at:
+            value = value.get(key) if isinstance(value, FrozenDict) else value[key]
+        return value
+
+    def changed(self, state: tuple[Value, ...], value: Value) -> tuple[Value, ...]:
+        """A state with another value there."""
+        if self.at:
+            outer = replace(self, at=self.at[:-1])
+            return outer.changed(state, outer.value(state).with_item(self.at[-1], value))
+        return (*state[: self.position], value, *state[self.position + 1 :])
+
+
+@dataclass(frozen=True)
+class Event:
+    """A parsed log line. `candidates` is empty if it only reports state.
+
+    `before`: the unlogged steps that may directly precede it.
+    """
+
+    line: int
+    name: str
+    node: str
+    candidates: tuple[Candidate, ...]
+    before: tuple[Candidate, ...]
+    told: tuple[Told, ...]
+    clock: Mapping[str, int] | None = None
+    time: tuple[float, float] | None = None
+    unmodelled: str = ""
+    run: str = ""
+
+    def admits(self, state: tuple[Value, ...]) -> bool:
+        """True if a state matches the values logged after the event."""
+        return all(one.admits(state) for one in self.told)
+
+    def shows(self, state: tuple[Value, ...]) -> bool:
+        """True if the event only reports state, adds nothing, and matches this state."""
+        if self.candidates or any(one.elements for _, one in self.added):
+            return False
+        return self.admits(state)
+
+    @cached_property
+    def added(self) -> tuple[tuple[Told, Includes], ...]:
+        """The elements that the event added to sets or bags, with their places."""
+        return tuple(
+            (one, one.pattern)
+            for one in self.told
+            if isinstance(one.pattern, Includes) and one.pattern.added
+        )
+
+
+_SHARE, _EVERY = 0.8, 10_000
+"""The share of memory that a log's events may take, and the lines between two checks of it."""
+
+
+def read_log(
+    lines: Iterable[str], name: str, instance: Instance, log_map: LogMap | None = None
+) -> tuple[Event, ...]:
+    """The events of a log. Raises TraceError, which names the log, the line and what is wrong."""
+    log_map = log_map or LogMap()
+    return read_events(survey(lines, name, log_map, {})[0], name, instance, log_map)
+
+
+@without_collector()
+def survey(
+    lines: Iterable[str], name: str, log_map: LogMap, given: Mapping[str, Setting]
+) -> tuple[Numbered, Mapping[str, Setting]]:
+    """The objects of a log, and the parameters of an instance for it. Raises TraceError."""
+    objects = _objects(lines, name)
+    if log_map.survey is None:
+        return objects, given
+    current = 0
+
+    def watched() -> Numbered:
+        nonlocal current
+        for number, line in objects:
+            current = number
+            yield number, line
+        current = 0
+
+    try:
+        return log_map.survey(watched(), given)
+    except (TraceError, UnicodeDecodeError):
+        raise
+    except (ValueError, KeyError, TypeError) as error:
+        raise _refusal(f"{name}:{current}" if current else name, error) from error
+
+
+@without_collector()
+def read_events(
+    objects: Numbered, name: str, instance: Instance, log_map: LogMap
+) -> tuple[Event, ...]:
+    """The events of the objects that `survey` returned. Raises TraceError."""
+    if instance.provisional:
+        objects = list(objects)  # they may be read again
+
+    def read() -> tuple[Event, ...]:
+        reader = _EventReader(instance, log_map)
+        return tuple(one for number, line in objects for one in reader.read((name, number), line))
+
+    return with_room(instance, read)
+
+
+def _refusal(where: str, error: Exception) -> TraceError:
+    """A log map's exception. A plain ValueError is its way to refuse, any other a surprise."""
+    if isinstance(error, UsageError):  # of the file, which it names
+        return TraceError(str(error))
+    kind = "" if type(error) is ValueError else f"{type(error).__name__}: "
+    return TraceError(f"{where}: {kind}{error}")
+
+
+def _objects(lines: Iterable[str], name: str) -> Numbered:
+    spare = free_memory() * (1 - _SHARE)
+    for number, text in enumerate(lines, 1):
+        if number % _EVERY == 0 and free_memory() < spare:
+            raise MemoryError
+        if not text.strip():
+            continue
+        try:
+            item = json.loads(text)
+        except json.JSONDecodeError as error:
+            place = f"{name}:{number}:{error.colno}"
+            raise TraceError(f"{place}: not a JSON object: {error.msg}") from None
+        except RecursionError:
+            deep = "objects and arrays are nested too deeply"
+            raise TraceError(f"{name}:{number}: {deep}") from None
+        except ValueError as error:  # a number beyond all measure
+            raise TraceError(f"{name}:{number}: not a JSON object: {error}") from None
+        if not isinstance(item, dict):
+            raise fail(f"{name}:{number}", "a JSON object", item)
+        yield number, item
+
+
+class _EventReader:
+    """Reads lines for one spec."""
+
+    def __init__(self, instance: Instance, log_map: LogMap) -> None:
+        self._actions = {action.name: action for action in instance.ir.actions}
+        self._variables = {one.name: (n, one.type) for n, one in enumerate(instance.ir.variables)}
+        self._map = log_map
+        self._values = Reader(instance.universe)
+        self._instance = instance
+        for event, meant in (*log_map.events.items(), *log_map.before.items()):
+            for action in (meant,) if isinstance(meant, str) else meant:
+                if not is_declared(instance, action):
+                    raise TraceError(f"the event {event}: {self._no_action(action)}")
+
+    def _no_action(self, name: str) -> str:
+        if is_declared(self._instance, name):
+            return f"the parameters rule the action {name} out"
+        return f"no action {name} (actions: {', '.join(self._actions)})"
+
+    def read(self, place: tuple[str, int], line: Line) -> Iterator[Event]:
+        """The event of a line, if it says anything of the spec."""
+        where = f"{place[0]}:{place[1]}"
+        try:
+            item = self._map.read(line)
+        except (ValueError, KeyError, TypeError) as error:
+            if isinstance(error, TraceError):
+                raise
+            raise _refusal(where, error) from error
+        if item is None:
+            return
+        name, node = item.get("event"), item.get("node", "")
+        if not isinstance(name, str):
+            raise fail(f"{where}, event", "the name of an event", name)
+        if not isinstance(node, str):
+            raise fail(f"{where}, node", "the name of a node", node)
+        meant = self._named(self._map.events.get(name, name), where)
+        candidates = tuple(self._candidate(one, item, where) for one in meant)
+        unseen = self._named(self._map.before.get(name, ()), where)
+        before = tuple(self._candidate(one, {"node": node}, where) for one in unseen)
+        told = tuple(self._told(item, node, where))
+        clock, time = _clock(item, node, where), _time(item, where)
+        unmodelled = str(item.get("unmodelled") or "")
+        run = repr(item.get(self._map.runs)) if self._map.runs else ""
+        yield Event(place[1], name, node, candidates, before, told, clock, time, unmodelled, run)
+
+    def _named(self, meant: str | tuple[str, ...], where: str) -> tuple[Action, ...]:
+        names = (meant,) if isinstance(meant, str) else meant
+        for one in names:
+            if one not in self._actions:
+                raise TraceError(f"{where}, event: {self._no_action(one)}")
+        return tuple(self._actions[one] for one in names)
+
+    def _candidate(self, action: Action, item: Line, where: str) -> Candidate:
+        given = _object(item, "parameters", where)
+        if "message" in item:
+            records = [one.name for one in action.parameters if _is_record(one.type)]
+            if len(records) != 1:
+                raise TraceError(f"{where}, message: {action.name} has no message")
+            given = {**given, records[0]: item["message"]}
+        names = [one.name for one in action.parameters]
+        for name in given:
+            if name not in names:
+                allowed = ", ".join(names) or "none"
+                raise TraceError(f"{where}: {action.name} has no parameter {name} ({allowed})")
+        told = [
+            self._values.read(given[one.name], one.type, f"{where}, {one.name}")
+            if one.name in given
+            else None
+            for one in action.parameters
+        ]
+        if item.get("node"):
+            self._place(action, told, item["node"], where)
+        return Candidate(action, tuple(told))
+
+    def _place(
+        self,
+        action: Action,
+        told: list[Pattern | None],
+        node: str,
+        where: str,
+    ) -> None:
+        """Fill in the parameter that `node` implies, unless it is already logged."""
+        asked: list[str] = []
+        for number, one in enumerate(action.parameters):
+            kind = one.type if isinstance(one.type, NodeType) else self._values.receiver(one.type)
+            if kind is None:
+                continue
+            names = self._values.names(kind)
+            if node in names:
+                value = Exact(names[node])
+                if kind is not one.type:
+                    message = self._values.received(one.type, value, told[number])
+                    arrives = action.kind is Kind.DELIVER and len(told) == 1
+                    told[number] = addressed(message, value) if arrives else message
+                elif told[number] is None:
+                    told[number] = value
+                return
+            if told[number] is None:
+                asked += names
+        if asked and not self._is_node(node):
+            close = difflib.get_close_matches(node, asked, n=1)
+            hint = f"; did you mean {close[0]!r}?" if close else f" ({_few(asked)})"
+            raise TraceError(f"{where}: no node {node!r}{counted_from_zero(node, asked) or hint}")
+
+    def _is_node(self, name: str) -> bool:
+        return any(
+            one.name == name for all_ in self._instance.universe.nodes.values() for one in all_
+        )
+
+    def _told(self, item: Line, node: str, where: str) -> Iterator[Told]:
+        for group in ("state", "global"):
+            for name, value in _object(item, group, where).items():
+                if name not in self._variables:
+                    allowed = ", ".join(self._variables)
+                    raise TraceError(f"{where}, {group}: no variable {name} (variables: {allowed})")
+                position, kind = self._variables[name]
+                key = self._own(kind, node) if group == "state" else None
+                if key is not None:
+                    kind = _entry_type(kind)
+                pattern = self._values.read(value, kind, f"{where}, {name}")
+                told = Told(name, position, () if key is None else (key,), pattern)
+                yield from (told,) if isinstance(pattern, Exact) else _by_key(told, where)
+
+    def _own(self, kind: Type, node: str) -> Value | None:
+        """The key of the node's own value, where a variable has one for each node."""
+        if isinstance(kind, MapType | DictType) and isinstance(kind.key, NodeType):
+            return self._values.names(kind.key).get(node)
+        return None
+
+
+def _entry_type(kind: Type) -> Type:
+    """The type of a node's own value. In a dict, null stands for a node without an entry."""
+    assert isinstance(kind, MapType | DictType)
+    plain = isinstance(kind, MapType) or isinstance(kind.value, OptionType)
+    return kind.value if plain else OptionType(kind.value)
+
+
+def _by_key(told: Told, where: str) -> Iterator[Told]:
+    """Split a partly logged map into its entries, at any depth."""
+    if isinstance(told.pattern, Fields) and told.pattern.kind is None:
+        for key, part in told.pattern.parts:
+            yield from _by_key(replace(told, at=(*told.at, key), pattern=part), where)
+    elif hides_adds(told.pattern):
+        places = "a set or bag that is a variable, or a value of a map"
+        raise TraceError(f'{where}, {told.variable}: "adds" is for {places}; write "includes"')
+    else:
+        yield told
+
+
+def is_declared(instance: Instance, action: str) -> bool:
+    """True if the spec declares this action, even if the instance's IR omits it as disabled."""
+    declared = any(one.name == action for one in instance.ir.actions)
+    spec = None if instance.spec is None else with_flaws(instance.spec)
+    return declared or callable(getattr(spec, action, None))
+
+
+def _few(names: list[str]) -> str:
+    return ", ".join(names if len(names) <= NAMED else [*names[: NAMED - 1], "...", names[-1]])
+
+
+def _is_record(kind: Type) -> bool:
+    return isinstance(kind, RecordType | UnionType)
+
+
+def _object(item: Line, key: str, where: str) -> Line:
+    inner = item.get(key, {})
+    if not isinstance(inner, dict):
+        raise fail(f"{where}, {key}", "an object", inner)
+    return inner
+
+
+def _clock(item: Line, node: str, where: str) -> Mapping[str, int] | None:
+    if "clock" not in item:
+        return None
+    clock = _object(item, "clock", where)
+    if not all(type(count) is int for count in clock.values()) or node not in clock:
+        raise fail(f"{where}, clock", f"a count for each node, {node!r} among them", clock)
+    return clock
+
+
+def _time(item: Line, where: str) -> tuple[float, float] | None:
+    time = item.get("time")
+    if time is None:
+        return None
+    ends = time if isinstance(time, list) else [time, time]
+    numbers = len(ends) == 2 and all(type(one) in (int, float) for one in ends)
+    if not numbers or not ends[0] <= ends[1]:  # NaN is neither
+        raise fail(f"{where}, time", "a number, or [earliest, latest]", time)
+    return ends[0], ends[1]

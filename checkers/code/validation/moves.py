@@ -1,0 +1,256 @@
+"""Successor states under a log's events and unlogged steps, for both search strategies."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Collection, Iterable, Iterator
+from dataclasses import dataclass, field
+from itertools import islice
+
+from ....language.evaluation.expressions import Frame
+from ....language.ir.capacity import is_open
+from ....language.ir.nodes import TrapKind
+from ....language.ir.types import cardinality
+from ....language.values.core import FrozenBag, State, Value
+from ....language.values.labels import Trap
+from ....support.plurals import counted
+from .log import Candidate, Event, Told
+from .order import Cut, Runs
+from .patterns import Exact, Includes, Pattern
+from .sharing import LargeBag, shared, without
+from .steps import Steps, Way
+
+States = tuple[State, ...]
+
+LISTED = 100_000
+"""Values of a parameter that the log leaves open, at most."""
+
+FEW = 1000
+"""Bindings that are remembered, where they do not depend on the state."""
+
+
+@dataclass(frozen=True)
+class Limits:
+    """Limits of a search. Reaching one makes the verdict "inconclusive".
+
+    `states`: that unlogged steps lead to; `unlogged`: steps in a row without a line; `effort`:
+    steps tried to get past one event; `window`: places that an event may be moved by against the
+    others; `seconds`: for all of it, None for as long as it takes.
+    """
+
+    states: int = 1000
+    unlogged: int = 8
+    effort: int = 1_000_000
+    window: int = 32
+    seconds: float | None = None
+
+
+class LimitReachedError(Exception):
+    """A search that was not finished; the text says why."""
+
+
+@dataclass
+class Position:
+    """Events that have happened, and the states that are possible then."""
+
+    cut: Cut
+    states: States
+    count: int
+
+
+@dataclass
+class Moves:
+    """The steps that a log allows, and the progress and limits of a search through them.
+
+    `full`: places of variables, and with how many elements they may keep others out where those of
+    a run of the spec need not; `crowded`: so many were met. `growing`: the sets that never keep
+    anything from happening otherwise.
+    """
+
+    steps: Steps
+    runs: Runs
+    unlogged: tuple[Candidate, ...]
+    limits: Limits
+    full: tuple[tuple[int, float], ...] = ()
+    growing: Collection[str] = ()
+    begun: float = field(default_factory=time.monotonic)
+    crowded: bool = False
+    ways: list[Position] = field(default_factory=list)
+    possible: States = ()
+    effort: int = 0
+    _window: float = 0
+    _held_back: bool = False
+    _cut_short: str = ""
+    _listed: dict[int, tuple[Candidate, tuple[tuple[Value, ...], ...]]] = field(
+        default_factory=dict
+    )
+
+    def watch(self) -> None:
+        """Raise LimitReachedError where a search has taken too long."""
+        seconds = self.limits.seconds
+        if seconds is not None and time.monotonic() > self.begun + seconds:
+            raise LimitReachedError(f"the time limit of {counted(seconds, 'second')} was reached")
+        if self.effort > self.limits.effort:
+            raise LimitReachedError(f"{self.limits.effort:,} steps were tried to get past it")
+
+    def near(self, cut: Cut) -> Iterator[tuple[Event, Cut]]:
+        """The events that may come next, and are not moved too far."""
+        last = None
+        for event, behind in self.runs.next(cut):
+            place = self.runs.places[event.line]
+            last = place + self._window if last is None else last
+            if place > last:
+                self._held_back = True
+                return
+            yield event, behind
+
+    def after(self, states: Iterable[State], event: Event) -> States:
+        """The states that an event may lead to."""
+        if event.before:
+            states = self.closure(states, event.before)
+        found: list[State] = []
+        for state in states:
+            if event.shows(state):
+                found.append(state)
+            for candidate in event.candidates:
+                for binding in self.bindings(state, candidate):
+                    found += self.targets(event, state, candidate, binding)
+        return tuple(found) if len(found) < 2 else tuple(dict.fromkeys(found))
+
+    def targets(
+        self, event: Event, state: State, candidate: Candidate, binding: tuple[Value, ...]
+    ) -> Iterator[State]:
+        """The targets of one step that match the event."""
+        self.effort += 1
+        for way, target in self.steps.ways(state, candidate.action.name, binding):
+            self._look(target)
+            if isinstance(target, Trap) or not event.admits(target):
+                continue
+            step = candidate.action.name, binding
+            if all(self._adds(one, way, (state, target), step) for one in event.added):
+                yield target
+
+    def _taken(
+        self, state: State, candidate: Candidate, binding: tuple[Value, ...]
+    ) -> Iterator[State]:
+        self.effort += 1
+        for transition in self.steps.taken(state, candidate.action.name, binding):
+            self._look(transition.target)
+            if not isinstance(transition.target, Trap):
+                yield transition.target
+
+    def _look(self, target: State | Trap) -> None:
+        """Note whether there may have been no room for something."""
+        if self.full and not self.crowded:
+            self.crowded = (
+                target.kind is TrapKind.BOUND
+                if isinstance(target, Trap)
+                else any(len(target[place]) >= size for place, size in self.full)
+            )
+
+    def _adds(
+        self,
+        added: tuple[Told, Includes],
+        way: Way,
+        ends: tuple[State, State],
+        step: tuple[str, tuple[Value, ...]],
+    ) -> bool:
+        """True if a step adds the elements that the event is logged to have added.
+
+        If the step assigns the whole variable, or a map entry, and the element was already there,
+        the next state does not show it. The step is then repeated without the element, ignoring
+        guards.
+        """
+        place, told = added
+        held, new = map(place.value, ends)
+        if not place.at and place.position not in way.stored:
+            put = [one for one in way.put.get(place.position, ()) if one in new]
+            if isinstance(new, FrozenBag | LargeBag):
+                return told.matches(put)
+            return all(any(map(one.admits, put)) for one in told.elements)
+        there = {one for part in told.elements for one in _meant(part, held)}
+        if not there:
+            return True
+        before = place.changed(ends[0], without(held, there))
+        targets = [
+            target
+            for other, target in self.steps.unguarded.ways(before, *step)
+            if other.chosen == way.chosen and not isinstance(target, Trap)
+        ]
+        return not targets or any(told.admits(place.value(target)) for target in targets)
+
+    def bindings(self, state: State, candidate: Candidate) -> Iterator[tuple[Value, ...]]:
+        """The parameters that the log allows and for which the action may be enabled."""
+        if candidate.is_whole:
+            yield tuple(one.value for one in candidate.parameters if isinstance(one, Exact))
+            return
+        if id(candidate) in self._listed:
+            yield from self._listed[id(candidate)][1]
+            return
+        names = [variable.name for variable in self.steps.ir.variables]
+        found = self._bound(candidate, {}, dict(zip(names, state, strict=True)))
+        depths = range(len(candidate.parameters))
+        if any(self.steps.evaluator.source(candidate.action, depth) for depth in depths):
+            yield from found
+            return
+        first = tuple(islice(found, FEW))
+        if len(first) < FEW:  # the same in every state
+            self._listed[id(candidate)] = candidate, first
+        yield from first
+        yield from found
+
+    def _bound(
+        self, candidate: Candidate, bound: dict[str, Value], variables: dict[str, Value]
+    ) -> Iterator[tuple[Value, ...]]:
+        action, depth = candidate.action, len(bound)
+        if depth == len(action.parameters):
+            yield tuple(bound.values())
+            return
+        parameter, told = action.parameters[depth], candidate.parameters[depth]
+        values: Iterable[Value]
+        if isinstance(told, Exact):
+            values = (told.value,)
+        elif is_open(parameter.type) and self.steps.evaluator.source(action, depth) is None:
+            raise LimitReachedError(f"{action.name}: {parameter.name} has no bounds: log its value")
+        else:
+            frame = Frame(variables, None, bound)
+            values = map(shared, self.steps.evaluator.candidates(action, depth, frame))
+        for number, value in enumerate(values):
+            if number == LISTED:
+                size = cardinality(parameter.type)
+                raise LimitReachedError(
+                    f"{action.name}: {parameter.name} has {size} values: log its value"
+                )
+            if told is None or told.admits(value):
+                yield from self._bound(candidate, {**bound, parameter.name: value}, variables)
+
+    def closure(self, states: Iterable[State], unlogged: tuple[Candidate, ...]) -> States:
+        """These states, and those that unlogged steps lead to."""
+        found = dict.fromkeys(states)
+        newest = tuple(found) if unlogged else ()
+        for _ in range(self.limits.unlogged):
+            reached = [
+                target
+                for state in newest
+                for one in unlogged
+                for binding in self.bindings(state, one)
+                for target in self._taken(state, one, binding)
+            ]
+            newest = tuple(state for state in dict.fromkeys(reached) if state not in found)
+            found.update(dict.fromkeys(newest))
+            if len(found) > self.limits.states:
+                self._cut_short = (
+                    f"unlogged steps lead to more than {counted(self.limits.states, 'state')}"
+                )
+                return tuple(found)
+            if not newest:
+                return tuple(found)
+        self._cut_short = f"more than {self.limits.unlogged} unlogged steps may come in a row"
+        return tuple(found)
+
+
+def _meant(part: Pattern, held: Collection[Value]) -> Iterable[Value]:
+    """The elements of a collection that a log may speak of."""
+    if isinstance(part, Exact):
+        return (part.value,) if part.value in held else ()
+    return filter(part.admits, held)

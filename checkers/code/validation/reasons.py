@@ -1,0 +1,194 @@
+"""Explains a rejected event: a false guard, or a difference between spec and log."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+from itertools import islice
+
+from ....language.values.core import State, Value
+from ....language.values.labels import Label, Trap
+from ....support.plurals import counted
+from ....traces.claims.disabled import FalseGuard, false_guards
+from ....traces.differences import differences
+from ....traces.formatting import show, show_briefly
+from .log import Candidate, Event, Told
+from .patterns import Ends, Exact, Fields, Includes, OneOf, Pattern, Present
+from .search import Search
+from .sharing import plain
+
+STATES = 8
+"""Possible states that are asked for reasons, at most."""
+
+BINDINGS = 4
+"""Values of parameters that the log leaves open, at most, that are."""
+
+FAR = 1000
+"""Differences that count as much as one guard."""
+
+LONGEST = 320
+"""Characters of a value that is shown."""
+
+
+@dataclass(frozen=True)
+class Reason:
+    """A mismatch of event and step: false `guards`, or `differences` in the next state."""
+
+    step: str
+    guards: tuple[FalseGuard, ...] = ()
+    differences: tuple[str, ...] = ()
+
+    @property
+    def distance(self) -> int:
+        """A rank for the mismatch. Differences count less than guards."""
+        return len(self.differences) or FAR * max(1, len(self.guards))
+
+    def lines(self) -> tuple[str, ...]:
+        """The reason as text."""
+        return (
+            self.step,
+            *(f"  {one}" for one in self.guards),
+            *(f"  {one}" for one in self.differences),
+        )
+
+
+def short(text: str) -> str:
+    """A text, cut where it is too long to be read."""
+    return text if len(text) <= LONGEST else f"{text[:LONGEST]}..."
+
+
+def reasons(search: Search, states: tuple[State, ...], event: Event) -> tuple[Reason, ...]:
+    """For each action that the event may stand for, what stands in its way where it gets furthest.
+
+    An enabled step with the wrong next state is a closer match than a disabled one.
+    """
+    if search.after(states[:STATES], event):
+        return ()  # a limit ended the search, and not this event
+    if event.before:
+        states = search.closure(states, event.before)
+    found: dict[str, dict[Reason, int]] = {}
+    for state in states[:STATES]:
+        for action, reason in _in_state(search, state, event):
+            found.setdefault(action, {})[reason] = reason.distance
+    return tuple(
+        reason for distances in found.values() for reason in islice(_least(distances), BINDINGS)
+    )
+
+
+def _least(distances: dict[Reason, int]) -> Iterator[Reason]:
+    least = min(distances.values())
+    return (reason for reason, distance in distances.items() if distance == least)
+
+
+def _in_state(search: Search, state: State, event: Event) -> Iterator[tuple[str, Reason]]:
+    if not event.candidates:
+        found = tuple(_told(event, state, state)) or _not_added(event)
+        yield "", Reason(event.name, differences=found)
+    for candidate in event.candidates:
+        name = candidate.action.name
+        bindings = list(islice(search.bindings(state, candidate), BINDINGS))
+        if not bindings:
+            yield name, Reason(name, differences=(_nothing(candidate),))
+        for binding in bindings:
+            yield name, _of_step(search, state, event, candidate, binding)
+
+
+def _nothing(candidate: Candidate) -> str:
+    names = ", ".join(one.name for one in candidate.action.parameters)
+    return f"no {names} that the log allows is possible"
+
+
+def _of_step(
+    search: Search, state: State, event: Event, candidate: Candidate, binding: tuple[Value, ...]
+) -> Reason:
+    """Explain a step that is disabled, or whose next state differs from the log."""
+    action, steps = candidate.action, search.steps
+    names = [one.name for one in action.parameters]
+    label = Label(action.name, action.kind, tuple(zip(names, binding, strict=True)))
+    taken = list(steps.taken(state, action.name, binding))
+    text = f"{action.name}({', '.join(map(show_briefly, binding))})"
+    if not taken:
+        before = steps.plain(state)
+        guards = false_guards(action, label, before, steps.ir, steps.universe, show_briefly)
+        return Reason(f"{text} is not enabled", guards)
+    target = taken[0].target
+    if isinstance(target, Trap):
+        return Reason(text, differences=(target.message,))
+    found = tuple(_told(event, state, target)) or _not_added(event)
+    failed = [one.target.message for one in taken if isinstance(one.target, Trap)]
+    found += tuple(f"with another choice it fails: {message}" for message in failed[:1])
+    return Reason(f"{text} leads to another state", differences=found)
+
+
+def _not_added(event: Event) -> tuple[str, ...]:
+    """Describe elements logged as added that were present, but which the step did not add."""
+    return tuple(
+        f"{_name(one)}: the step does not add {short(told_text(told))}" for one, told in event.added
+    )
+
+
+def _told(event: Event, before: State, after: State) -> Iterator[str]:
+    """The differences between the next state and the logged values."""
+    for one in event.told:
+        if not one.admits(after):
+            yield from _apart(one.pattern, one.value(before), one.value(after), _name(one))
+
+
+def _name(told: Told) -> str:
+    return told.variable + "".join(f"[{show(key)}]" for key in told.at)
+
+
+def _apart(told: Pattern, old: Value, new: Value, name: str) -> Iterator[str]:
+    match told:
+        case _ if told.admits(new):
+            return
+        case Exact(value):
+            for one in differences(plain(new), plain(value), name):
+                yield f"{one.field}: {_side(one.left)} in the spec, {_side(one.right)} in the log"
+        case Fields(parts, None):
+            for key, inner in parts:
+                yield from _apart(inner, old[key], new[key], f"{name}[{show(key)}]")
+        case Includes(elements):
+            added = [one for one in new if one not in old]
+            lacks = [
+                f"{copies} copies of {told_text(one)}" if copies > 1 else told_text(one)
+                for one, copies in Counter(elements).items()
+                if not Includes((one,) * copies).admits(new)
+            ] or [f"copy for each of {told_text(told)}"]
+            comes = f"; the step adds {short(show(frozenset(map(plain, added))))}"
+            yield f"{name}: has no {short(' and no '.join(lacks))}{comes if added else ''}"
+        case Ends():
+            last = f", the last {show_briefly(plain(new[-1]))}" if new else ""
+            size = counted(len(new), "element")
+            yield f"{name}: {size}{last} in the spec; {told_text(told)} in the log"
+        case _:
+            yield f"{name}: {show_briefly(plain(new))} in the spec, {told_text(told)} in the log"
+
+
+def _side(lines: tuple[str, ...]) -> str:
+    return short(", ".join(lines)) or "nothing"
+
+
+def told_text(told: Pattern) -> str:
+    """Format a pattern for display."""
+    match told:
+        case Exact(value):
+            return show(plain(value))
+        case Fields(parts, kind):
+            inner = ", ".join(f"{show(name)}={told_text(one)}" for name, one in parts)
+            return f"{kind.__name__ if kind else ''}({inner})"
+        case Ends(length, last):
+            count = "" if length is None else counted(length, "element")
+            return ", ".join(filter(None, [count, f"the last {told_text(last)}" if last else ""]))
+        case Includes(elements):
+            return ", ".join(map(told_text, elements))
+        case OneOf(patterns):
+            return " or ".join(map(told_text, patterns))
+        case Present(inner):
+            return told_text(inner)
+
+
+def shown_state(names: Iterable[str], state: State) -> dict[str, str]:
+    """The variables of a state as text, long ones cut."""
+    return {name: show_briefly(value) for name, value in zip(names, state, strict=True)}

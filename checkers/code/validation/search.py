@@ -1,0 +1,227 @@
+"""Looks for runs of a spec that a log may be the log of.
+
+What is kept is the set of all states that are possible after the events so far. An event leads each
+of them on directly, as long as it can; most logs need nothing else. Where no state lets the event
+happen, something happened that the log does not say, or in another order: then the way is looked
+for again from earlier and earlier on, with every unlogged step before every event, and at last from
+the start in every order that is allowed. Where too many states are possible at once, one way is
+followed at a time (`depth.py`).
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable
+from functools import cached_property
+
+from ....language.values.core import State
+from ....support.memory import without_collector
+from ....support.plurals import counted
+from .depth import DepthFirst
+from .independence import Independence
+from .log import Event
+from .moves import LimitReachedError, Moves, Position, States
+from .order import Cut, Order
+from .renaming import Renaming
+
+NEAR = 1000
+"""The most events to back up by before the search restarts from the beginning."""
+
+
+ABREAST = 100
+"""States that are followed at once, at most."""
+
+
+class _TooManyError(Exception):
+    """More states are possible than can be followed at once."""
+
+
+class Search(Moves):
+    """The search for a run that matches one log."""
+
+    @without_collector()
+    def run(self) -> Event | None:
+        """Go as far as possible; the event that cannot come next, None at the end of the log.
+
+        `ways` has the positions passed, the last one furthest on; `possible`, once an event cannot
+        come next, all states found there. Raises LimitReachedError.
+        """
+        self._window = self.limits.window
+        self.ways = [self._start()]
+        for state in self.ways[0].states:
+            self._look(state)
+        try:
+            return self._abreast()
+        except _TooManyError:
+            return self._in_depth()
+
+    def _afresh(self) -> None:
+        """Reset the limits; states that one has cut off stay lost unless the search goes back."""
+        self.effort = 0
+        if self.unlogged or self.runs.order is not Order.LOG:
+            self._cut_short = ""
+
+    def _start(self) -> Position:
+        return Position(self.runs.start, self.steps.initial_states(), 0)
+
+    @cached_property
+    def independence(self) -> Independence:
+        """The analysis of events that commute."""
+        steps = self.steps
+        return Independence(self.runs, steps.actions, steps.universe, self.growing, self.unlogged)
+
+    def _in_depth(self) -> Event | None:
+        """Search depth-first, from the earliest position whose states are all known."""
+        self._afresh()
+        if self.runs.order is not Order.LOG:
+            self.ways = [self._start()]
+        depth = DepthFirst(self, Renaming(self.steps.ir, self.steps.universe))
+        try:
+            if depth.run():
+                return None
+        finally:
+            self.ways, self.possible = [Position(depth.cut, tuple(depth.states), depth.count)], ()
+        if self._cut_short or self._held_back:
+            raise LimitReachedError(self._cut_short or self._near_only())
+        head = next(self.runs.next(depth.cut), None)
+        return self.runs.waiting(depth.cut) if head is None else head[0]
+
+    def _near_only(self) -> str:
+        return f"no event was moved by more than {counted(self.limits.window, 'other')}"
+
+    def _abreast(self) -> Event | None:
+        """The way of all possible states at once. Raises _TooManyError."""
+        while True:
+            self._afresh()
+            self.watch()
+            here = self.ways[-1]
+            head = next(self.runs.next(here.cut), None)
+            if head is None:
+                return self.runs.waiting(here.cut)
+            event, cut = head
+            states = self.after(here.states, event)
+            if states:
+                self._keep(Position(cut, states, here.count + 1))
+            elif not self._get_past(event):
+                return event
+
+    def _keep(self, position: Position) -> None:
+        if len(position.states) > min(ABREAST, self.limits.states):
+            raise _TooManyError
+        self.ways.append(position)
+        if not self.unlogged:  # the search never backs up beyond the window
+            del self.ways[: -1 - self.limits.window]
+
+    # What the log does not say
+
+    def _get_past(self, event: Event) -> bool:
+        """Find a way past an event that is not possible directly, and go it."""
+        orders = self.runs.order is not Order.LOG
+        if not orders and not self.unlogged:
+            if self._cut_short:
+                raise LimitReachedError(self._cut_short)
+            return False
+        self.effort, self._cut_short = 0, ""
+        back, far = 0, len(self.ways) - 1
+        while True:
+            moved = orders and back <= self.limits.window
+            found = self._way(self.ways[-1 - back], event, moved)
+            if found is not None:
+                del self.ways[len(self.ways) - back :]
+                self.possible = ()
+                self._keep(found)
+                return True
+            if back == far or (not self.unlogged and not moved):
+                break
+            back = min(far, max(1, 2 * back)) if back < NEAR else far
+        if orders:
+            return self._get_past_in_any_order(event)
+        if self._cut_short:
+            raise LimitReachedError(self._cut_short)
+        return False
+
+    def _get_past_in_any_order(self, event: Event) -> bool:
+        """Retry from the start in every order, since earlier choices may have excluded a match."""
+        possible = self.possible
+        for window in (self.limits.window, math.inf):
+            self.effort, self._cut_short, self._held_back = 0, "", False
+            self._window = window
+            found = self._any_way(event)
+            self._window = self.limits.window
+            if found is not None and window == math.inf:
+                raise LimitReachedError(self._near_only())
+            if found is not None:
+                self.ways, self.possible = [self._start()], ()
+                self._keep(found)
+                return True
+            if self._cut_short:
+                raise LimitReachedError(self._cut_short)
+            if not self._held_back:
+                break
+        self.possible = possible
+        return False
+
+    def _any_way(self, event: Event) -> Position | None:
+        """The first position behind an event and all before it, in any order from the start."""
+        begin = self._start()
+        level, count = {begin.cut: dict.fromkeys(begin.states)}, 0
+        while level:
+            count += 1
+            behind: dict[Cut, dict[State, None]] = {}
+            for cut, states in level.items():
+                near = tuple(self.near(cut))
+                for state in states:
+                    self.watch()
+                    for next_cut, after in self._choices(state, cut, near):
+                        behind.setdefault(next_cut, {}).update(dict.fromkeys(after))
+            for cut, states in behind.items():
+                if self.runs.is_behind(cut, event):
+                    return Position(cut, tuple(states), count)
+            level = behind
+        return None
+
+    def _choices(
+        self, state: State, cut: Cut, near: Iterable[tuple[Event, Cut]]
+    ) -> list[tuple[Cut, States]]:
+        """The successors under each possible next event, or under one that is independent."""
+        found = []
+        possible = self.closure((state,), self.unlogged)
+        for event, behind in near:
+            is_free = self.independence.may_be_first(event, cut)
+            after = self.after((state,) if is_free else possible, event)
+            if after and is_free:
+                return [(behind, after)]
+            if is_free and self.independence.waits(event):
+                after = self.after(possible, event)
+            elif is_free:
+                return []
+            if after:
+                found.append((behind, after))
+        return found
+
+    def _way(self, begin: Position, event: Event, moved: bool) -> Position | None:
+        """The first position behind an event and all before it, with unlogged steps anywhere.
+
+        `moved`: whether events may come in any order that is allowed; else as they are sorted.
+        """
+        last = self.runs.places[event.line] + (self.limits.window if moved else 0)
+        level = {begin.cut: dict.fromkeys(begin.states)}
+        count = begin.count
+        while level:
+            count += 1
+            behind: dict[Cut, dict[State, None]] = {}
+            for cut, states in level.items():
+                possible = self.closure(states, self.unlogged)
+                for number, (one, next_cut) in enumerate(self.runs.next(cut)):
+                    if (number and not moved) or self.runs.places[one.line] > last:
+                        break
+                    after = self.after(possible, one)
+                    if one is event and cut == self.ways[-1].cut:
+                        self.possible = possible
+                    if after and self.runs.is_behind(next_cut, event):
+                        return Position(next_cut, after, count)
+                    if after:
+                        behind.setdefault(next_cut, {}).update(dict.fromkeys(after))
+            level = behind
+            self.watch()
+        return None

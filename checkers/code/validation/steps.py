@@ -1,0 +1,216 @@
+"""Steps of a spec as Python functions: the semantics of the IR, without the walk over its tree.
+
+The evaluator is the twin that tests compare this with. States hold large collections in shared
+form (`sharing.py`), so a step costs what it changes, whatever the state has grown to.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from functools import cached_property
+
+from ....language.evaluation.evaluator import Evaluator
+from ....language.evaluation.traps import is_limit
+from ....language.ir.nodes import Action, Assign, Change, Choose, Key, Mutate, Require, SpecIR, Stmt
+from ....language.ir.walk import rewritten
+from ....language.values.core import State, Value
+from ....language.values.labels import Label, Transition, Trap, Trapped
+from ....language.values.universe import Universe
+from .expressions import Source
+from .sharing import plain, shared
+
+Step = Callable[..., State | None]
+"""From a state, a way, and the parameters; None where a guard is false."""
+
+
+class Steps:
+    """The steps of a spec over shared states."""
+
+    def __init__(self, ir: SpecIR, universe: Universe) -> None:
+        self.ir = ir
+        self.universe = universe
+        self.actions = {action.name: action for action in ir.actions}
+        self.limit = ""  # why a step that CPython may complete was given up
+        self._functions: dict[str, Step] = {}
+        self._plain: dict[int, tuple[Value, Value]] = {}
+
+    @cached_property
+    def evaluator(self) -> Evaluator:
+        """The IR evaluator for the same spec, over plain states."""
+        return Evaluator(self.ir, self.universe)
+
+    @cached_property
+    def unguarded(self) -> Steps:
+        """The steps with all guards removed."""
+        actions = rewritten(self.ir.actions, Require, lambda _: ())
+        return Steps(replace(self.ir, actions=actions), self.universe)
+
+    def initial_states(self) -> tuple[State, ...]:
+        """The initial states; without those that trap."""
+        states = dict.fromkeys(s for s in self.evaluator.initial_states() if isinstance(s, tuple))
+        return tuple(tuple(map(shared, state)) for state in states)
+
+    def plain(self, state: State) -> State:
+        """A state as every engine speaks it. What several have in common is converted once."""
+        for value in state:
+            if id(value) not in self._plain:  # kept with its value, so that the id stays its own
+                self._plain[id(value)] = value, plain(value)
+        return tuple(self._plain[id(value)][1] for value in state)
+
+    def taken(self, state: State, action: str, binding: Sequence[Value]) -> Iterator[Transition]:
+        """The steps of an action with these parameters: one for each way through its choices."""
+        declared = self.actions[action]
+        named = tuple(zip((one.name for one in declared.parameters), binding, strict=True))
+        for way, target in self.ways(state, action, binding):
+            yield Transition(Label(action, declared.kind, named, tuple(way.chosen)), target)
+
+    def ways(
+        self, state: State, action: str, binding: Sequence[Value]
+    ) -> Iterator[tuple[Way, State | Trap]]:
+        """The outcomes of an action, each with a record of its choices and stores."""
+        function = self._function(action)
+        return _ways(lambda way: function(state, way, *binding), self._note)
+
+    def _note(self, trap: Trap) -> None:
+        if is_limit(trap):
+            self.limit = trap.message
+
+    def _function(self, name: str) -> Step:
+        if name not in self._functions:
+            self._functions[name] = translate(self.actions[name], self.ir, self.universe)
+        return self._functions[name]
+
+
+class Way:
+    """One way through an action: choices to repeat, then first options.
+
+    `put` has, by the position of a variable, what was put into it; `stored`: the variables that
+    were stored as a whole.
+    """
+
+    def __init__(self, wanted: list[int]) -> None:
+        self.wanted = wanted
+        self.sizes: list[int] = []
+        self.chosen: list[Value] = []
+        self.put: dict[int, list[Value]] = {}
+        self.stored: set[int] = set()
+
+    def add(self, position: int, elements: Iterable[Value]) -> None:
+        """Note what is put into a set or a bag."""
+        self.put.setdefault(position, []).extend(elements)
+
+    def choose(self, options: list[Value]) -> Value:
+        """The next choice; a step without options is not possible."""
+        if not options:
+            raise _NothingToChooseError
+        if len(self.wanted) == len(self.sizes):
+            self.wanted.append(0)
+        picked = options[self.wanted[len(self.sizes)]]
+        self.sizes.append(len(options))
+        self.chosen.append(picked)
+        return picked
+
+    def next(self) -> list[int] | None:
+        """The script after this one, None after the last."""
+        wanted = self.wanted[: len(self.sizes)]
+        while wanted and wanted[-1] + 1 == self.sizes[len(wanted) - 1]:
+            wanted.pop()
+        return [*wanted[:-1], wanted[-1] + 1] if wanted else None
+
+
+class _NothingToChooseError(Exception):
+    """A choice of nothing: a guard that is false."""
+
+
+def _ways(
+    run: Callable[[Way], State | None], note: Callable[[Trap], None]
+) -> Iterator[tuple[Way, State | Trap]]:
+    """Run once for each sequence of choices; ways that a guard ends give nothing."""
+    wanted: list[int] | None = []
+    while wanted is not None:
+        way = Way(wanted)
+        try:
+            target = run(way)
+            if target is not None:
+                yield way, target
+        except Trapped as trapped:
+            note(trapped.trap)
+            yield way, trapped.trap
+        except _NothingToChooseError:
+            pass
+        wanted = way.next()
+
+
+def translate(action: Action, ir: SpecIR, universe: Universe) -> Step:
+    """The function of an action."""
+    body = _Body(universe, {variable.name: n for n, variable in enumerate(ir.variables)})
+    return body.function(action)
+
+
+class _Body(Source):
+    """The statements of an action as Python source."""
+
+    def __init__(self, universe: Universe, places: Mapping[str, int]) -> None:
+        super().__init__(universe)
+        self.variables = {name: f"v{number}" for name, number in places.items()}
+        self._changed: set[str] = set()
+
+    def function(self, action: Action) -> Step:
+        """The action, compiled."""
+        parameters = [self.local(one.name) for one in action.parameters]
+        self.block(action.body)
+        names = list(self.variables.values())
+        head = [f"def step({', '.join(['state', 'way', *parameters])}):"]
+        others = [name for name in self.locals if name not in parameters]
+        if others:
+            head.append(f"    {' = '.join(others)} = None")
+        head.append(f"    ({', '.join(names)},) = state")
+        result = f"({', '.join(names)},)" if self._changed else "state"
+        source = "\n".join([*head, *self.lines, f"    return {result}"])
+        exec(compile(source, f"<{action.name}>", "exec"), self.constants)
+        return self.constants["step"]  # type: ignore[no-any-return]
+
+    def stmt(self, stmt: Stmt) -> None:
+        """A statement of an action."""
+        match stmt:
+            case Require(condition):
+                with self.below(f"if not {self.expr(condition)}:"):
+                    self.write("return None")
+            case Choose(binder):
+                options = self.held("[]")
+                elements = self.in_order(binder.source)
+                with self.scope(), self.loop(binder, elements, self.fresh()):
+                    self.write(f"{options}.append({self.names[binder.name]})")
+                self.write(f"{self.local(binder.name)} = way.choose({options})")
+            case Assign() | Mutate():
+                self._store(stmt)
+            case _:
+                super().stmt(stmt)
+
+    def _store(self, stmt: Assign | Mutate) -> None:
+        """Change a place: each holder on the way to it is made anew around the new value."""
+        new = self.held(self.expr(stmt.value)) if isinstance(stmt, Assign) else ""
+        place = self.variables[stmt.place.var]
+        if isinstance(stmt, Assign) and not stmt.place.steps:
+            self.write(f"way.stored.add({place[1:]})")
+        self._changed.add(place)
+        holders: list[tuple[str, str]] = []
+        current = place
+        for step in stmt.place.steps:
+            where = self.held(self.expr(step.key if isinstance(step, Key) else step.index))
+            holders.append((current, where))
+            inside = isinstance(step, Key)
+            element = f"{current}[{where}]"
+            current = self.held(
+                element if inside else f"at({current}, {where}, {self.constant(stmt)})"
+            )
+        if isinstance(stmt, Mutate):
+            args = [self.held(self.expr(arg)) for arg in stmt.args]
+            if not stmt.place.steps and stmt.change in (Change.ADD, Change.UNITE):
+                put = f"({args[0]},)" if stmt.change is Change.ADD else args[0]
+                self.write(f"way.add({place[1:]}, {put})")
+            new = f"mutated({', '.join([current, self.constant(stmt), *args])})"
+        for holder, where in reversed(holders):
+            new = f"put({holder}, {where}, {new})"
+        self.write(f"{place} = {new}")

@@ -1,0 +1,211 @@
+"""Is the log of a running implementation the log of a run of the spec?"""
+
+from __future__ import annotations
+
+import math
+import time
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from enum import Enum
+from itertools import product
+
+from ....harness.log_map import LogMap
+from ....language.instance import Instance
+from ....language.ir.capacity import is_open
+from ....language.ir.nodes import Action
+from ....language.ir.types import cardinality
+from ....language.retries import growing as with_more_room
+from ....language.values.core import State
+from ....language.values.domains import values_of
+from ....language.values.universe import Universe
+from ....support.errors import UsageError
+from ...specs.assertions import require_start
+from .log import UNLOGGED, Candidate, Event, is_declared
+from .moves import LimitReachedError, Limits
+from .order import Order, Runs, chosen, unused
+from .patterns import Exact
+from .reasons import Reason, reasons
+from .search import Search
+from .steps import Steps
+from .unlogged import keeping, needless, rooms
+
+FEW = 64
+"""Bindings of an unlogged action that are told apart beforehand, at most."""
+
+
+class Verdict(Enum):
+    """The verdict on a log.
+
+    VALID: the log of a run of the spec. INVALID: of none. INCONCLUSIVE: a limit ended the search.
+    """
+
+    VALID = "valid"
+    INVALID = "invalid"
+    INCONCLUSIVE = "inconclusive"
+
+
+@dataclass(frozen=True)
+class Validation:
+    """A verdict and what it rests on.
+
+    The first `passed` events match a run, which can end in any of `states`. `stuck` is the event
+    that cannot come next, with `reasons` for each action that it may stand for. `untold` are the
+    variables that are never logged. No event was moved past more than `window` others.
+    """
+
+    verdict: Verdict
+    events: int
+    passed: int
+    states: tuple[State, ...]
+    order: Order
+    unlogged: tuple[str, ...]
+    untold: tuple[str, ...]
+    window: int
+    stuck: Event | None = None
+    reasons: tuple[Reason, ...] = ()
+    limit: str = ""
+    unused: tuple[Order, ...] = ()
+    """The orders, besides `order`, for which the log has data."""
+
+
+@with_more_room
+def validate(
+    instance: Instance,
+    events: Sequence[Event],
+    log_map: LogMap | None = None,
+    *,
+    order: Order | None = None,
+    limits: Limits | None = None,
+) -> Validation:
+    """Look for a run of the spec that the events (`read_log`) are the log of.
+
+    `order` orders events of different nodes. The default is the first of clocks, times and line
+    order that all events have. Raises UsageError.
+    """
+    limits, log_map = limits or Limits(), log_map or LogMap()
+    require_start(instance)
+    events = _current(events, instance)
+    told = {one.variable for event in events for one in event.told}
+    untold = tuple(one.name for one in instance.ir.variables if one.name not in told)
+    parts: dict[str, list[Event]] = {} if events else {"": []}
+    for event in events:
+        parts.setdefault(event.run, []).append(event)
+    order, begun, passed = chosen(events, order), time.monotonic(), 0
+    for part in parts.values():
+        found = _validate_run(instance, part, log_map, Runs(part, order), limits, begun)
+        passed += found.passed
+        if found.verdict is not Verdict.VALID:
+            break
+    return replace(found, events=len(events), passed=passed, untold=untold)
+
+
+def _validate_run(
+    instance: Instance,
+    events: Sequence[Event],
+    log_map: LogMap,
+    runs: Runs,
+    limits: Limits,
+    begun: float,
+) -> Validation:
+    if (contradiction := runs.contradiction()) is not None:
+        never, why = contradiction
+        starts = tuple(s for s in instance.evaluator().initial_states() if isinstance(s, tuple))
+        return Validation(
+            Verdict.INVALID, len(events), 0, starts, runs.order, (), (), limits.window, never,
+            (Reason(why),),
+        )  # fmt: skip
+    growing = rooms(instance.ir, events)
+    search, stuck, limit = _searched(instance, log_map, runs, limits, growing, begun)
+    if stuck is not None and search.crowded:  # by what may have been lost
+        search, stuck, limit = _searched(instance, log_map, runs, limits, {}, begun)
+    here = search.ways[-1]
+    if limit:
+        stuck = next((event for event, _ in runs.next(here.cut)), None)
+    elif stuck is not None:
+        limit = search.steps.limit  # the step that was given up may be the one that the log needs
+        beyond = (one for one in events if one.unmodelled and one.line <= stuck.line)
+        limit = limit or next((f"not modelled: {e.unmodelled} (line {e.line})" for e in beyond), "")
+    states = search.possible or here.states
+    return Validation(
+        Verdict.INCONCLUSIVE if limit else Verdict.VALID if stuck is None else Verdict.INVALID,
+        len(events),
+        here.count,
+        tuple(map(search.steps.plain, states)),
+        runs.order,
+        tuple(dict.fromkeys(one.action.name for one in search.unlogged)),
+        (),
+        limits.window,
+        stuck,
+        () if stuck is None else _reasons(search, states, stuck),
+        limit,
+        unused(events, runs.order),
+    )
+
+
+def _current(events: Sequence[Event], instance: Instance) -> Sequence[Event]:
+    """The events with the instance's present actions, if it has grown since they were read."""
+    actions = {action.name: action for action in instance.ir.actions}
+    first = next((one.action for event in events for one in event.candidates), None)
+    if first is not None and first is actions.get(first.name):
+        return events
+
+    def renewed(steps: tuple[Candidate, ...]) -> tuple[Candidate, ...]:
+        return tuple(replace(one, action=actions.get(one.action.name, one.action)) for one in steps)
+
+    return [replace(e, candidates=renewed(e.candidates), before=renewed(e.before)) for e in events]
+
+
+def _reasons(search: Search, states: tuple[State, ...], stuck: Event) -> tuple[Reason, ...]:
+    try:
+        return reasons(search, states, stuck)
+    except LimitReachedError:
+        return ()
+
+
+def _searched(
+    instance: Instance,
+    log_map: LogMap,
+    runs: Runs,
+    limits: Limits,
+    growing: Mapping[str, float],
+    begun: float,
+) -> tuple[Search, Event | None, str]:
+    """A search, the event that cannot come next, and the limit that was reached.
+
+    `growing`: sets that keep what could be taken out of them, each with its room.
+    """
+    wanted, ir = _unlogged(instance, log_map), keeping(instance.ir, growing)
+    tried = tuple(action for action in wanted if not needless(action, growing))
+    candidates = tuple(one for action in tried for one in _spelled(action, instance.universe))
+    full: tuple[tuple[int, float], ...] = ()
+    if tried != wanted or ir != instance.ir or runs.order is not Order.LOG:
+        sizes = [growing.get(one.name, math.inf) for one in ir.variables]
+        full = tuple((place, size) for place, size in enumerate(sizes) if size < math.inf)
+    steps = Steps(ir, instance.universe)
+    search = Search(steps, runs, candidates, limits, full, growing, begun)
+    try:
+        return search, search.run(), ""
+    except LimitReachedError as reached:
+        return search, None, str(reached)
+
+
+def _unlogged(instance: Instance, log_map: LogMap) -> tuple[Action, ...]:
+    """The actions without lines of their own."""
+    actions = {action.name: action for action in instance.ir.actions}
+    wanted = log_map.unlogged
+    if wanted is None:
+        wanted = tuple(name for name, action in actions.items() if action.kind in UNLOGGED)
+    for name in wanted:
+        if not is_declared(instance, name):
+            raise UsageError(f"no action {name} to be unlogged (actions: {', '.join(actions)})")
+    return tuple(actions[name] for name in wanted if name in actions)
+
+
+def _spelled(action: Action, universe: Universe) -> Iterator[Candidate]:
+    """An action with each binding of its parameters, where these are few; else with any."""
+    kinds = [parameter.type for parameter in action.parameters]
+    if math.prod(map(cardinality, kinds)) > FEW or any(map(is_open, kinds)):
+        yield Candidate(action, (None,) * len(kinds))
+        return
+    for binding in product(*(list(values_of(kind, universe)) for kind in kinds)):
+        yield Candidate(action, tuple(map(Exact, binding)))

@@ -1,0 +1,56 @@
+"""Reports traps. A failed `assert` is a violation, and every other trap an error."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from ...language.evaluation.traps import ASSERTIONS, has_assertions
+from ...language.instance import Instance
+from ...language.ir.nodes import SpecIR, TrapKind
+from ...language.retries import with_room
+from ...language.values.labels import Trap
+from ...support.errors import UsageError
+from ...traces.trace import Trace
+from ..result import PropertyVerdict, Violation
+
+TRAP_KINDS = ("bounds", "assertion")
+"""The kinds of violations that end in a trap."""
+
+
+def asserts(ir: SpecIR) -> bool:
+    """True if a spec has assertions that every run checks, whichever properties are selected."""
+    return has_assertions((ir.actions, ir.start, ir.constraint))
+
+
+def answers(
+    ir: SpecIR, found: Iterable[Violation], *, complete: bool
+) -> dict[str, PropertyVerdict]:
+    """The verdicts that assertions add. `complete`: no reachable step was left unchecked."""
+    usual = PropertyVerdict.HOLDS if complete else PropertyVerdict.INCONCLUSIVE
+    broken = {one.property: PropertyVerdict.VIOLATED for one in found if one.kind == "assertion"}
+    return ({ASSERTIONS: usual} if asserts(ir) else {}) | broken
+
+
+def failure(trace: Trace) -> Violation:
+    """The violation for a confirmed trace that ends in a trap."""
+    meta = trace.meta
+    message = meta.note if meta.trap is None else meta.trap.trap.message
+    return Violation(meta.property, meta.property_kind, trace, message)
+
+
+def require_start(instance: Instance) -> None:
+    """Raise UsageError if an assertion fails in `start`: no run can be compared with the spec."""
+    if has_assertions(instance.ir.start):
+        for one in with_room(instance, lambda: instance.evaluator().initial_states()):
+            if isinstance(one, Trap) and one.kind is TrapKind.ASSERT:
+                raise UsageError(f"{instance.name}: {start_failure(instance, one).message}")
+
+
+def start_failure(instance: Instance, trap: Trap) -> Violation:
+    """The violation for a trap in `start`. There is no state yet, and so no trace."""
+    if trap.kind is not TrapKind.ASSERT:
+        return Violation("bounds", "bounds", None, f"an initial state has no value: {trap.message}")
+    # Only CPython computes the author's message.
+    traps = (one for one in instance.reference().initial_states() if isinstance(one, Trap))
+    told = next((one for one in traps if one.subject == trap.subject), trap)
+    return Violation(ASSERTIONS, "assertion", None, f"the start fails: {told.message}")

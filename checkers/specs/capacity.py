@@ -1,0 +1,95 @@
+"""Gives an engine the room that it needs, or ends its check as inconclusive."""
+
+from __future__ import annotations
+
+import functools
+import itertools
+import time
+from collections.abc import Callable
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any, TypeVar, cast
+
+if TYPE_CHECKING:
+    from ...language.instance import Instance
+    from ..result import CheckResult
+
+Engine = TypeVar("Engine", bound="Callable[..., CheckResult]")
+
+
+def roomy(name: str) -> Callable[[Engine], Engine]:
+    """Decorate the entry point of an engine, whose first parameter is the instance."""
+
+    def decorate(engine: Engine) -> Engine:
+        @functools.wraps(engine)
+        def run(instance: Instance, *args: Any, **options: Any) -> CheckResult:
+            return _answer(name, instance, functools.partial(engine, instance, *args), options)
+
+        return cast(Engine, run)
+
+    return decorate
+
+
+def _in_time(
+    check: Callable[..., CheckResult], options: dict[str, Any], seconds: float, spent: float
+) -> CheckResult:
+    """Run a check in the rest of a time limit. Its result names the whole limit."""
+    from ...support.plurals import counted
+
+    left = max(seconds - spent, 0.01)
+    shorter: dict[str, Any] = {"time_limit": left}
+    if "budget" in options:
+        shorter = {"budget": replace(options["budget"], **shorter)}
+    result = check(**options | shorter)
+    reason = result.reason.replace(counted(left, "second"), counted(seconds, "second"))
+    return replace(result, reason=reason)
+
+
+def _answer(
+    name: str, instance: Instance, check: Callable[..., CheckResult], options: dict[str, Any]
+) -> CheckResult:
+    # Processes that only compile import the explorer's package, and need none of these.
+    from ...language.ir.capacity import LimitError
+    from ...language.retries import with_room
+    from ...support.memory import peak_memory
+    from ..result import CheckResult, PropertyVerdict, Verdict
+
+    assert instance.compiled, "an outline has no bodies, so every claim would hold"
+
+    def confirmed() -> CheckResult:
+        if next(attempts) and seconds:
+            result = _in_time(check, options, seconds, time.perf_counter() - begun)
+        else:
+            result = check(**options)
+        if any(one.kind == "bounds" and one.trace is None for one in result.violations):
+            instance.evaluator().initial_states()  # no trace has shown that the trap is real
+        if instance.difference:
+            note = f"the spec under CPython, where {instance.difference} differs (--engine python)"
+            return replace(result, not_checked=(*result.not_checked, note))
+        return result
+
+    begun, attempts = time.perf_counter(), itertools.count()
+    seconds = getattr(options.get("budget"), "time_limit", options.get("time_limit"))
+    try:
+        return with_room(instance, confirmed, seconds)
+    except LimitError as limit:
+        if isinstance(so_far := limit.so_far, CheckResult) and so_far.engine == name:
+            return (
+                so_far
+                if so_far.violations
+                else replace(so_far, reason=str(limit), at_capacity=True)
+            )
+        asked = options.get("properties")
+        if asked is None:
+            asked = [item.name for item in instance.ir.properties]
+        return CheckResult(
+            engine=name,
+            verdict=Verdict.INCONCLUSIVE,
+            reason=str(limit),
+            depth=0,
+            seconds=time.perf_counter() - begun,
+            peak_memory_bytes=peak_memory(),
+            properties=dict.fromkeys(asked, PropertyVerdict.INCONCLUSIVE),
+            violations=(),
+            covered="the check did not end",
+            at_capacity=True,
+        )

@@ -1,0 +1,257 @@
+"""One check by the plain engine: the search, the graph, and a result with traces."""
+
+from __future__ import annotations
+
+import dataclasses
+import dis
+import time
+from collections.abc import Callable, Iterator, Sequence
+from itertools import accumulate
+
+from ....language.base.kinds import ASSERTIONS, PropertyKind, TrapKind
+from ....language.cpython.machine import Machine
+from ....language.cpython.semantics import ExactState
+from ....language.cpython.trials import PERMUTED
+from ....support.errors import UsageError
+from ....support.memory import peak_memory
+from ....support.plurals import counted
+from ....traces.trace import Trace, TraceMeta, TrapStep
+from ...result import (
+    BEYOND_CONSTRAINT,
+    EVERY_STATE,
+    NO_START,
+    NOT_ASKED_FOR,
+    NOTHING_CLAIMED,
+    PYTHON,
+    CheckResult,
+    PropertyVerdict,
+    Verdict,
+    Violation,
+)
+from .. import growth
+from . import cycles
+from .search import Finding, LimitReached, Limits, Search, reason_for
+
+DEEPEST = 10_000
+"""The default limit of depth: a lone counter would otherwise run until the memory is full."""
+
+_WITNESSES = PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP
+_CLAIMS = PropertyKind.ALWAYS, PropertyKind.STEP
+_SAMPLE = 200  # states of each third of the depth, in which growth is looked for
+
+
+def check(
+    machine: Machine,
+    meta: TraceMeta,
+    properties: Sequence[str] | None,
+    limits: Limits,
+    *,
+    deadlock: bool = False,
+    progress: Callable[[str], None] = lambda _: None,
+    announce: Callable[[str], None] = lambda _: None,
+) -> CheckResult:
+    """Check the named properties, or all. `meta` describes the instance for its traces.
+
+    Raises UsageError for an unknown name, DeclarationError for a spec that has no meaning.
+    """
+    known = [*machine.rules.claims, *machine.rules.refinements]
+    for name in properties or ():
+        if name not in known:
+            there = ", ".join(known) or "none"
+            raise UsageError(f"{meta.model} has no property {name!r} (properties: {there})")
+    names = [name for name in known if properties is None or name in properties]
+    kinds = [one.kind for one in machine.rules.claims.values() if one.name in names]
+    graph = any(kind.of_runs or kind is PropertyKind.ALWAYS_POSSIBLE for kind in kinds)
+    limits = limits._replace(depth=limits.depth or DEEPEST)
+    search = Search(machine, names, limits, deadlock=deadlock, graph=graph)
+    under_way = _Check(search, meta, names, [name for name in known if name not in names])
+    search.on_look = lambda: under_way.report(progress, announce)
+    with machine.entered():
+        return under_way.result()
+
+
+class _Check:
+    def __init__(self, search: Search, meta: TraceMeta, names: list[str], left: list[str]) -> None:
+        self._search, self._meta, self._left = search, meta, left
+        self._machine = search.machine
+        names += [ASSERTIONS] * _asserts(self._machine) + ["deadlock"] * search.deadlock
+        self._verdicts = dict.fromkeys(names, PropertyVerdict.INCONCLUSIVE)
+        self._violations: list[Violation] = []
+        self._open: list[str] = []
+        self._remarks: list[str] = []
+        self._fair_runs: dict[str, bool] = {}
+        self._next_look = 3.0
+
+    def report(self, progress: Callable[[str], None], announce: Callable[[str], None]) -> None:
+        """Show the figures so far and, once, the variables that keep growing."""
+        search = self._search
+        seconds = time.perf_counter() - search.begun
+        if seconds > self._next_look and search.expanded < len(search.states):
+            self._next_look *= 2
+            if found := self._growing():
+                announce(growth.keeps_growing(found, found))
+                self._next_look = float("inf")
+        rate = f"{len(search.states) / seconds:,.0f}/s"
+        progress(f"{len(search.states):,} states, depth {len(search.levels)}, {rate} under CPython")
+
+    def result(self) -> CheckResult:
+        """Search, judge, and sum up."""
+        search = self._search
+        reason = search.run()
+        seconds = time.perf_counter() - search.begun
+        complete = not (reason or search.failures)
+        for finding in search.failures.values():
+            self._add(finding)
+        self._verdicts |= dict.fromkeys(search.witnesses, PropertyVerdict.REACHED)
+        if complete and search.generated:
+            self._decide()
+        verdict, why = self._verdict(reason)
+        growing = self._growing() if reason and verdict is Verdict.INCONCLUSIVE else {}
+        runs = {
+            name: search.run_along(one.path) for name, one in search.witnesses.items() if one.path
+        }
+        return CheckResult(
+            engine=PYTHON,
+            verdict=verdict,
+            reason=why,
+            distinct_states=len(set(search.states) if search.refinements else search.states),
+            generated_states=search.generated,
+            depth=len(search.levels),
+            levels=tuple(search.levels),
+            seconds=seconds,
+            peak_memory_bytes=peak_memory(),
+            properties=self._verdicts,
+            violations=tuple(self._violations),
+            coverage=search.coverage,
+            not_checked=tuple(self._not_checked()),
+            witnesses={name: len(states) for name, (states, _) in runs.items()},
+            covered=self._covered(complete),
+            assumptions=tuple(self._remarks),
+            fair_runs=self._fair_runs,
+            left_out={beyond or "a bound": steps for beyond, steps in search.left_out.items()},
+            growing=tuple(sorted(growing)),
+            growth_limits=growing,
+            cut_short=bool(reason),
+        )
+
+    def _decide(self) -> None:
+        """Judge what needs a complete search."""
+        search, verdicts = self._search, self._verdicts
+        claims = {one.name: one for one in search.claims}
+        for name in verdicts:
+            kind = claims[name].kind if name in claims else PropertyKind.ALWAYS
+            if kind in _CLAIMS:
+                verdicts[name] = PropertyVerdict.HOLDS
+            elif kind in _WITNESSES and name not in search.witnesses and search.outside:
+                self._open.append(f"{name}: states outside the constraint were not expanded")
+            elif kind in _WITNESSES and name not in search.witnesses:
+                verdicts[name] = PropertyVerdict.UNREACHED
+                message = (
+                    f"no reachable {'step' if kind.of_steps else 'state'} is a witness of {name}"
+                )
+                self._violations.append(Violation(name, "sometimes", None, message))
+        for claim in (one for one in search.claims if one.kind not in (*_CLAIMS, *_WITNESSES)):
+            try:
+                found = cycles.answer(search, claim)
+            except (LimitReached, MemoryError) as stop:
+                found = cycles.Answer(open=reason_for(stop))
+            self._open += [f"{claim.name}: {found.open}"] if found.open else []
+            self._remarks += [f"{claim.name}: {found.remark}"] if found.remark else []
+            if found.fair_run is not None:
+                self._fair_runs[claim.name] = found.fair_run
+            if found.finding is not None:
+                self._add(found.finding, found.loop)
+            elif not found.open:
+                verdicts[claim.name] = PropertyVerdict.HOLDS
+
+    def _add(self, finding: Finding, repeated: int | None = None) -> None:
+        """Note a violation. `repeated` counts the steps in the loop of a lasso."""
+        name, kind, path, trap, label, note = finding
+        if trap is not None:
+            asserted = trap.kind is TrapKind.ASSERT
+            fails = "fails" if asserted else "cannot be evaluated"
+            note = trap.message if label else f"{name or 'the start'} {fails}: {trap.message}"
+            claim = self._machine.rules.claims.get(name)
+            name = name if claim is not None and claim.kind in _CLAIMS else ASSERTIONS
+            name, kind = (name, "assertion") if asserted else ("bounds", "bounds")
+        trace = None
+        if path is not None:
+            ending = TrapStep(label, trap) if label and trap else None
+            meta = dataclasses.replace(
+                self._meta,
+                property=name,
+                property_kind=kind,
+                trap=ending,
+                note="" if ending else note,
+            )
+            snapshots, labels = self._search.run_along(path)
+            states = tuple(ExactState.of(self._machine, one) for one in snapshots)
+            loop = None if repeated is None else len(labels) - repeated
+            trace = Trace(self._machine.program.names, states, tuple(labels), meta, loop)
+        if all(one.property != name for one in self._violations):
+            self._violations.append(
+                Violation(name, kind, trace, trace.claim if trace and not trap else note)
+            )
+        if kind != "bounds":
+            self._verdicts[name] = PropertyVerdict.VIOLATED
+
+    def _verdict(self, reason: str) -> tuple[Verdict, str]:
+        if errors := [one.message for one in self._violations if one.kind == "bounds"]:
+            return Verdict.ERROR, "; ".join(errors)
+        if self._violations:
+            return Verdict.VIOLATED, ""
+        reason = reason or ("; ".join(self._open) if self._search.generated else NO_START)
+        return Verdict.INCONCLUSIVE if reason else Verdict.HOLDS, reason
+
+    def _covered(self, complete: bool) -> str:
+        search = self._search
+        if not complete:
+            return counted(len(search.states), "state was visited", "states were visited")
+        cut = "every state inside the constraint was checked; the constraint cut the search"
+        covered = cut if search.outside else EVERY_STATE
+        if self._verdicts:
+            return covered
+        return (
+            f"{NOTHING_CLAIMED}: no property was judged ({covered.replace('checked', 'visited')})"
+        )
+
+    def _not_checked(self) -> Iterator[str]:
+        search = self._search
+        if self._left:
+            yield f"{NOT_ASKED_FOR}{', '.join(self._left)}"
+        if not search.deadlock:
+            yield "deadlock"
+        if search.outside:
+            yield BEYOND_CONSTRAINT
+        for beyond, steps in search.left_out.items():
+            told = counted(steps, "step was left out", "steps were left out")
+            yield f"{beyond or 'a bound'}: {told}"
+        every = {
+            name: self._machine.arguments(rule)
+            for name, rule in self._machine.rules.actions.items()
+        }
+        if guessed := [f"{name}({n})" for name, one in every.items() for n in sorted(one.guessed)]:
+            yield f"strings other than those that the spec names in {', '.join(guessed)}"
+        if used := [f"{name}({n})" for name, one in every.items() for n in sorted(one.narrowed)]:
+            yield f"failures ahead of the guard for other values than it admits: {', '.join(used)}"
+        if self._machine.objects.trials.sampled:
+            yield f"every order of a set with more than {PERMUTED} elements: some were tried"
+        if not any(one.kind.of_runs for one in search.claims):
+            yield "liveness: that something happens in the end"
+
+    def _growing(self) -> dict[str, str]:
+        search = self._search
+        ends = list(accumulate(search.levels))
+        if not growth.is_far(len(ends), len(search.states)):
+            return {}
+        names, values = self._machine.program.names, self._machine.objects.state
+        thirds = []
+        for end in (ends[len(ends) * part // 3 - 1] for part in (1, 2, 3)):
+            sample = search.states[end - 1 :: -max(1, end // _SAMPLE)]
+            thirds.append([dict(zip(names, values(one), strict=True)) for one in sample])
+        return growth.growing(thirds)
+
+
+def _asserts(machine: Machine) -> bool:
+    """True if the code has an `assert` or a `raise`."""
+    return any(dis.opmap["RAISE_VARARGS"] in code.co_code[::2] for code in machine.reach.codes())

@@ -1,0 +1,339 @@
+"""Judges the graph of a complete search: claims of progress, and goals that must stay in reach."""
+
+from __future__ import annotations
+
+import heapq
+from bisect import bisect_right
+from collections import deque
+from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
+from itertools import accumulate, pairwise, product
+from typing import Any, NamedTuple
+
+from ....language.base.kinds import Kind, PropertyKind
+from ....language.cpython.rules import Claim, Fair, Function
+from ....language.cpython.snapshots import Snapshot
+from ....language.values.labels import Label, Trap, Trapped
+from ...result import MAY_LIE_BEYOND, NEVER_TRUE
+from .search import Finding, Path, Search
+
+Duty = tuple[Fair, Hashable]
+"""One formula of weak or strong fairness."""
+Walk = list[tuple[int, Label]]
+"""Steps, each with the state that it leads to."""
+
+_INSTEAD = "or write require(...) if the protocol itself stops there"
+_RAISE = "raise the bound, let the goal include reaching it"
+
+
+class Answer(NamedTuple):
+    """A claim holds unless it has a `finding`, or a reason why it is `open`.
+
+    `loop` counts the steps at the end of the finding's run that repeat for ever.
+    """
+
+    finding: Finding | None = None
+    loop: int | None = None
+    open: str = ""
+    fair_run: bool | None = None
+    remark: str = ""
+
+
+class _NoValue(Exception):
+    """A method of a claim has raised. The argument is the finding."""
+
+
+def answer(search: Search, claim: Claim) -> Answer:
+    """Judge a claim of progress or an `always_possible`. Raises LimitReached."""
+    try:
+        if claim.kind is PropertyKind.ALWAYS_POSSIBLE:
+            return _in_reach(search, claim)
+        return _Progress(search, claim).answer()
+    except _NoValue as failure:
+        return Answer(failure.args[0])
+
+
+def _where(
+    search: Search, claim: Claim, function: Function | None, case: Sequence[Any]
+) -> set[int]:
+    """The states in which a method of a claim is true."""
+    found = set()
+    for at, state in enumerate(search.states):
+        try:
+            if search.machine.is_true(function, [state], case):
+                found.add(at)
+        except Trapped as trapped:
+            raise _NoValue(Finding(claim.name, "trap", Path(at), trapped.trap)) from None
+        search.require_limits()
+    return found
+
+
+def _in_reach(search: Search, claim: Claim) -> Answer:
+    if search.outside:
+        return Answer(open="states outside the constraint were not expanded")
+    sources: list[list[int]] = [[] for _ in search.states]
+    for at, edges in enumerate(search.edges or ()):
+        for target, label in edges.steps:
+            if label.action in claim.by:
+                sources[target].append(at)
+
+    def leading_to(ends: set[int]) -> set[int]:
+        todo = list(ends)
+        while todo:
+            found = set(sources[todo.pop()]) - ends
+            ends |= found
+            todo += found
+        return ends
+
+    able = leading_to(_where(search, claim, claim.function, ()))
+    if not (stuck := _where(search, claim, claim.when, ()) - able):
+        return Answer()
+    edges_at = enumerate(search.edges or ())
+    cut = {at for at, one in edges_at if any(step.label.action in claim.by for step in one.cut)}
+    note = MAY_LIE_BEYOND if min(stuck) in leading_to(cut) else ""
+    return Answer(Finding(claim.name, claim.kind.value, Path(min(stuck)), note=note))
+
+
+class _Progress:
+    """One claim of progress. A run ends in a strongly connected part, and may stutter anywhere."""
+
+    def __init__(self, search: Search, claim: Claim) -> None:
+        assert search.edges is not None
+        self._search, self._claim, self._edges = search, claim, search.edges
+        self._fairness = [search.machine.rules.fairness[name] for name in claim.fairness]
+        self._duties: dict[Label, frozenset[Duty]] = {}
+        self._settled = _where(search, claim, claim.once, ())
+        self._enabled: list[frozenset[Duty]] = []
+        self._repeatable: list[dict[int, tuple[Label, frozenset[Duty]]]] = []
+        for at, edges in enumerate(self._edges):
+            targets: dict[int, list[Label]] = {}
+            for target, label in edges.steps:
+                if target != at:
+                    targets.setdefault(target, []).append(label)
+            beyond = [one.label for one in edges.cut] + [one.label for one in edges.leaving]
+            self._enabled.append(self._met_by(beyond, *targets.values()))
+            self._repeatable.append(
+                {
+                    target: (
+                        next(one for one in labels if self._repeats(one)),
+                        self._met_by(labels),
+                    )
+                    for target, labels in targets.items()
+                    if any(map(self._repeats, labels))
+                }
+            )
+
+    def _repeats(self, label: Label) -> bool:
+        return not (self._claim.faults_stop and label.kind.is_fault)
+
+    def _met_by(self, *groups: Iterable[Label]) -> frozenset[Duty]:
+        found: frozenset[Duty] = frozenset()
+        for label in (one for group in groups for one in group):
+            if label not in self._duties:
+                given = dict(label.parameters)
+                self._duties[label] = frozenset(
+                    (
+                        one,
+                        (label.action, label.parameters)
+                        if one.per is None
+                        else tuple(map(given.get, one.per)),
+                    )
+                    for one in self._fairness
+                    if label.action in one.actions
+                )
+            found = found | self._duties[label] if found else self._duties[label]
+        return found
+
+    def _is_budget(self, name: str) -> bool:
+        """True if a `within` of an action only limits the environment, which need not act."""
+        kind = self._search.machine.rules.actions[name].kind
+        fair = any(name in one.actions for one in self._fairness)
+        return not fair and (kind.is_fault or kind is Kind.REQUEST)
+
+    def answer(self) -> Answer:
+        """The verdict for all values of the parameters."""
+        search, claim = self._search, self._claim
+        for (action, name), one in product(sorted(search.machine.by_identity), self._fairness):
+            if action in one.actions and (one.per is None or name in one.per):
+                why = f"{one.name} cannot follow the object {name} of {action} from state to state"
+                return Answer(open=f"{why}; let the action take its index or key")
+        everything = set(range(len(search.states)))
+        waits = claim.kind in (PropertyKind.EVENTUALLY, PropertyKind.LEADS_TO)
+        bounds = {
+            at
+            for at, edges in enumerate(self._edges)
+            if edges.leaving or not all(self._is_budget(one.label.action) for one in edges.cut)
+        }
+        hidden, asked = not waits and bool(bounds or search.unexpanded), False
+        for case in claim.cases:
+            unmet = everything - _where(search, claim, claim.function, case)
+            asking = _where(search, claim, claim.when, case)
+            asked = asked or bool(asking)
+            if claim.kind is PropertyKind.EVENTUALLY:
+                asking = set(search.initial)
+            ways = self._waiting(asking & unmet, unmet) if waits else None
+            inside = everything if claim.kind is PropertyKind.EVENTUALLY_ALWAYS else unmet
+            parts = [
+                part
+                for part in self._fair_parts(inside if ways is None else set(ways))
+                if part & unmet
+            ]
+            if parts:
+                return self._lasso(parts, unmet, ways)
+            hidden = hidden or not bounds.isdisjoint(ways or ())
+        if hidden or (waits and self._begins_in(search.unexpanded)):
+            about = "and the claim is about all that follows; use @eventually or @leads_to"
+            why = f"while the claim is waiting; {_RAISE}" if waits else about
+            return Answer(open=f"a bound cuts a run {why}, {_INSTEAD}")
+        if claim.kind is PropertyKind.LEADS_TO and (place := self._wait_at_bound(asked)):
+            unseen = "where the search cannot see how it ends"
+            return Answer(open=f"a wait begins {place}, {unseen}; {_RAISE}, {_INSTEAD}")
+        if not (bounds or any(self._fair_parts(everything))):
+            advice = "weaken `once`, or leave the fairness that contradicts them out of `assuming`"
+            return Answer(
+                open=f"the claim is empty: no run satisfies its assumptions; {advice}",
+                fair_run=False,
+            )
+        return Answer(fair_run=True, remark="" if asked else NEVER_TRUE)
+
+    def _wait_at_bound(self, asked: bool) -> str:
+        machine = self._search.machine
+        if self._begins_in(one.target for edges in self._edges for one in edges.leaving):
+            return "at the constraint"
+        lifted = {name for name in machine.rules.actions if not self._is_budget(name)}
+        cut = (
+            state
+            for state, edges in zip(self._search.states, self._edges, strict=True)
+            if edges.cut
+        )
+        beyond = (one.target for state in cut for one in machine.steps(state, lifted=lifted))
+        return "just beyond a `within`" if not asked and self._begins_in(beyond) else ""
+
+    def _begins_in(self, states: Iterable[Snapshot | Trap]) -> bool:
+        """True if the claim would wait in one of some states that the search has not followed."""
+        claim, is_true = self._claim, self._search.machine.is_true
+        try:
+            return any(
+                is_true(claim.when, [state], case) and not is_true(claim.function, [state], case)
+                for state in states
+                if not isinstance(state, Trap)
+                for case in claim.cases
+            )
+        except Trapped:
+            return True
+
+    def _waiting(self, asking: set[int], unmet: set[int]) -> dict[int, tuple[int, Label] | None]:
+        """The states in which a wait may go on, nearest first, each with the step to it."""
+        ends = list(accumulate(self._search.levels))
+        queue: list[Any] = [(bisect_right(ends, at), at, -1, 0) for at in sorted(asking)]
+        found: dict[int, tuple[int, Label] | None] = {}
+        while queue:
+            depth, at, source, position = heapq.heappop(queue)
+            if at not in found:
+                found[at] = None if source < 0 else (source, self._edges[source].steps[position][1])
+                for position, (target, _) in enumerate(self._edges[at].steps):
+                    if target in unmet and target not in found:
+                        heapq.heappush(queue, (depth + 1, target, at, position))
+        return found
+
+    def _fair_parts(self, states: set[int]) -> Iterator[set[int]]:
+        """The largest sets among some states that a fair run can repeat for ever."""
+        todo = [states & self._settled]
+        while todo:
+            inside = todo.pop()
+            for part in _components(inside, self._repeatable.__getitem__):
+                self._search.require_limits()
+                steps = (
+                    one for at in part for to, one in self._repeatable[at].items() if to in part
+                )
+                owed = self._owed(part, frozenset[Duty]().union(*(duties for _, duties in steps)))
+                if not owed:
+                    yield part
+                elif all(fairness.strong for fairness, _ in owed):
+                    todo.append({at for at in part if owed.isdisjoint(self._enabled[at])})
+
+    def _owed(self, visited: Iterable[int], done: frozenset[Duty]) -> frozenset[Duty]:
+        """The duties that a run neglects which repeats some states, and steps that meet `done`."""
+        due = [self._enabled[at] - done for at in visited]
+        return due[0].intersection(*due) | {one for here in due for one in here if one[0].strong}
+
+    def _lasso(
+        self,
+        parts: list[set[int]],
+        unmet: set[int],
+        ways: dict[int, tuple[int, Label] | None] | None,
+    ) -> Answer:
+        homes = {at: part for part in parts for at in part}
+        entry = start = min(homes) if ways is None else next(at for at in ways if at in homes)
+        walk: Walk = []
+        while ways is not None and (before := ways[start]) is not None:
+            walk.insert(0, (start, before[1]))
+            start = before[0]
+        part = homes[entry]
+        loop = [] if entry in unmet else self._round_trip(entry, part, lambda _, to: to in unmet)
+        while True:
+            visited = [entry, *(at for at, _ in loop)]
+            steps = (self._repeatable[at][to][1] for at, to in pairwise(visited))
+            owed = self._owed(visited, frozenset[Duty]().union(*steps))
+            if not owed:
+                break
+            duty = min(owed, key=repr)
+
+            def meets(at: int, to: int, duty: Duty = duty) -> bool:
+                pauses = not duty[0].strong and duty not in self._enabled[to]
+                return pauses or duty in self._repeatable[at][to][1]
+
+            loop += self._round_trip(entry, part, meets)
+        beyond = tuple((label, self._search.states[at]) for at, label in (*walk, *loop))
+        finding = Finding(self._claim.name, self._claim.kind.value, Path(start, beyond))
+        return Answer(finding, len(loop), fair_run=True)
+
+    def _round_trip(self, entry: int, part: set[int], wanted: Callable[[int, int], bool]) -> Walk:
+        """A short way inside a part: from its entry, over a wanted step, and back."""
+        there = self._walk(entry, part, wanted)
+        end = there[-1][0]
+        return there if end == entry else there + self._walk(end, part, lambda _, to: to == entry)
+
+    def _walk(self, start: int, part: set[int], wanted: Callable[[int, int], bool]) -> Walk:
+        sources = {start: start}
+        queue = deque([start])
+        while True:
+            at = queue.popleft()
+            for to in (one for one in self._repeatable[at] if one in part):
+                if wanted(at, to):
+                    walk = [(to, self._repeatable[at][to][0])]
+                    while at != start:
+                        walk.append((at, self._repeatable[sources[at]][at][0]))
+                        at = sources[at]
+                    return walk[::-1]
+                if to not in sources:
+                    sources[to] = at
+                    queue.append(to)
+
+
+def _components(states: set[int], targets: Callable[[int], Iterable[int]]) -> Iterator[set[int]]:
+    """The strongly connected components among some states (Tarjan 1972), without recursion."""
+    low: dict[int, float] = {}
+    stack: list[int] = []
+    for root in sorted(states):
+        if root in low:
+            continue
+        low[root] = 0
+        stack.append(root)
+        calls = [(root, 0, iter(targets(root)))]
+        while calls:
+            at, position, left = calls[-1]
+            to = next((one for one in left if one in states), None)
+            if to is None:
+                calls.pop()
+                if low[at] == position:
+                    yield set(stack[position:])
+                    low.update(dict.fromkeys(stack[position:], float("inf")))
+                    del stack[position:]
+                if calls:
+                    low[calls[-1][0]] = min(low[calls[-1][0]], low[at])
+            elif to in low:
+                low[at] = min(low[at], low[to])
+            else:
+                low[to] = len(stack)
+                calls.append((to, len(stack), iter(targets(to))))
+                stack.append(to)

@@ -1,0 +1,96 @@
+"""The explorer: every reachable state of an instance, natively, shortest counterexample first."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from contextlib import ExitStack
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from os import PathLike
+
+    from ....language.instance import Instance
+    from ...result import CheckResult
+    from .bfs.search import Progress
+
+__all__ = ["Progress", "explore"]
+
+
+def __getattr__(name: str) -> object:
+    """`Progress`, when it is asked for: processes that only compile import this package, too."""
+    if name == "Progress":
+        from .bfs.search import Progress
+
+        return Progress
+    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+
+
+def explore(
+    instance: Instance,
+    *,
+    properties: Sequence[str] | None = None,
+    symmetry: bool | None = None,
+    partial_order: bool = False,
+    workers: int | None = None,
+    max_states: int | None = None,
+    max_depth: int | None = None,
+    time_limit: float | None = None,
+    max_memory: int | None = None,
+    deadlock: bool = False,
+    witness_traces: bool = False,
+    once: bool = False,
+    progress: Callable[[Progress], None] | None = None,
+    checkpoint: str | PathLike[str] | None = None,
+    checkpoint_every: float | None = None,
+    resume: str | PathLike[str] | None = None,
+    cluster: str | None = None,
+    actors: int | None = None,
+) -> CheckResult:
+    """Check properties in every reachable state, breadth first.
+
+    `properties` names properties and refinements of the instance (None: all). With `symmetry`,
+    states that differ only in the numbering of interchangeable nodes count as one; it is off
+    unless asked for, so that counts are those of other tools. Nodes that the spec may tell apart
+    are not renamed, and `CheckResult.unreduced` says why. The limits are in states, levels and
+    seconds; a search that reaches one is inconclusive, unless it had found something. They are
+    seconds of the search, looked at before each level and a few times a second: a search that
+    was over by then answers, however long it took. `deadlock` asks for states without a step,
+    even beyond a `within`. `progress` is called a few times a second. `witness_traces` asks for a
+    run to each witness, not only its length. `once` says that this spec will not be checked again:
+    no time goes into code for the next check.
+
+    Without `workers`, a large search takes all cores. `max_memory` is in bytes of the engine's own
+    data, by default most of what the process may use; near it, levels go to disk. Closed levels are
+    saved to the folder `checkpoint` every `checkpoint_every` seconds, at a limit and on a signal;
+    `resume` goes on from such a folder. `cluster` is `local` or the address of a Ray cluster, among
+    whose `actors` the states are divided. None of these changes a count or a counterexample.
+
+    With `partial_order`, steps that no shortest run to a finding needs are skipped. If a property
+    forbids that, all are taken and `CheckResult.unskipped` says why.
+
+    The search finishes the level on which it finds something, and reports all that is violated
+    there, each with a shortest counterexample that the reference semantics has confirmed.
+
+    Raises UsageError for names and numbers that are not allowed, AsymmetricSpec for a spec that
+    always depends on the order of such nodes, InternalDisagreement where the engine contradicts
+    the reference.
+    """
+    from .bfs.search import Limits
+    from .check import Options, check
+
+    limits = Limits(max_states, max_depth, time_limit, max_memory)
+    options = Options(workers, limits, deadlock, witness_traces, once, progress, partial_order)
+    options.validate()
+    with ExitStack() as stack:
+        if checkpoint or resume or checkpoint_every or cluster or actors is not None:
+            from .resources import Resources
+
+            asked = Resources(checkpoint, checkpoint_every, resume, cluster, actors)
+            options = asked.opened(instance, options, stack)
+        return check(
+            instance,
+            properties=properties,
+            symmetry=bool(symmetry),
+            options=options,
+            time_limit=time_limit,
+        )

@@ -1,0 +1,467 @@
+"""Breadth-first search: level after level, until done, a finding, or a limit."""
+
+from __future__ import annotations
+
+import ctypes
+import time
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import nullcontext
+from dataclasses import dataclass, field
+from enum import Enum
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from .....support.errors import UsageError
+from .....support.memory import peak_memory
+from .. import control as c
+from ..crew.memory import address_of, budget
+from ..crew.workers import MOST_LEVELS, Candidate, Words
+from ..jit.functions import Functions
+from ..store.local import LocalSpace
+from ..store.space import Outcome, Space, StoreError
+
+if TYPE_CHECKING:
+    from ..store.checkpoint import Checkpoint
+
+_SLICE = 0.05  # seconds that kernels run before Python looks around
+_QUANTUM = 1 << 14  # states that a worker expands in the first call of the kernels
+_LONGEST = 1 << 20  # and in any call
+_EVERY = 0.2  # seconds between reports of progress
+_DEEP = 10_000  # levels from which on their sizes take too long to list in every report
+_PROBED = 256  # restored states whose canonical form is looked at
+
+
+class Reason(Enum):
+    """The reason that a search ended."""
+
+    COMPLETE = "complete"
+    FOUND = "found"
+    MAX_STATES = "max_states"
+    MAX_DEPTH = "max_depth"
+    TIME_LIMIT = "time_limit"
+    MEMORY = "memory"
+    INTERRUPTED = "interrupted"
+    STORE = "store"  # see `Search.failure`
+    ENDLESS = "endless"
+
+
+@dataclass(frozen=True)
+class Progress:
+    """Figures of a running search. `frontier` counts the states still to expand on this level.
+    `unreduced` is that of the result. `stage` says what is done once all states are found.
+    `growing` names what has no bounds and keeps growing, and `growth_limits` would stop it.
+    `levels` are the sizes of the finished levels. `engine_bytes` is the peak of the engine's data.
+    """
+
+    distinct: int
+    generated: int
+    depth: int
+    frontier: int
+    rate: float
+    memory_bytes: int
+    seconds: float
+    unreduced: tuple[str, ...] = ()
+    stage: str = ""
+    growing: tuple[str, ...] = ()
+    growth_limits: Mapping[str, str] = field(default_factory=dict)
+    levels: tuple[int, ...] = ()
+    engine_bytes: int = 0
+
+
+@dataclass(frozen=True)
+class Goals:
+    """The targets of a search, as masks over the compiled predicates and step properties.
+
+    `steps` has the `step_witnesses` too: compiled code gives the opposite of these.
+    """
+
+    always: int = 0
+    sometimes: int = 0
+    steps: int = 0
+    step_witnesses: int = 0
+    refinements: tuple[int, ...] = ()
+    deadlock: bool = False
+
+
+@dataclass(frozen=True)
+class Limits:
+    """Limits of a search; None is unlimited. `memory_bytes` covers the engine's own data."""
+
+    max_states: int | None = None
+    max_depth: int | None = None
+    seconds: float | None = None
+    memory_bytes: int | None = None
+
+
+class Found(Enum):
+    """Kinds of findings."""
+
+    PREDICATE = "predicate"  # number: the predicate that failed, in `after`
+    STEP = "step"
+    REFINEMENT = "refinement"
+    INITIAL_REFINEMENT = "initial_refinement"
+    DEADLOCK = "deadlock"
+    TRAP = "trap"  # number: the trap site; in a step out of `before`
+    STATE_TRAP = "state_trap"  # in evaluating a property in `after`
+    STEP_TRAP = "step_trap"  # in evaluating a property of the step from `before` to `after`
+    INITIAL_TRAP = "initial_trap"
+
+
+TRAPS = frozenset({Found.TRAP, Found.STATE_TRAP, Found.STEP_TRAP, Found.INITIAL_TRAP})
+
+
+@dataclass(frozen=True)
+class SearchHit:
+    """A state or step that meets a goal. `level` is that of its last state, counted from 1.
+
+    `before` is a stored state; `after` need not be one. For what concerns one state both are it.
+    """
+
+    kind: Found
+    number: int
+    level: int
+    before: Words
+    after: Words
+
+
+@dataclass
+class Figures:
+    """The statistics of a search."""
+
+    distinct: int = 0
+    generated: int = 0
+    depth: int = 0
+    cut: int = 0
+    skipped: int | None = None  # steps, by partial order reduction
+    seconds: float = 0.0
+    engine_bytes: int = 0
+    coverage: list[int] = field(default_factory=list)
+    left_out: list[int] = field(default_factory=list)  # steps beyond each bound of the model
+    levels: list[int] = field(default_factory=list)
+
+
+class Search:
+    """One search. `run` it once; its `space` then holds the stored states, level by level."""
+
+    def __init__(
+        self,
+        functions: Functions,
+        goals: Goals,
+        limits: Limits | None = None,
+        *,
+        workers: int | None = 1,
+        progress: Callable[[Progress], None] | None = None,
+        faster: Callable[[], Functions | None] = lambda: None,
+        spent: float = 0.0,
+        space: Space | None = None,
+        checkpoint: Checkpoint | None = None,
+        hopeless: Callable[[int], Reason | None] = lambda _: None,
+    ) -> None:
+        """`faster` is asked now and then for faster functions that do the same, and `hopeless`
+        for a reason to end with so many states. `spent` are the seconds of a search that this one
+        begins anew. With `workers` None, a large search takes all cores.
+        """
+        self.functions = functions
+        self.goals = goals
+        self.limits = limits or Limits()
+        self.budget = budget(workers or 1, self.limits.memory_bytes)
+        folder = checkpoint.folder if checkpoint else None
+        self.space: Space = space or LocalSpace(functions, workers, self.budget, folder)
+        self.figures = Figures()
+        self.failure = ""
+        self.findings: list[SearchHit] = []
+        self.witnesses: dict[int, SearchHit] = {}
+        self.step_witnesses: dict[int, SearchHit] = {}
+        self._progress = progress
+        self._faster = faster
+        self._checkpoint = checkpoint
+        self._hopeless = hopeless
+        self._reported = 0.0
+        self._started = 0.0
+        self._spent = spent
+        self._earlier = 0.0  # seconds before the checkpoint that this search resumes
+        self._initial = 0
+        self._quantum = _QUANTUM
+
+    def run(self) -> Reason:
+        """Search, and say why it ended. Raises UsageError for a checkpoint that does not fit."""
+        self._reported = time.perf_counter()
+        self._started = self._reported - self._spent
+        goals = self.goals
+        masks = {c.ALWAYS_MASK: goals.always, c.STEP_MASK: goals.steps, c.DEADLOCK: goals.deadlock}
+        self.space.look_for(masks)
+        self._look_for_witnesses()
+        try:
+            reason = self._search()
+        except KeyboardInterrupt:
+            reason = Reason.INTERRUPTED
+        self._count()
+        closed = self.space.levels
+        rest = self.figures.distinct - sum(closed)
+        self.figures.levels = [*closed, rest] if rest else list(closed)
+        return reason
+
+    def close(self) -> None:
+        """End the workers."""
+        self.space.close()
+
+    def charge(self, memory_bytes: int) -> None:
+        """Note memory taken after the search. Raises MemoryError past the limit."""
+        total = self.space.memory() + memory_bytes
+        if total > self.budget:
+            raise MemoryError
+        self.figures.engine_bytes = max(self.figures.engine_bytes, total)
+
+    def elapsed(self) -> float:
+        """The seconds that count against the time limit."""
+        return time.perf_counter() - self._started
+
+    def require_time(self) -> None:
+        """Raise TimeoutError where the time limit has passed."""
+        limit = self.limits.seconds
+        if limit is not None and self.elapsed() > limit:
+            raise TimeoutError
+
+    def renew(self) -> None:
+        """Take over faster functions, if there are any by now. No kernel runs meanwhile."""
+        self.functions = self._faster() or self.functions
+        self.space.use(self.functions)
+
+    def _search(self) -> Reason:
+        checkpoint = self._checkpoint
+        with checkpoint.deferring_interrupts() if checkpoint else nullcontext():
+            try:
+                reason = self._resume() if checkpoint and checkpoint.levels else self._start()
+                while reason is None:
+                    reason = self._look_around() or self._advance()
+            except MemoryError as error:
+                reason, self.failure = Reason.MEMORY, str(error)
+            except StoreError as error:
+                reason, self.failure = Reason.STORE, str(error)
+            if reason is not Reason.FOUND:
+                self._save()
+        if reason is Reason.COMPLETE and checkpoint and checkpoint.interrupted:
+            return Reason.INTERRUPTED
+        if reason in (Reason.COMPLETE, Reason.FOUND, Reason.MAX_DEPTH, Reason.INTERRUPTED):
+            return reason
+        return self._look_back(reason)
+
+    def _advance(self) -> Reason | None:
+        """Let the kernels work for a moment. Why the search is at its end, if it is."""
+        begun = time.perf_counter()
+        try:
+            outcome = self.space.advance(self._quantum, self._levels_left(), self.limits.max_states)
+        finally:
+            self.figures.depth = len(self.space.levels)
+        if outcome in (Outcome.DONE, Outcome.LEVEL):
+            # Where no state was found, no level has begun: steps lead to states that were known.
+            self._gather_findings(self.figures.depth + int(outcome is Outcome.DONE))
+            if self.findings:
+                return Reason.FOUND
+        if outcome is Outcome.DONE:
+            return Reason.COMPLETE
+        if outcome is Outcome.LEVEL and self.figures.depth == self.limits.max_depth:
+            return Reason.MAX_DEPTH
+        if time.perf_counter() - begun >= _SLICE:
+            self._quantum = max(1, self._quantum // 2)
+        elif outcome is Outcome.MORE:
+            self._quantum = min(2 * self._quantum, _LONGEST)
+        return Reason.MAX_STATES if outcome is Outcome.OUT_OF_STATES else None
+
+    def _look_back(self, reason: Reason) -> Reason:
+        """Collect the findings of a level that a limit cut short."""
+        level = len(self.space.levels) + 1
+        self.space.cut_short(self.limits.max_states)
+        self._gather_findings(level)
+        self.figures.depth = len(self.space.levels)
+        return Reason.FOUND if self.findings else reason
+
+    def _levels_left(self) -> int:
+        """The number of levels that the kernels may run before a limit or a finding is due."""
+        if self.findings:
+            return 1
+        limit = self.limits.max_depth
+        return MOST_LEVELS if limit is None else limit - self.figures.depth
+
+    def _start(self) -> Reason | None:
+        """Put in the initial states."""
+        states, trap = initial_states(self.functions.initial, self.functions.words)
+        self._initial = len(states)
+        self._save()
+        if trap:
+            zero = (0,) * self.functions.words
+            self.findings.append(SearchHit(Found.INITIAL_TRAP, trap, 1, zero, zero))
+        if self.space.start(states, self.limits.max_states) is Outcome.OUT_OF_STATES:
+            return Reason.MAX_STATES
+        self._initial_refinements(states)
+        return None
+
+    def _save(self) -> None:
+        """Bring the checkpoint up to the last closed level."""
+        if self._checkpoint is None or self.findings:
+            return
+        found = {Found.PREDICATE: self.witnesses, Found.STEP: self.step_witnesses}
+        hits = [hit for witnesses in found.values() for hit in witnesses.values()]
+        notes = {
+            "initial": self._initial,
+            "seconds": self._earlier + self.elapsed(),
+            "witnesses": [(h.kind.value, h.number, h.level, h.before, h.after) for h in hits],
+        }
+        self._checkpoint.save(self.space, notes)
+
+    def _resume(self) -> Reason | None:
+        """Put in the levels of the checkpoint."""
+        assert self._checkpoint is not None
+        notes = self._checkpoint.restore(self.space)
+        self._initial, self._earlier = notes["initial"], notes["seconds"]
+        for kind, number, level, before, after in notes["witnesses"]:
+            hit = SearchHit(Found(kind), number, level, tuple(before), tuple(after))
+            (self.step_witnesses if hit.kind is Found.STEP else self.witnesses)[number] = hit
+        self._look_for_witnesses()
+        self._require_canonical(self._checkpoint.folder)
+        self.figures.depth = len(self.space.levels)
+        if self._levels_left() <= 0:
+            return Reason.MAX_DEPTH
+        most = self.limits.max_states
+        return Reason.MAX_STATES if most is not None and self.space.distinct() > most else None
+
+    def _require_canonical(self, folder: Path) -> None:
+        """Raise UsageError if restored states are not the representatives that this code picks."""
+        if not self.functions.canonical:
+            return
+        total, size = self.space.distinct(), 8 * self.functions.words
+        stored = self.space.states(range(0, total, 1 + total // _PROBED))
+        forms = ctypes.create_string_buffer(len(stored))
+        call = ctypes.CFUNCTYPE(None, ctypes.c_int64, ctypes.c_int64)(self.functions.canonical)
+        for at in range(0, len(stored), size):
+            call(address_of(stored) + at, ctypes.addressof(forms) + at)
+        if forms.raw != stored:
+            raise UsageError(f"{folder} holds a checkpoint with other representatives of states")
+
+    def _initial_refinements(self, states: Sequence[Words]) -> None:
+        trap = ctypes.c_int64(0)
+        call = ctypes.CFUNCTYPE(ctypes.c_int64, *[ctypes.c_int64] * 3)
+        for number, item in enumerate(self.functions.refinements):
+            allowed = set(initial_states(item.initial, item.words)[0])
+            mapping = call(item.abstract)
+            for state in sorted(states):
+                source = (ctypes.c_uint64 * len(state))(*state)
+                image = (ctypes.c_uint64 * item.words)()
+                mapping(ctypes.addressof(source), ctypes.addressof(image), ctypes.addressof(trap))
+                if trap.value:
+                    self.findings.append(SearchHit(Found.STATE_TRAP, trap.value, 1, state, state))
+                    break
+                if tuple(image) not in allowed:
+                    kind = Found.INITIAL_REFINEMENT
+                    self.findings.append(SearchHit(kind, number, 1, state, state))
+                    break
+
+    def _look_around(self) -> Reason | None:
+        """Between two calls of the kernels: faster code, progress, the checkpoint and limits."""
+        self.renew()
+        try:
+            self.report()
+        except KeyboardInterrupt:
+            return Reason.INTERRUPTED
+        if self._checkpoint is not None:
+            if self._checkpoint.interrupted:
+                return Reason.INTERRUPTED
+            if self._checkpoint.is_due(len(self.space.levels)):
+                self._save()
+        limit = self.limits.seconds
+        if limit is not None and self.elapsed() > limit:
+            return Reason.TIME_LIMIT
+        return self._hopeless(self.space.distinct())
+
+    def report(self, stage: str = "") -> None:
+        """Report progress or the current phase, at a limited rate."""
+        now = time.perf_counter()
+        if self._progress is None or now - self._reported <= _EVERY:
+            return
+        self._reported = now
+        if not stage:
+            self._count()
+        figures = self.figures
+        self._progress(
+            Progress(
+                figures.distinct,
+                figures.generated,
+                figures.depth,
+                frontier=self.space.frontier(),
+                rate=figures.distinct / max(figures.seconds, 1e-9),
+                memory_bytes=peak_memory(),
+                seconds=self._earlier + now - self._started,
+                stage=stage,
+                levels=tuple(self.space.levels) if figures.depth < _DEEP else (),
+                engine_bytes=figures.engine_bytes,
+            )
+        )
+
+    def _gather_findings(self, level: int) -> None:
+        """Gather what was found on a level: in its states, and in the steps that lead there.
+
+        Also where all witnesses are found, or a predicate only has to stay in reach: one that has
+        no value in some state is a fault of the spec, whatever it is for.
+        """
+        found = self.space.findings()
+        known = len(self.witnesses) + len(self.step_witnesses)
+        for (table, number), candidate in sorted(found.items()):
+            hit = _hit(table, number, candidate, level)
+            if hit.kind is Found.PREDICATE and self.goals.sometimes >> number & 1:
+                self.witnesses.setdefault(number, hit)
+            elif hit.kind is Found.STEP and self.goals.step_witnesses >> number & 1:
+                self.step_witnesses.setdefault(number, hit)
+            elif hit.kind is not Found.REFINEMENT or number in self.goals.refinements:
+                self.findings.append(hit)
+        if len(self.witnesses) + len(self.step_witnesses) > known:
+            self._look_for_witnesses()
+
+    def _look_for_witnesses(self) -> None:
+        """Look for the witnesses that are not found yet."""
+        states, steps = (sum(1 << n for n in one) for one in (self.witnesses, self.step_witnesses))
+        masks = {c.SOMETIMES_MASK: self.goals.sometimes & ~states}
+        self.space.look_for(masks | {c.STEPS_WANTED: self.goals.steps & ~steps})
+
+    def _count(self) -> None:
+        figures, counters = self.figures, self.space.counters()
+        figures.distinct, figures.cut = self.space.distinct(), counters.cut
+        figures.coverage = list(counters.coverage[: self.functions.actions])
+        figures.left_out = list(counters.coverage[self.functions.actions :])
+        figures.generated = self._initial + sum(figures.coverage)
+        figures.engine_bytes = max(figures.engine_bytes, self.space.peak())
+        figures.seconds = self._earlier + self.elapsed()
+
+
+_KINDS = {
+    c.FOUND_PREDICATES: Found.PREDICATE,
+    c.FOUND_STEPS: Found.STEP,
+    c.FOUND_REFINEMENTS: Found.REFINEMENT,
+}
+_OTHERS = {
+    c.FOUND_DEADLOCK: (Found.DEADLOCK, -1),
+    c.FOUND_TRAP: (Found.TRAP, -1),
+    c.FOUND_STATE_TRAP: (Found.STATE_TRAP, 0),
+    c.FOUND_STEP_TRAP: (Found.STEP_TRAP, 0),
+}
+"""Their kinds, and their levels relative to the one that was being found."""
+
+
+def _hit(table: int, number: int, found: Candidate, level: int) -> SearchHit:
+    if table in _KINDS:
+        return SearchHit(_KINDS[table], number, level, found.before, found.after)
+    kind, offset = _OTHERS[number]
+    return SearchHit(kind, found.site, level + offset, found.before, found.after)
+
+
+def initial_states(function: int, words: int) -> tuple[list[Words], int]:
+    """The initial states that a compiled spec gives, repeats included, and its trap site or 0."""
+    call = ctypes.CFUNCTYPE(ctypes.c_int64, *[ctypes.c_int64] * 3)(function)
+    limit = 256
+    while True:
+        out = (ctypes.c_uint64 * (limit * words))()
+        trap = ctypes.c_int64(0)
+        count = call(ctypes.addressof(out), limit, ctypes.addressof(trap))
+        if count >= 0:
+            states = [tuple(out[k * words : (k + 1) * words]) for k in range(count)]
+            return states, trap.value
+        limit *= 4

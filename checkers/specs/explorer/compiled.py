@@ -1,0 +1,186 @@
+"""An instance, compiled for one check: with the chosen properties alone, and what they need."""
+
+from __future__ import annotations
+
+import ctypes
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+
+from ....language.base.diagnostics import Code, Diagnostic, SpecErrors
+from ....language.instance import Instance
+from ....language.ir.nodes import Fairness, For, Property, PropertyKind, Refinement, SpecIR
+from ....language.ir.walk import state_read
+from ....language.values.core import State
+from ....support.errors import UsageError
+from .crew.workers import Words
+from .jit.functions import AbstractFunctions, Functions
+from .jit.native import NativeSpec, compile_quickly
+from .reduction import Reduction
+from .states.layout import LayoutError
+
+
+@dataclass(frozen=True)
+class Compiled:
+    """A compiled check. `abstract` keeps the code of abstract specs alive, in the order of
+    `refinements`; `symmetric` says that states are brought into canonical form. `reduction` is
+    there where symmetry was asked for.
+    """
+
+    instance: Instance
+    properties: tuple[Property, ...]
+    refinements: tuple[Refinement, ...]
+    native: NativeSpec
+    abstract: tuple[NativeSpec, ...]
+    symmetric: bool
+    reduction: Reduction | None = None
+
+    @classmethod
+    def of(
+        cls,
+        instance: Instance,
+        names: Sequence[str] | None,
+        symmetry: bool,
+        *,
+        once: bool = False,
+        marked: bool = False,
+        lenient: bool = False,
+        doubted: Sequence[For | Fairness] = (),
+        any_order: bool = False,
+    ) -> Compiled:
+        """Compile for the named properties, or all. Raises UsageError, SpecErrors.
+
+        Code that is needed `once` is not kept. `doubted` and `any_order`: see `Reduction`.
+        Partial order reduction needs `marked` code. `lenient` code skips steps that trap.
+        """
+        try:
+            ir = chosen(instance.ir, names)
+            reduction = Reduction.of(ir, doubted, any_order=any_order) if symmetry else None
+            return cls._compiled(instance, ir, reduction, once, marked, lenient)
+        except LayoutError as error:
+            advice = "give it tighter bounds: between(...), at_most(...)"
+            raise SpecErrors([Diagnostic(Code.SIZE, str(error), error.span, advice)]) from None
+
+    @classmethod
+    def _compiled(
+        cls,
+        instance: Instance,
+        ir: SpecIR,
+        reduction: Reduction | None,
+        once: bool,
+        marked: bool,
+        lenient: bool,
+    ) -> Compiled:
+        ir = ir if reduction is None else reduction.ir
+        possible = PropertyKind.ALWAYS_POSSIBLE
+        subsets = tuple(dict.fromkeys(p.by for p in ir.properties if p.kind is possible))
+        native = compile_quickly(
+            ir,
+            universe=instance.universe,
+            subsets=subsets,
+            once=once,
+            marked=marked,
+            lenient=lenient,
+        )
+        abstract = tuple(compile_quickly(r.abstract, abstract=True) for r in ir.refinements)
+        symmetric = reduction is not None and "canonical" in native.addresses
+        return cls(instance, ir.properties, ir.refinements, native, abstract, symmetric, reduction)
+
+    def functions(self) -> Functions:
+        """The entry points and sizes that the search needs."""
+        native = self.native
+        addresses = native.addresses
+        return Functions(
+            words=native.words,
+            actions=len(native.spec.actions),
+            counters=native.counters,
+            expand=addresses["expand"],
+            initial=addresses["initial"],
+            predicates=addresses["some_predicates"] if native.predicate_names else 0,
+            predicate_count=len(native.predicate_names),
+            steps=addresses["some_steps"] if native.step_names else 0,
+            step_count=len(native.step_names),
+            step_reads=self._step_reads(),
+            constraint=addresses.get("constraint", 0),
+            canonical=addresses["canonical"] if self.symmetric else 0,
+            expand_only=native.numbered("expand_only"),
+            conditions=native.numbered("conditions"),
+            refinements=tuple(
+                AbstractFunctions(
+                    native.abstract[refinement.name],
+                    spec.addresses["expand"],
+                    spec.addresses["initial"],
+                    spec.words,
+                    spec.counters,
+                )
+                for refinement, spec in zip(self.refinements, self.abstract, strict=True)
+            ),
+        )
+
+    def _step_reads(self) -> tuple[int, int]:
+        spec, parts = self.native.spec, self.native.codec.layout.parts
+        checks = [item.predicate for item in spec.properties if item.kind.of_steps]
+        checks += [expr for item in spec.refinements for expr in item.mapping]
+        read = [parts[name] for name in state_read(tuple(checks))]
+        if len({part.word for part in read}) != 1 or not all(part.layout.small for part in read):
+            return 0, 0
+        return read[0].word, sum(part.bits for part in read)
+
+    def predicate(self, number: int) -> Property:
+        """The property of a predicate's number."""
+        return self._named(self.native.predicate_names[number])
+
+    def step(self, number: int) -> Property:
+        """The step property of a number."""
+        return self._named(self.native.step_names[number])
+
+    def _named(self, name: str) -> Property:
+        return next(item for item in self.properties if item.name == name)
+
+    def mask(self, kind: PropertyKind) -> int:
+        """The predicates of a kind, or the step properties, as a mask of their numbers."""
+        names = self.native.predicate_names
+        if kind.of_steps:
+            names = self.native.step_names
+        return sum(1 << i for i, name in enumerate(names) if self._named(name).kind is kind)
+
+    def unpack(self, words: Words) -> State:
+        """The state of packed words."""
+        return self.native.unpack(words)
+
+    def form(self, state: State) -> Words:
+        """Pack a state as the search stores it: in canonical form under symmetry."""
+        return self.canonical(tuple(self.native.pack(state)))
+
+    def canonical(self, words: Words) -> Words:
+        """The representative of a packed state in the search."""
+        if not self.symmetric:
+            return words
+        source = (ctypes.c_uint64 * len(words))(*words)
+        target = (ctypes.c_uint64 * len(words))()
+        call = _OF_TWO(self.native.addresses["canonical"])
+        call(ctypes.addressof(source), ctypes.addressof(target))
+        return tuple(target)
+
+
+_OF_TWO = ctypes.CFUNCTYPE(ctypes.c_int64, ctypes.c_int64, ctypes.c_int64)
+
+
+def names_of(properties: Sequence[Property], refinements: Sequence[Refinement]) -> list[str]:
+    """The names of properties and refinements, in order."""
+    return [item.name for item in properties] + [item.name for item in refinements]
+
+
+def chosen(ir: SpecIR, names: Sequence[str] | None) -> SpecIR:
+    """The spec with the named properties and refinements only. Raises UsageError."""
+    if names is None:
+        return ir
+    known = names_of(ir.properties, ir.refinements)
+    for name in names:
+        if name not in known:
+            there = ", ".join(known) or "none"
+            raise UsageError(f"{ir.name} has no property {name!r} (properties: {there})")
+    return replace(
+        ir,
+        properties=tuple(item for item in ir.properties if item.name in names),
+        refinements=tuple(item for item in ir.refinements if item.name in names),
+    )

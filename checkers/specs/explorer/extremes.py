@@ -1,0 +1,153 @@
+"""Finds the stored states in which ints and collections without bounds are smallest and largest.
+
+All states are scanned in their packed form; only these few are unpacked.
+"""
+
+from __future__ import annotations
+
+from itertools import accumulate
+
+import numpy as np
+from numpy.typing import NDArray
+
+from ....language.ir.capacity import has_built_strings, is_open
+from ....language.ir.types import RecordType, SetType, UnionType
+from ....language.schema.bound_proposals import Seen
+from ....language.values.core import State
+from ..growth import growing, is_far
+from .bfs.expansion import Expansion, Rows, rows_of
+from .bfs.search import Search
+from .compiled import Compiled
+from .crew.workers import Words
+from .states.layout import TAG, Array, Bits, Nullable, Part, Scalar, Struct
+
+_PART = 1 << 13  # states of a sample
+_LATEST = 16  # states of a level that are unpacked
+
+Places = NDArray[np.intp]
+
+
+def proposed(compiled: Compiled, search: Search) -> dict[str, str]:
+    """Annotations with the bounds of all stored states, by variable or `Record.field`."""
+    scan, expand = _Scan(compiled), Expansion(compiled.native)
+    for states in search.space.every_state():
+        scan.add(part := rows_of(states, compiled.native.words))
+        if search.figures.cut:  # states outside the constraint are not stored, but must fit
+            scan.add(expand(part)[0])
+    return scan.seen().annotations()
+
+
+def still_growing(compiled: Compiled, search: Search) -> dict[str, str]:
+    """The variables without bounds that keep growing: see `growth.growing`.
+
+    It looks at a sample of the states, so that it can be asked during a search.
+    """
+    scan, thirds = _Scan(compiled), []
+    space, words = search.space, compiled.native.words
+    depth, starts = len(space.levels), list(accumulate(space.levels, initial=0))
+    if not is_far(depth, search.figures.distinct):
+        return {}
+    free = {
+        one.name: at
+        for at, one in enumerate(compiled.instance.ir.variables)
+        if is_open(one.type) or has_built_strings(one.type)
+    }
+    for third in (1, 2, 3):
+        first, last = starts[depth * third // 3 - 1 :][:2]
+        for start in (0, first):
+            scan.add(
+                rows := rows_of(
+                    space.states(range(start, last, 1 + (last - start) // _PART)), words
+                )
+            )
+        # The scan does not know the length of a string.
+        latest = [compiled.unpack(row) for row in rows[:: 1 + len(rows) // _LATEST].tolist()]
+        states = (*scan.states(), *latest)
+        thirds.append([{name: state[at] for name, at in free.items()} for state in states])
+    return growing(thirds)
+
+
+class _Scan:
+    """The states with the least and the greatest code at each place within the variables."""
+
+    _rows: Rows
+
+    def __init__(self, compiled: Compiled) -> None:
+        self._compiled = compiled
+        self._best: dict[tuple[str, int], tuple[int, Words]] = {}
+
+    def add(self, rows: Rows) -> None:
+        self._rows = rows
+        for variable in self._compiled.instance.ir.variables:
+            if is_open(variable.type):
+                part = self._compiled.native.codec.layout.parts[variable.name]
+                self._visit(part, np.arange(len(self._rows)), variable.name)
+
+    def seen(self) -> Seen:
+        shape = self._compiled.instance.shape
+        assert shape is not None
+        return Seen(shape, self.states())
+
+    def states(self) -> list[State]:
+        return [self._compiled.unpack(row) for row in {row for _, row in self._best.values()}]
+
+    def _codes(self, part: Part, among: Places) -> Rows:
+        words: Rows = self._rows[:, part.word]
+        words = words if len(among) == len(words) else words[among]
+        if part.layout.width == 64:
+            return words
+        return words >> np.uint64(part.shift) & np.uint64(2**part.layout.width - 1)
+
+    def _note(self, codes: Rows, among: Places, path: str) -> None:
+        for sign, at in ((-1, codes.argmin()), (1, codes.argmax())):
+            score = sign * int(codes[at])
+            if (path, sign) not in self._best or score > self._best[path, sign][0]:
+                self._best[path, sign] = score, tuple(self._rows[among[at]].tolist())
+
+    def _visit(self, part: Part, among: Places, path: str) -> None:
+        """Scan one value of the states `among`, which all have it."""
+        match part.layout if len(among) else None:
+            case Scalar(width=64):
+                self._note(self._codes(part, among), among, path)
+            case Nullable(width=64, inner=inner):
+                there = among[self._codes(part, among) != 0]
+                self._visit(Part(inner, part.word, part.shift), there, path)
+            case Struct(kind=RecordType(), parts=fields):
+                for name, field in fields.items():
+                    self._visit(_inside(part, field), among, f"{path}.{name}")
+            case Struct(kind=kind, parts=cases):
+                tags = self._codes(_inside(part, cases[TAG]), among)
+                for name in cases.keys() - {TAG}:
+                    tag = kind.tag(name) if isinstance(kind, UnionType) else 1
+                    self._visit(_inside(part, cases[name]), among[tags == tag], f"{path}.{name}")
+            case Array(header=None) as array:
+                for index in range(array.count):
+                    self._visit(_inside(part, _item(array, index)), among, f"{path}[]")
+            case Array(header=Part() as header) as array:
+                sizes = self._codes(_inside(part, header), among)
+                self._note(sizes, among, path)
+                for index in range(int(sizes.max())):
+                    item = _inside(part, _item(array, index))
+                    self._visit(item, among[sizes > index], f"{path}[]")
+            case Bits(kind=SetType(capacity=int())) as bits:
+                words = self._rows[among, part.word : part.word + bits.size]
+                words = self._codes(part, among)[:, None] if bits.small else words
+                self._note(
+                    np.unpackbits(np.ascontiguousarray(words).view(np.uint8), axis=1).sum(axis=1),
+                    among,
+                    path,
+                )
+                self._note(words[:, -1], among, f"{path}[]")  # the longest element comes last
+
+
+def _inside(outer: Part, inner: Part) -> Part:
+    return Part(inner.layout, outer.word + inner.word, outer.shift + inner.shift)
+
+
+def _item(array: Array, index: int) -> Part:
+    if array.small:
+        return Part(array.item, 0, array.origin + index * array.step)
+    if not array.item.small:
+        return Part(array.item, array.lead + index * array.stride, 0)
+    word, slot = divmod(index + array.lead, array.per_word)
+    return Part(array.item, word, slot * array.step)

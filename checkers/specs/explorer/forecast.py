@@ -1,0 +1,107 @@
+"""Forecasts the states, time and memory of a running search from the sizes of its levels.
+
+In most finite specs the levels rise and fall like a bell: the logarithm of their growth falls in a
+straight line. That line is extended to the end of the search. The margins around its result are
+fitted on built-in models, and `benchmarks/forecast.py` judges them on the others.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, NamedTuple
+
+from ....language.instance import Instance
+from ....language.symmetry.order_dependence import permuted
+from ...errors import AsymmetricSpec
+from .compiled import chosen
+from .reduction import Reduction
+
+if TYPE_CHECKING:
+    from .bfs.search import Progress
+
+_FEWEST_LEVELS = 12  # fewer say nothing about the end
+_WINDOW = 0.2  # share of the levels over which growth is averaged
+_STEADY = 0.95  # a degree of growth that keeps this much of itself is not falling
+_FARTHEST = 6  # times the depth so far; the line says nothing about a later end
+_DRIFT = 1.5  # factor by which the speed and the bytes of a state may still change
+
+
+class Range(NamedTuple):
+    """The likely ends of a figure. `high` is infinite while no end of the search is in sight."""
+
+    low: float
+    high: float
+
+
+class Forecast(NamedTuple):
+    """The figures of a whole search that finds nothing and stays in memory, from its start."""
+
+    states: Range
+    seconds: Range
+    memory_bytes: Range
+
+
+def forecast(now: Progress, before: Progress | None = None) -> Forecast:
+    """Forecast a search. Its speed is that since `before`, because it starts on slower code."""
+    low, high = total_states(now.levels)
+    if now.growing or high < now.distinct:
+        high = math.inf
+    low = max(low, now.distinct)
+    done = _expanded(now)
+    pace = now.seconds / max(done, 1)
+    if before is not None and before.seconds < now.seconds and _expanded(before) < done:
+        pace = (now.seconds - before.seconds) / (done - _expanded(before))
+    each = max(now.engine_bytes, 1) / max(now.distinct, 1)
+
+    def extended(so_far: float, states: int, cost: float) -> Range:
+        least, most = (low - states) * cost, (high - states) * cost
+        return Range(so_far + least / _DRIFT, so_far + most * _DRIFT)
+
+    seconds = extended(now.seconds, done, pace)
+    return Forecast(Range(low, high), seconds, extended(now.memory_bytes, now.distinct, each))
+
+
+def total_states(levels: Sequence[int]) -> Range:
+    """The likely number of all states, given the sizes of the first levels."""
+    seen = sum(levels)
+    rest = _rest(levels) if len(levels) >= _FEWEST_LEVELS else None
+    if rest is None:
+        rising = len(levels) > 1 and levels[-1] > levels[-2]
+        return Range(2 * seen if rising else seen, math.inf)
+    # The farther the line is extended, the more likely are steps that have not begun to matter.
+    return Range(seen + rest / 3, seen + 2 * rest * (1 + rest / seen))
+
+
+def _rest(levels: Sequence[int]) -> float | None:
+    """The states on the levels to come; None if their growth does not fall towards an end."""
+    depth = len(levels)
+    width = max(2, round(depth * _WINDOW))
+    first, middle, size = (math.log(levels[-1 - back * width]) for back in (2, 1, 0))
+    earlier, later = (middle - first) / width, (size - middle) / width
+    at = depth - width / 2  # the depth at which `later` was the growth
+    # Growth times depth is the degree of a polynomial. Counters keep theirs, and have no end.
+    if later >= 0 and later * at >= _STEADY * earlier * (at - width):
+        return None
+    slope, rest = min((later - earlier) / width, 0), 0.0
+    for level in range(depth, _FARTHEST * depth):
+        size += later + slope * (level + 0.5 - at)
+        rest += math.exp(size)
+        if size < 0:
+            return rest
+    return None
+
+
+def _expanded(figures: Progress) -> int:
+    """The states whose successors are known. Time goes with them, not with the states found."""
+    return (sum(figures.levels) or figures.distinct) - figures.frontier
+
+
+def symmetry_gain(instance: Instance, properties: Sequence[str] | None) -> int:
+    """The most times fewer states that symmetry reduction gives; 1 where it is not sound."""
+    try:
+        ir = Reduction.of(chosen(instance.ir, properties)).ir
+    except AsymmetricSpec:
+        return 1
+    stored = {name for variable in ir.variables for name in permuted(variable.type)}
+    return math.prod(math.factorial(sort.size) for sort in ir.sorts if sort.name in stored)

@@ -1,0 +1,412 @@
+"""Machine code of a spec: compiled with LLVM in this process, cached as object code on disk.
+
+The functions (C calling convention; states are arrays of `words` 64-bit words; no state is kept
+between calls, so any number of threads may call them at once):
+
+    expand(state*, out*, limit, coverage*, trap*) -> successors written in canonical order, or -1
+        where `limit` is too small; a trap ends it and its number is in *trap. `coverage` has the
+        `counters` of the spec, to which the steps by each action are added, and behind these the
+        steps that each bound of the model left out. With `LOGGED` in the limit, a log follows them
+    expand_by_<i>: the same for the actions of `subsets[i]`
+    expand_only_<i>: the same for action i, if an always-possible property may take it
+    conditions_<i>(state*, trap*) -> the marks of a state for batch i (`lowering/claims.py`)
+    initial(out*, limit, trap*) -> states written, or -1
+    predicates(state*, trap*) -> bit k: state property k holds
+    steps(before*, after*, trap*) -> bit k: step property k holds
+    some_predicates(state*, other*, known, stale, wanted, trap*): the same as `predicates`, but a
+        bit is taken from `known`, those of the other state, if the property reads nothing in which
+        the two differ and `stale` is 0. Bits that are not `wanted` may be anything
+    some_steps(before*, after*, known, stale, wanted, trap*): likewise; `known` are the bits of the
+        step from `before` to itself
+    constraint(state*, trap*) -> 0 or 1
+    abstract_<i>(state*, out*, trap*): the abstract state of refinement i
+    permute(state*, permutation*, out*): nodes renamed; the concatenated new indices of each
+        interchangeable sort, in order
+    signature(state*, sort, node) -> a number that does not depend on how nodes are numbered
+    canonical(state*, out*): the representative of the state under all permutations
+
+`*trap` has to be 0 before a call; for `predicates` and `steps` the first trap of a call is kept.
+"""
+
+from __future__ import annotations
+
+import functools
+import hashlib
+import json
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+
+import llvmlite
+import llvmlite.binding as llvm
+
+from .....language.ir.bounds import bounds
+from .....language.ir.nodes import SpecIR, TrapKind
+from .....language.values.core import State
+from .....language.values.labels import Trap
+from .....language.values.universe import Universe
+from .....support.installation import ROOT
+from ..lowering import marks
+from ..lowering.context import TrapTable
+from ..lowering.functions import SpecFunctions, excuses, state_properties, step_properties
+from ..lowering.text import Module
+from ..states.codec import Codec
+from ..states.layout import StateLayout
+from .background import Errand
+from .cache import cache_directory, read, write
+from .codegen import FAST, QUICK, LinkedCode, linked, object_code, start_object_code
+from .fingerprint import fingerprint
+
+MOST_PROPERTIES = 64
+
+
+class NativeError(Exception):
+    """A spec that the explorer cannot compile, for a reason the user can change."""
+
+
+@dataclass(frozen=True)
+class NativeSpec:
+    """Compiled functions of a spec, with what is needed to talk to them.
+
+    1. `addresses` has the functions of the module by name; those that a spec has no use for (no
+       constraint, no interchangeable nodes) are not in it.
+    2. `traps[n - 1]` is the trap of number n.
+    3. Code of another `level` has the same functions with the same results.
+    """
+
+    spec: SpecIR
+    words: int
+    bits: int
+    codec: Codec
+    predicate_names: tuple[str, ...]
+    step_names: tuple[str, ...]
+    excuse_names: tuple[str, ...]
+    """The predicates behind these: properties that ask nothing where their excuse holds."""
+    traps: tuple[Trap, ...]
+    subsets: tuple[tuple[str, ...], ...]
+    addresses: Mapping[str, int]
+    level: int
+    from_cache: bool
+    source: _Source = field(repr=False, compare=False)
+    _code: object = field(repr=False, compare=False)
+
+    @functools.cached_property
+    def bounds(self) -> tuple[str, ...]:
+        """The bounds of the model, in the order of their counters."""
+        return bounds(self.spec)
+
+    @property
+    def counters(self) -> int:
+        """The words that `expand` counts in: for actions, for bounds, then marks; at least one."""
+        marked = marks.WORDS * marks.starts(self.spec)[-1] if self.source.marked else 0
+        return max(1, len(self.spec.actions) + len(self.bounds) + marked)
+
+    @property
+    def layout(self) -> Codec:
+        """The codec: `pack` and `unpack`."""
+        return self.codec
+
+    @property
+    def expand_by(self) -> Mapping[tuple[str, ...], int]:
+        """Addresses of the functions that expand by some of the actions only."""
+        return {names: self.addresses[f"expand_by_{i}"] for i, names in enumerate(self.subsets)}
+
+    @property
+    def abstract(self) -> Mapping[str, int]:
+        """Addresses of the functions that map a state to one of an abstract spec."""
+        named = enumerate(self.spec.refinements)
+        return {item.name: self.addresses[f"abstract_{i}"] for i, item in named}
+
+    def numbered(self, family: str) -> dict[int, int]:
+        """Addresses of the functions `<family>_<i>`, by number."""
+        split = ((*name.rpartition("_"), address) for name, address in self.addresses.items())
+        return {int(number): address for name, _, number, address in split if name == family}
+
+    def pack(self, state: State) -> tuple[int, ...]:
+        """The words of a state."""
+        return self.codec.pack(state)
+
+    def unpack(self, words: Sequence[int]) -> State:
+        """The state of packed words."""
+        return self.codec.unpack(words)
+
+
+def compile_instance(
+    ir: SpecIR,
+    *,
+    universe: Universe | None = None,
+    optimise: int = FAST,
+    cache_dir: Path | None = None,
+    subsets: Sequence[tuple[str, ...]] = (),
+) -> NativeSpec:
+    """The machine code of a spec, from the cache or new.
+
+    `optimise` is the level (`codegen.py`). Raises LayoutError for a type that is too large and
+    NativeError for too many properties.
+    """
+    source = _Source.of(ir, universe, cache_dir, subsets)
+    return source.kept(optimise) or source.compiled(optimise)
+
+
+def compile_quickly(
+    ir: SpecIR,
+    *,
+    universe: Universe | None = None,
+    cache_dir: Path | None = None,
+    subsets: Sequence[tuple[str, ...]] = (),
+    layout: StateLayout | None = None,
+    once: bool = False,
+    abstract: bool = False,
+    marked: bool = False,
+    lenient: bool = False,
+) -> NativeSpec:
+    """Fast code where the cache has it, else code that is made quickly. See `compile_instance`.
+
+    `layout` is that of the states, where it is not the usual one of the variables. What is needed
+    `once` is neither looked for in the cache nor kept there. Of an `abstract` spec, which another
+    one refines, `expand` leaves out the steps that run into a trap, and goes on. `marked` code
+    can skip single transitions (`lowering/marks.py`). `lenient` code is like `abstract` code, but
+    still reports a trap that may be a lack of room.
+    """
+    source = _Source.of(ir, universe, cache_dir, subsets, layout, abstract, marked, lenient)
+    if once:
+        return source.compiled(QUICK, kept=False)
+    return source.kept(FAST) or source.kept(QUICK) or source.compiled(QUICK)
+
+
+@dataclass(frozen=True)
+class Faster:
+    """Fast code for a spec, under way in another process."""
+
+    spec: NativeSpec
+    text: ModuleText
+    errand: Errand | None  # None where no process could be started
+
+    @classmethod
+    def start(cls, spec: NativeSpec) -> Faster:
+        """Start to compile anew what was compiled quickly."""
+        text = spec.source.text
+        try:
+            return cls(spec, text, start_object_code(text.text))
+        except OSError:
+            return cls(spec, text, None)
+
+    def done(self) -> bool:
+        """True if no compilation is pending."""
+        return self.errand is None or self.errand.done()
+
+    def finish(self) -> NativeSpec:
+        """Wait for the fast code, cache it, and return the spec that uses it."""
+        code = None if self.errand is None else self.errand.answer()
+        if code is None:
+            code = object_code(self.text.text, FAST)
+        return self.spec.source.linked(FAST, _Entry(self.text.names, self.text.traps, code))
+
+    def give_up(self) -> None:
+        """Do without."""
+        if self.errand is not None:
+            self.errand.give_up()
+
+
+# Compiling
+
+
+@dataclass(frozen=True)
+class _Entry:
+    """Object code with what it does not say itself."""
+
+    names: tuple[str, ...]
+    traps: tuple[Trap, ...]
+    code: bytes
+
+
+@dataclass(frozen=True)
+class ModuleText:
+    """The LLVM IR of a spec, the names of its functions, and the traps they number."""
+
+    text: str
+    names: tuple[str, ...]
+    traps: tuple[Trap, ...]
+
+
+def module_text(
+    ir: SpecIR,
+    layout: StateLayout,
+    subsets: Sequence[tuple[str, ...]] = (),
+    *,
+    abstract: bool = False,
+    marked: bool = False,
+    lenient: bool = False,
+) -> ModuleText:
+    """Write the LLVM IR of a spec."""
+    module, traps = Module(), TrapTable()
+    functions = SpecFunctions(ir, layout, module, traps, abstract, marked, lenient)
+    functions.write_all(subsets)
+    return ModuleText(module.text(), tuple(module.exported()), tuple(traps.traps))
+
+
+@dataclass(frozen=True)
+class _Source:
+    """The input of a compilation, and its cache location."""
+
+    ir: SpecIR
+    layout: StateLayout
+    universe: Universe
+    subsets: tuple[tuple[str, ...], ...]
+    folder: Path
+    abstract: bool
+    marked: bool
+    lenient: bool
+    facts: str  # all that the code depends on, the level left out
+
+    @classmethod
+    def of(
+        cls,
+        ir: SpecIR,
+        universe: Universe | None,
+        folder: Path | None,
+        subsets: Sequence[tuple[str, ...]],
+        layout: StateLayout | None = None,
+        abstract: bool = False,
+        marked: bool = False,
+        lenient: bool = False,
+    ) -> _Source:
+        states = len(state_properties(ir)) + len(excuses(ir))
+        if max(states, len(step_properties(ir))) > MOST_PROPERTIES:
+            raise NativeError(
+                f"more than {MOST_PROPERTIES} properties at once: choose some of them"
+            )
+        wanted = tuple(tuple(names) for names in subsets)
+        kinds = " abstract" * abstract + " marked" * marked + " lenient" * lenient
+        return cls(
+            ir,
+            layout or StateLayout.of(ir.variables),
+            universe or Universe.of(ir),
+            wanted,
+            folder or cache_directory(),
+            abstract,
+            marked,
+            lenient,
+            _facts(ir, wanted, layout) + kinds,
+        )
+
+    def key(self, level: int) -> str:
+        return hashlib.sha256(f"{level}\0{self.facts}".encode()).hexdigest()[:40]
+
+    @functools.cached_property
+    def text(self) -> ModuleText:
+        """The LLVM IR, which code of every level is made from."""
+        return module_text(
+            self.ir,
+            self.layout,
+            self.subsets,
+            abstract=self.abstract,
+            marked=self.marked,
+            lenient=self.lenient,
+        )
+
+    def kept(self, level: int) -> NativeSpec | None:
+        """The code of a level that the cache has, if it is sound."""
+        key = self.key(level)
+        entry = _load(self.folder / f"{key}.obj", key)
+        code = None if entry is None else linked(entry.code, entry.names, f"spec_{key}")
+        if entry is None or code is None:
+            return None
+        return self._native(level, entry, code, from_cache=True)
+
+    def compiled(self, level: int, *, kept: bool = True) -> NativeSpec:
+        """The code of a level, made now."""
+        entry = _Entry(self.text.names, self.text.traps, object_code(self.text.text, level))
+        return self.linked(level, entry, kept=kept)
+
+    def linked(self, level: int, entry: _Entry, *, kept: bool = True) -> NativeSpec:
+        """Code made just now: ready to be called, and kept for next time."""
+        key = self.key(level)
+        code = linked(entry.code, entry.names, f"spec_{key}")
+        assert code is not None, "object code made just now cannot be loaded"
+        if kept:
+            _save(self.folder / f"{key}.obj", key, entry)
+        return self._native(level, entry, code, from_cache=False)
+
+    def _native(
+        self, level: int, entry: _Entry, code: LinkedCode, *, from_cache: bool
+    ) -> NativeSpec:
+        return NativeSpec(
+            spec=self.ir,
+            words=self.layout.words,
+            bits=self.layout.bits,
+            codec=Codec(self.ir.variables, self.layout, self.universe),
+            predicate_names=tuple(item.name for item in state_properties(self.ir)),
+            step_names=tuple(item.name for item in step_properties(self.ir)),
+            excuse_names=tuple(item.name for item in excuses(self.ir)),
+            traps=entry.traps,
+            subsets=self.subsets,
+            addresses=code.addresses,
+            level=level,
+            from_cache=from_cache,
+            source=self,
+            _code=code,
+        )
+
+
+# The cache
+
+
+@functools.cache
+def _compiler() -> str:
+    """A digest of this compiler's sources, for the cache key.
+
+    A number to be raised by hand is forgotten, and code that is out of date gives wrong counts.
+    """
+    folder = Path(__file__).parents[1]
+    own = [folder / "states/layout.py", folder / "jit/codegen.py", Path(__file__)]
+    files = [*sorted((folder / "lowering").glob("*.py")), *own]
+    for part in ("ir", "evaluation", "symmetry"):
+        files += sorted((ROOT / "language" / part).rglob("*.py"))
+    files += [folder / "kernels/graph/fields.py", ROOT / "language/progress.py"]
+    digest = hashlib.sha256()
+    for file in files:
+        digest.update(file.read_bytes())
+    return digest.hexdigest()
+
+
+def _facts(ir: SpecIR, subsets: tuple[tuple[str, ...], ...], layout: StateLayout | None) -> str:
+    facts = [
+        _compiler(),
+        llvmlite.__version__,
+        ".".join(map(str, llvm.llvm_version_info)),
+        llvm.get_default_triple(),
+        llvm.get_host_cpu_name(),
+        llvm.get_host_cpu_features().flatten(),
+        repr(subsets),
+        "" if layout is None else repr([(p.word, p.shift) for p in layout.parts.values()]),
+        fingerprint(ir),
+    ]
+    return "\0".join(facts)
+
+
+def _load(path: Path, key: str) -> _Entry | None:
+    """A cache entry; None where there is none, or not a sound one."""
+    try:
+        header, _, code = (read(path) or b"").partition(b"\n")
+        facts = json.loads(header)
+        if facts["key"] != key or facts["sha256"] != hashlib.sha256(code).hexdigest():
+            return None
+        traps = tuple(
+            Trap(TrapKind(kind), subject, message, line)
+            for kind, subject, message, line in facts["traps"]
+        )
+        return _Entry(tuple(facts["names"]), traps, code)
+    except (ValueError, KeyError, TypeError):
+        return None
+
+
+def _save(path: Path, key: str, entry: _Entry) -> None:
+    """Keep an entry for next time; where that is not possible, it is compiled again."""
+    facts = {
+        "key": key,
+        "sha256": hashlib.sha256(entry.code).hexdigest(),
+        "names": entry.names,
+        "traps": [(t.kind.value, t.subject, t.message, t.line) for t in entry.traps],
+    }
+    write(path, json.dumps(facts).encode() + b"\n" + entry.code)

@@ -1,0 +1,113 @@
+"""Compiled support for claims about the state graph: batches of cases, and the log of steps.
+
+`kernels/graph/fields.py` has the formats.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from .....language.ir.nodes import Action, Expr, Fairness, Parameter, Property, PropertyKind, SpecIR
+from .....language.progress import Case, cases
+from .....language.values.universe import Universe
+from ..kernels.graph import fields as f
+from ..states.layout import layout_of
+from .access import Value, code
+from .context import Context
+from .expressions import adapted
+from .text import Pointer, Word
+
+Batch = list[tuple[Property, Case]]
+
+
+def batches(spec: SpecIR) -> list[Batch]:
+    """The cases that are judged together: always-possible properties, then claims of progress."""
+    possible = [one for one in spec.properties if one.kind is PropertyKind.ALWAYS_POSSIBLE]
+    found = []
+    for claims in (possible, [one for one in spec.properties if one.kind.of_runs]):
+        every = [(one, case) for one in claims for case in cases(one, Universe.of(spec))]
+        found += [every[start : start + f.BATCH] for start in range(0, len(every), f.BATCH)]
+    return found
+
+
+def conditions(batch: Batch) -> dict[Expr | None, int]:
+    """The distinct conditions of a batch, each with the marks that it flips. None is true."""
+    found: dict[Expr | None, int] = {None: (1 << len(batch)) - 1 << f.UNMET}
+    for bit, (claim, case) in enumerate(batch):
+        parts = {f.UNMET: case.predicate, f.ASKED: case.when, f.SETTLED: claim.once}
+        for shift, condition in parts.items():
+            found[condition] = found.get(condition, 0) | 1 << shift + bit
+    return found
+
+
+class Role(NamedTuple):
+    """An action with a fairness that covers it, if any. `key` tells its duties apart."""
+
+    action: Action
+    fairness: Fairness | None
+    key: tuple[Parameter, ...]
+
+
+def roles(spec: SpecIR) -> list[Role]:
+    """The roles of all actions; none if the spec has no claim of progress."""
+    claims = [one for one in spec.properties if one.kind.of_runs]
+    used = [one for one in spec.fairness if any(one.name in claim.fairness for claim in claims)]
+    found: list[Role] = []
+    for action in spec.actions if claims else ():
+        named = {one.name: one for one in action.parameters}
+        found += [
+            Role(action, one, tuple(named[n] for n in (named if one.per is None else one.per)))
+            for one in used
+            if action.name in one.actions
+        ] or [Role(action, None, ())]
+    return found
+
+
+def key_words(every: list[Role]) -> int:
+    """The words of the longest key."""
+    return max((sum(layout_of(p.type).size for p in one.key) for one in every), default=0)
+
+
+@dataclass
+class StepLog:
+    """Writes the log entries of one action, where bit 1 of `%keep` asks for them."""
+
+    cx: Context
+    every: list[Role]
+    action: Action
+    log: Pointer
+    full: str
+
+    def __post_init__(self) -> None:
+        """Note the arguments now: the body may bind their names again."""
+        self._arguments = dict(self.cx.locals)
+
+    def __call__(self, place: Word, counts: Word) -> None:
+        """Log a step if `counts` is 1."""
+        fn = self.cx.fn
+        fn.when(fn.compare("slt", 1, "%keep"), lambda: self._write(place, counts))
+
+    def _write(self, place: Word, counts: Word) -> None:
+        fn = self.cx.fn
+        size = f.ENTRY_KEY + key_words(self.every)
+        own = [pair for pair in enumerate(self.every) if pair[1].action.name == self.action.name]
+        fill, limit = (fn.load(fn.offset(self.log, at)) for at in (f.LOG_FILL, f.LOG_LIMIT))
+        room = fn.block()
+        fn.branch(fn.compare("sle", fn.add(fill, size * len(own)), limit), room, self.full)
+        fn.at(room)
+        for position, (number, role) in enumerate(own):
+            words = [place, number, *(word for one in role.key for word in self._words(one))]
+            entry = fn.offset(self.log, fn.add(fill, f.LOG_ENTRIES + size * position))
+            for at in range(size):
+                fn.store(fn.offset(entry, at), words[at] if at < len(words) else 0)
+        fn.store(fn.offset(self.log, f.LOG_FILL), fn.add(fill, fn.mul(counts, size * len(own))))
+
+    def _words(self, parameter: Parameter) -> list[Word]:
+        fn, layout = self.cx.fn, layout_of(parameter.type)
+        given = self._arguments[parameter.name]
+        assert isinstance(given, Value)
+        value = adapted(self.cx, given, layout)
+        if layout.small:
+            return [code(fn, value)]
+        return [fn.load(fn.offset(value.address, at)) for at in range(layout.words)]

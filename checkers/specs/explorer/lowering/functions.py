@@ -1,0 +1,582 @@
+"""The functions of a compiled spec: expand, initial, predicates, steps, constraint, abstract."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass, field
+from functools import partial, reduce
+from itertools import takewhile
+from typing import cast
+
+from .....language.ir.analysis.definedness import Known, defined
+from .....language.ir.analysis.guarded_parameters import (
+    drawn,
+    drawn_from,
+    element_of,
+    guards,
+    membership,
+    required_source,
+)
+from .....language.ir.bounds import bounds, bounds_of
+from .....language.ir.capacity import MOST_STEPPED, is_open
+from .....language.ir.nodes import (
+    Action,
+    Apply,
+    Expr,
+    Op,
+    Parameter,
+    Property,
+    PropertyKind,
+    Refinement,
+    Require,
+    SpecIR,
+    Stmt,
+    TrapKind,
+)
+from .....language.ir.types import (
+    BOOL,
+    INT,
+    IntType,
+    RecordType,
+    SeqType,
+    SetType,
+    UnionType,
+    cardinality,
+)
+from .....language.ir.walk import has_choice, locals_read, state_read, state_written
+from .....language.values.labels import Trap
+from ..kernels.graph.fields import LOGGED
+from ..states.layout import DENSE_LIMIT, Bits, LayoutError, StateLayout, layout_of
+from . import collections, marks, shapes
+from .access import Value, write
+from .claims import Role, StepLog, batches, conditions, roles
+from .context import Context, TrapTable, state_places
+from .expressions import (
+    adapted,
+    condition,
+    each_of_type,
+    jump_if,
+    lower,
+    lower_as,
+    narrowed,
+    word_of,
+)
+from .fusion import fused
+from .masks import Tables
+from .restriction import variants
+from .safety import safe
+from .statements import Statements, Working, write_guard
+from .symmetry import SymmetryFunctions
+from .text import Function, Module, Pointer, Word, signed
+
+STOPPED = -1
+"""Returned by an action's function when the buffer is full. Trap `n` returns `-2 - n`."""
+
+AT_ONCE = 1024
+"""An action with at most so many successors asks for room once, not for each of them."""
+
+MOST_TRIED = 2**20
+"""Bindings that are tried where a guard says which ones matter, but may have no value."""
+
+_ACTION = (
+    "ptr noalias readonly %state, ptr noalias %out, i64 %limit, ptr noalias %trap, i64 %start, "
+    "i64 %keep, ptr noalias %taken"
+)
+_SOME = (
+    "ptr noalias %state, ptr noalias %after, i64 %known, i64 %stale, i64 %wanted, ptr noalias %trap"
+)
+EXPAND_PARAMETERS = (
+    "ptr noalias %state, ptr noalias %out, i64 %limit, ptr noalias %coverage, ptr noalias %trap"
+)
+
+
+@dataclass
+class SpecFunctions:
+    """Writes the functions of one spec into a module."""
+
+    spec: SpecIR
+    layout: StateLayout
+    module: Module
+    traps: TrapTable
+    abstract: bool = False
+    """True for the abstract spec of a refinement, where a trap skips only its own step."""
+    marked: bool = False
+    """True if the counters of `expand` end with marks (`marks.py`)."""
+    lenient: bool = False
+    """True if a trap skips only its own step, unless more room might have avoided it."""
+    tables: Tables = field(init=False)
+    bounds: tuple[str, ...] = field(init=False)
+    roles: list[Role] = field(init=False)
+
+    def __post_init__(self) -> None:
+        self.spec = fused(self.spec)
+        self.bounds = bounds(self.spec)
+        self.tables = Tables(self.spec)
+        self.roles = roles(self.spec)
+
+    def write_all(self, subsets: Sequence[tuple[str, ...]]) -> None:
+        """Every function of the ABI but those that a spec has no use for."""
+        for number, action in enumerate(self.spec.actions):
+            self._action(number, action)
+        everything = list(range(len(self.spec.actions)))
+        self._expand("expand", everything)
+        names = [action.name for action in self.spec.actions]
+        for number, subset in enumerate(subsets):
+            chosen = [i for i in everything if names[i] in subset]
+            self._expand(f"expand_by_{number}", chosen)
+        for number, name in enumerate(names):
+            if any(name in item.by for item in self.spec.properties):
+                self._expand(f"expand_only_{number}", [number])
+        for number, batch in enumerate(batches(self.spec)):
+            self._conditions(f"conditions_{number}", conditions(batch))
+        self._initial()
+        states = [*state_properties(self.spec), *excuses(self.spec)]
+        self._predicates("predicates", states, of_steps=False)
+        self._predicates("steps", step_properties(self.spec), of_steps=True)
+        if self.spec.constraint is not None:
+            self._constraint(self.spec.constraint)
+        for number, refinement in enumerate(self.spec.refinements):
+            self._abstract(number, refinement)
+        sorts = tuple(sort for sort in self.spec.sorts if not sort.ordered)
+        if any(sort.size > 1 for sort in sorts):
+            SymmetryFunctions(self.layout, self.module, sorts).write_all()
+
+    def _context(self, fn: Function, on_trap: str) -> Context:
+        cx = Context(fn, self.traps, fn.slot(), on_trap, self.tables)
+        cx.goes_on = self.abstract or self.lenient
+        cx.on_no_room = on_trap if self.lenient else ""
+        return cx
+
+    # Successors
+
+    def _action(self, number: int, action: Action) -> None:
+        fn = self.module.function(f"action.{number}", _ACTION, "i64")
+        on_trap = fn.block()
+        cx = self._context(fn, on_trap)
+        given = state_places(self.layout, "%state", fn)
+        cx.variables = given
+        working = Working.of(fn, self.layout, state_written(action.body))
+        successors = _Successors(fn, self.layout.words, "%start", keep=fn.masked("%keep", 1))
+        successors.reserve(most_successors(action))
+        end = fn.block()
+        early, late, body = _split(action)
+        # Behind the counters of the actions.
+        first = len(self.spec.actions) - number
+        cx.left_out = {
+            beyond: fn.offset("%taken", first + self.bounds.index(beyond))
+            for beyond in dict.fromkeys(bounds_of(action.body))
+        }
+
+        def at_binding(after: str) -> None:
+            cx.step_ends_at(after)
+            if self.roles:
+                place = fn.offset("%taken", first + len(self.bounds))
+                successors.log = log = StepLog(cx, self.roles, action, place, successors.full)
+                cx.on_cut = lambda beyond: log(-1 - self.bounds.index(beyond), 1)
+            for one in late:
+                write_guard(cx, one, after)
+            working.take(fn, "%state")
+            if self.marked:
+                at = first + len(self.bounds) + marks.WORDS * marks.starts(self.spec)[number]
+                successors.mark = marks.mark_of(fn, fn.offset("%taken", at), action, cx.locals)
+            cx.variables = working.places(given)
+            emit = partial(successors.emit, working, "%state")
+            Statements(cx, working).run(body, after, emit)
+            cx.variables = given
+
+        _Bindings(cx, action.parameters, early, at_binding, action).write(0, end)
+        fn.at(end)
+        successors.cover("%taken")
+        fn.give(successors.count())
+        successors.write_full()
+        fn.at(on_trap)
+        successors.cover("%taken")
+        fn.store("%trap", fn.load(cx.trap_slot))
+        fn.give(fn.sub(-2, successors.count()))
+
+    def _expand(self, name: str, actions: Sequence[int]) -> None:
+        fn = self.module.function(name, EXPAND_PARAMETERS, "i64", internal=False)
+        keep = fn.op("xor", fn.right("%limit", 62), 1)
+        if self.roles:
+            logged = fn.compare("ne", fn.masked("%limit", LOGGED), 0)
+            keep = fn.either(keep, fn.left(fn.word(logged), 1))
+        limit = fn.masked("%limit", LOGGED - 1)
+        count: Word = 0
+        for number in actions:
+            counter = fn.offset("%coverage", number)
+            arguments = f"ptr %state, ptr %out, i64 {limit}, ptr %trap, i64 {count}, i64 {keep}"
+            count = fn.call(f"action.{number}", f"{arguments}, ptr {counter}")
+
+            def stopped(result: Word = count) -> None:
+                full = fn.compare("eq", result, STOPPED)
+                fn.when(full, lambda: fn.give(STOPPED))
+                fn.give(fn.sub(-2, result))
+
+            fn.when(fn.compare("slt", count, 0), stopped)
+        fn.give(count)
+
+    def _initial(self) -> None:
+        parameters = "ptr noalias %out, i64 %limit, ptr noalias %trap"
+        fn = self.module.function("initial", parameters, "i64", internal=False)
+        on_trap, end = fn.block(), fn.block()
+        cx = self._context(fn, on_trap)
+        working = Working.of(fn, self.layout, {variable.name for variable in self.spec.variables})
+        for slot, words in working.slots():
+            fn.clear(slot, words)
+        places = working.places({})
+        successors = _Successors(fn, self.layout.words, 0)
+        for variable in self.spec.variables:
+            place = places[variable.name]
+            write(fn, place, lower_as(cx, variable.initial, place.layout))
+        cx.variables = places
+        emit = partial(successors.emit, working, None)
+        Statements(cx, working).run(self.spec.start, end, emit)
+        fn.at(end)
+        fn.give(successors.count())
+        successors.write_full()
+        fn.at(on_trap)
+        fn.store("%trap", fn.load(cx.trap_slot))
+        fn.give(successors.count())
+
+    # Predicates
+
+    def _predicates(self, name: str, properties: Sequence[Property], *, of_steps: bool) -> None:
+        """`some_<name>`, which evaluates only what it has to, and `<name>`, which evaluates all."""
+        states = ["%state", "%after"] if of_steps else ["%state"]
+        parameters = ", ".join(f"ptr noalias {one}" for one in (*states, "%trap"))
+        arguments = ", ".join(f"ptr {one}" for one in (*states, "%trap"))
+        fn = self.module.function(f"some_{name}", _SOME, "i64", internal=False)
+        reads = [state_read(item.predicate) for item in properties]
+        changes = {one: self._change(fn, one) for one in sorted(frozenset().union(*reads))}
+        result = fn.slot()
+        fn.store(result, "%known")
+        for number, item in enumerate(properties):
+            self._predicate(f"{name}.{number}", parameters, item.predicate)
+
+            def evaluate(number: int = number, item: Property = item) -> None:
+                bit = fn.call(f"{name}.{number}", arguments)
+                if item.kind is PropertyKind.SOMETIMES_STEP:
+                    bit = fn.sub(1, bit)  # the search notes what is false of a step
+                others = fn.without(fn.load(result), fn.left(1, number))
+                fn.store(result, fn.either(others, fn.left(bit, number)))
+
+            due = reduce(fn.either, ["%stale", *(changes[one] for one in sorted(reads[number]))])
+            is_due = fn.compare("ne", due, 0)
+            if safe(item.predicate):  # otherwise its lack of a value is a finding
+                is_wanted = fn.compare("ne", fn.masked(fn.right("%wanted", number), 1), 0)
+                is_due = fn.both(is_due, is_wanted)
+            fn.when(is_due, evaluate)
+        fn.give(fn.load(result))
+        fn = self.module.function(name, parameters, "i64", internal=False)
+        every = f"ptr %state, ptr {states[-1]}, i64 0, i64 1, i64 -1, ptr %trap"
+        fn.give(fn.call(f"some_{name}", every))
+
+    def _change(self, fn: Function, variable: str) -> Word:
+        """Not zero if a variable differs between `%state` and `%after`."""
+        part = self.layout.parts[variable]
+
+        def difference(word: Word) -> Word:
+            return fn.op("xor", *(fn.load(fn.offset(one, word)) for one in ("%state", "%after")))
+
+        if part.layout.small:
+            return fn.masked(difference(part.word), signed(part.bits))
+        total = fn.slot()
+        fn.store(total, 0)
+        fn.count(
+            part.word,
+            part.word + part.layout.words,
+            lambda word, _: fn.store(total, fn.either(fn.load(total), difference(word))),
+        )
+        return fn.load(total)
+
+    def _conditions(self, name: str, flips: dict[Expr | None, int]) -> None:
+        parameters = "ptr noalias %state, ptr noalias %trap"
+        fn = self.module.function(name, parameters, "i64", internal=False)
+        marks: Word = flips[None]
+        for number, (expr, flipped) in enumerate(flips.items()):
+            if expr is not None:
+                self._predicate(f"{name}.{number}", parameters, expr)
+                true = fn.call(f"{name}.{number}", "ptr %state, ptr %trap")
+                marks = fn.op("xor", marks, fn.mul(true, flipped))
+        fn.give(marks)
+
+    def _predicate(self, name: str, parameters: str, expr: Expr, *, internal: bool = True) -> None:
+        """A function that gives 1 or 0; the first trap is kept."""
+        fn = self.module.function(name, parameters, "i64", internal=internal)
+        on_trap = fn.block()
+        cx = self._context(fn, on_trap)
+        cx.variables = state_places(self.layout, "%state", fn)
+        if "%after" in parameters:
+            cx.after = state_places(self.layout, "%after", fn)
+        fn.give(fn.word(condition(cx, expr)))
+        fn.at(on_trap)
+        first = fn.compare("eq", fn.load("%trap"), 0)
+        fn.when(first, lambda: fn.store("%trap", fn.load(cx.trap_slot)))
+        fn.give(0)
+
+    def _constraint(self, expr: Expr) -> None:
+        parameters = "ptr noalias %state, ptr noalias %trap"
+        self._predicate("constraint", parameters, expr, internal=False)
+
+    def _abstract(self, number: int, refinement: Refinement) -> None:
+        parameters = "ptr noalias %state, ptr noalias %out, ptr noalias %trap"
+        fn = self.module.function(f"abstract_{number}", parameters, "void", internal=False)
+        on_trap = fn.block()
+        cx = self._context(fn, on_trap)
+        cx.variables = state_places(self.layout, "%state", fn)
+        target = StateLayout.of(refinement.abstract.variables)
+        fn.clear("%out", target.words)
+        places = state_places(target, "%out", fn)
+        for variable, expr in zip(refinement.abstract.variables, refinement.mapping, strict=True):
+            place = places[variable.name]
+            write(fn, place, lower_as(cx, expr, place.layout))
+        fn.give()
+        fn.at(on_trap)
+        fn.store("%trap", fn.load(cx.trap_slot))
+        fn.give()
+
+
+def state_properties(spec: SpecIR) -> list[Property]:
+    """The properties of states, in order: their bits in `predicates`."""
+    return [item for item in spec.properties if not (item.kind.of_steps or item.kind.of_runs)]
+
+
+def excuses(spec: SpecIR) -> list[Property]:
+    """The negated `when` conditions of always-possible properties, as extra predicates."""
+    return [
+        Property(item.name, item.kind, Apply(BOOL, Op.NOT, (item.when,)))
+        for item in state_properties(spec)
+        if item.when is not None
+    ]
+
+
+def step_properties(spec: SpecIR) -> list[Property]:
+    """The properties of steps, in order: their bits in `steps`."""
+    return [item for item in spec.properties if item.kind.of_steps]
+
+
+class _Successors:
+    """Writes states to the buffer `%out`, and counts them (and, apart, the steps)."""
+
+    def __init__(self, fn: Function, words: int, start: Word, keep: Word = 1) -> None:
+        self._fn = fn
+        self._words = words
+        self._keep = keep
+        self.mark: Pointer | None = None
+        self._count = fn.slot()
+        self._steps = fn.slot()
+        self.full = fn.block()
+        self.log: StepLog | None = None
+        self._reserved = False
+        fn.store(self._count, start)
+        fn.store(self._steps, 0)
+
+    def count(self) -> Word:
+        """The number of states in the buffer."""
+        return self._fn.load(self._count)
+
+    def cover(self, counter: Pointer) -> None:
+        """Add the steps taken to a counter."""
+        fn = self._fn
+        fn.store(counter, fn.add(fn.load(counter), fn.load(self._steps)))
+
+    def reserve(self, most: int | None) -> None:
+        """Make sure of room for that many states, so that `emit` need not."""
+        if most is None or most > AT_ONCE:
+            return
+        fn = self._fn
+        room = fn.block()
+        fn.branch(fn.compare("sle", fn.add(self.count(), most), "%limit"), room, self.full)
+        fn.at(room)
+        self._reserved = True
+
+    def emit(self, working: Working, state: str | None, following: str) -> None:
+        """Write the working state, then go to the block `following`."""
+        fn = self._fn
+        count = self.count()
+        if not self._reserved:
+            room = fn.block()
+            fn.branch(fn.compare("slt", count, "%limit"), room, self.full)
+            fn.at(room)
+        target = fn.offset("%out", fn.mul(count, self._words))
+        working.give(fn, state, target)
+        new = 1 if state is None else fn.either(working.moved(fn, state), self._keep)
+        if self.log is not None:
+            self.log(count, new)
+        if self.mark and state:
+            new = fn.without(new, marks.note_step(fn, self.mark, state, target, self._words))
+        fn.store(self._count, fn.add(count, new))
+        fn.store(self._steps, fn.add(fn.load(self._steps), 1))
+        fn.jump(following)
+
+    def write_full(self) -> None:
+        """The block for a full buffer."""
+        self._fn.at(self.full)
+        self._fn.give(STOPPED)
+
+
+def most_successors(action: Action) -> int | None:
+    """An upper bound on an action's successors, or None if it makes choices."""
+    if has_choice(action.body):
+        return None
+    most = 1
+    for parameter in action.parameters:
+        most *= cardinality(parameter.type)
+    return most
+
+
+def _split(action: Action) -> tuple[list[Require], list[Require], tuple[Stmt, ...]]:
+    """The guards that an action begins with, those of them from the first bound on, and the rest.
+
+    What a bound leaves out is counted once for each binding: it is no guard of an outer loop.
+    """
+    stmts = list(cast(Iterable[Require], takewhile(lambda s: isinstance(s, Require), action.body)))
+    first = next((n for n, one in enumerate(stmts) if one.beyond), len(stmts))
+    early, late, rest = stmts[:first], stmts[first:], action.body[len(stmts) :]
+    if any(cardinality(parameter.type) > DENSE_LIMIT for parameter in action.parameters):
+        # One by one, since one of them may say which values are to be tried.
+        early = [Require(condition) for condition in guards(early)]
+    return early, late, rest
+
+
+@dataclass
+class _Bindings:
+    """Loops over the parameters of an action, with each guard as far outside as it can be.
+
+    A guard that may trap is evaluated only after the earlier ones hold; other guards may be
+    reordered. A guard that supplies the next parameter's values becomes its loop, unless an earlier
+    guard may trap for other values. `known` has the facts from the guards passed so far.
+    """
+
+    cx: Context
+    parameters: tuple[Parameter, ...]
+    guards: list[Require]
+    body: Callable[[str], None]
+    action: Action
+    known: Known = field(default_factory=Known)
+
+    def write(self, depth: int, following: str) -> None:
+        """The loops from `depth` on; ends with a jump to `following`."""
+        fn = self.cx.fn
+        self.cx.step_ends_at(following)
+        unbound = {parameter.name for parameter in self.parameters[depth:]}
+        for guard in self._ready(unbound):
+            enabled = fn.block()
+            jump_if(self.cx, guard.condition, enabled, following)
+            fn.at(enabled)
+            self.known = self.known.after(guard.condition, True)
+        if depth == len(self.parameters):
+            self.body(following)
+            return
+        parameter = self.parameters[depth]
+
+        def bound(value: Value) -> None:
+            after = fn.block()
+            self.cx.locals[parameter.name] = value
+            self.write(depth + 1, after)
+            fn.at(after)
+
+        endless = is_open(parameter.type)
+        if endless and required_source(self.action, depth) is None:
+            source = drawn_from(self.action, depth)
+        else:
+            source = self._source(parameter, unbound)
+        if source is None and endless:
+            raise LayoutError(f"no guard gives the values of {parameter.name}", self.action.span)
+        if source is None:
+            each_of_type(self.cx, parameter.type, bound)
+        elif isinstance(source, Apply) and source.op is Op.RANGE and source.type == SetType(INT):
+            self._numbers(parameter, source, bound)
+        else:
+            self._members(parameter, source, unbound, bound)
+        fn.jump(following)
+
+    def _numbers(self, parameter: Parameter, source: Apply, bound: Callable[[Value], None]) -> None:
+        """Run through a range, or trap if it is huge: nothing interrupts the steps of one state."""
+        cx, fn = self.cx, self.cx.fn
+        first, last = (word_of(cx, end) for end in source.args)
+        many = fn.compare("ult", MOST_STEPPED, fn.sub(last, first))
+        trap = Trap(TrapKind.BOUND, parameter.name, f"{parameter.name} has too many values to try")
+        fn.when(fn.both(fn.compare("slt", first, last), many), cx.refuse_with(trap))
+        fn.count(first, last, lambda number, _: bound(Value(layout_of(INT), number)))
+
+    def _ready(self, unbound: set[str]) -> list[Require]:
+        """Take out the guards that can be evaluated when only these parameters are not bound."""
+        ready: list[Require] = []
+        left: list[Require] = []
+        for guard in self.guards:
+            early = not left or (safe(guard.condition) and all(safe(g.condition) for g in left))
+            if early and not locals_read(guard) & unbound:
+                ready.append(guard)
+            else:
+                left.append(guard)
+        self.guards = left
+        return ready
+
+    def _source(self, parameter: Parameter, unbound: set[str]) -> Expr | None:
+        """The collection that a guard wants the parameter to be in."""
+        large, known = cardinality(parameter.type) > DENSE_LIMIT, self.known
+        for position, guard in enumerate(self.guards if large else self.guards[:1]):
+            source = membership(guard.condition, parameter)
+            if source is None and large and (position == 0 or safe(guard.condition)):
+                source = drawn(guard.condition, parameter)
+            if source is not None and not locals_read(source) & unbound:
+                if position == 0:
+                    self.guards.pop(0)
+                    return source
+                # Else a guard before this one may be what keeps the source from being looked at.
+                if defined(source, known) or self._too_many():
+                    return source
+            if not defined(guard.condition, known):
+                break
+            known = known.after(guard.condition, True)
+        return None
+
+    def _too_many(self) -> bool:
+        """True if there are too many bindings to enumerate in each state."""
+        return math.prod(cardinality(one.type) for one in self.parameters) > MOST_TRIED
+
+    def _members(
+        self, parameter: Parameter, source: Expr, unbound: set[str], bound: Callable[[Value], None]
+    ) -> None:
+        cx, fn, kind = self.cx, self.cx.fn, parameter.type
+        elements = lower(cx, source)
+        if isinstance(source.type, SeqType):
+            # In canonical order and without repetitions: as a set.
+            target = layout_of(SetType(source.type.element, source.type.capacity))
+            elements = collections.relaid(fn, elements, target, cx.overflow("parameter"))
+        if isinstance(elements.layout, Bits):
+            elements = self._admitted(parameter, elements, unbound)
+
+        def member(element: Value, _after: str) -> None:
+            if element.layout.kind == kind:
+                bound(adapted(cx, element, layout_of(kind)))
+                return
+            if isinstance(kind, IntType):  # a number that was compared with the parameter
+                above = fn.compare("sle", kind.low, element.raw)
+                within = fn.both(above, fn.compare("sle", element.raw, kind.high))
+                fn.when(within, lambda: bound(adapted(cx, element, layout_of(kind))))
+                return
+            assert isinstance(kind, RecordType)
+            name = kind.name
+            is_one = shapes.has_variant(fn, element, name)
+            fn.when(is_one, lambda: bound(shapes.variant(fn, element, name)))
+
+        collections.iterate(fn, elements, member)
+
+    def _admitted(self, parameter: Parameter, elements: Value, unbound: set[str]) -> Value:
+        """Those of a dense set that the parameter can be, by its type and by guards."""
+        kind = parameter.type
+        if isinstance(kind, RecordType) and isinstance(element_of(elements.layout.kind), UnionType):
+            target = layout_of(SetType(kind))
+            if not isinstance(target, Bits):
+                return elements
+            elements = variants(self.cx.fn, elements, kind.name, target)
+        all_guards = self.guards
+        ready = self._ready(unbound - {parameter.name})
+        conditions = [guard.condition for guard in ready]
+        elements, left = narrowed(self.cx, elements, parameter.name, kind, conditions)
+        met = ready[: len(ready) - len(left)]
+        self.guards = [guard for guard in all_guards if guard not in met]
+        return elements

@@ -1,0 +1,169 @@
+"""Conditions on the elements of a dense set, looked up and not evaluated.
+
+Whether `isinstance(m, Promise) and m.bal == bal` holds depends on the element and on a few small
+values (here `bal`), the *keys*: for each combination of keys it is a set of elements, known when
+the spec is compiled. So the elements of `messages` that fulfil it are an intersection of bit sets,
+and `any(...)` asks whether that is empty.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from itertools import product
+from typing import Any
+
+from .....language.evaluation.expressions import Expressions, Frame
+from .....language.ir.nodes import Const, Expr, Local, SpecIR, Var
+from .....language.ir.types import Type, cardinality
+from .....language.ir.walk import locals_bound, locals_read, mapped, reads_names, substituted
+from .....language.values.core import Value
+from .....language.values.domains import values_of
+from .....language.values.labels import Trapped
+from .....language.values.universe import Universe
+from ..states.codec import Values
+from ..states.layout import WORD, Layout, enumerable
+from .safety import safe
+
+MOST_ROWS = 1024
+MOST_WORDS = 4096
+MOST_EVALUATIONS = 40_000
+"""Limits for one table: key combinations, total words, and evaluations to fill it."""
+
+_KEY = "key {}"
+_ELEMENT = "the element"
+
+
+@dataclass(frozen=True)
+class Mask:
+    """Row by row, for each combination of keys in order, the bits of the elements admitted."""
+
+    keys: tuple[Expr, ...]
+    rows: tuple[int, ...]
+
+
+class Tables:
+    """Makes masks for one spec."""
+
+    def __init__(self, spec: SpecIR) -> None:
+        self._universe = Universe.of(spec)
+        self._values: dict[Type, list[Value]] = {}
+        self._rows: dict[tuple[Type, int, Expr], tuple[int, ...] | None] = {}
+
+    def masks(
+        self, name: str, kind: Type, conditions: Sequence[Expr]
+    ) -> tuple[list[Mask], list[Expr]]:
+        """Masks for the first of the conditions on an element `name`, and the conditions left.
+
+        A condition is evaluated only where those before it hold: none is taken out of its turn.
+        """
+        found: dict[tuple[Expr, ...], tuple[int, ...]] = {}
+        left = list(conditions)
+        elements = self._all(kind) if left and cardinality(kind) <= MOST_EVALUATIONS else []
+        admitted = (1 << len(elements)) - 1
+        while left and elements:
+            made = self._mask(name, kind, admitted, left[0])
+            if made is None:
+                break
+            left.pop(0)
+            before = found.get(made.keys)
+            rows = made.rows
+            if before is not None:
+                rows = tuple(a & b for a, b in zip(before, rows, strict=True))
+            found[made.keys] = rows
+            if not made.keys:
+                admitted &= made.rows[0]
+        return [Mask(keys, rows) for keys, rows in found.items()], left
+
+    def listed(self, layout: Layout) -> list[int]:
+        """The words of all values of a type, in order."""
+        return Values(self._universe).listed(layout, self._all(layout.kind))
+
+    def _all(self, kind: Type) -> list[Value]:
+        if kind not in self._values:
+            self._values[kind] = list(values_of(kind, self._universe))
+        return self._values[kind]
+
+    def _mask(self, name: str, kind: Type, admitted: int, condition: Expr) -> Mask | None:
+        """The mask of a condition; None where it would be too large, or may run into a trap."""
+        keys = _Keys(name, locals_bound(condition))
+        test = keys.replaced(condition)
+        if test is None:
+            return None
+        count, elements = 1, self._all(kind)
+        for key in keys.found:
+            count *= cardinality(key.type)
+        words = (len(elements) + WORD - 1) // WORD
+        large = count > MOST_ROWS or count * words > MOST_WORDS
+        if large or count * admitted.bit_count() > MOST_EVALUATIONS:
+            return None
+        # Inlined helpers repeat the same condition with other names.
+        table = kind, admitted, substituted(test, name, Local(kind, _ELEMENT))
+        if table not in self._rows:
+            self._rows[table] = self._filled(*table, keys.found)
+        rows = self._rows[table]
+        return None if rows is None else Mask(tuple(keys.found), rows)
+
+    def _filled(
+        self, kind: Type, admitted: int, test: Expr, keys: Sequence[Expr]
+    ) -> tuple[int, ...] | None:
+        """Evaluate a test for all keys and admitted elements; None if it traps."""
+        expressions, elements = Expressions(self._universe), self._all(kind)
+        chosen = [(1 << at, element) for at, element in enumerate(elements) if admitted >> at & 1]
+        combinations = product(*(self._all(key.type) for key in keys))
+        try:
+            return tuple(_row(expressions, test, chosen, _named(v)) for v in combinations)
+        except Trapped:
+            return None
+
+
+def _named(values: tuple[Value, ...]) -> dict[str, Value]:
+    return {_KEY.format(number): value for number, value in enumerate(values)}
+
+
+def _row(
+    expressions: Expressions,
+    test: Expr,
+    elements: Sequence[tuple[int, Value]],
+    keys: dict[str, Value],
+) -> int:
+    row = 0
+    for bit, element in elements:
+        if expressions.value(test, Frame({}, None, {**keys, _ELEMENT: element})):
+            row |= bit
+    return row
+
+
+class _Keys:
+    """Takes out of a condition what does not depend on the element."""
+
+    def __init__(self, name: str, bound: frozenset[str]) -> None:
+        self.found: list[Expr] = []
+        self._inner = {name, *bound}
+
+    def replaced(self, condition: Expr) -> Expr | None:
+        """The condition with its keys named; None where a key would be too large."""
+        try:
+            replaced: Expr = self._replaced(condition)
+        except _TooLargeError:
+            return None
+        return replaced
+
+    def _replaced(self, node: Any) -> Any:
+        if isinstance(node, Const) or not isinstance(node, Expr):
+            return mapped(node, self._replaced)
+        if locals_read(node) & self._inner or not reads_names(node):
+            if isinstance(node, Local):
+                return node
+            return mapped(node, self._replaced)
+        if enumerable(node.type) and cardinality(node.type) <= MOST_ROWS and safe(node):
+            if node not in self.found:
+                self.found.append(node)
+            return Local(node.type, _KEY.format(self.found.index(node)))
+        if isinstance(node, Local | Var):
+            raise _TooLargeError
+        return mapped(node, self._replaced)
+
+
+class _TooLargeError(Exception):
+    """Something that a condition depends on has too many values."""

@@ -1,0 +1,237 @@
+"""The state graph of an instance: every reachable state, and every step out of it.
+
+The search stores only states, so they are expanded again here. Compiled code yields successors in
+the evaluator's order and counts them by action, which gives the action of each edge. Full labels
+are computed on demand.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+from functools import cached_property
+
+import numpy as np
+from numpy.typing import NDArray
+
+from .....language.instance import Instance
+from .....language.ir.nodes import TrapKind
+from .....language.retries import growing
+from .....language.values.core import State
+from .....language.values.labels import Label, Trap, Trapped
+from ....errors import SpecProblem
+from ..bfs.expansion import Expansion, Numbers, Rows, found_by
+from ..bfs.search import Found, Goals, Limits, Reason, Search, initial_states
+from ..compiled import Compiled
+from ..jit.native import NativeSpec
+from ..tiers import Upgrade
+from .labelled import Labelled
+
+_PART = 1 << 12  # states that are expanded before their successors are looked up
+
+
+@dataclass(frozen=True)
+class Graph:
+    """States and the steps between them, by number.
+
+    1. States are numbered in the order of a breadth-first search. The last ones, from `expanded`
+       on, have no edges: they are outside the constraint, or beyond the limit of the search.
+    2. The edges out of state `s` are those from `first[s]` up to `first[s + 1]`, in the order in
+       which the evaluator gives the steps. `target` and `action` have an entry for each edge;
+       actions are numbered as in the spec.
+    3. `reason` is why the search ended; unless that is COMPLETE, states are missing.
+    """
+
+    instance: Instance
+    reason: Reason
+    initial: Numbers
+    expanded: int
+    first: Numbers
+    target: Numbers
+    action: Numbers
+    _rows: Rows = field(repr=False)
+    _expansion: _Expansion = field(repr=False)
+
+    @property
+    def states(self) -> int:
+        """The number of states."""
+        return len(self._rows)
+
+    @property
+    def edges(self) -> int:
+        """The number of edges."""
+        return len(self.target)
+
+    @cached_property
+    def source(self) -> Numbers:
+        """The state that each edge leaves."""
+        return np.repeat(np.arange(self.states), np.diff(self.first))
+
+    def state(self, number: int) -> State:
+        """The state of a number."""
+        return self._expansion.compiled.unpack(self._rows[number].tolist())
+
+    def targets(self, number: int) -> list[int]:
+        """The targets of a state's outgoing edges, in order."""
+        found: list[int] = self.target[self.first[number] : self.first[number + 1]].tolist()
+        return found
+
+    def labels(self, number: int) -> list[Label]:
+        """The labels of the edges out of a state, in order."""
+        start, end = self.first[number], self.first[number + 1]
+        if start == end:
+            return []
+        return self._expansion.labels(self._rows[number], self.action[start:end].tolist())
+
+    def noted(self, native: NativeSpec) -> Iterator[Rows]:
+        """All steps once more, some at a time, as code takes them that notes something of each.
+
+        Its variables are those of the spec, in the same words, and others in words behind them,
+        which are zero before a step.
+        """
+        take = Expansion(native)
+        for start in range(0, self.expanded, _PART):
+            yield take(self._rows[start : min(start + _PART, self.expanded)])[0]
+
+
+@growing
+def graph_of(
+    instance: Instance, *, max_states: int | None = None, time_limit: float | None = None
+) -> Graph:
+    """The graph of the states inside the constraint, as far as the limits allow.
+
+    Raises UsageError, SpecErrors, KeyboardInterrupt; SpecProblem where a step has no next state.
+    """
+    compiled = Compiled.of(instance, (), False)
+    upgrade = Upgrade(compiled)
+    limits = Limits(max_states, None, time_limit)
+    search = Search(compiled.functions(), Goals(), limits, faster=upgrade)
+    try:
+        reason = search.run()
+        if reason is Reason.INTERRUPTED:
+            raise KeyboardInterrupt
+        if reason is Reason.FOUND:
+            _require_room(compiled, search)
+            raise no_next_state(instance, compiled.native.traps[search.findings[0].number - 1])
+        rows = found_by(search)
+        return _expanded(instance, _Expansion(compiled, Labelled.of(instance)), rows, reason)
+    finally:
+        upgrade.close()
+        search.close()
+
+
+def _require_room(compiled: Compiled, search: Search) -> None:
+    """Raise OutOfRoom if a lack of provisional room is what stopped a search."""
+    evaluator, hit = compiled.instance.evaluator(), search.findings[0]
+    with suppress(Trapped):
+        if hit.kind is Found.INITIAL_TRAP:
+            evaluator.initial_states()
+        elif evaluator.allowed(state := compiled.unpack(hit.before)):
+            evaluator.successors(state)
+
+
+def no_next_state(instance: Instance, trap: Trap) -> SpecProblem:
+    """The error for a graph in which a step fails."""
+    asserted = trap.kind is TrapKind.ASSERT
+    what = "violates an assertion" if asserted else "has a step without a next state"
+    return SpecProblem(
+        f"{instance.name} {what}: {trap.message}; `quorate check` shows the way there"
+    )
+
+
+def _expanded(instance: Instance, expand: _Expansion, rows: Rows, reason: Reason) -> Graph:
+    """The graph of the states that a search has found."""
+    numbering = _Numbering(rows)
+    none = np.zeros(0, np.int64)
+    degrees, actions, targets = [none], [none], [none]
+    for start in range(0, len(rows), _PART):
+        part = rows[start : start + _PART]
+        successors, counts = expand(part)
+        targets.append(numbering.of(successors[:, : rows.shape[1]]))
+        actions.append(np.repeat(np.tile(np.arange(counts.shape[1]), len(part)), counts.ravel()))
+        degrees.append(counts.sum(axis=1))
+    functions = expand.compiled.functions()
+    starts, _ = initial_states(functions.initial, functions.words)
+    initial = numbering.of(np.array(starts, np.uint64).reshape(-1, functions.words))
+    every = numbering.rows()
+    degrees.append(np.zeros(len(every) - len(rows), np.int64))
+    return Graph(
+        instance=instance,
+        reason=reason,
+        initial=np.unique(initial),
+        expanded=len(rows),
+        first=np.concatenate([[0], np.cumsum(np.concatenate(degrees))]),
+        target=np.concatenate(targets),
+        action=np.concatenate(actions),
+        _rows=every,
+        _expansion=expand,
+    )
+
+
+class _Expansion:
+    """Takes all steps out of states, and says which they are."""
+
+    def __init__(self, compiled: Compiled, labelled: Labelled | None) -> None:
+        self.compiled = compiled
+        self._labelled = labelled
+        self._expand = Expansion(labelled.native if labelled else compiled.native)
+        self._evaluator = compiled.instance.evaluator()
+
+    def __call__(self, rows: Rows) -> tuple[Rows, Numbers]:
+        """The successors of states, one state after another, and how many each action has."""
+        return self._expand(rows)
+
+    def labels(self, row: NDArray[np.uint64], actions: Sequence[int]) -> list[Label]:
+        """The labels of the steps out of a state, whose actions are known."""
+        if self._labelled is None:
+            steps = self._evaluator.successors(self.compiled.unpack(row.tolist()))
+            return [step.label for step in steps]
+        successors, _ = self(row[np.newaxis])
+        both = zip(actions, successors.tolist(), strict=True)
+        return [self._labelled.label(action, words) for action, words in both]
+
+
+class _Numbering:
+    """Numbers packed states: those of the search first, others as they come."""
+
+    def __init__(self, rows: Rows) -> None:
+        self._rows = rows
+        self._seed = 0
+        while True:  # until no two states have the same hash: at once, as good as always
+            keys = self._hashed(rows)
+            self._order = np.argsort(keys)
+            self._keys = keys[self._order]
+            if (self._keys[1:] != self._keys[:-1]).all():
+                break
+            self._seed += 1
+        self._others: dict[bytes, int] = {}
+
+    def of(self, rows: Rows) -> Numbers:
+        """The number of each of the states."""
+        if not len(self._rows):
+            found = np.zeros(len(rows), np.int64)
+            known = np.zeros(len(rows), bool)
+        else:
+            places = np.searchsorted(self._keys, self._hashed(rows))
+            found = self._order[np.minimum(places, len(self._order) - 1)]
+            known = (self._rows[found] == rows).all(axis=1)
+        for index in np.flatnonzero(~known):
+            key = rows[index].tobytes()
+            found[index] = self._others.setdefault(key, len(self._rows) + len(self._others))
+        return found
+
+    def rows(self) -> Rows:
+        """All states that have a number, in order."""
+        others = np.frombuffer(b"".join(self._others), np.uint64)
+        return np.concatenate([self._rows, others.reshape(-1, self._rows.shape[1])])
+
+    def _hashed(self, rows: Rows) -> Rows:
+        """A hash for each state; that of a state of one word is the word itself."""
+        keys = rows[:, 0].copy()
+        for word in range(1, rows.shape[1]):
+            keys ^= (keys >> np.uint64(32)) + np.uint64(self._seed)
+            keys *= np.uint64(0x9E3779B97F4A7C15)
+            keys ^= keys >> np.uint64(29)
+            keys += rows[:, word] * np.uint64(0xD6E8FEB86659FD93)
+        return keys

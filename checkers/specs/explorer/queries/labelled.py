@@ -1,0 +1,145 @@
+"""Steps with their labels, from compiled code: the evaluator takes a thousand times as long.
+
+A spec is compiled once more with variables that note which parameters a step had and what it chose.
+They lie in words behind those of the state: a packed state followed by zeros is one here, and a
+successor here begins with the successor that the spec itself has.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Container, Sequence
+from dataclasses import dataclass, field, replace
+
+from .....language.instance import Instance
+from .....language.ir.analysis.guarded_parameters import leading
+from .....language.ir.nodes import (
+    Action,
+    Apply,
+    Assign,
+    Choose,
+    Const,
+    Expr,
+    For,
+    If,
+    Local,
+    Op,
+    Path,
+    SpecIR,
+    Stmt,
+    Variable,
+)
+from .....language.ir.types import BOOL, OptionType, Type
+from .....language.values.labels import Label
+from ..jit.native import NativeSpec, compile_quickly
+from ..states.layout import StateLayout
+
+
+class _LoopChoice(Exception):
+    """A choice in a loop: how many there are is not known before the step is taken."""
+
+
+@dataclass
+class _Notes:
+    """The variables that note the steps of an action."""
+
+    action: Action
+    parameters: list[Variable] = field(default_factory=list)
+    choices: list[tuple[Variable, Variable]] = field(default_factory=list)
+    """For each choice in the body, in order: a flag that it was made, and the chosen value."""
+
+    def noted(self) -> Action:
+        """The action, noting its steps."""
+        body = self.action.body
+        guards = leading(self.action)
+        given = []
+        for parameter in self.action.parameters:
+            self.parameters.append(self._variable(parameter.name, parameter.type))
+            value = Local(parameter.type, parameter.name)
+            given.append(_store(self.parameters[-1], value))
+        # Guards come first, as before: compiled code makes its loops of them.
+        return replace(
+            self.action, body=(*body[:guards], *given, *self._with_choices(body[guards:]))
+        )
+
+    def _with_choices(self, body: Sequence[Stmt]) -> tuple[Stmt, ...]:
+        changed: list[Stmt] = []
+        for stmt in body:
+            match stmt:
+                case If():
+                    then = self._with_choices(stmt.then)
+                    orelse = self._with_choices(stmt.orelse)
+                    changed.append(replace(stmt, then=then, orelse=orelse))
+                case For() if self._with_choices(stmt.body) != stmt.body:
+                    raise _LoopChoice
+                case Choose(binder):
+                    made = self._variable(f"{len(self.choices)} made", BOOL)
+                    what = self._variable(f"{len(self.choices)}", binder.type)
+                    self.choices.append((made, what))
+                    value = Local(binder.type, binder.name)
+                    changed += [stmt, _store(made, Const(BOOL, True)), _store(what, value)]
+                case _:
+                    changed.append(stmt)
+        return tuple(changed)
+
+    def _variable(self, name: str, kind: Type) -> Variable:
+        # No spec has a variable with a space in its name.
+        return Variable(f"{self.action.name} {name}", kind, _no_value(kind))
+
+
+def _store(variable: Variable, value: Expr) -> Assign:
+    return Assign(Path(variable.name, (), variable.type), value)
+
+
+def _no_value(kind: Type) -> Expr:
+    """A placeholder initial value. This spec's initial states are never computed."""
+    if isinstance(kind, OptionType):
+        return Const(kind, None)
+    return Apply(kind, Op.NARROW, (Const(OptionType(kind), None),))
+
+
+@dataclass(frozen=True)
+class Labelled:
+    """A spec compiled so that its successors say by which step they came about."""
+
+    native: NativeSpec
+    _notes: tuple[_Notes, ...]
+
+    @classmethod
+    def of(cls, instance: Instance, only: Container[str] | None = None) -> Labelled | None:
+        """Returns None if an action chooses in a loop, which only the evaluator can label.
+
+        With `only`, the steps of other actions have no labels.
+        """
+        ir = instance.ir
+        notes = tuple(_Notes(action) for action in ir.actions)
+        try:
+            actions = tuple(
+                one.noted() if only is None or one.action.name in only else one.action
+                for one in notes
+            )
+        except _LoopChoice:
+            return None
+        more = [
+            variable
+            for one in notes
+            for variable in (*one.parameters, *(v for pair in one.choices for v in pair))
+        ]
+        spec = SpecIR(ir.name, ir.sorts, (*ir.variables, *more), actions)
+        layout = StateLayout.of(ir.variables).extended(more)
+        native = compile_quickly(spec, universe=instance.universe, layout=layout)
+        return cls(native, notes)
+
+    def label(self, action: int, words: Sequence[int]) -> Label:
+        """The label of the step of an action that led to a successor."""
+        notes, codec = self._notes[action], self.native.codec
+        about = notes.action
+        parameters = tuple(
+            (parameter.name, codec.value(words, variable.name))
+            for parameter, variable in zip(about.parameters, notes.parameters, strict=True)
+        )
+        choices = tuple(
+            codec.value(words, what.name)
+            for made, what in notes.choices
+            if codec.value(words, made.name)
+        )
+        return Label(about.name, about.kind, parameters, choices)

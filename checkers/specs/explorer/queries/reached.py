@@ -1,0 +1,77 @@
+"""Looks states up in the explorer's visited set, and finds paths to them."""
+
+from __future__ import annotations
+
+import ctypes
+from bisect import bisect_right
+from collections.abc import Sequence
+from dataclasses import dataclass
+from itertools import accumulate
+
+from .....language.instance import Instance
+from .....language.values.core import State
+from ...confirmation import Confirmation, Run
+from ..bfs.paths import path_to
+from ..bfs.search import Goals, Limits, Reason, Search
+from ..compiled import Compiled
+from ..crew.workers import Words
+from ..tiers import Upgrade
+
+
+@dataclass(frozen=True)
+class Reach:
+    """The answer about a state: a shortest run to it; else whether there is certainly none."""
+
+    run: Run | None
+    unreachable: bool
+
+
+def reached(
+    instance: Instance,
+    states: Sequence[State],
+    *,
+    max_states: int | None = None,
+    time_limit: float | None = None,
+) -> list[Reach]:
+    """Find the given states that are reachable within the constraint and the limits.
+
+    Runs are those of the reference. No property is checked on the way.
+    """
+    compiled = Compiled.of(instance, (), False)
+    upgrade = Upgrade(compiled)
+    search = Search(
+        compiled.functions(), Goals(), Limits(max_states, None, time_limit), faster=upgrade
+    )
+    try:
+        reason = search.run()
+        if reason is Reason.INTERRUPTED:
+            raise KeyboardInterrupt
+        complete = reason is Reason.COMPLETE
+        confirmed = Confirmation(instance, "explore", ())
+        answers = []
+        for state in states:
+            words = compiled.form(state)
+            level = _level(search, words)
+            if level is None:
+                answers.append(Reach(None, complete))
+                continue
+            run = confirmed.run([compiled.unpack(w) for w in path_to(search.space, words, level)])
+            answers.append(Reach(run, False))
+        return answers
+    finally:
+        upgrade.close()
+        search.close()
+
+
+def _level(search: Search, words: Words) -> int | None:
+    """The level on which a state was found; None where it was not."""
+    size, start = 8 * len(words), 0
+    wanted = bytes((ctypes.c_uint64 * len(words))(*words))
+    for part in search.space.every_state():
+        found = part.find(wanted)
+        while found >= 0 and found % size:
+            found = part.find(wanted, found + 1)
+        if found >= 0:
+            return 1 + bisect_right(list(accumulate(search.space.levels)), start + found // size)
+        start += len(part) // size
+    return None

@@ -1,0 +1,88 @@
+"""Another version of a spec's actions, tried on the states that the spec reaches.
+
+A changed action often makes no difference. If the initial states are the same, and the changed
+actions have the same successors in every state, the whole graph is the same. No new search is
+needed then, and only the changed actions are compiled.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import math
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, field, replace
+from itertools import repeat
+
+from .....language.instance import Instance
+from .....language.ir.nodes import Action, SpecIR
+from ..bfs.expansion import Expansion, Rows, found_by
+from ..bfs.search import Goals, Reason, Search, initial_states
+from ..compiled import Compiled
+from ..reduction import Doubt
+from ..symmetry import require_held
+
+_PART = 1 << 12  # states that are expanded at once
+
+
+@dataclass(frozen=True)
+class Ground:
+    """The reachable states of an instance inside its constraint, or one for all that are the same
+    up to symmetry.
+    """
+
+    instance: Instance
+    states: Rows
+    _known: dict[str, list[tuple[int, bytes]]] = field(
+        default_factory=dict, repr=False, compare=False
+    )
+    """Number and digest of each action's steps by action name, one for each chunk of states."""
+
+    @classmethod
+    def of(cls, instance: Instance, symmetry: bool = False) -> Ground:
+        """Search for the states. Raises UsageError, SpecErrors, KeyboardInterrupt."""
+        compiled = Compiled.of(instance, (), symmetry)
+        search = Search(compiled.functions(), Goals())
+        try:
+            if search.run() is Reason.INTERRUPTED:
+                raise KeyboardInterrupt
+            require_held(compiled, search)
+            return cls(instance, found_by(search))
+        except Doubt:
+            return cls.of(instance)
+        finally:
+            search.close()
+
+    def alike(self, other: SpecIR) -> bool:
+        """True if a spec with the same variables has the same start and the same steps."""
+        ours = self.instance.ir
+        if other.start != ours.start and self._starts(other) != self._starts(ours):
+            return False
+        return all(
+            one is two or one == two or self._same_steps(one, two)
+            for one, two in zip(ours.actions, other.actions, strict=True)
+        )
+
+    def _same_steps(self, ours: Action, theirs: Action) -> bool:
+        if ours.name not in self._known:
+            self._known[ours.name] = list(self._steps(ours, repeat(math.inf)))
+        known = self._known[ours.name]
+        # Without a guard, an action can have millions of steps in every state.
+        found = self._steps(theirs, (count for count, _ in known))
+        return all(one == two for one, two in zip(known, found, strict=True))
+
+    def _steps(self, action: Action, limits: Iterable[float]) -> Iterator[tuple[int, bytes]]:
+        expand = Expansion(self._compiled(replace(self.instance.ir, actions=(action,))).native)
+        for start, most in zip(range(0, len(self.states), _PART), limits, strict=False):
+            steps, counts = expand(self.states[start : start + _PART], most)
+            digest = hashlib.blake2b(counts.tobytes(), digest_size=16)
+            digest.update(steps.tobytes())
+            digest.update(bytes([expand.trapped]))
+            yield len(steps), digest.digest()
+
+    def _starts(self, ir: SpecIR) -> tuple[list[tuple[int, ...]], int]:
+        compiled = self._compiled(replace(ir, actions=()))
+        functions = compiled.functions()
+        return initial_states(functions.initial, functions.words)
+
+    def _compiled(self, ir: SpecIR) -> Compiled:
+        return Compiled.of(replace(self.instance, ir=ir, _reference=None), (), False, once=True)

@@ -1,0 +1,73 @@
+"""The checkpoint and the cluster of a check, which last through all its attempts."""
+
+from __future__ import annotations
+
+from contextlib import ExitStack, closing
+from dataclasses import dataclass, replace
+from os import PathLike
+from pathlib import Path
+
+from ....language.instance import Instance
+from ....support.errors import UsageError
+from .check import Options
+from .identity import take_rooms
+from .store.checkpoint import Checkpoint
+
+MOST_ACTORS = 1024
+
+
+@dataclass(frozen=True)
+class Resources:
+    """The parameters of `explore` with these names."""
+
+    checkpoint: str | PathLike[str] | None
+    checkpoint_every: float | None
+    resume: str | PathLike[str] | None
+    cluster: str | None
+    actors: int | None
+
+    def opened(self, instance: Instance, options: Options, stack: ExitStack) -> Options:
+        """Options that have them, for as long as a stack is open. Raises UsageError."""
+        self._validate(options)
+        actors = self.actors
+        if folder := self.resume or self.checkpoint:
+            checkpoint = Checkpoint(
+                Path(folder), resume=bool(self.resume), every=self.checkpoint_every
+            )
+            options = replace(options, checkpoint=stack.enter_context(closing(checkpoint)))
+            take_rooms(instance, checkpoint)
+            if checkpoint.levels:
+                actors = self._as_saved(checkpoint)
+        if self.cluster is None:
+            return options
+        from ....support.ray.connection import joined
+        from .distributed.team import Actors
+
+        cluster = stack.enter_context(joined(self.cluster))
+        return replace(options, team=stack.enter_context(closing(Actors(cluster, actors))))
+
+    def _as_saved(self, checkpoint: Checkpoint) -> int:
+        """States stay in their parts, so there are as many actors as before."""
+        parts = int(checkpoint.summary["parts"])
+        if parts != (self.actors or parts if self.cluster else 1):
+            how = "leave out --actors" if self.cluster else "resume it with --cluster"
+            were = "one machine" if parts == 1 else f"{parts} actors"
+            raise UsageError(f"{checkpoint.folder} holds a checkpoint of {were}: {how}")
+        return parts
+
+    def _validate(self, options: Options) -> None:
+        if (
+            self.resume
+            and self.checkpoint
+            and Path(self.resume).resolve() != Path(self.checkpoint).resolve()
+        ):
+            raise UsageError("--resume goes on saving to its own folder: leave out --checkpoint")
+        if self.checkpoint_every is not None and not (self.checkpoint or self.resume):
+            raise UsageError("--checkpoint-every needs --checkpoint DIR")
+        if self.actors is not None and not self.cluster:
+            raise UsageError("--actors needs --cluster; on one machine, --workers sets the cores")
+        if self.actors is not None and not 1 <= self.actors <= MOST_ACTORS:
+            raise UsageError(f"actors is {self.actors}; allowed: 1 to {MOST_ACTORS}")
+        if self.cluster and options.partial_order:
+            advice = "add --no-partial-order, or leave out --cluster"
+            raise UsageError(f"partial order reduction works on one machine only: {advice}")

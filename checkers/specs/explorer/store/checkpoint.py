@@ -1,0 +1,218 @@
+"""Checkpoints: the closed levels of a search in a folder, from which another one goes on.
+
+`states` is a file of records that only grows. Each has a header of a CRC-32 of the rest of the
+record, the kind, the part, the level and the size of the data. `checkpoint.json` says what was
+searched and how much of `states` counts. It is replaced in one step once that much is on disk, so
+a save that is cut off leaves the one before.
+"""
+
+from __future__ import annotations
+
+import fcntl
+import json
+import logging
+import os
+import signal
+import struct
+import threading
+import time
+import zlib
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager, suppress
+from dataclasses import asdict
+from pathlib import Path
+from typing import Any
+
+from .....support.errors import UsageError
+from .disk import blaming, write_at
+from .space import Counters, Kind, Record, Saved, Space, StoreError
+
+FORMAT, VERSION = "quorate checkpoint", 1
+EVERY = 60.0
+"""Seconds between two saves, at least."""
+
+_SUMMARY, _STATES = "checkpoint.json", "states"
+_CHECKSUM, _HEADER = struct.Struct("<I"), struct.Struct("<HHQQ")
+_LONGEST_SUMMARY = 1 << 26
+
+
+class Checkpoint:
+    """A folder that one search saves to. `summary` is that of the last save, or empty."""
+
+    def __init__(self, folder: Path, *, resume: bool, every: float | None = None) -> None:
+        """Raises UsageError unless the folder has a checkpoint exactly if it is to be resumed."""
+        self.folder = folder
+        self.interrupted = self.has_begun = False
+        self.failure = ""  # of the last save
+        self._every = EVERY if every is None else every
+        self._identity: Mapping[str, Any] = {}
+        self._saved: list[Saved] = []
+        self._length = 0
+        self._tried = 0, time.monotonic()  # the levels and the time of the last save
+        self.summary = self._read() if resume else {}
+        try:
+            self._states = self._opened(resume)
+        except OSError as error:
+            raise UsageError(f"no checkpoint can be saved in {folder}: {error.strerror}") from None
+        self.summary = self._read() if resume else {}  # now that no other search changes it
+
+    def _opened(self, resume: bool) -> int:
+        path = self.folder / _STATES
+        if not resume:
+            self.folder.mkdir(parents=True, exist_ok=True)
+            if (self.folder / _SUMMARY).exists():
+                advice = f"go on with --resume {self.folder}, or remove it"
+                raise UsageError(f"{self.folder} holds a checkpoint already: {advice}")
+            if path.exists() and path.stat().st_size:
+                raise UsageError(f"{path} is in the way of a checkpoint: choose another folder")
+        descriptor = os.open(path, os.O_RDWR | os.O_CREAT, 0o666)
+        try:
+            # Not flock, which the processes that this one forks would keep after its death.
+            fcntl.lockf(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except (BlockingIOError, PermissionError):
+            os.close(descriptor)
+            raise UsageError(f"another search is using {self.folder}") from None
+        return descriptor
+
+    def close(self) -> None:
+        """Leave the folder to others."""
+        os.close(self._states)
+
+    @property
+    def levels(self) -> int:
+        """The number of levels that are saved."""
+        return int(self.summary.get("levels", 0))
+
+    def _read(self) -> dict[str, Any]:
+        path = self.folder / _SUMMARY
+        try:
+            with path.open("rb") as file:
+                summary = json.loads(file.read(_LONGEST_SUMMARY))
+        except OSError as error:
+            raise UsageError(f"{self.folder} holds no checkpoint ({error.strerror})") from None
+        except (ValueError, RecursionError):
+            raise self._damaged(_SUMMARY) from None
+        if not isinstance(summary, dict) or summary.get("format") != FORMAT:
+            raise UsageError(f"{path} is not a checkpoint of Quorate")
+        if (version := summary.get("version")) != VERSION:
+            told = f"format version {version!r:.20}, and this release reads version {VERSION}"
+            raise UsageError(f"{self.folder} holds a checkpoint of {told}")
+        if summary.pop("checksum", None) != _checksum(summary):
+            raise self._damaged(_SUMMARY)
+        return summary
+
+    def _damaged(self, name: str) -> UsageError:
+        return UsageError(f"{self.folder / name} is damaged: remove {self.folder} and begin anew")
+
+    def begin(self, identity: Mapping[str, Any]) -> None:
+        """Note what is searched. What was saved of anything else is given up at the next save."""
+        if self.summary.get("search") != identity:
+            self.summary = {}
+        self._identity, self._saved, self._length = identity, [], 0
+        self.has_begun = True
+
+    # Saving
+
+    def is_due(self, levels: int) -> bool:
+        """True if there are new levels, and the last save is long enough ago."""
+        return levels > self._tried[0] and time.monotonic() >= self._tried[1] + self._every
+
+    def save(self, space: Space, notes: Mapping[str, Any]) -> None:
+        """Add the closed levels. If that fails, the last save stays and a warning says so."""
+        if self.levels and not self._saved:
+            return  # it was not restored as a whole
+        saved, before = list(self._saved or [Saved()] * space.parts), self.failure
+        try:
+            with blaming(self.folder):
+                length = self._append(space.records(saved))
+                counters = asdict(space.counters(closed=True))
+                summary = {"format": FORMAT, "version": VERSION, "search": self._identity}
+                summary |= {"parts": space.parts, "levels": len(space.levels), "length": length}
+                self._replace({**summary, "counters": counters, "notes": notes})
+            self._saved, self._length, self.failure = saved, length, ""
+        except (StoreError, MemoryError) as error:
+            self.failure = f"the checkpoint was not saved: {str(error) or 'out of memory'}"
+            if self.failure != before:
+                logging.getLogger("quorate").warning("warning: %s", self.failure)
+        self._tried = len(space.levels), time.monotonic()
+
+    def _append(self, records: Iterator[Record]) -> int:
+        length = self._length
+        for part, kind, level, data in records:
+            if not self._length and not length and (self.folder / _SUMMARY).exists():
+                # The records of an earlier attempt are overwritten, so they must not count.
+                self._replace({**self._read(), "levels": 0, "length": 0})
+            body = _HEADER.pack(kind, part, level, len(data)) + data
+            write_at(self._states, _CHECKSUM.pack(zlib.crc32(body)) + body, length)
+            length += _CHECKSUM.size + len(body)
+        os.fsync(self._states)
+        return length
+
+    def _replace(self, summary: dict[str, Any]) -> None:
+        summary = json.loads(json.dumps(summary))
+        new = self.folder / f"{_SUMMARY}.new"
+        with new.open("w", encoding="utf-8") as file:
+            json.dump({**summary, "checksum": _checksum(summary)}, file)
+            file.flush()
+            os.fsync(file.fileno())
+        new.replace(self.folder / _SUMMARY)
+        self.summary = summary
+        with suppress(OSError):  # it counts from now on, whatever follows
+            folder = os.open(self.folder, os.O_RDONLY)
+            try:
+                os.fsync(folder)
+            finally:
+                os.close(folder)
+            os.ftruncate(self._states, summary["length"])
+
+    @contextmanager
+    def deferring_interrupts(self) -> Iterator[None]:
+        """Let the first Ctrl-C or SIGTERM only set `interrupted`, so that a save can follow."""
+        usual = (signal.default_int_handler, signal.SIG_DFL)
+        main = threading.current_thread() is threading.main_thread()
+        before = {one: signal.getsignal(one) for one in (signal.SIGINT, signal.SIGTERM) if main}
+        before = {one: handler for one, handler in before.items() if handler in usual}
+
+        def note(number: int, _: object) -> None:
+            if self.interrupted and number == signal.SIGINT:
+                raise KeyboardInterrupt
+            self.interrupted = True
+
+        try:
+            for one in before:
+                signal.signal(one, note)
+            yield
+        finally:
+            for one, handler in before.items():
+                signal.signal(one, handler)
+
+    # Restoring
+
+    def restore(self, space: Space) -> Mapping[str, Any]:
+        """Put the saved levels into an empty space. Returns the notes. Raises UsageError."""
+        summary = self.summary
+        counters = Counters(**summary["counters"])
+        self._saved = space.restore(self._records(summary["length"]), self.levels, counters)
+        self._length, self._tried = summary["length"], (self.levels, time.monotonic())
+        return dict(summary["notes"])
+
+    def _records(self, length: int) -> Iterator[Record]:
+        at, head = 0, _CHECKSUM.size + _HEADER.size
+        with blaming(self.folder):
+            if os.fstat(self._states).st_size < length:
+                raise self._damaged(_STATES)
+            while at < length:
+                header = os.pread(self._states, head, at).ljust(head)
+                kind, part, level, size = _HEADER.unpack_from(header, _CHECKSUM.size)
+                if at + head + size > length:
+                    raise self._damaged(_STATES)
+                data = os.pread(self._states, size, at + head)
+                checksum = zlib.crc32(data, zlib.crc32(header[_CHECKSUM.size :]))
+                if (checksum,) != _CHECKSUM.unpack_from(header):
+                    raise self._damaged(_STATES)
+                yield Record(part, Kind(kind), level, data)
+                at += head + size
+
+
+def _checksum(summary: Mapping[str, Any]) -> int:
+    return zlib.crc32(json.dumps(summary, sort_keys=True).encode())

@@ -1,0 +1,74 @@
+"""Files for the states that do not fit into memory. They have no name, so none is left behind."""
+
+from __future__ import annotations
+
+import os
+import weakref
+from collections.abc import Iterator
+from contextlib import contextmanager
+from errno import ENOSPC
+from pathlib import Path
+from typing import BinaryIO
+
+from .....support.memory import size
+from .space import StoreError
+
+_SPARED = 1 << 30  # bytes of a disk that are left to others, or a fiftieth of a small one
+
+
+def usual_folder() -> Path:
+    """The folder for large temporary files. /tmp is often held in memory, and /var/tmp is not."""
+    for name in (os.environ.get("TMPDIR"), "/var/tmp"):
+        if name and os.access(name, os.W_OK):
+            return Path(name)
+    return Path("/tmp")
+
+
+def write_at(descriptor: int, data: bytes, offset: int) -> None:
+    """Write all of some bytes, unless that leaves the disk nearly full. Raises OSError."""
+    disk = os.fstatvfs(descriptor)
+    spared = min(_SPARED, disk.f_blocks * disk.f_frsize // 50)
+    if disk.f_blocks and disk.f_bavail * disk.f_frsize < len(data) + spared:
+        raise OSError(ENOSPC, f"it is full but for the {size(spared)} that are left to others")
+    rest = memoryview(data)
+    while rest:
+        rest = rest[os.pwrite(descriptor, rest, offset + len(data) - len(rest)) :]
+
+
+@contextmanager
+def blaming(folder: Path) -> Iterator[None]:
+    """Turn an OSError into a StoreError."""
+    try:
+        yield
+    except OSError as error:
+        raise StoreError(f"the disk of {folder} failed: {error.strerror or error}") from None
+
+
+class Disk:
+    """A temporary file that only grows. It is made when it is first needed."""
+
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder
+        self._file: BinaryIO | None = None
+        self._size = 0
+
+    def append(self, data: bytes) -> int:
+        """Write bytes, and return their offset. Raises StoreError."""
+        import tempfile  # slow to import, and seldom needed
+
+        with blaming(self.folder):
+            if self._file is None:
+                self._file = tempfile.TemporaryFile(dir=self.folder, buffering=0)  # noqa: SIM115
+                weakref.finalize(self, self._file.close)
+            write_at(self._file.fileno(), data, self._size)
+        self._size += len(data)
+        return self._size - len(data)
+
+    def read(self, offset: int, length: int) -> bytes:
+        """Read bytes that were appended. Raises StoreError."""
+        assert self._file is not None
+        with blaming(self.folder):
+            data = os.pread(self._file.fileno(), length, offset)
+        if len(data) != length:
+            raise StoreError(f"a temporary file in {self.folder} has lost its end")
+        return data

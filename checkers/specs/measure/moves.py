@@ -1,0 +1,201 @@
+"""Gives steps their rates, probabilities and costs."""
+
+from __future__ import annotations
+
+import math
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from typing import NamedTuple
+
+import numpy as np
+
+from ....language.values.core import Value
+from ....language.values.labels import Label
+from ....support.errors import FileError
+from ..explorer.bfs.expansion import Rows
+from ..explorer.queries.graph import no_next_state
+from .rates import INSTANT, RACE, START, Rates, Rule, facts, matching, words
+from .solving.elimination import Flags, Floats, Ints
+from .steps import Numbering, Step, Stepper
+from .tables import meant
+
+
+class Effect(NamedTuple):
+    """All that matters of a step: the number of its rate, or -1, and a cost for each counter."""
+
+    action: str
+    rule: int
+    costs: tuple[float, ...]
+    cut: bool = False
+
+
+class Moves(NamedTuple):
+    """The steps that can happen, sorted by the position of their state.
+
+    A state has instant moves or timed ones, never both. `weight` is the factor on the rate. Moves
+    of one `group` are the choices of one step; if they are `open`, those have no probabilities.
+    """
+
+    source: Ints
+    effect: Ints
+    weight: Floats
+    rows: Rows
+    group: Ints
+    open: Flags
+    instant: Flags
+
+
+_KNOWN = np.dtype(
+    [("effect", np.int32), ("rate", float), ("binding", np.int32), ("choice", np.int32)]
+)
+
+
+class Mover:
+    """Turns states into moves. `effects` numbers those seen."""
+
+    def __init__(self, stepper: Stepper, rates: Rates) -> None:
+        self.stepper, self.rates = stepper, rates
+        self.effects = Numbering[Effect]()
+        self._bindings = Numbering[Label]()
+        self._known = np.zeros(0, _KNOWN)  # for each step; -1 for what it does not have
+        self._chances: dict[bytes, list[float]] = {}
+        self._matched: set[int] = set()  # identities of rules
+        self._offered: dict[int, set[str]] = {}  # the values that a rule's choices have had
+        self._left_over: set[int] = set()  # identities of tables whose rest was given to a value
+        self._facts: dict[str, set[str]] = {}
+
+    def __call__(self, rows: Rows) -> Moves:
+        """The moves out of some states. Raises FileError, SpecProblem."""
+        source, step, copies, targets = self.stepper(rows)
+        new = [self._learned(one) for one in self.stepper.steps.items[len(self._known) :]]
+        self._known = np.concatenate([self._known, np.array(new, _KNOWN)]) if new else self._known
+        rate = self._known["rate"][step]
+        hurried = np.zeros(len(rows), bool)
+        hurried[source[rate == INSTANT]] = True
+        kept = np.flatnonzero((rate != 0) & (hurried[source] == (rate == INSTANT)))
+        kept = kept[np.argsort(source[kept], kind="stable")]
+        source, step, weight = source[kept], step[kept], copies[kept].astype(float)
+        for number in np.flatnonzero(np.bincount(step)).tolist():
+            self._require_possible(number)
+        binding, choice = self._known["binding"][step], self._known["choice"][step]
+        begins = binding < 0
+        begins[1:] |= (source[1:] != source[:-1]) | (binding[1:] != binding[:-1])
+        begins[:1] = True
+        weight[binding >= 0] = 1
+        first = np.append(np.flatnonzero(begins), len(step))
+        weighed = choice[first[:-1]] >= 0
+        for begin, end in zip(
+            first[:-1][weighed].tolist(), first[1:][weighed].tolist(), strict=True
+        ):
+            weight[begin:end] = self._chances_of(step[begin:end])
+        effect, is_open = self._known["effect"][step], (binding >= 0) & (choice < 0)
+        group = np.cumsum(begins) - 1
+        moves = Moves(source, effect, weight, targets[kept], group, is_open, hurried[source])
+        return moves if weight.all() else Moves._make(one[weight > 0] for one in moves)
+
+    def _rule(self, rules: Sequence[Rule], label: Label) -> int:
+        found = matching(rules, label)
+        self._matched.update(map(id, found))
+        return next((at for at, one in enumerate(rules) if found and one is found[0]), -1)
+
+    def _learned(self, step: Step) -> tuple[int, float, int, int]:
+        label, rates = step.label, self.rates
+        self._facts.setdefault(label.action, set()).update(
+            f"{name}={word}" for one in label.parameters for name, word in facts(*one) if name
+        )
+        rule = self._rule(rates.rates, label)
+        counted = ((rules, self._rule(rules, label)) for rules in rates.counters.values())
+        costs = tuple(rules[at].value if at >= 0 else 0.0 for rules, at in counted)
+        effect = self.effects(Effect(label.action, rule, costs, step.cut))
+        rate = rates.rates[rule].value if rule >= 0 else math.nan
+        if not label.choices:
+            return effect, rate, -1, -1
+        binding = self._bindings(replace(label, choices=()))
+        return effect, rate, binding, self._rule(rates.choices, label)
+
+    def _require_possible(self, number: int) -> None:
+        step, instance = self.stepper.steps.items[number], self.stepper.instance
+        if math.isnan(self._known["rate"][number]):
+            name, kind = step.label.action, step.label.kind.value
+            others = [one.name for one in instance.ir.actions if not self.rates.of_action(one)]
+            others = [one for one in others if one != name]
+            raise FileError(
+                f"{self.rates.file}: {step.label if step.label.parameters else name} can happen "
+                f"and has no rate: under [rates], give {name} or its kind {kind} a rate or a mean "
+                f'duration, "instant" or "never"'
+                + (f"\n  also without a rate: {', '.join(others)}" if others else "")
+            )
+        if step.trap is not None:
+            raise no_next_state(instance, step.trap)
+
+    def _chances_of(self, steps: Ints) -> list[float]:
+        """The probabilities of the choices of one binding."""
+        key = steps.tobytes()
+        if key not in self._chances:
+            rule = self.rates.choices[self._known["choice"][steps[0]]]
+            made = [self.stepper.steps.items[one].label.choices for one in steps]
+            self._chances[key] = self._shared(rule, made, 0)
+        return self._chances[key]
+
+    def _shared(self, rule: Rule, made: Sequence[tuple[Value, ...]], depth: int) -> list[float]:
+        """Share a probability of 1 among steps that agree in their first choices."""
+        if any(len(one) <= depth for one in made):
+            return [1 / len(made)] * len(made)
+        options: dict[Value, list[int]] = {}
+        for position, one in enumerate(made):
+            options.setdefault(one[depth], []).append(position)
+        table = rule.tables[min(depth, len(rule.tables) - 1)]
+        chances = [0.0] * len(made)
+        for option, chance in self._options(rule, table, list(options)).items():
+            inner = self._shared(rule, [made[at] for at in options[option]], depth + 1)
+            for position, part in zip(options[option], inner, strict=True):
+                chances[position] = chance * part
+        return chances
+
+    def _options(
+        self, rule: Rule, table: Mapping[str, float], options: Sequence[Value]
+    ) -> dict[Value, float]:
+        offered = self._offered.setdefault(id(rule), set())
+        offered.update(word for one in options for word in words(one))
+        named = {one: word for one in options for word in sorted(words(one)) if word in table}
+        alike = Counter(named.values())  # records of one class share its probability
+        given = {one: table[word] / alike[word] for one, word in named.items()}
+        others = [one for one in options if one not in given]
+        if others:
+            self._left_over.add(id(table))
+            given |= dict.fromkeys(others, _rest(table) / len(others))
+        if not (total := math.fsum(given.values())):
+            shown = ", ".join(min(words(one)) for one in options)
+            raise rule.entry.error(f"in some state only {shown} can be chosen, with probability 0")
+        return {one: chance / total for one, chance in given.items()}
+
+    def unchosen(self) -> list[str]:
+        """A note for each entry with probabilities that no step has used."""
+        idle = (one for one in self.rates.choices if any(one.tables))
+        entries = (one.entry for one in idle if id(one) not in self._offered)
+        return [f"{one.place}: no step has made the choice of {one.key}" for one in entries]
+
+    def require_all_used(self) -> None:
+        """Raise FileError for a condition or a value that no step of the whole graph has had."""
+        actions = self.stepper.instance.ir.actions
+        for rule in self.rates.rules:
+            covered = [one.name for one in actions if rule.covers(one.name, one.kind)]
+            seen = sorted({fact for name in covered for fact in self._facts.get(name, ())})
+            if rule.conditions and covered and id(rule) not in self._matched:
+                given = ", ".join(word for _, word in sorted(rule.conditions))
+                raise rule.entry.error(f"no step has such arguments{meant(given, seen[:40])}")
+        for rule in self.rates.choices:
+            offered = self._offered.get(id(rule), set())
+            for table in rule.tables if offered and rule.subject not in (START, RACE) else ():
+                for word in table.keys() - offered:
+                    allowed = meant(word, sorted(offered))
+                    raise rule.entry.error(f"{word!r} can never be chosen{allowed}")
+                if table and _rest(table) and id(table) not in self._left_over:
+                    total = f"the probabilities add up to {1 - _rest(table):.12g}"
+                    raise rule.entry.error(f"{total}, and no other value can take the rest")
+
+
+def _rest(table: Mapping[str, float]) -> float:
+    rest = math.fsum([1, *(-one for one in table.values())])
+    return rest if rest > 1e-15 else 0.0

@@ -1,0 +1,209 @@
+"""The numbers beside a spec: rates, probabilities of choices, and counters."""
+
+from __future__ import annotations
+
+import math
+import re
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from enum import Enum
+
+from ....language.base.kinds import Kind
+from ....language.ir.nodes import Action
+from ....language.values.core import Value
+from ....language.values.labels import Label
+from ....traces.formatting import is_record, record_fields, record_name
+from . import units
+from .tables import Entry, meant
+
+INSTANT, NEVER = math.inf, 0.0
+START, RACE = "start", "instant"
+"""Keys of `[choices]`: among the initial states, and among instant steps."""
+
+_KINDS = {kind.value: kind for kind in Kind} | {"action": Kind.INTERNAL}
+_SELECTOR = re.compile(r"\s*([\w.]+)\s*(?:\((.*)\)\s*)?")
+
+
+@dataclass(frozen=True)
+class Rule:
+    """A value for the steps of an action or a kind, perhaps only for some of their arguments.
+
+    A condition is a word that an argument or one of its fields must be, and that field's name or
+    "". `tables` has the probabilities for each `choose` of a step; the last is for all further.
+    """
+
+    entry: Entry
+    subject: str
+    conditions: frozenset[tuple[str, str]]
+    value: float = 0.0
+    tables: tuple[Mapping[str, float], ...] = ()
+
+    @classmethod
+    def of(cls, entry: Entry, value: float = 0.0) -> Rule:
+        """The rule for a key such as `crash`, `crash(server1)` or `deliver(Vote, to=server2)`."""
+        found = _SELECTOR.fullmatch(entry.key)
+        if found is None:
+            raise entry.error('write an action or a kind of step, or "crash(server1)"')
+        given = (one.rpartition("=") for one in (found[2] or "").split(",") if one.strip())
+        conditions = ((name.strip(), word.strip().lower()) for name, _, word in given)
+        return cls(entry, found[1], frozenset(conditions), value)
+
+    def covers(self, name: str, kind: Kind) -> bool:
+        """True if the rule is about an action, by its name or its kind."""
+        return self.subject == name or _KINDS.get(self.subject) is kind
+
+
+def words(value: Value) -> set[str]:
+    """The words by which a file can name a value."""
+    if isinstance(value, Enum):
+        return {str(value.name).lower(), str(value.value).lower()}
+    return {(record_name(value) if is_record(value) else str(value)).lower()}
+
+
+def facts(name: str, value: Value) -> Iterator[tuple[str, str]]:
+    """The conditions that an argument meets."""
+    if isinstance(value, tuple | frozenset) and not is_record(value):
+        for element in value:
+            yield from facts(name, element)
+        return
+    for word in words(value):
+        yield from ((name, word), ("", word))
+    for inner in record_fields(value) if is_record(value) else ():
+        yield from facts(*inner)
+
+
+def matching(rules: Sequence[Rule], label: Label) -> list[Rule]:
+    """The rules for a step, the most specific first. Raises FileError where that is unclear."""
+
+    def precedence(rule: Rule) -> tuple[int, bool]:
+        return len(rule.conditions), rule.subject == label.action
+
+    known = {fact for parameter in label.parameters for fact in facts(*parameter)}
+    found = [one for one in rules if one.covers(label.action, label.kind)]
+    found = sorted((one for one in found if one.conditions <= known), key=precedence, reverse=True)
+    for other in found[1:]:
+        differ = (other.value, other.tables) != (found[0].value, found[0].tables)
+        if differ and precedence(other) == precedence(found[0]):
+            both = f"applies to {label}, and so does {found[0].entry.key!r}"
+            raise other.entry.error(f"{both}: add an entry with the conditions of both")
+    return found
+
+
+@dataclass(frozen=True)
+class Rates:
+    """The tables of a file. `start_up` has actions that rightly happen only at the beginning."""
+
+    file: str
+    rates: tuple[Rule, ...] = ()
+    choices: tuple[Rule, ...] = ()
+    counters: Mapping[str, tuple[Rule, ...]] = field(default_factory=dict)
+    start_up: tuple[Rule, ...] = ()
+
+    @classmethod
+    def of(cls, file: str, tables: Mapping[str, Entry]) -> Rates:
+        """Raises FileError."""
+
+        def entries(name: str, allowed: Iterable[str] | None = None) -> Iterable[Entry]:
+            return tables[name].table(allowed).values() if name in tables else ()
+
+        return cls(
+            file,
+            tuple(map(rate_rule, entries("rates"))),
+            tuple(map(_choice, entries("choices"))),
+            {one.key: tuple(map(_cost, one.table().values())) for one in entries("counters")},
+            tuple(rule for one in entries("bounds", ["start_up"]) for rule in _named(one)),
+        )
+
+    @property
+    def rules(self) -> list[Rule]:
+        """All rules about steps."""
+        costs = (rule for rules in self.counters.values() for rule in rules)
+        chosen = (one for one in self.choices if one.subject not in (START, RACE))
+        return [*self.rates, *chosen, *costs, *self.start_up]
+
+    def is_uniform(self, key: str) -> bool:
+        """True if `START` or `RACE` is left to chance."""
+        return any(one.subject == key for one in self.choices)
+
+    def is_start_up(self, action: Action) -> bool:
+        """True if the file says that an action rightly happens only at the beginning."""
+        return any(one.covers(action.name, action.kind) for one in self.start_up)
+
+    def with_rate(self, rule: Rule) -> Rates:
+        """The rates with one more, or with another for the same steps."""
+        same = rule.subject, rule.conditions
+        others = (one for one in self.rates if (one.subject, one.conditions) != same)
+        return replace(self, rates=(*others, rule))
+
+    def require_known(self, actions: Sequence[Action]) -> None:
+        """Raise FileError for a rule about an action that the spec does not have."""
+        names = [one.name for one in actions]
+        kinds = dict.fromkeys(one.kind.value for one in actions if one.kind.value not in names)
+        for rule in self.rules:
+            if rule.subject not in (*names, *_KINDS):
+                allowed = meant(rule.subject, [*names, *kinds])
+                raise rule.entry.error(f"the spec has no such action or kind of step{allowed}")
+        for rules in filter(None, self.counters.values()):
+            if not any(rule.covers(one.name, one.kind) for rule in rules for one in actions):
+                allowed = ", ".join([*names, *kinds])
+                raise rules[0].entry.error(f"the spec has no such step (allowed: {allowed})")
+
+    def without_effect(self, actions: Sequence[Action]) -> list[str]:
+        """A note for each rate that no action has, since it is of another kind or has its own."""
+        used = {id(rule) for one in actions for rule in self.of_action(one)}
+        idle = (one.entry for one in self.rates if one.value and id(one) not in used)
+        return [f"{one.place}: no step has the rate of {one.key}" for one in idle]
+
+    def of_action(self, action: Action) -> list[Rule]:
+        """The rates that some step of an action may have."""
+        found = [one for one in self.rates if one.covers(action.name, action.kind)]
+        own = any(one.subject == action.name and not one.conditions for one in found)
+        return [one for one in found if one.conditions or one.subject == action.name or not own]
+
+    def is_off(self, action: Action) -> bool:
+        """True if no step of an action ever happens."""
+        found = self.of_action(action)
+        return any(not one.conditions for one in found) and not any(one.value for one in found)
+
+
+def rate_rule(entry: Entry) -> Rule:
+    """An entry of `[rates]`. Raises FileError."""
+    if isinstance(entry.value, dict):
+        raise entry.error(f'write one entry for each case, such as "{entry.key}(server1)" = "2 h"')
+    text = str(entry.value)
+    with entry.blamed():
+        special = {"instant": INSTANT, "never": NEVER}
+        value = special[text] if text in special else units.rate(text)
+    return Rule.of(entry, value)
+
+
+def _cost(entry: Entry) -> Rule:
+    value = entry.value
+    if isinstance(value, bool) or not isinstance(value, int | float) or not 0 <= value < 1e30:
+        raise entry.error(f"a cost is a number, 0 or more, not {value!r}")
+    return Rule.of(entry, float(value))
+
+
+def _named(entry: Entry) -> Iterator[Rule]:
+    if not isinstance(entry.value, list):
+        raise entry.error(f"must be a list of actions, not {entry.value!r}")
+    return (Rule(entry, str(name), frozenset()) for name in entry.value)
+
+
+def _choice(entry: Entry) -> Rule:
+    if entry.key in (START, RACE) and entry.value != "uniform":
+        raise entry.error(f'only "uniform" is allowed, not {entry.value!r}')
+    given = entry.value if isinstance(entry.value, list) and entry.value else [entry.value]
+    return replace(Rule.of(entry), tables=tuple(_table(replace(entry, value=one)) for one in given))
+
+
+def _table(entry: Entry) -> dict[str, float]:
+    if entry.value == "uniform":
+        return {}
+    if not isinstance(entry.value, dict):
+        example = '"uniform", or a table such as { true = 0.01, false = 0.99 }'
+        raise entry.error(f"write {example}, not {entry.value!r}")
+    table = {key.lower(): one.probability() for key, one in entry.table().items()}
+    if (total := math.fsum(table.values())) > 1 + 1e-12:
+        raise entry.error(f"the probabilities add up to {total:.12g}, which is above 1")
+    return table

@@ -1,0 +1,322 @@
+"""Estimates figures from random runs, for a graph that is too large to store.
+
+Many independent runs go in step, and their spread gives the confidence intervals. A long-run figure
+is taken from the latest half of the runs, and only if the quarter before agrees with it.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import math
+from collections import Counter
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+import numpy as np
+from scipy import special
+
+from ....language.ir.bounds import bounds_of
+from ....language.ir.nodes import SpecIR
+from ....support.errors import FileError
+from .chain import unweighed
+from .ends import START_UP, bound_text, has_budget
+from .figures import CONFIDENCE, PERCENTILES, Cause, Figure, Measured, Question
+from .moves import Mover, Moves
+from .rates import RACE, START
+from .rewards import Scene, complete_share, holds
+from .solving import clock
+from .solving.elimination import Flags, Floats, Ints
+
+_TAIL = (1 - CONFIDENCE) / 2
+_PRECISION = 0.01  # the half width of an interval, for its value, at which a simulation ends
+_MOST_STEPS, _MOST_RUNS = 5_000_000, 100_000
+_EVENTS = 100  # of a kind, below which the spread of the runs says too little
+_KINDS = 8  # of moves with one effect
+
+
+class _Taken(NamedTuple):
+    """A step of each run. One that has none is `stuck`, and waits for ever."""
+
+    time: Floats
+    effect: Ints
+    before: Flags
+    stuck: Flags
+    beyond: Flags
+    possible: Ints  # the kinds of all moves: an effect, and the zeros in a choice's probability
+    kind: Ints
+
+
+class _Runs:
+    """The states of some runs."""
+
+    def __init__(self, mover: Mover, count: int, random: np.random.Generator) -> None:
+        self.mover, self.random, initial = mover, random, mover.stepper.initial()
+        if len(np.unique(mover.stepper.canonical(initial), axis=0)) > 1:
+            self._require(mover.rates.is_uniform(START), START, [])
+        self.rows = initial[random.integers(len(initial), size=count)]
+        self.truth = mover.stepper.judged(self.rows)[1]
+
+    def _require(self, decided: bool, key: str, actions: list[str]) -> None:
+        if not decided:
+            what = f"a simulation needs chances for {unweighed(key, actions)}"
+            raise FileError(f"{self.mover.rates.file}: {what}")
+
+    def _require_chances(self, moves: Moves) -> None:
+        racing = moves.instant & (not self.mover.rates.is_uniform(RACE))
+        for among, owner in ((moves.open, moves.group), (racing & ~moves.open, moves.source)):
+            if len(at := np.flatnonzero(among)) > 1:
+                rows = self.mover.stepper.canonical(moves.rows[at])
+                rivals = (owner[at[1:]] == owner[at[:-1]]) & (rows[1:] != rows[:-1]).any(axis=1)
+                if owner is moves.source:
+                    rivals &= moves.group[at[1:]] != moves.group[at[:-1]]
+                pairs = moves.effect[np.append(at[1:][rivals][:1], at[:-1][rivals][:1])]
+                names = sorted({self.mover.effects.items[one].action for one in pairs})
+                self._require(not names, names[0] if names and among is moves.open else RACE, names)
+
+    def step(self) -> _Taken:
+        """Move all runs on."""
+        mover, count = self.mover, len(self.rows)
+        moves = mover(self.rows)
+        self._require_chances(moves)
+        effects = mover.effects.items
+        rates = np.array(
+            [mover.rates.rates[one.rule].value if one.rule >= 0 else 0 for one in effects]
+        )
+        weight = moves.weight / np.where(moves.open, np.bincount(moves.group)[moves.group], 1)
+        rate = weight * np.where(moves.instant, 1, rates[moves.effect])
+        total = np.bincount(moves.source, rate, count)
+        going = np.flatnonzero(total)
+        # Each run that can move has a unit of this scale.
+        scale = np.cumsum(rate / total[moves.source])
+        chosen = np.searchsorted(scale, np.arange(len(going)) + self.random.random(len(going)))
+        last = np.searchsorted(moves.source, going, "right") - 1
+        chosen = np.clip(chosen, np.searchsorted(moves.source, going), last)
+        time, effect = np.full(count, np.inf), np.zeros(count, int)
+        time[going] = self.random.exponential(1 / total[going]) * ~moves.instant[chosen]
+        effect[going], self.rows[going] = moves.effect[chosen], moves.rows[chosen]
+        before, (inside, self.truth) = self.truth, mover.stepper.judged(self.rows)
+        cut = np.array([one.cut for one in effects] + [False])[np.where(total > 0, effect, -1)]
+        kind = moves.effect * _KINDS + np.clip(-np.log10(weight), 0, _KINDS - 1).astype(int)
+        return _Taken(time, effect, before, total == 0, cut | ~inside, kind, kind[chosen])
+
+    def keep(self, which: Flags) -> None:
+        """End all other runs."""
+        self.rows, self.truth = self.rows[which], self.truth[which]
+
+
+@dataclass
+class _Period:
+    """The sums of each run over some steps, and how often things happened in all."""
+
+    sums: dict[str, Floats] = field(default_factory=dict)
+    events: Counter[str] = field(default_factory=Counter)
+    taken: Counter[int] = field(default_factory=Counter)
+    possible: Counter[int] = field(default_factory=Counter)
+    outages: list[Floats] = field(default_factory=list)
+    owners: list[Ints] = field(default_factory=list)  # the run of each outage
+
+    def figures(self) -> dict[str, Figure]:
+        """The figures that have enough events."""
+        return {n: _ratio(*sums) for n, sums in self.sums.items() if self.events[n] >= _EVENTS}
+
+
+def _ratio(gain: Floats, per: Floats) -> Figure:
+    value, count = float(gain.sum() / per.sum()), len(gain)
+    error = (gain - value * per).std(ddof=1) / per.mean() / math.sqrt(count)
+    width = float(special.stdtrit(count - 1, 1 - _TAIL) * error)
+    return Figure(max(value - width, 0), value + width, Cause.SAMPLING, value)
+
+
+def _persists(before: Floats, last: Floats) -> bool:
+    """True if the runs that lay above the others in one period do so in the next."""
+    one, other = (gain - gain.sum() / per.sum() * per for gain, per in (before, last))
+    if np.allclose(last[0] - other, last[0], rtol=1e-9, atol=0):
+        return False
+    return float(one @ other) > 4 * math.sqrt(float(one @ one) * float(other @ other) / len(one))
+
+
+def _proportion(hits: int, count: int) -> Figure:
+    """The interval of Clopper and Pearson."""
+    low = special.betaincinv(hits, count - hits + 1, _TAIL) if hits else 0
+    high = special.betaincinv(hits + 1, count - hits, 1 - _TAIL) if hits < count else 1
+    return Figure(float(low), float(high), Cause.SAMPLING, hits / count)
+
+
+def _is_precise(figure: Figure) -> bool:
+    return figure.high - figure.low <= 2 * _PRECISION * figure.low
+
+
+class _Refused(Exception):
+    """The runs cannot give a figure."""
+
+
+class _Simulation:
+    def __init__(self, mover: Mover, ir: SpecIR, question: Question, seed: int) -> None:
+        self.mover, self.ir, self.question = mover, ir, question
+        self.random, self.found = np.random.default_rng(seed), Measured(question)
+        compiled = mover.stepper.instance.compiled
+        self.count, self.budget = (256, _MOST_STEPS) if compiled else (48, _MOST_STEPS // 20)
+        self.steps = 0
+        self.seen: set[str] = set()  # the actions that have been possible
+
+    def _step(self, runs: _Runs) -> _Taken:
+        clock.look()
+        self.steps += len(runs.rows)
+        return runs.step()
+
+    def _period(self, runs: _Runs, steps: int, down: Floats) -> _Period:
+        period, question, effects = _Period(), self.question, self.mover.effects.items
+        counters = list(self.mover.rates.counters)
+        for _ in range(steps):
+            taken = self._step(runs)
+            if taken.stuck.any():
+                raise _Refused("a run has reached a state without steps, where it stops")
+            if taken.beyond.any():
+                effect = effects[taken.effect[taken.beyond][0]]
+                end = bound_text(self.ir, effect.action) if effect.cut else "the constraint"
+                raise _Refused(f"a run has reached {end}")
+            costs = np.array([one.costs or [0] * len(counters) for one in effects])[taken.effect]
+            truths = taken.before, taken.before, runs.truth
+            scene = Scene(question, counters, taken.time > 0, *truths, costs.T.__getitem__)
+            for name, *both in scene.ratios():
+                earned = np.array([taken.time * one.nodes + one.edges for one in both])
+                period.sums[name] = period.sums.get(name, 0) + earned
+                events = [np.count_nonzero(one.edges) for one in both if np.ndim(one.edges)]
+                period.events[name] += min(events or [scene.turns(question.share, False).sum()])
+            for counter, some in ((period.taken, taken.kind), (period.possible, taken.possible)):
+                counter.update(dict(enumerate(np.bincount(some).tolist())))
+            if question.recovery:
+                down += taken.time * ~holds(question, question.recovery, taken.before)
+                period.owners.append(np.flatnonzero(scene.turns(question.recovery, True)))
+                period.outages.append(down[period.owners[-1]])
+                down[holds(question, question.recovery, runs.truth)] = 0
+        return period
+
+    def _doubt(self, before: _Period, last: _Period, steps: int) -> str:
+        """The reason not to trust the figures of the last period, if there is one."""
+        effects, figures, earlier = self.mover.effects.items, last.figures(), before.figures()
+        for kind, possible in last.possible.items():
+            name, taken = effects[kind // _KINDS].action, last.taken[kind]
+            if possible > steps / 10 and taken < _EVENTS:
+                name = "a choice of " * bool(kind % _KINDS) + name
+                return f"{name} is too rare beside the other steps: it happened {taken} times"
+        alive = {effects[kind // _KINDS].action for kind in +last.possible}
+        for action in self.ir.actions:
+            if action.name in self.seen - alive and not self.mover.rates.is_start_up(action):
+                return f"{action.name} has stopped happening, as at a bound ({START_UP})"
+        for name in last.sums:
+            if name not in figures or name not in earlier:
+                return f"too few events for {name}: {last.events[name]} in {steps:,} steps"
+            if figures[name].low > earlier[name].high or figures[name].high < earlier[name].low:
+                return f"{name} has not settled"
+            if _persists(before.sums[name], last.sums[name]):
+                return f"for {name} the runs stay apart, as in parts that are never left"
+        return ""
+
+    def long_run(self) -> None:
+        runs, down = _Runs(self.mover, self.count, self.random), np.zeros(self.count)
+        length, doubt, last = 50, "the time limit was reached", _Period()
+        with contextlib.suppress(clock.TimeIsUp):
+            while 2 * length * self.count <= self.budget:
+                before, last = last, self._period(runs, length, down)
+                effects = self.mover.effects.items
+                self.seen |= {effects[kind // _KINDS].action for kind in +last.possible}
+                doubt = self._doubt(before, last, length * self.count)
+                if not doubt and all(map(_is_precise, last.figures().values())):
+                    break
+                length *= 2
+        if doubt:
+            raise _Refused(doubt)
+        self.found.figures |= last.figures()
+        complete_share(self.found.figures)
+        if last.outages:
+            self._percentiles(np.concatenate(last.outages), np.concatenate(last.owners))
+
+    def _percentiles(self, outages: Floats, owners: Ints) -> None:
+        """The outages of one run may be alike, so the spread is that of the runs."""
+        order = np.argsort(outages)
+        outages, owners = outages[order], owners[order]
+        for percent in PERCENTILES:
+            middle = len(outages) * percent / 100
+            both = owners[: int(middle)], owners
+            shorter = _ratio(*(np.bincount(one, None, self.count).astype(float) for one in both))
+            least = special.ndtri(1 - _TAIL) * math.sqrt(middle * (1 - percent / 100))
+            width = max(shorter.high * len(outages) - middle, least) + 1
+            if width <= middle < len(outages) - width:
+                low, value, high = (float(outages[int(middle + n * width)]) for n in (-1, 0, 1))
+                figure = Figure(low, high, Cause.SAMPLING, value)
+                self.found.figures[f"recovery_p{percent}"] = figure
+
+    def _arrivals(self, count: int, most: int) -> tuple[Floats, int]:
+        """The time at which each run arrives, and the number of runs that end at a bound."""
+        question, by = self.question, self.question.by or math.inf
+        runs, times, lost = _Runs(self.mover, count, self.random), np.zeros(count), 0
+        going = np.flatnonzero(~holds(question, question.reach, runs.truth))
+        runs.keep(~holds(question, question.reach, runs.truth))
+        while len(going):
+            if self.steps > most:
+                raise clock.TimeIsUp
+            self.steps += max(self.count - len(going), 0)  # few runs take as long as many
+            taken = self._step(runs)
+            times[going] += taken.time
+            there, late = holds(question, question.reach, runs.truth), times[going] > by
+            lost += int((taken.beyond & ~there & ~late).sum())
+            failed = late | taken.stuck | (taken.beyond & ~there)
+            times[going[failed]] = math.inf
+            runs.keep(~failed & ~there)
+            going = going[~failed & ~there]
+        return times, lost
+
+    def reach(self) -> None:
+        """Only whole batches count, since the runs that end first are not typical."""
+        times, lost, most = np.zeros(0), 0, self.steps + self.budget
+        with contextlib.suppress(clock.TimeIsUp):
+            while len(times) < _MOST_RUNS:
+                more, cut = self._arrivals(min(max(len(times), self.count), 16 * self.count), most)
+                times, lost = np.append(times, more), lost + cut
+        if not len(times):
+            raise _Refused("the runs take too many steps")
+        hits, figures = int(np.isfinite(times).sum()), self.found.figures
+        chance = _proportion(hits, len(times))
+        if lost:
+            chance = Figure(chance.low, _proportion(hits + lost, len(times)).high, Cause.BOUND)
+            name = "bound_probability_by" if self.question.by else "bound_probability"
+            figures[name] = _proportion(lost, len(times))
+        if self.question.by or hits < len(times):
+            figures["reach_probability" if self.question.by else "reach_eventually"] = chance
+        else:
+            figures["reach_mean"] = _ratio(times, np.ones(len(times)))
+        if lost and not self.question.by:
+            raise _Refused("some runs first reach a bound")
+
+
+def simulated(mover: Mover, ir: SpecIR, question: Question, seed: int) -> Measured:
+    """Estimates of the answers. The time limit only widens their intervals. Raises FileError."""
+    simulation = _Simulation(mover, ir, question, seed)
+    found = simulation.found
+    for wanted, what, run in (
+        (question.is_long_run, "long-run figure", simulation.long_run),
+        (question.reach, f"time until {question.reach}", simulation.reach),
+    ):
+        try:
+            if wanted:
+                run()
+        except _Refused as refusal:
+            found.refusals.append(f"no {what} from the simulation: {refusal}")
+    for action in ir.actions:
+        guarded = has_budget(action) and not any(bounds_of(action.body))
+        if (
+            guarded
+            and (action.kind.is_fault or question.is_long_run)
+            and not mover.rates.is_start_up(action)
+        ):
+            what = f"if {action.name} has a budget, write it with `within`"
+            found.notes.append(f"{what}: a simulation takes a `require` to be true of the system")
+    if question.sensitivity:
+        found.refusals.append("no sensitivity from a simulation")
+    try:
+        mover.require_all_used()
+    except FileError as unused:
+        found.notes.append(f"in the steps that were simulated: {unused}")
+    found.steps = simulation.steps
+    return found

@@ -1,0 +1,180 @@
+"""Detects spec mutants by a property, a missing witness, a changed count or a bound."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from functools import cached_property, partial
+
+from ....language.base.diagnostics import SpecErrors
+from ....language.instance import Instance
+from ....language.ir.analysis.guarded_parameters import to_try
+from ....support.errors import UsageError
+from ....support.plurals import counted
+from ....support.processes import Overdue, Pool
+from ...errors import InternalDisagreement, SpecProblem
+from ...result import CheckResult, Verdict
+from ..explorer import explore
+from ..explorer.queries.variants import Ground
+from .sites import MutationSite, place_of
+from .specs import Mistake, mistakes
+
+MORE = 8
+"""A mutant with this many times the original states counts as detected, and its search ends."""
+SECONDS = 60.0
+"""The time limit for exploring one mutant."""
+DEADLINE = 2 * SECONDS
+"""The limit with compiling and the confirmation of traces, which do not watch the clock."""
+WIDE = 100_000
+"""With more bindings of an action, the reference takes very long to confirm a trace."""
+
+NOTHING = "changes nothing that can be reached in these bounds"
+
+
+@dataclass(frozen=True)
+class Expected:
+    """An instance that the correct spec passes, with its expected results.
+
+    `properties` hold and `witnesses` are reached. Counts come from the manifest; None if it has
+    none. `states` is the actual number, given `symmetry`. `deadlock` requires deadlock freedom.
+    """
+
+    name: str
+    instance: Instance
+    properties: tuple[str, ...]
+    witnesses: tuple[str, ...]
+    states: int
+    distinct: int | None = None
+    generated: int | None = None
+    depth: int | None = None
+    symmetry: bool = False
+    deadlock: bool = False
+
+    @cached_property
+    def ground(self) -> Ground:
+        """The states in which other versions of the actions are tried."""
+        return Ground.of(self.instance, self.symmetry)
+
+
+@dataclass(frozen=True)
+class Judged:
+    """A mutant, its site, and the checks and instance that detect it, if any.
+
+    `hint` describes the effect of a surviving mutant.
+    """
+
+    mistake: str
+    place: MutationSite
+    noticed: tuple[str, ...]
+    instance: str = ""
+    hint: str = ""
+
+
+def survey(
+    instances: Sequence[Expected],
+    *,
+    elsewhere: frozenset[str] = frozenset(),
+    progress: Callable[[str], None] | None = None,
+) -> Iterator[Judged]:
+    """Check every mutant of a spec on one instance after another, until it is detected.
+
+    Small instances come first, since they detect most mutants. Files in `elsewhere` are not
+    mutated.
+    """
+    order = sorted(instances, key=lambda one: one.states)
+    found = dict.fromkeys(one for expected in order for one in mistakes(expected.instance.ir))
+    todo = [one for one in found if one.span.file not in elsewhere]
+    for number, mistake in enumerate(todo, 1):
+        if progress is not None:
+            progress(f"mistake {number} of {len(todo)}: line {mistake.span.line}")
+        judged = _judged(mistake, order)
+        if judged is not None:
+            yield judged
+
+
+def _judged(mistake: Mistake, order: Sequence[Expected]) -> Judged | None:
+    """Check one mutant; None if it does not change the spec."""
+    hint = ""
+    place = place_of(mistake.span)
+    for expected in order:
+        wrong = mistake.made_in(expected.instance.ir)
+        if wrong is None:
+            continue
+        hint = hint or NOTHING
+        with suppress(SpecErrors):  # it may lack the guard that a parameter is drawn from
+            if expected.ground.alike(wrong):
+                continue
+        noticed: tuple[str, ...] = ()
+        if any(to_try(action) > WIDE for action in wrong.actions):
+            counts_only = replace(expected, properties=(), witnesses=(), deadlock=False)
+            noticed, changed = _in_time(counts_only, mistake)
+        if not noticed:
+            noticed, changed = _in_time(expected, mistake)
+        if noticed:
+            return Judged(mistake.kind, place, noticed, expected.name)
+        hint = f"{changed} in {expected.name}" if hint == NOTHING else hint
+    return Judged(mistake.kind, place, (), hint=hint) if hint else None
+
+
+def _in_time(expected: Expected, mistake: Mistake) -> tuple[tuple[str, ...], str]:
+    """Run `_noticed` in a process that is ended at the deadline."""
+    (trial,) = Pool(time_limit=lambda _: DEADLINE).run(partial(_noticed, expected), [mistake])
+    try:
+        return trial.result()
+    except Overdue:
+        return (), f"too much to search: no verdict after {DEADLINE:.0f} s"
+
+
+def _noticed(expected: Expected, mistake: Mistake) -> tuple[tuple[str, ...], str]:
+    """Return the checks that detect a change in an instance, and a hint at other changes."""
+    try:
+        seen = explore(
+            expected.instance.edited(lambda ir: mistake.made_in(ir) or ir),
+            workers=1,
+            properties=(*expected.properties, *expected.witnesses),
+            symmetry=expected.symmetry,
+            deadlock=expected.deadlock,
+            max_states=MORE * expected.states,
+            time_limit=SECONDS,
+            once=True,
+        ).ended()
+    except (SpecErrors, SpecProblem, UsageError) as error:
+        return (f"refused: {str(error).splitlines()[0]}",), ""
+    except InternalDisagreement:
+        if not expected.symmetry:
+            raise
+        # A step may leave a bound before its guard fails, or after, as the nodes are numbered: the
+        # wrong spec is not symmetric, and the reference takes another step than the search.
+        return ("symmetry",), ""
+    if seen.verdict is Verdict.ERROR:
+        return ("bounds",), ""
+    missing = tuple(f"witness {v.property}" for v in seen.violations if v.kind == "sometimes")
+    broken = dict.fromkeys(v.property for v in seen.violations if v.kind != "sometimes")
+    if broken:
+        return tuple(broken), ""
+    empty = (f"{name} (empty)" for name, fair in seen.fair_runs.items() if not fair)
+    return (*missing, *empty, *_counts(expected, seen)), _changed(expected, seen)
+
+
+def _counts(expected: Expected, seen: CheckResult) -> Iterator[str]:
+    """Yield the expected counts that have changed."""
+    found = {
+        "count of distinct states": (expected.distinct, seen.distinct_states or 0),
+        "count of generated states": (expected.generated, seen.generated_states or 0),
+        "depth": (expected.depth, seen.depth),
+    }
+    ended = seen.verdict is not Verdict.INCONCLUSIVE or seen.is_open_for(expected.properties)
+    for what, (known, now) in found.items():
+        if known is not None and (known != now if ended else known < now):
+            yield what
+
+
+def _changed(expected: Expected, seen: CheckResult) -> str:
+    if seen.is_open_for(expected.properties):
+        return f"undecided: {seen.reason}"
+    if seen.verdict is Verdict.INCONCLUSIVE:
+        return f"too much to search: {seen.reason}"
+    if seen.distinct_states != expected.states:
+        return f"{counted(seen.distinct_states or 0, 'state')}, not {expected.states:,}"
+    return "other steps, and as many states"

@@ -1,0 +1,70 @@
+"""Identifies the site of a mutation in a way that survives changes of line numbers."""
+
+from __future__ import annotations
+
+import ast
+import functools
+from dataclasses import dataclass
+
+from ....language.base.diagnostics import read_source
+from ....language.ir.nodes import Span
+from ....support.files import lines_of
+
+
+@dataclass(frozen=True)
+class MutationSite:
+    """A piece of source: `within` is the function that it is in (`Class.method`), `text` the piece
+    itself on one line, and `source` the line where it begins.
+    """
+
+    file: str
+    line: int
+    within: str
+    text: str
+    source: str
+
+
+def place_of(span: Span) -> MutationSite:
+    """Locate a span. The texts are empty if the source cannot be read."""
+    lines = _lines(span.file)
+    piece = lines[span.line - 1 : span.end_line]
+    if not piece:
+        return MutationSite(span.file, span.line, "", "", "")
+    source = piece[0].strip()
+    piece[-1] = piece[-1][: span.end_column - 1]
+    piece[0] = piece[0][span.column - 1 :]
+    text = " ".join(" ".join(piece).split())
+    return MutationSite(span.file, span.line, _function(span.file, span.line), text, source)
+
+
+def _lines(file: str) -> list[str]:
+    try:
+        return lines_of(read_source(file))  # A named part has a text, but no file.
+    except OSError:
+        return []
+
+
+def _function(file: str, line: int) -> str:
+    """The innermost function around a line."""
+    inner = [one for one in functions(file) if one[1] <= line <= one[2]]
+    return inner[-1][0] if inner else ""
+
+
+@functools.cache
+def functions(file: str) -> tuple[tuple[str, int, int], ...]:
+    """The functions of a file, outer ones first: `Class.method`, first line, last line."""
+    found: list[tuple[str, int, int]] = []
+
+    def collect(node: ast.AST, names: tuple[str, ...]) -> None:
+        for child in ast.iter_child_nodes(node):
+            if isinstance(child, ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef):
+                named = (*names, child.name)
+                if not isinstance(child, ast.ClassDef):
+                    last = child.end_lineno or child.lineno
+                    found.append((".".join(named), child.lineno, last))
+                collect(child, named)
+            else:
+                collect(child, names)
+
+    collect(ast.parse("\n".join(_lines(file))), ())
+    return tuple(found)

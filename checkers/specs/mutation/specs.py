@@ -1,0 +1,185 @@
+"""Mutations of specs, such as a missing guard, a missing update or half as a quorum.
+
+They are applied to the IR, in which helpers are inlined. All nodes from the same source location
+are changed together.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, field, replace
+from typing import Any
+
+from ....language.ir.nodes import (
+    Apply,
+    Assign,
+    Comprehension,
+    Const,
+    Expr,
+    Fold,
+    If,
+    Mutate,
+    Op,
+    Require,
+    Span,
+    SpecIR,
+)
+from ....language.ir.signatures import natural_type
+from ....language.ir.types import BOOL, IntType
+from ....language.ir.verifier import verify
+from ....language.ir.walk import conjuncts, find, mapped, parts_of
+
+_OTHER = {Op.LT: Op.LE, Op.LE: Op.LT, Op.AND: Op.OR, Op.OR: Op.AND, Op.MIN: Op.MAX, Op.MAX: Op.MIN}
+_SAID = {
+    Op.LT: "less or equal, not less",
+    Op.LE: "less, not less or equal",
+    Op.AND: "one is enough of what all have to be",
+    Op.OR: "all have to be what one is enough of",
+    Op.MIN: "the larger, not the smaller",
+    Op.MAX: "the smaller, not the larger",
+}
+
+
+@dataclass(frozen=True)
+class Mistake:
+    """A mutation at one source location of a spec.
+
+    `apply` returns a node's replacement, () to delete it, or None to keep it.
+    """
+
+    kind: str
+    span: Span
+    apply: Callable[[Any], Any] = field(repr=False, compare=False)
+
+    def made_in(self, ir: SpecIR) -> SpecIR | None:
+        """The spec with the mistake; None where that is the same, or has no meaning."""
+        start = _changed(ir.start, self.apply)
+        bodies = [_changed(action.body, self.apply) for action in ir.actions]
+        changed = [
+            action if body is action.body else replace(action, body=body)
+            for action, body in zip(ir.actions, bodies, strict=True)
+        ]
+        others = tuple(a for a, b in zip(changed, ir.actions, strict=True) if a is not b)
+        if start is ir.start and not others:
+            return None
+        # The rest is as it was, and has been verified: it takes long.
+        part = replace(ir, start=start, actions=others, properties=(), refinements=(), fairness=())
+        if verify(part):
+            return None
+        return replace(ir, start=start, actions=tuple(changed))
+
+
+def mistakes(ir: SpecIR) -> tuple[Mistake, ...]:
+    """All mistakes that can be made in the actions and the start of a spec, in order of place."""
+    found: dict[Mistake, None] = {}
+    for body in (ir.start, *(action.body for action in ir.actions)):
+        # An assertion is a claim, and claims are not mutated.
+        checks = tuple(one for one in find(body, Apply) if one.op is Op.CHECK)
+        claimed = set(map(id, parts_of(checks)))
+        for node in parts_of(body):
+            if id(node) not in claimed:
+                found.update(
+                    dict.fromkeys(one for one in mistakes_at(node) if not one.span.is_empty)
+                )
+    return tuple(
+        sorted(found, key=lambda one: (one.span.file, one.span.line, one.span.column, one.kind))
+    )
+
+
+def _changed(root: Any, apply: Callable[[Any], Any]) -> Any:
+    """Replace the outermost nodes for which `apply` returns something; () removes a node."""
+    wrong = apply(root)
+    if wrong is None:
+        return mapped(root, lambda node: _changed(node, apply))
+    return root if wrong == root else wrong
+
+
+def mistakes_at(node: Any) -> Iterator[Mistake]:
+    """The ways to get one node wrong."""
+    match node:
+        case Require(condition):
+            for part in conjuncts(condition):
+                if part.span is not None:
+                    yield Mistake("a guard is missing", part.span, _unguarded(part.span))
+        case Assign(place, span=Span() as span) | Mutate(place=place, span=Span() as span):
+            said = "an update is left out"
+            yield Mistake(said, _joined(place.span, span), _at(type(node), span, lambda _: ()))
+        case If(condition) if condition.span is not None:
+            span = condition.span
+            for always in (True, False):
+                word = "always" if always else "never"
+                yield Mistake(
+                    f"the condition is {word} taken for true", span, _decided(span, always)
+                )
+        case Apply(op=Op.QUORUM, span=Span() as span):
+            yield Mistake("half is taken for a quorum", span, _at(Apply, span, _half))
+        case Apply(op=op, span=Span() as span) if op in _OTHER:
+            yield Mistake(_SAID[op], span, _with_op(op, span))
+        case Comprehension(fold=Fold.ALL | Fold.ANY as fold, span=Span() as span):
+            said = "some are enough, not all" if fold is Fold.ALL else "all are needed, not some"
+            yield Mistake(said, span, _at(Comprehension, span, _other_fold))
+
+
+def _joined(first: Span | None, last: Span) -> Span:
+    """From the place of an update to the end of its value."""
+    if first is None or (first.line, first.column) > (last.line, last.column):
+        return last
+    return replace(last, line=first.line, column=first.column)
+
+
+def _at(kind: type[Any], span: Span, wrong: Callable[[Any], Any]) -> Callable[[Any], Any]:
+    """Restrict `wrong` to the nodes of one class from one source location."""
+    return lambda node: wrong(node) if isinstance(node, kind) and node.span == span else None
+
+
+def _unguarded(span: Span) -> Callable[[Any], Any]:
+    def wrong(node: Any) -> Any:
+        if not isinstance(node, Require):
+            return None
+        parts = conjuncts(node.condition)
+        left = tuple(part for part in parts if part.span != span)
+        if len(left) == len(parts):
+            return None
+        if not left:
+            return ()
+        joined = left[0] if len(left) == 1 else Apply(BOOL, Op.AND, left, span=node.condition.span)
+        return replace(node, condition=joined)
+
+    return wrong
+
+
+def _decided(span: Span, always: bool) -> Callable[[Any], Any]:
+    def wrong(node: Any) -> Any:
+        if isinstance(node, If) and node.condition.span == span:
+            return replace(node, condition=Const(BOOL, always))
+        return None
+
+    return wrong
+
+
+def _with_op(op: Op, span: Span) -> Callable[[Any], Any]:
+    def wrong(node: Any) -> Any:
+        if isinstance(node, Apply) and node.op is op and node.span == span:
+            return replace(node, op=_OTHER[op])
+        return None
+
+    return wrong
+
+
+def _half(node: Apply) -> Apply | None:
+    """At least half of the whole, not more than half."""
+    if node.op is not Op.QUORUM:
+        return None
+    part, whole = (_applied(Op.SIZE, arg) for arg in node.args)
+    two = Const(IntType(2, 2), 2)
+    return Apply(BOOL, Op.LE, (whole, _applied(Op.MUL, two, part)), span=node.span)
+
+
+def _applied(op: Op, *args: Expr) -> Apply:
+    kind = natural_type(op, [arg.type for arg in args])
+    assert kind is not None
+    return Apply(kind, op, args)
+
+
+def _other_fold(node: Comprehension) -> Comprehension:
+    return replace(node, fold=Fold.ANY if node.fold is Fold.ALL else Fold.ALL)

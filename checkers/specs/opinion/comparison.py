@@ -1,0 +1,223 @@
+"""Compares a compiled spec with its class under CPython, state by state."""
+
+from __future__ import annotations
+
+import random
+import time
+from collections.abc import Callable, Iterable, Sequence
+from functools import partial
+from typing import Any
+
+from ....language.base.kinds import PropertyKind
+from ....language.cpython.machine import Machine
+from ....language.cpython.rules import Claim, Function
+from ....language.cpython.runner import OutsideError
+from ....language.cpython.snapshots import Snapshot
+from ....language.declare.members import DeclarationError
+from ....language.evaluation.evaluator import Evaluator
+from ....language.instance import Instance
+from ....language.ir.capacity import LimitError
+from ....language.ir.nodes import Refinement
+from ....language.reference import same_failure
+from ....language.retries import Growing
+from ....language.values.core import State
+from ....language.values.labels import Label, Trap, Trapped
+from ....traces.formatting import show_briefly, step_text
+from ....traces.trace import Trace
+from ...result import SecondOpinion
+from .compiled import Compiled, Numbers
+from .sharing import cause_of
+from .sides import Differs, Images, NoOpinion, Sides, Visit
+
+_BY_LEVELS = 0.8  # of the time; random runs get the rest
+_LONGEST_RUN = 200
+_CLAIMS = PropertyKind.ALWAYS, PropertyKind.STEP
+
+
+class Comparison:
+    """Holds a compiled instance against a machine, in its steps and in the named properties."""
+
+    def __init__(self, instance: Instance, machine: Machine, names: Iterable[str] | None) -> None:
+        self._instance, self._machine = instance, machine
+        machine.ordering = False  # The compiler has looked at that.
+        asked = {*machine.rules.claims, *machine.rules.refinements} if names is None else {*names}
+        claims = [machine.rules.claims[p.name] for p in instance.ir.properties if p.name in asked]
+        self._of_steps = [one for one in claims if one.kind.of_steps]
+        self._of_states = [one for one in claims if not one.kind.of_steps]
+        self._fair = any(one.fairness for one in claims)
+        self._refinements = [one for one in instance.ir.refinements if one.name in asked]
+        self._compiled = Compiled(instance.ir, Growing(instance, instance))
+        self._abstract: dict[str, Images] = {}
+        self._allowed: dict[Snapshot, bool] = {}
+        self._states: set[Numbers] = set()
+        self._at: Visit | None = None
+        self._depth = self._runs = 0
+        self._whole = self._failed = False
+
+    def searched(self, seconds: float) -> SecondOpinion:
+        """Compare level by level for some processor time. When it runs short, take random runs."""
+        return self._opinion(partial(self._search, time.thread_time(), seconds))
+
+    def walked(self, steps: int) -> SecondOpinion:
+        """Compare along random runs, for a number of steps."""
+        left = iter(range(steps, 0, -1))
+        return self._opinion(lambda: self._wander(self._starts(), lambda: bool(next(left, 0))))
+
+    def followed(self, traces: Iterable[Trace], seconds: float) -> SecondOpinion:
+        """Compare along the runs of some traces of the compiled spec, for some processor time."""
+        end = time.thread_time() + seconds
+        return self._opinion(lambda: list(map(partial(self._follow, end=end), traces)))
+
+    def _opinion(self, work: Callable[[], object]) -> SecondOpinion:
+        difference = obstacle = ""
+        with self._machine.entered():
+            try:
+                self._sides = Sides(self._machine, self._compiled)
+                work()
+                self._failed |= self._sides.ended
+            except Differs as differs:
+                cause = cause_of(self._machine, self._instance, self._way())
+                difference = f"{differs}{cause and '; '}{cause}"
+            except OutsideError as error:
+                difference = error.message
+            except (DeclarationError, NoOpinion, LimitError) as error:
+                obstacle = str(error)
+        figures = len(self._states), self._whole, self._depth, self._runs
+        return SecondOpinion(*figures, self._failed, difference, obstacle)
+
+    def _way(self) -> list[tuple[Snapshot, Label | None]]:
+        way, at = [], self._at
+        while at is not None:
+            way.append((at.snapshot, at.label))
+            at = at.before
+        return way[::-1]
+
+    def _starts(self) -> list[Visit]:
+        return list(
+            {one.snapshot: one for one in self._sides.starts() if self._judge(one)}.values()
+        )
+
+    def _search(self, begun: float, seconds: float) -> None:
+        level = starts = self._starts()
+        while not (self._failed or self._sides.ended):
+            if not level:
+                self._whole = True
+                return
+            following: list[Visit] = []
+            for visit in level:
+                if time.thread_time() - begun > _BY_LEVELS * seconds:
+                    self._wander(starts, lambda: time.thread_time() - begun < seconds)
+                    return
+                following += self._expand(visit, new=True)
+            level, self._depth = following, self._depth + 1
+
+    def _wander(self, starts: list[Visit], goes_on: Callable[[], bool]) -> None:
+        """Take random runs. Each action that is enabled is as likely as any other."""
+        chance, options, length = random.Random(0), list[list[Visit]](), 0
+        while starts and goes_on():
+            if not options or length == _LONGEST_RUN:
+                options, length, self._runs = [starts], 0, self._runs + 1
+            visit, by_action = chance.choice(chance.choice(options)), dict[str, list[Visit]]()
+            for one in self._expand(visit):
+                if one.label is not None and one.snapshot != visit.snapshot:
+                    by_action.setdefault(one.label.action, []).append(one)
+            options, length = list(by_action.values()), length + 1
+
+    def _follow(self, trace: Trace, end: float) -> None:
+        """A lasso is followed twice around its loop."""
+        states = map(
+            self._compiled.numbered,
+            trace.states + trace.states[(trace.loop or 0) + 1 :] * trace.is_lasso,
+        )
+        visits = self._starts()
+        for state in states:
+            if time.thread_time() > end:
+                raise NoOpinion("there was no time for all of the counterexample")
+            here = {one.snapshot: one for one in visits if one.state == state}
+            visits = [one for visit in here.values() for one in self._expand(visit)]
+
+    def _expand(self, visit: Visit, *, new: bool = False) -> list[Visit]:
+        """Compare the steps out of a state. Return those inside the constraint, or the new ones."""
+        self._at, found = visit, []
+        for one in self._sides.successors(visit):
+            self._at, seen = one, one.snapshot in self._allowed
+            if self._fair and one.state == visit.state and one.snapshot != visit.snapshot:
+                what = (
+                    "changes only an order or what is shared, which fairness counts under CPython"
+                )
+                raise Differs(f"{step_text(one.label) if one.label else 'a step'} {what}")
+            for claim in self._of_steps:
+                self._compare(claim, "holds", claim.function, (visit, one))
+            if not (new and seen) and self._judge(one):
+                found.append(one)
+        self._states.add(visit.state)
+        return found
+
+    def _judge(self, visit: Visit) -> bool:
+        """Compare all that is said about a state, once. True if it is inside the constraint."""
+        if visit.snapshot not in self._allowed:
+            self._at = visit
+            for claim in self._of_states:
+                for case in claim.cases:
+                    self._compare(claim, "holds", claim.function, (visit,), case)
+                    self._compare(claim, "demands", claim.when, (visit,), case)
+                self._compare(claim, "settled", claim.once, (visit,))
+            for refinement in self._refinements:
+                self._compare_image(refinement, visit)
+            own = partial(self._machine.allowed, visit.snapshot)
+            theirs = self._compiled.value("allowed", "", [visit.state])
+            self._allowed[visit.snapshot] = self._agreed("the constraint", own, theirs) is True
+        return self._allowed[visit.snapshot]
+
+    def _compare(
+        self,
+        claim: Claim,
+        method: str,
+        function: Function | None,
+        at: Sequence[Visit],
+        case: Any = (),
+    ) -> None:
+        if function is not None:
+            own = partial(self._machine.is_true, function, [one.snapshot for one in at], case)
+            theirs = self._compiled.value(method, claim.name, [one.state for one in at], case)
+            self._failed |= self._agreed(claim.name, own, theirs) is False and claim.kind in _CLAIMS
+
+    def _compare_image(self, refinement: Refinement, visit: Visit) -> None:
+        """Compare a refinement's mapping, and the abstract spec in the state that it gives."""
+        name = refinement.name
+
+        def own() -> State:
+            machine, snapshot = self._machine.abstract(name, visit.snapshot)
+            if name not in self._abstract:
+                evaluator = Evaluator(refinement.abstract, self._instance.universe)
+                compiled = Compiled(refinement.abstract, lambda work: work(evaluator))
+                self._abstract[name] = Images(Sides(machine, compiled))
+            return self._abstract[name].sides.values(snapshot)
+
+        image = self._agreed(name, own, self._compiled.value("abstract", name, [visit.state]))
+        if image is not None:
+            try:
+                self._abstract[name].compare(image)
+            except Differs as differs:
+                raise Differs(f"in {refinement.abstract.name}, {differs}") from None
+
+    def _agreed(self, name: str, own: Callable[[], Any], theirs: Any) -> Any:
+        """The value that both sides give, or None if both fail. Raises Differs."""
+        try:
+            ours = own()
+        except Trapped as trapped:
+            ours = trapped.trap
+        if isinstance(ours, Trap) or isinstance(theirs, Trap):
+            first, second = ([one] if isinstance(one, Trap) else [] for one in (ours, theirs))
+            if same_failure(self._machine, first, second, own):
+                self._failed = True
+                return None
+        elif ours == theirs:
+            return theirs
+        left, right = (
+            f"fails ({one.message})" if isinstance(one, Trap) else f"is {show_briefly(one)}"
+            for one in (ours, theirs)
+        )
+        label = self._at.label if self._at else None
+        where = f"after {step_text(label)}" if label else "at the start"
+        raise Differs(f"{where}, {name} {left} under CPython and {right} when compiled")

@@ -1,0 +1,74 @@
+"""The state graph of an instance under CPython, for those that drive code through it."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+import numpy as np
+
+from ....language.cpython.semantics import ExactState
+from ....language.instance import Instance
+from ....language.outline import Outline
+from ....language.values.core import State
+from ....language.values.labels import Label
+from ...result import INTERRUPTED
+from ..cpython.search import NO_MEMORY, OUTSIDE, Limits, Search
+from ..explorer.bfs.search import Reason
+from ..explorer.queries.graph import Graph, no_next_state
+
+
+@dataclass(frozen=True)
+class _Listed(Graph):
+    """A graph that holds its states and labels."""
+
+    _states: list[State] = field(default_factory=list, repr=False)
+    _labels: list[Label] = field(default_factory=list, repr=False)
+
+    @property
+    def states(self) -> int:
+        return len(self._states)
+
+    def state(self, number: int) -> State:
+        return self._states[number]
+
+    def labels(self, number: int) -> list[Label]:
+        return self._labels[self.first[number] : self.first[number + 1]]
+
+
+def python_graph(
+    instance: Instance, *, max_states: int | None = None, time_limit: float | None = None
+) -> Graph:
+    """`graph_of` for an instance that is not compiled."""
+    assert isinstance(instance.ir, Outline)
+    machine = instance.ir.semantics.machine
+    search = Search(machine, (), Limits(max_states, None, time_limit), graph=True)
+    with instance.ir.semantics.guard(), machine.entered():
+        stop = search.run()
+    if stop == INTERRUPTED:
+        raise KeyboardInterrupt
+    for finding in search.failures.values():
+        assert finding.trap is not None
+        raise no_next_state(instance, finding.trap)
+    numbers = {state: at for at, state in enumerate(search.states)}
+    initial = [*search.initial, *(numbers.setdefault(s, len(numbers)) for s in search.unexpanded)]
+    first, steps = [0], []
+    for edges in search.edges or ():
+        steps += [one for one in edges.steps if one[0] != OUTSIDE]
+        steps += [(numbers.setdefault(to, len(numbers)), label) for label, to in edges.leaving]  # type: ignore[arg-type]
+        first.append(len(steps))
+    full = max_states is not None and len(search.states) > max_states
+    limit = Reason.MAX_STATES if full else Reason.MEMORY if NO_MEMORY in stop else Reason.TIME_LIMIT
+    actions = list(machine.rules.actions)
+    return _Listed(
+        instance,
+        limit if stop else Reason.COMPLETE,
+        np.array(initial, np.int64),
+        len(first) - 1,
+        np.array(first + [len(steps)] * (len(numbers) + 1 - len(first)), np.int64),
+        np.array([to for to, _ in steps], np.int64),
+        np.array([actions.index(label.action) for _, label in steps], np.int64),
+        None,  # type: ignore[arg-type]
+        None,  # type: ignore[arg-type]
+        [ExactState.of(machine, one) for one in numbers],
+        [label for _, label in steps],
+    )

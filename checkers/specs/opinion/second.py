@@ -1,0 +1,112 @@
+"""The second opinion of a check: it runs beside the engine, in a process of its own."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from types import TracebackType
+from typing import TYPE_CHECKING, Self
+
+from ....language.base.diagnostics import SpecErrors
+from ....language.instance import Instance
+from ....language.outline import Outline
+from ....support.errors import UsageError
+from ....support.processes import Aside, Overdue, ProcessDied
+from ....traces.trace import stored
+from ...result import CheckResult, SecondOpinion, Verdict
+from .sharing import may_differ
+
+if TYPE_CHECKING:
+    from .comparison import Comparison
+
+_GRACE = 5.0
+"""Times its budget that a comparison is waited for: a busy machine gives it a part of a core."""
+
+
+class Asking:
+    """Compares a compiled instance with the one that `python` makes, while the block runs.
+
+    `seconds` are of processor time; infinity asks for all states, and 0 for none.
+    """
+
+    def __init__(
+        self,
+        instance: Instance,
+        python: Callable[[], Instance],
+        properties: Sequence[str] | None,
+        seconds: float,
+    ) -> None:
+        self._instance, self._python = instance, python
+        self._properties, self._seconds = properties, seconds
+        self._aside = self._begun(lambda one: one.searched(seconds)) if seconds else None
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        at: TracebackType | None,
+    ) -> None:
+        if self._aside is not None:
+            self._aside.close()
+
+    def _begun(self, work: Callable[[Comparison], SecondOpinion]) -> Aside[SecondOpinion]:
+        from .comparison import Comparison
+
+        def compared() -> SecondOpinion:
+            try:
+                outline = self._python().ir
+            except SpecErrors as errors:
+                return SecondOpinion(obstacle=errors.diagnostics[0].message)
+            except UsageError as error:
+                return SecondOpinion(obstacle=str(error))
+            assert isinstance(outline, Outline)
+            return work(Comparison(self._instance, outline.semantics.machine, self._properties))
+
+        return Aside(compared)
+
+    def _awaited(self, aside: Aside[SecondOpinion]) -> SecondOpinion:
+        try:
+            return aside.result(_GRACE * max(self._seconds, 1))
+        except Overdue:
+            return SecondOpinion(obstacle="a step takes too long")
+        except ProcessDied as error:
+            return SecondOpinion(obstacle=f"its process has ended ({error})")
+        except Exception as error:  # noqa: BLE001 - a missing opinion is said, and is no verdict
+            return SecondOpinion(obstacle=f"the comparison has failed: {error!r}")
+        finally:
+            aside.close()
+
+    def opinion(self, result: CheckResult | None = None) -> SecondOpinion:
+        """Wait for the comparison, and hold an engine's result against it."""
+        found = SecondOpinion() if self._aside is None else self._awaited(self._aside)
+        if result is not None and self._aside is not None and not found.difference:
+            found = self._of_result(found, result)
+        for_all_sizes = result is not None and result.engine == "prove"
+        shown = result is not None and any(one.kind != "inductive" for one in result.violations)
+        if found.difference or (found.whole and not for_all_sizes) or (found.failed and shown):
+            return found
+        if found.failed and result is not None:
+            found = replace(found, obstacle="it meets a failure that a full search would show")
+        return replace(found, unconfirmed=tuple(may_differ(self._instance)))
+
+    def _of_result(self, found: SecondOpinion, result: CheckResult) -> SecondOpinion:
+        exact = result.engine == "explore" and result.verdict is Verdict.HOLDS
+        if exact and found.failed:
+            return replace(found, difference="a claim fails under CPython, and not in the search")
+        if exact and found.whole and (result.distinct_states or 0) > found.states:
+            told = f"it reaches {result.distinct_states:,} states, and CPython {found.states:,}"
+            return replace(found, difference=told)
+        traces = [one.trace for one in result.violations if one.trace and one.kind != "inductive"]
+        traces = [one for one in traces if one.meta.parameters == stored(self._instance.parameters)]
+        if not traces or found.whole or found.obstacle or max(map(len, traces)) <= found.depth:
+            return found
+        along = self._awaited(self._begun(lambda one: one.followed(traces, max(self._seconds, 1))))
+        return replace(
+            found,
+            difference=along.difference,
+            obstacle=along.obstacle,
+            failed=found.failed or along.failed,
+        )

@@ -1,0 +1,178 @@
+"""Holds the steps of a compiled spec against those of its class under CPython, in one state."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from functools import partial
+from typing import Any, NamedTuple
+
+from ....language.base.kinds import Kind
+from ....language.cpython.machine import Cut, Machine, Step
+from ....language.cpython.snapshots import Frozen, Snapshot
+from ....language.reference import same_failure
+from ....language.values.core import State
+from ....language.values.labels import Label, Trap
+from ....traces.differences import state_differences
+from ....traces.formatting import show_briefly, step_text
+from .compiled import Compiled, Numbers
+
+_START = Label("start", Kind.INTERNAL)
+
+
+class Visit(NamedTuple):
+    """A state of both sides, and the way there."""
+
+    snapshot: Snapshot
+    state: Numbers
+    before: Visit | None = None
+    label: Label | None = None
+
+
+class Differs(Exception):
+    """The two sides differ. The argument says how."""
+
+
+class NoOpinion(Exception):
+    """CPython cannot be asked. The argument says why."""
+
+
+class Sides:
+    """One spec, compiled and under CPython. Its methods raise Differs and NoOpinion."""
+
+    def __init__(self, machine: Machine, compiled: Compiled) -> None:
+        self.machine, self.compiled = machine, compiled
+        own = list(machine.program.variables)
+        if missing := [name for name in compiled.names if name not in own]:
+            raise NoOpinion(f"the class does not declare {missing[0]}")
+        self._places = [own.index(name) for name in compiled.names]
+        self._numbers: list[dict[Frozen, int]] = [{} for _ in self._places]
+        self._actions = {one.name for one in compiled.ir.actions}
+        self.ended = False
+        """True once both sides have met the same failure."""
+
+    def values(self, snapshot: Snapshot) -> State:
+        """The values that a snapshot gives the variables of the compiled spec."""
+        value = self.machine.objects.value
+        return tuple([value(snapshot[at], snapshot, at) for at in self._places])
+
+    def _numbered(self, snapshot: Snapshot) -> tuple[int | None, ...]:
+        found = [
+            known.get(snapshot[at]) for known, at in zip(self._numbers, self._places, strict=True)
+        ]
+        for place, at in enumerate(self._places if None in found else ()):
+            if found[place] is None:
+                value = self.machine.objects.value(snapshot[at], snapshot, at)
+                found[place] = number = self.compiled.number(place, value)
+                if number is not None and not snapshot[at].linked:
+                    self._numbers[place][snapshot[at]] = number
+        return tuple(found)
+
+    def starts(self) -> list[Visit]:
+        """The initial states."""
+        own = [Step(_START, one) for one in self.machine.initial_states()]
+        theirs = [
+            one if isinstance(one, Trap) else self.compiled.numbered(one)
+            for one in self.compiled.ask(lambda one: one.initial_states())
+        ]
+        return self._matched(own, theirs, None, _START, self.machine.initial_states)
+
+    def successors(self, visit: Visit) -> list[Visit]:
+        """The states after each step."""
+        found, machine = [], self.machine
+        for name, rule in machine.rules.actions.items():
+            cuts: list[Cut] = []
+            steps = machine.steps(visit.snapshot, [rule], cuts)
+            theirs, cut = (
+                self.compiled.successors(name, visit.state)
+                if name in self._actions
+                else ([], False)
+            )
+            groups: dict[Any, tuple[Label, list[Step], list[Numbers | Trap]]] = {}
+            for step in steps:
+                groups.setdefault(step.label.parameters, (step.label, [], []))[1].append(step)
+            for label, end in theirs:
+                groups.setdefault(label.parameters, (label, [], []))[2].append(end)
+            for label, own, ends in groups.values():
+                again = partial(machine.labelled, visit.snapshot, label)
+                # The compiler may know more arguments, such as strings that the class builds.
+                found += self._matched(own or again(), ends, visit, label, again)
+            if cut != bool(cuts) and not self.ended:
+                side = "when compiled" if cut else "under CPython"
+                raise Differs(f"{name} ends at a `within` only {side}")
+        return found
+
+    def _matched(
+        self,
+        own: list[Step],
+        theirs: Sequence[Numbers | Trap],
+        before: Visit | None,
+        label: Label,
+        again: Callable[[], object],
+    ) -> list[Visit]:
+        """Pair the ends of one step on both sides."""
+        traps = [one.target for one in own if isinstance(one.target, Trap)]
+        others = [one for one in theirs if isinstance(one, Trap)]
+        if not (traps or others):
+            found: Any = [
+                Visit(one.target, self._numbered(one.target), before, before and one.label)  # type: ignore[arg-type]
+                for one in own
+            ]
+            if {one.state for one in found} == set(theirs):
+                return found  # type: ignore[no-any-return]
+        elif same_failure(self.machine, traps, others, again):
+            self.ended = True
+            return []
+        where = f"after {step_text(replace(label, choices=()))}" if before else "at the start"
+        if traps or others:
+            side, trap = ("under CPython", traps[0]) if traps else ("when compiled", others[0])
+            how = "in another way" if traps and others else "only"
+            raise Differs(f"{where}, the step fails {how} {side} ({trap.message})")
+        ours = [self.values(one.snapshot) for one in found]
+        raise Differs(f"{where}, {self._told(ours, [self.compiled.state(one) for one in theirs])}")  # type: ignore[arg-type]
+
+    def _told(self, own: list[State], theirs: list[State]) -> str:
+        ours = next((one for one in own if one not in theirs), None)
+        other = next((one for one in theirs if one not in own), None)
+        if ours is None or other is None:
+            side = "CPython" if other is None else "compiled code"
+            return f"there is a next state that only {side} has"
+        named = (dict(zip(self.compiled.names, one, strict=True)) for one in (ours, other))
+        for found in state_differences(*named):
+            left, right = (", ".join(side) or "nothing" for side in (found.left, found.right))
+            verb = "has" if found.elements else "is"
+            return f"{found.field} {verb} {left} under CPython and {right} when compiled"
+        return f"the state is {show_briefly(ours)} under CPython, and another when compiled"
+
+
+class Images:
+    """The two sides of an abstract spec, compared in every state that has mapped values.
+
+    Several states under CPython can have the same values, and share different objects.
+    """
+
+    def __init__(self, sides: Sides) -> None:
+        self.sides = sides
+        self._mapped: set[Numbers] = set()
+        self._met: set[Snapshot] = set()
+        self._waiting: dict[Numbers, list[Visit]] = {}
+
+    def compare(self, image: State) -> None:
+        """Take up the values that a mapping has given. Raises Differs."""
+        state = self.sides.compiled.numbered(image)
+        if state in self._mapped:
+            return
+        with self.sides.machine.entered():
+            todo = self._waiting.pop(state, []) if self._mapped else self._new(self.sides.starts())
+            self._mapped.add(state)
+            while todo:
+                visit = todo.pop()
+                if visit.state in self._mapped:
+                    todo += self._new(self.sides.successors(visit))
+                else:
+                    self._waiting.setdefault(visit.state, []).append(visit)
+
+    def _new(self, visits: list[Visit]) -> list[Visit]:
+        found = {one.snapshot: one for one in visits if one.snapshot not in self._met}
+        self._met.update(found)
+        return list(found.values())

@@ -1,0 +1,58 @@
+"""Runs the plain engine on an instance, and confirms its lassos as those of any engine."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+
+from ....language.instance import Instance
+from ....language.outline import Outline
+from ....traces.claims import lassos
+from ....traces.trace import TraceMeta, stored
+from ...errors import InternalDisagreement
+from ...result import PYTHON, CheckResult, Violation
+from ..cpython.check import check
+from ..cpython.search import Limits
+
+
+def under_python(
+    instance: Instance,
+    *,
+    properties: Sequence[str] | None = None,
+    limits: Limits = Limits(),  # noqa: B008 - a tuple
+    deadlock: bool = False,
+    progress: Callable[[str], None] = lambda _: None,
+    announce: Callable[[str], None] = lambda _: None,
+) -> CheckResult:
+    """Check an instance from `under_cpython`, as `explore` checks a compiled one.
+
+    Raises UsageError for an unknown property, SpecErrors for a spec that has no meaning.
+    """
+    outline = instance.ir
+    assert isinstance(outline, Outline)
+    parameters = stored(instance.parameters)
+    meta = TraceMeta(instance.name, parameters=parameters, flaws=instance.flaws, engine=PYTHON)
+    meta = replace(meta, processes=instance.processes)
+    with outline.semantics.guard():
+        result = check(
+            outline.semantics.machine,
+            meta,
+            properties,
+            limits,
+            deadlock=deadlock,
+            progress=progress,
+            announce=announce,
+        )
+    violations = tuple(_explained(one, instance) for one in result.violations)
+    return replace(result, violations=violations, not_compiled=outline.reason)
+
+
+def _explained(violation: Violation, instance: Instance) -> Violation:
+    trace = violation.trace
+    if trace is None or trace.loop is None:
+        return violation
+    found = lassos.judge(trace, instance.reference(), instance.ir, instance.universe)
+    if not found.answer:
+        raise InternalDisagreement(f"{PYTHON} says that {trace.claim}, but {found.reason}")
+    trace = replace(trace, meta=replace(trace.meta, note=found.note))
+    return replace(violation, trace=trace, message=f"{trace.claim}: {found.reason}")

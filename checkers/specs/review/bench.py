@@ -1,0 +1,359 @@
+"""The work of a review, in small steps, for a process that is ended if a step takes too long.
+
+Translations and compiled code are kept from step to step. Arguments and answers are plain values.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from functools import cached_property
+from typing import NamedTuple
+
+from ....language.base.diagnostics import SpecErrors
+from ....language.instance import Instance
+from ....language.ir.capacity import Key, LimitError, OutOfRoom
+from ....language.ir.nodes import Bind, Const, Do, Expr, Local, Property, Require, Span, SpecIR
+from ....language.ir.walk import find, parts_of, rewritten
+from ....language.retries import with_room
+from ....support.errors import UsageError
+from ...errors import SpecProblem
+from ...result import NEVER_TRUE, CheckResult, PropertyVerdict
+from ..cpython.search import Limits
+from ..explorer import explore
+from ..explorer.compiled import Compiled
+from ..explorer.queries.variants import Ground
+from ..mutation.schema import Schema
+from ..mutation.specs import Mistake, mistakes, mistakes_at
+from ..opinion.verdict import under_python
+from .coverage import Probes, Site
+from .hunting import Catch, Effort, GraphHunter, Hunter, SafetyHunter, safety_claims
+from .premises import premise_of
+from .subject import DEADLOCK, TOGETHER, Case, Parameters, Subject
+
+_PROOF = 3.0  # seconds for one question to the solver
+_UNPACKED = 5_000  # states; one takes up to a millisecond
+
+
+class Mutant(NamedTuple):
+    """The name of a mistake, which is the same in all instances."""
+
+    kind: str
+    span: Span
+
+
+Version = Mutant | str
+"""A wrong version of the spec: a mutant, or a flaw by its name."""
+
+
+@dataclass(frozen=True)
+class Baseline:
+    """The check of an instance as it is.
+
+    `holding` are the claims that hold, and `idle` says of a claim why it demands nothing. `failed`
+    names what is violated, and `reason` says why a claim is none of these. The mutants in `cheap`
+    need no compiling; a spec that is not `compiled` has none. `taken` and `places` are by action.
+    """
+
+    holding: tuple[str, ...] = ()
+    idle: Mapping[str, str] = field(default_factory=dict)
+    failed: Mapping[str, str] = field(default_factory=dict)
+    reason: str = ""
+    complete: bool = False
+    states: int = 0
+    taken: Mapping[str, int] = field(default_factory=dict)
+    places: Mapping[str, Span | None] = field(default_factory=dict)
+    mutants: tuple[Mutant, ...] = ()
+    cheap: frozenset[Mutant] = frozenset()
+    compiled: bool = True
+    symmetric: bool = False
+    rooms: Mapping[Key, int] = field(default_factory=dict)
+
+
+class Bench:
+    """The steps of the review of one instance."""
+
+    def __init__(self, subject: Subject, case: Case) -> None:
+        self._subject, self._case = subject, case
+        self.base = Baseline()  # to be set for a process that has not run the check
+        self._flawed: dict[str, Instance | None] = {}
+        self._hunters: dict[type[Hunter], Hunter | None] = {}  # of the schema
+        self._counts: tuple[object, ...] = ()
+
+    @cached_property
+    def _instance(self) -> Instance:
+        instance = self._subject.build(self._case.parameters, self._case.flaws)
+        instance.take_rooms({**instance.rooms, **self.base.rooms})
+        return instance
+
+    @cached_property
+    def _mistakes(self) -> dict[Mutant, Mistake]:
+        """The mistakes outside the bounds and the environment, which define the instance."""
+        ir = self._instance.ir
+        bounds = tuple(one for one in find((ir.start, ir.actions), Require) if one.beyond)
+        fixed = {one for node in parts_of(bounds) for one in mistakes_at(node)}
+        found = [one for one in mistakes(ir) if one.span.file not in self._subject.environment]
+        return {Mutant(one.kind, one.span): one for one in found if one not in fixed}
+
+    @cached_property
+    def _schema(self) -> Schema:
+        return Schema.of(self._instance.ir, self._mistakes.values())
+
+    @cached_property
+    def _woven(self) -> Instance:
+        return self._instance.edited(lambda _: self._schema.ir)
+
+    def _hunter(self, kind: type[Hunter]) -> Hunter | None:
+        if kind not in self._hunters:
+            self._hunters[kind] = None
+            with suppress(SpecErrors):
+                claims = self._by_hunter(self._case.claims)[kind]
+                self._hunters[kind] = self._made(kind, self._woven, claims)
+        return self._hunters[kind]
+
+    def _made(self, kind: type[Hunter], instance: Instance, claims: Sequence[str]) -> Hunter:
+        return kind(instance, claims, symmetry=self._case.symmetry, any_order=self.base.symmetric)
+
+    def _by_hunter(self, claims: Sequence[str]) -> dict[type[Hunter], list[str]]:
+        safety, found = safety_claims(self._instance.ir), dict[type[Hunter], list[str]]()
+        for name in claims:
+            found.setdefault(SafetyHunter if name in safety else GraphHunter, []).append(name)
+        return found
+
+    def _claim(self, name: str) -> Property | None:
+        return next((one for one in self._instance.ir.properties if one.name == name), None)
+
+    # The instance itself
+
+    def baseline(self, effort: Effort) -> Baseline:
+        """Check the claims and look for their premises. Raises UsageError, SpecErrors."""
+        instance, claims = self._instance, self._case.claims
+        probed, premises = instance, {}
+        if instance.compiled:
+            premises = _premises(instance.ir, claims)
+            probed = instance.edited(lambda ir: _with_premises(ir, claims))
+        names = [*claims, *(one.name for one in premises.values())]
+        result = self._checked(probed, names, effort)
+        instance.take_rooms(probed.rooms)
+        holding = [name for name in claims if result.properties.get(name) is PropertyVerdict.HOLDS]
+        idle = {
+            name: "its premise is never true"
+            for name in holding
+            if any(one.startswith(f"{name}: {NEVER_TRUE}") for one in result.assumptions)
+            or (name in premises and premises[name].name not in result.witnesses)
+        }
+        idle |= {
+            n: "no run satisfies its assumptions" for n, one in result.fair_runs.items() if not one
+        }
+        failed = {one.property: one.message for one in result.violations if one.kind != "sometimes"}
+        ir = instance.ir
+        self.base = Baseline(
+            holding=tuple(holding),
+            idle=idle,
+            failed=failed,
+            reason=result.reason or "the check has stopped at a violation",
+            complete=instance.compiled and not (result.cut_short or result.at_capacity or failed),
+            states=result.distinct_states or 0,
+            taken=result.coverage,
+            places={one.name: one.span for one in ir.actions},
+            mutants=tuple(self._mistakes),
+            cheap=frozenset(k for k, one in self._mistakes.items() if one in self._schema.numbers),
+            compiled=instance.compiled,
+            symmetric=self._case.symmetry and not result.unreduced,
+            rooms=dict(instance.rooms),
+        )
+        return self.base
+
+    def _checked(self, instance: Instance, names: Sequence[str], effort: Effort) -> CheckResult:
+        properties, deadlock = [name for name in names if name != DEADLOCK], DEADLOCK in names
+        if not instance.compiled:
+            limits = Limits(effort.states, seconds=effort.seconds)
+            return under_python(instance, properties=properties, limits=limits, deadlock=deadlock)
+        return explore(
+            instance,
+            properties=properties,
+            deadlock=deadlock,
+            symmetry=self._case.symmetry,
+            workers=effort.workers,
+            max_states=effort.states,
+            time_limit=effort.seconds,
+            once=True,
+        )
+
+    def follows_from_types(self, name: str) -> bool | None:
+        """See `proofs.follows_from_types`."""
+        from .proofs import follows_from_types  # many reviews need no Z3
+
+        claim = self._claim(name)
+        return claim is not None and follows_from_types(self._instance, claim, _PROOF)
+
+    def coverage(self, known: frozenset[Site]) -> tuple[set[Site], set[Site]]:
+        """The sites of the model's own code, and those beyond `known` that are seen here."""
+        others = self._subject.environment | self._subject.inherited
+        probes = Probes(self._instance)
+        sites = {site for site in probes.names if site[0].file not in others}
+        return sites, set() if sites <= known else probes.seen(symmetry=self._case.symmetry)
+
+    # Wrong versions
+
+    def changes(self, flaw: str) -> bool:
+        """True if a flaw can be switched on, and then makes a difference to the code."""
+        return self._version(flaw) is not None
+
+    def hunt(self, version: Version, claims: Sequence[str], effort: Effort) -> Catch:
+        """Search a version for violations of claims."""
+        catch = Catch()
+        for kind, some in self._by_hunter(claims).items():
+            try:
+                catch |= self._hunt(kind, version, some, effort)
+            except LimitError:
+                pass
+            except (SpecErrors, SpecProblem):  # a version that is refused violates nothing
+                catch |= Catch(kept=frozenset(some))
+        return catch
+
+    def _hunt(
+        self, kind: type[Hunter], version: Version, claims: Sequence[str], effort: Effort
+    ) -> Catch:
+        number = isinstance(version, Mutant) and self._schema.numbers.get(self._mistakes[version])
+        if number and (hunter := self._hunter(kind)):
+            with suppress(OutOfRoom):  # then it gets room of its own
+                return hunter.hunt(claims, effort, number)
+        wrong = self._version(version)
+        if wrong is None:
+            return Catch(kept=frozenset(claims))
+        if not wrong.compiled:
+            return self._hunt_under_python(wrong, claims, effort)
+        return with_room(
+            wrong, lambda: self._made(kind, wrong, claims).hunt(claims, effort), effort.seconds
+        )
+
+    def _hunt_under_python(self, wrong: Instance, claims: Sequence[str], effort: Effort) -> Catch:
+        verdicts = self._checked(wrong, claims, effort).properties
+        violated, kept = (
+            frozenset(name for name in claims if verdicts.get(name) is verdict)
+            for verdict in (PropertyVerdict.VIOLATED, PropertyVerdict.HOLDS)
+        )
+        hidden = [name for name in claims if name not in violated | kept]
+        more = self._hunt_under_python(wrong, hidden, effort) if violated and hidden else Catch()
+        return Catch(violated, kept) | more
+
+    def keeping(self, name: str) -> list[Mutant] | None:
+        """The mutants of the schema that keep a claim by induction, which saves their search.
+
+        None if the spec itself does not, or the solver has no answer.
+        """
+        from .proofs import breaking
+
+        claim, numbers = self._claim(name), self._schema.numbers
+        found = None if claim is None else breaking(self._woven, claim, _PROOF)
+        if found is None:
+            return None
+        return [Mutant(one.kind, one.span) for one in numbers if numbers[one] not in found]
+
+    def prove(self, version: Version, claims: Sequence[str]) -> Catch:
+        """Find the claims that one version keeps by induction, however many states it has."""
+        from .proofs import breaking
+
+        if (wrong := self._version(version)) is None or not wrong.compiled:
+            return Catch()
+        asked = (one for one in wrong.ir.properties if one.name in claims)
+        return Catch(kept=frozenset(c.name for c in asked if breaking(wrong, c, _PROOF) == set()))
+
+    def _version(self, version: Version) -> Instance | None:
+        """None if there is no such version, or it is the spec itself."""
+        instance = self._instance
+        if isinstance(version, Mutant):
+            mistake = self._mistakes[version]
+            wrong = instance.edited(lambda ir: mistake.made_in(ir) or ir)
+            return None if wrong.ir is instance.ir else wrong
+        if version not in self._flawed:
+            flaws = dict.fromkeys((*self._case.flaws, *version.split(TOGETHER)))
+            flawed = self._built(self._case.parameters, tuple(flaws))
+            same = flawed is None or (flawed.compiled and _plain(flawed.ir) == _plain(instance.ir))
+            self._flawed[version] = None if same else flawed
+        return self._flawed[version]
+
+    def _built(self, parameters: Parameters, flaws: tuple[str, ...]) -> Instance | None:
+        """None for parameters that the spec rules out."""
+        try:
+            built = self._subject.build(parameters, flaws)
+        except (UsageError, SpecErrors):
+            return None
+        built.grow_like(self._instance)
+        return built
+
+    # Other parameters
+
+    def differs(self, parameters: Parameters, effort: Effort) -> bool:
+        """True if other parameters change a claim, a state or a count of steps.
+
+        Raises LimitError if there is no answer within the limits.
+        """
+        ours, theirs = self._instance, self._built(parameters, self._case.flaws)
+        if theirs is None or theirs.ir == ours.ir:
+            return False
+        if not theirs.compiled:
+            raise LimitError(theirs.not_compiled)
+        if _claims(ours.ir) != _claims(theirs.ir):
+            return True
+        self._counts = self._counts or self._counted(ours, effort)
+        if self._counts != self._counted(theirs, effort):
+            return True
+        # Equal representatives are proof enough, but others may stand for the same states.
+        return not any(
+            _same_states(ours, theirs, symmetry=symmetry)
+            for symmetry in dict.fromkeys((self._case.symmetry, False))
+        )
+
+    def _counted(self, instance: Instance, effort: Effort) -> tuple[object, ...]:
+        result = self._checked(instance, (), effort)
+        if result.cut_short and (result.distinct_states or 0) < effort.states:
+            raise LimitError(result.reason)
+        return result.levels, result.coverage, result.verdict
+
+
+def _same_states(ours: Instance, theirs: Instance, *, symmetry: bool) -> bool:
+    def states(instance: Instance) -> set[object]:
+        rows = Ground.of(instance, symmetry).states.tolist()
+        if ours.ir.variables == theirs.ir.variables:
+            return set(map(tuple, rows))
+        if len(rows) > _UNPACKED:
+            raise LimitError("there are too many states to compare")
+        code = Compiled.of(instance, (), symmetry)
+        return {repr(code.unpack(row)) for row in rows}
+
+    return states(ours) == states(theirs)
+
+
+def _premises(ir: SpecIR, claims: Sequence[str]) -> dict[str, Property]:
+    found = {one.name: premise_of(one) for one in ir.properties if one.name in claims}
+    return {name: one for name, one in found.items() if one is not None}
+
+
+def _with_premises(ir: SpecIR, claims: Sequence[str]) -> SpecIR:
+    return replace(ir, properties=(*ir.properties, *_premises(ir, claims).values()))
+
+
+def _plain(ir: SpecIR) -> SpecIR:
+    """A spec without the marks of inlining that an override leaves when its flaw is off."""
+
+    def unwrapped(helper: Do) -> Expr:
+        match helper:
+            case Do(_, (Bind(name, _, value),), Local(_, result)) if name == result:
+                return value
+        return helper
+
+    return replace(rewritten(ir, Do, unwrapped), name="")
+
+
+def _claims(ir: SpecIR) -> list[object]:
+    """The claims of a spec without their types, which change with its bounds."""
+    mappings = tuple(one.mapping for one in ir.refinements)
+    shown = ("op", "fold", "name", "kind", "fairness")
+    parts = [
+        (*(getattr(node, key, None) for key in shown), node.value if type(node) is Const else None)
+        for node in parts_of((ir.properties, mappings))
+    ]
+    return [parts, ir.fairness]

@@ -1,0 +1,105 @@
+"""Guards that are never false, and branches that are never taken, in the states of an instance.
+
+A branch sets a flag, as for line coverage. A guard becomes a bound, whose failures are counted.
+"""
+
+from __future__ import annotations
+
+import linecache
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, field, replace
+from enum import Enum
+
+from ....language.instance import Instance
+from ....language.ir.nodes import Action, Const, For, If, Require, Span, SpecIR, Stmt
+from ....language.ir.types import BOOL
+from ....language.ir.walk import conjuncts
+from ..explorer.bfs.expansion import Expansion
+from ..explorer.queries.variants import Ground
+from ..lines import flag, flags_set, with_flags
+from ..mutation.schema import supply_of
+
+_PART = 1 << 12  # states that are expanded at once
+
+
+class Event(Enum):
+    """Something that can happen at a place of an action."""
+
+    REFUSES = "is never false"
+    THEN = "is never true in a step"
+    ELSE = "is never false in a step"
+    LOOP = "is empty in every step"
+
+    @property
+    def mutation(self) -> str:
+        """The kind of mutant that changes nothing where the event never happens."""
+        return {
+            Event.REFUSES: "a guard is missing",
+            Event.THEN: "the condition is never taken for true",
+            Event.ELSE: "the condition is always taken for true",
+        }.get(self, "")
+
+
+Site = tuple[Span, Event]
+
+
+@dataclass
+class Probes:
+    """The actions of an instance with a probe at each site. Raises SpecErrors."""
+
+    instance: Instance
+    names: dict[Site, str] = field(default_factory=dict)
+
+    def __post_init__(self) -> None:
+        self._actions = tuple(map(self._action, self.instance.ir.actions))
+
+    def seen(self, *, symmetry: bool) -> set[Site]:
+        """The sites at which the event happens in some reachable state."""
+        ir, states = self.instance.ir, Ground.of(self.instance, symmetry).states
+        flags = [name for (_, event), name in self.names.items() if event is not Event.REFUSES]
+        spec = SpecIR(ir.name, ir.sorts, ir.variables, self._actions)
+        native = with_flags(spec, flags, self.instance.universe)
+        expand = Expansion(native)
+        steps = (expand(states[at : at + _PART])[0] for at in range(0, len(states), _PART))
+        counts = flags_set(native, flags, steps) + expand.left_out
+        return {site for site, name in self.names.items() if counts[name]}
+
+    def _action(self, action: Action) -> Action:
+        # A guard that supplies values is a loop in compiled code, which never finds it false.
+        kept = frozenset(map(id, supply_of(action)))
+        return replace(action, body=tuple(self._body(action.body, kept)))
+
+    def _body(self, body: Iterable[Stmt], kept: frozenset[int]) -> Iterator[Stmt]:
+        for stmt in body:
+            match stmt:
+                case Require(condition, beyond=""):
+                    for part in conjuncts(condition):
+                        name = "" if id(part) in kept else self._name(part.span, Event.REFUSES)
+                        yield Require(part, stmt.span, name)
+                case If(condition, then, orelse):
+                    span = condition.span
+                    is_last_case = not orelse and _is_case(span)
+                    yield replace(
+                        stmt,
+                        then=self._block(then, span, Event.THEN),
+                        orelse=() if is_last_case else self._block(orelse, span, Event.ELSE),
+                    )
+                case For(binder, inner):
+                    yield replace(stmt, body=self._block(inner, binder.source.span, Event.LOOP))
+                case _:
+                    yield stmt
+
+    def _block(self, body: Sequence[Stmt], span: Span | None, event: Event) -> tuple[Stmt, ...]:
+        if any(isinstance(one, Require) and one.condition == Const(BOOL, False) for one in body):
+            return tuple(body)  # it is written to be in no step
+        name = self._name(span, event)
+        return (*([flag(name)] if name else []), *self._body(body, frozenset()))
+
+    def _name(self, span: Span | None, event: Event) -> str:
+        if span is None or span.is_empty:
+            return ""
+        return self.names.setdefault((span, event), f"probe {len(self.names)}")
+
+
+def _is_case(span: Span | None) -> bool:
+    return span is not None and linecache.getline(span.file, span.line).lstrip().startswith("case ")

@@ -1,0 +1,106 @@
+"""Two questions for the solver: if a claim follows from the types, and which mutants keep it.
+
+Provisional room and other limits of compiled code are no bounds of the spec, so nothing is
+concluded where there are some.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import suppress
+from typing import cast
+
+from ....language.base.diagnostics import SpecErrors
+from ....language.instance import Instance
+from ....language.ir.capacity import OutOfRoom, has_built_strings, has_room
+from ....language.ir.nodes import Apply, Expr, Property, PropertyKind, SpecIR, TrapKind
+from ....language.ir.walk import find, state_read, types_of
+from ....language.progress import cases
+from ....support.errors import UsageError
+from ..mutation.schema import SELECTOR
+from ..symbolic import bits, compare
+from ..symbolic.bits import Bit
+from ..symbolic.queries import Clock, GaveUp, OutOfTime, Solver
+from ..symbolic.system import Snapshot, System
+
+_NO_ANSWER = (OutOfTime, GaveUp, UsageError, SpecErrors, OutOfRoom)
+"""The solver has no time, or the types are too large for formulas."""
+
+
+def follows_from_types(instance: Instance, claim: Property, seconds: float) -> bool | None:
+    """True if no values of the variables make a claim false, or its goal. None for no answer."""
+    if _has_room(claim):
+        return False
+    read = state_read(claim)
+    variables = tuple(one for one in instance.ir.variables if one.name in read)
+    instance = instance.edited(lambda ir: SpecIR(ir.name, ir.sorts, variables, ()))
+    with suppress(*_NO_ANSWER):
+        clock = Clock(seconds)
+        system, solver = System.of(instance, clock), Solver(clock, [])
+        before, after = system.snapshot("before"), system.snapshot("after")
+        failures = []
+        for case in cases(claim, instance.universe):
+            asked = True if case.when is None else system.predicate(case.when, before).holds
+            failures.append(bits.both(asked, _fails(system, case.predicate, before, after)))
+        solver.add(bits.every((before.fits, after.fits, bits.some(failures))))
+        return not solver.finds("values that break the claim")
+    return None
+
+
+def breaking(instance: Instance, claim: Property, seconds: float) -> set[int] | None:
+    """The mutants of a schema in which an invariant is not inductive, or a step property may fail.
+
+    None if that is so in the spec itself, or there is no answer. Any other spec has no mutants.
+    """
+    if claim.kind not in (PropertyKind.ALWAYS, PropertyKind.STEP) or _has_room(instance.ir):
+        return None
+    selector = next((one for one in instance.ir.variables if one.name == SELECTOR), None)
+    with suppress(*_NO_ANSWER):
+        clock, found = Clock(seconds), set[int]()
+        system = System.of(instance, clock)
+        before = system.snapshot("before")
+
+        def chosen(number: int) -> Bit:
+            if selector is None:
+                return True
+            value = system.types.constant(number, selector.type)
+            return compare.equal(before.variables[SELECTOR], value)
+
+        for failure in _failures(system, claim, before):
+            solver = Solver(clock, [])
+            solver.add(bits.every((failure, *(bits.negation(chosen(one)) for one in found))))
+            if solver.finds("the spec breaks the claim", solver.literal(chosen(0))):
+                return None
+            while selector is not None and solver.finds("a mutant breaks the claim"):
+                number = system.types.read(
+                    before.variables[SELECTOR], selector.type, solver.model()
+                )
+                found.add(cast(int, number))
+                solver.add(bits.negation(chosen(cast(int, number))))
+        return found
+    return None
+
+
+def _failures(system: System, claim: Property, before: Snapshot) -> Iterator[Bit]:
+    """The formulas that the start or an action breaks a claim."""
+    known = before.fits
+    if claim.kind is PropertyKind.ALWAYS:
+        known = bits.both(known, system.predicate(claim.predicate, before).holds)
+        start = system.start()
+        first = Snapshot(start.target, True)
+        yield bits.both(start.enabled, _fails(system, claim.predicate, first, None))
+    for action in system.ir.actions:
+        step = system.step(action, before, action.name)
+        after = Snapshot(step.target, True)
+        states = (before, after) if claim.kind is PropertyKind.STEP else (after, None)
+        yield bits.every((known, step.enabled, _fails(system, claim.predicate, *states)))
+
+
+def _has_room(root: object) -> bool:
+    limited = any(one.name == TrapKind.LIMIT.value for one in find(root, Apply))
+    return limited or any(has_room(one) or has_built_strings(one) for one in types_of(root))
+
+
+def _fails(system: System, test: Expr, before: Snapshot, after: Snapshot | None) -> Bit:
+    found = system.predicate(test, before, after)
+    return bits.some((bits.negation(found.holds), *(where for where, _ in found.traps)))

@@ -1,0 +1,179 @@
+"""The result of a review, as plain data."""
+
+from __future__ import annotations
+
+from collections import Counter
+from dataclasses import dataclass
+from enum import StrEnum
+
+from ....support.plurals import counted
+
+
+class Worth(StrEnum):
+    """The worth of one claim in one instance."""
+
+    TESTED = "tested"
+    """A flaw or a mutant violates it within these bounds."""
+    EMPTY = "empty"
+    ACCEPTED = "accepted"
+    """It is empty, and the manifest gives a reason to list it."""
+    UNDECIDED = "undecided"
+    VIOLATED = "violated"
+    """The spec itself violates it."""
+
+
+class Kind(StrEnum):
+    """The kinds of findings, the most urgent first."""
+
+    VIOLATED = "violated"
+    TYPES = "types"
+    PREMISE = "premise"
+    UNTESTED = "untested"
+    BLIND = "blind"
+    COMBINATION = "combination"
+    BRANCH = "branch"
+    GUARD = "guard"
+    PARAMETER = "parameter"
+    ACCEPTED = "accepted"
+
+    @property
+    def is_empty(self) -> bool:
+        """True if the finding is an empty claim."""
+        return self in (Kind.TYPES, Kind.PREMISE, Kind.UNTESTED)
+
+    @property
+    def heading(self) -> str:
+        """The heading of such findings."""
+        return _TOLD[self][0]
+
+    @property
+    def advice(self) -> str:
+        """The thing to do about them."""
+        return _TOLD[self][1]
+
+
+_TOLD = {
+    Kind.VIOLATED: ("Instances that do not hold", "Run `quorate check` on them first."),
+    Kind.TYPES: (
+        "Empty claims: they follow from the types",
+        "Claim something that a wrong protocol could break, or use larger bounds.",
+    ),
+    Kind.PREMISE: (
+        "Empty claims: their premise is never true",
+        "Find out what keeps the premise false: a mistake in the spec, or bounds that are too low.",
+    ),
+    Kind.UNTESTED: (
+        "Empty claims: no flaw and no mutant violates them",
+        "List the claim in a larger instance, make it stronger, or add a flaw that breaks it.",
+    ),
+    Kind.BLIND: (
+        "Claims that hold with their known flaws switched on",
+        "Do not rely on these instances for them. Add one with the same options and larger bounds.",
+    ),
+    Kind.COMBINATION: (
+        "Options that no instance combines",
+        "Add an instance with both, or rule them out with `@assume`.",
+    ),
+    Kind.BRANCH: ("Branches never taken", "Add an instance that takes them, or delete them."),
+    Kind.GUARD: (
+        "Guards never false",
+        "Add an instance that needs them, or make them assertions.",
+    ),
+    Kind.PARAMETER: (
+        "Parameters without effect",
+        "Delete them, or add an instance in which they matter. A capacity that suffices may stay.",
+    ),
+    Kind.ACCEPTED: ("Empty claims that the manifest accepts", "Do not rely on them there."),
+}
+
+
+@dataclass(frozen=True)
+class Finding:
+    """One thing to act on. `text` is a sentence about `subject`, true in all of `instances`."""
+
+    kind: Kind
+    subject: str
+    text: str
+    instances: tuple[str, ...] = ()
+    file: str = ""
+    line: int = 0
+
+    @property
+    def sentence(self) -> str:
+        """The finding in words, without its place."""
+        where = f" (in {', '.join(self.instances)})" if self.instances else ""
+        return f"{self.subject} {self.text}{where}"
+
+
+@dataclass(frozen=True)
+class Rating:
+    """A claim in an instance. `why` names what violates it, or says why nothing is known to."""
+
+    claim: str
+    instance: str
+    worth: Worth
+    why: str
+
+
+@dataclass(frozen=True)
+class Review:
+    """All that a review has found.
+
+    1. `findings` are in the order of their kinds, and rest on complete searches only.
+    2. `ratings` has each claim of each instance in `instances`.
+    3. `unfinished` says what there was no time for, or what could not be done.
+    """
+
+    model: str
+    instances: tuple[str, ...] = ()
+    findings: tuple[Finding, ...] = ()
+    ratings: tuple[Rating, ...] = ()
+    unfinished: tuple[str, ...] = ()
+    seconds: float = 0.0
+    interrupted: bool = False
+
+    def claims(self, worth: Worth) -> list[str]:
+        """The claims that have this worth in some instance."""
+        return list(dict.fromkeys(one.claim for one in self.ratings if one.worth is worth))
+
+    def empty_in(self, claim: str) -> list[str]:
+        """The instances in which a claim is empty, with a reason or without."""
+        empty = (one for one in self.ratings if one.worth in (Worth.EMPTY, Worth.ACCEPTED))
+        return [one.instance for one in empty if one.claim == claim]
+
+    @property
+    def unknown(self) -> list[str]:
+        """The claims that are undecided in every instance."""
+        known = {one.claim for one in self.ratings if one.worth is not Worth.UNDECIDED}
+        return [name for name in self.claims(Worth.UNDECIDED) if name not in known]
+
+    @property
+    def by_kind(self) -> dict[Kind, list[Finding]]:
+        """The findings of each kind that has some."""
+        found = {kind: [one for one in self.findings if one.kind is kind] for kind in Kind}
+        return {kind: some for kind, some in found.items() if some}
+
+    @property
+    def summary(self) -> str:
+        """The answer in a few words."""
+        if Kind.VIOLATED in self.by_kind:
+            return f"violated: {', '.join(one.subject for one in self.by_kind[Kind.VIOLATED])}"
+        if empty := self.claims(Worth.EMPTY):
+            return f"{counted(len(empty), 'claim is', 'claims are')} empty: {', '.join(empty)}"
+        if self.unknown:
+            return f"inconclusive: nothing is known about {', '.join(self.unknown)}"
+        if self.claims(Worth.UNDECIDED):
+            return "no claim is known to be empty; some are undecided in some instances"
+        if self.claims(Worth.ACCEPTED):
+            return "no claim is empty without a reason"
+        return "every claim can fail in each instance" if self.ratings else "nothing is claimed"
+
+    @property
+    def tally(self) -> str:
+        """The number of claims of each worth; a claim counts once for each instance."""
+        counts = Counter(one.worth for one in self.ratings)
+        told = ", ".join(f"{counts[worth]} {worth}" for worth in Worth if counts[worth])
+        listed = (
+            f"{counted(len(self.ratings), 'claim')} in {counted(len(self.instances), 'instance')}"
+        )
+        return f"{listed}: {told}" if told else listed

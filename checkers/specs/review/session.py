@@ -1,0 +1,108 @@
+"""Runs the steps of a review in one other process, and shares the time among its parts."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from typing import Any, Concatenate, ParamSpec, TypeVar, cast
+
+from ....language.ir.capacity import LimitError
+from ....support.processes import Assistant, Overdue, Pool, ProcessDied
+from ..explorer.jit.native import NativeError
+from .bench import Baseline, Bench
+from .hunting import Effort
+from .subject import Case, Subject
+
+P = ParamSpec("P")
+R = TypeVar("R")
+
+NO_TIME = "there was no time to check the instance"
+
+_SHARE = 1 / 3
+"""The part of the whole time that one step may take."""
+_GRACE = 5.0
+"""Seconds after its own limit at which a step is ended by force: compiling ignores the clock."""
+
+
+class _OutOfTime(Exception):
+    """The time limit of the review is reached."""
+
+
+@dataclass(frozen=True)
+class Part:
+    """A part of a review, which yields between steps.
+
+    It counts as having had `delay` seconds already. Its share of the time is `weight()`.
+    """
+
+    name: str
+    steps: Iterator[None]
+    delay: float = 0.0
+    weight: Callable[[], float] = lambda: 1.0
+
+
+class Session:
+    """The process that does the work, and the clock."""
+
+    def __init__(self, subject: Subject, seconds: float, workers: int) -> None:
+        self.subject = subject
+        self._deadline = time.monotonic() + seconds
+        self._step, self._workers = seconds * _SHARE, workers
+        self._used = 0.0  # processor time, so that the order is the same on a busy machine
+        self._benches = {case.name: Bench(subject, case) for case in subject.cases}
+        self._assistant = Assistant(Pool(reuse=True), self._work)
+
+    def _work(self, task: tuple[Callable[..., Any], str, Any, Any]) -> tuple[Any, float]:
+        step, name, args, kwargs = task
+        answer, begun = None, time.process_time()
+        with suppress(LimitError, NativeError, MemoryError):
+            answer = step(self._benches[name], *args, **kwargs)
+        return answer, time.process_time() - begun
+
+    def baseline(self, case: Case) -> Baseline:
+        """Check an instance as it is."""
+        found = self.ask(Bench.baseline, case, self.effort())
+        found = found or Baseline(reason="the check of the instance has reached a limit")
+        self._benches[case.name].base = found
+        return found
+
+    def effort(self, states: int = 1 << 40) -> Effort:
+        """The limits of a search that begins now."""
+        return Effort(states, min(self._deadline, time.monotonic() + self._step), self._workers)
+
+    def ask(
+        self,
+        step: Callable[Concatenate[Bench, P], R],
+        case: Case,
+        *args: P.args,
+        **kwargs: P.kwargs,
+    ) -> R | None:
+        """Take a step on an instance; None if a limit has ended it."""
+        seconds = min(self._deadline - time.monotonic(), self._step + _GRACE)
+        if seconds <= 0:
+            raise _OutOfTime
+        try:
+            answer, used = self._assistant.do((step, case.name, args, kwargs), seconds).result()
+        except (Overdue, ProcessDied):
+            answer, used = None, seconds
+        self._used += used
+        return cast("R | None", answer)
+
+    def run(self, parts: Sequence[Part], progress: Callable[[str], None]) -> None:
+        """Advance the part that is furthest below its share, until all are done or time is up."""
+        spent = {part: part.delay for part in parts}
+        try:
+            while spent and time.monotonic() < self._deadline:
+                part = min(spent, key=lambda one: spent[one] / one.weight())
+                begun = self._used + time.process_time()
+                progress(f"reviewing {part.name}; {len(spent)} of {len(parts)} parts to go")
+                is_done = next(part.steps, StopIteration) is not None
+                spent[part] += self._used + time.process_time() - begun
+                if is_done:
+                    del spent[part]
+        except _OutOfTime:
+            pass
+        finally:
+            self._assistant.close()

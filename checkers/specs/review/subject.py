@@ -1,0 +1,84 @@
+"""The input of a review: a spec with its instances, flaws and parameters."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+
+from ....language.instance import Instance
+from ....traces.trace import Setting
+from ..mutation.sites import MutationSite
+
+DEADLOCK = "deadlock"
+"""The claim that there is no deadlock."""
+
+TOGETHER = " + "
+"""Joins the names of flaws that an instance switches on together."""
+
+Parameters = Mapping[str, Setting]
+
+
+@dataclass(frozen=True)
+class Case:
+    """An instance that is meant to hold. `states` is an estimate, for the order of the work.
+
+    `accepted` has the claims that may be empty, with the reasons. `broken` has the flaws that are
+    expected to violate claims with these very parameters, and those claims.
+    """
+
+    name: str
+    parameters: Parameters
+    claims: tuple[str, ...]
+    flaws: tuple[str, ...] = ()
+    symmetry: bool = False
+    states: int = 0
+    accepted: Mapping[str, str] = field(default_factory=dict)
+    broken: Mapping[str, frozenset[str]] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class Option:
+    """A parameter. `values` are those of a bool or an enumeration; a number has none.
+
+    `bases` names the models that this one extends and that have it too: their reviews cover it.
+    `assumed`: it belongs to the environment.
+    """
+
+    name: str
+    default: Setting | None = None
+    values: tuple[Setting, ...] = ()
+    bases: frozenset[str] = frozenset()
+    assumed: bool = False
+
+    def neighbours(self, value: Setting) -> list[Setting]:
+        """The values next to one."""
+        if self.values:
+            return [other for other in self.values if other != value]
+        return [int(value) - 1, int(value) + 1]
+
+
+@dataclass(frozen=True)
+class Subject:
+    """A model under review.
+
+    1. `build` translates the spec with parameters and flaws. It raises UsageError or SpecErrors.
+       `allows` only says if the spec accepts the parameters.
+    2. `flaws` has each flaw with the claims that it is known to violate in some instance.
+    3. `settings` are all parameters of every instance without flaws, also of those not in `cases`.
+    4. The files in `environment` are assumptions, and not mutated. Those in `inherited` belong to
+       another model: they are mutated, but need not be covered.
+    5. `places` has the file and line of each claim.
+    6. `is_explained` says if the model gives a reason why a kind of mutant at a place is harmless.
+    """
+
+    name: str
+    build: Callable[[Parameters, tuple[str, ...]], Instance]
+    allows: Callable[[Parameters], bool]
+    cases: tuple[Case, ...]
+    flaws: Mapping[str, frozenset[str]] = field(default_factory=dict)
+    options: tuple[Option, ...] = ()
+    settings: tuple[Parameters, ...] = ()
+    environment: frozenset[str] = frozenset()
+    inherited: frozenset[str] = frozenset()
+    places: Mapping[str, tuple[str, int]] = field(default_factory=dict)
+    is_explained: Callable[[MutationSite, str], bool] = lambda *_: False

@@ -1,0 +1,146 @@
+"""Finds what no instance uses: guards, branches, parameters and combinations of options."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+
+from ....language.declare.processes import ALL_ENDED
+from ....language.ir.nodes import Span
+from ....support.files import from_here
+from ..mutation.sites import place_of
+from .bench import Bench
+from .claims import Claims
+from .coverage import Event, Site
+from .options import gaps
+from .result import Finding, Kind
+from .session import Session
+from .subject import Option
+
+_COMBINATIONS, _COVERAGE = "combinations of options", "guards and branches"
+_TRIES = 6
+"""Settings with which a combination is tried, before it counts as ruled out by the spec."""
+
+
+@dataclass
+class Usage:
+    """The findings about all instances together.
+
+    `claims` has the instances, the smallest first. Nothing is found unless all their checks end.
+    """
+
+    session: Session
+    claims: Sequence[Claims]
+    findings: list[Finding] = field(default_factory=list)
+    _undone: list[str] = field(default_factory=lambda: [_COMBINATIONS, _COVERAGE])
+    _judged: set[str] = field(default_factory=set)  # parameters
+
+    @property
+    def _own(self) -> dict[str, Option]:
+        options = self.session.subject.options
+        return {one.name: one for one in options if not (one.bases or one.assumed)}
+
+    def unfinished(self) -> list[str]:
+        """The questions that are open."""
+        left = [name for name in self._own if name not in self._judged]
+        return [*self._undone, *([f"the effect of {', '.join(left)}"] if left else [])]
+
+    def combinations(self) -> Iterator[None]:
+        """Find the options that no instance combines, although the spec allows it."""
+        subject = self.session.subject
+        partners: dict[str, list[str]] = {}
+        for gap in gaps(subject.options, subject.settings):
+            yield
+            if any(map(subject.allows, gap.tries[:_TRIES])):
+                first, *others = map(str, gap.features)
+                partners.setdefault(first, []).extend(others)
+        for name, others in partners.items():
+            text = f"is never with {', '.join(others)}" if others else "is in no instance"
+            self.findings.append(Finding(Kind.COMBINATION, name, text))
+        self._undone.remove(_COMBINATIONS)
+
+    def coverage(self) -> Iterator[None]:
+        """Find the actions, branches and guards that are idle in all instances."""
+        sites: dict[Site, list[str]] = {}  # with the instances that have them
+        seen: set[Site] = set()
+        for one in self.claims:
+            yield from one.check()
+            if not one.base.complete:
+                return
+            found = self.session.ask(Bench.coverage, one.case, frozenset(seen))
+            if found is None:
+                return
+            for site in found[0]:
+                sites.setdefault(site, []).append(one.case.name)
+            seen |= found[1]
+            yield
+        self.findings += self._idle_actions()
+        for span, event in sorted(sites.keys() - seen, key=_in_order):
+            kind = Kind.GUARD if event is Event.REFUSES else Kind.BRANCH
+            place = place_of(span)
+            if not self.session.subject.is_explained(place, event.mutation):
+                # Where parameters decide a condition, the compiler leaves no site to watch.
+                some = tuple(sites[span, event])
+                told = f"{event.value} where the parameters leave it open"
+                about = (event.value, ()) if len(some) == len(self.claims) else (told, some)
+                self.findings.append(Finding(kind, f"`{place.text}`", *about, *_place(span)))
+        self._undone.remove(_COVERAGE)
+
+    def _idle_actions(self) -> Iterator[Finding]:
+        subject, taken = self.session.subject, Counter[str]()
+        places: dict[str, Span | None] = {}
+        for one in self.claims:
+            taken.update(one.base.taken)
+            places |= one.base.places
+        for name in (name for name in taken if not taken[name] and name != ALL_ENDED):
+            span = places[name]
+            if span and span.file not in subject.environment | subject.inherited:
+                yield Finding(Kind.BRANCH, name, "is never taken", (), *_place(span))
+
+    def parameters(self) -> Iterator[None]:
+        """Find the parameters whose neighbouring values change no instance."""
+        todo = self._own
+        tried: set[str] = set()
+        for one in self.claims:
+            for option in list(todo.values()):
+                yield from one.check()
+                effects = []
+                for effect in self._effects(one, option):
+                    effects.append(effect)
+                    yield
+                tried |= {option.name} if effects else set()
+                if effects and effects[-1] is not False:
+                    del todo[option.name]
+                    if effects[-1]:
+                        self._judged.add(option.name)
+        for name, option in todo.items():
+            self._judged.add(name)
+            if name in tried:
+                other = "another value" if option.values else "one more or one less"
+                text = f"changes no state, count or claim with {other}"
+                self.findings.append(Finding(Kind.PARAMETER, name, text))
+
+    def _effects(self, claims: Claims, option: Option) -> Iterator[bool | None]:
+        """Try the values that the spec allows, up to one with an effect or without an answer."""
+        case = claims.case
+        for value in option.neighbours(case.parameters[option.name]):
+            parameters = {**case.parameters, option.name: value}
+            if not self.session.subject.allows(parameters):
+                continue
+            effect = None
+            if claims.base.complete:
+                effort = self.session.effort(claims.base.states + 2)
+                effect = self.session.ask(Bench.differs, case, parameters, effort)
+            yield effect
+            if effect is not False:
+                return
+
+
+def _place(span: Span) -> tuple[str, int]:
+    return from_here(span.file), span.line
+
+
+def _in_order(site: Site) -> tuple[str, int, int, str]:
+    span, event = site
+    return span.file, span.line, span.column, event.name

@@ -1,0 +1,103 @@
+"""Tracks the coverage of random runs, and chooses where the next run starts."""
+
+from __future__ import annotations
+
+import random
+from collections import Counter
+from dataclasses import dataclass, field
+from operator import itemgetter
+
+from ....support.plurals import counted
+from ...result import Reach
+from .stepper import Stepper
+from .walk import Walk
+
+SHARE = 0.5
+"""The fraction of runs that continue an earlier run."""
+_CANDIDATES = 3
+_NAMED = 4
+"""Branches that a warning names; the result has all."""
+_FEW_STEPS = 2
+"""Warn if the mean number of steps per run is below this."""
+
+
+@dataclass
+class _Waypoint:
+    """A short path to an abstract state, and the number of runs continued from it."""
+
+    walk: Walk
+    length: int
+    begun: int = 0
+
+
+@dataclass
+class Atlas:
+    """The abstract states (`projection.py`) visited so far, with a path to each.
+
+    Half of the runs continue from a rarely used one. With 4,000 runs, this finds Paxos's
+    `forget_accepted` for six of six seeds instead of one, and Raft's `ack_before_fsync` for six
+    instead of four.
+    """
+
+    stepper: Stepper
+    runs: int = 0
+    steps: int = 0
+    latest: int = 0
+    taken: Counter[int] = field(default_factory=Counter)
+    _places: dict[int, _Waypoint] = field(default_factory=dict)
+    _order: list[int] = field(default_factory=list)
+
+    def begin(self, chance: random.Random) -> Walk | None:
+        """Choose a prefix of an earlier run to continue, or None for a fresh start."""
+        if not self._order or chance.random() >= SHARE:
+            return None
+        some = [self._places[chance.choice(self._order)] for _ in range(_CANDIDATES)]
+        place = min(some, key=lambda one: one.begun)
+        place.begun += 1
+        return place.walk.until(place.length)
+
+    def count(self, walk: Walk, known: int = 0) -> None:
+        """Count a run and its steps, except the first `known`."""
+        self.runs += 1
+        self.steps += len(walk.steps) - known
+        self.taken.update(map(itemgetter(0), walk.steps[known:]))
+
+    def note(self, walk: Walk, known: int) -> None:
+        """Count a run, and record the abstract states after its first `known` steps."""
+        self.count(walk, known)
+        # The abstraction may trap in a failing state, so skip it.
+        sound = len(walk.states) - (walk.finding is not None)
+        for length in range(known + 1, sound + 1):
+            name = self.stepper.abstract(walk.states[length - 1])
+            place = self._places.get(name)
+            if place is None:
+                self._places[name] = _Waypoint(walk, length)
+                self._order.append(name)
+                self.latest = self.runs
+            elif length < place.length:
+                place.walk, place.length = walk, length
+
+    def reach(self) -> Reach:
+        """Summarise the coverage, with warnings where it is poor."""
+        missed = tuple(str(branch) for branch in self.stepper.branches_left())
+        warnings = []
+        if self.runs and self.steps < _FEW_STEPS * self.runs:
+            mean = self.steps / self.runs
+            warnings.append(f"the runs are nearly empty: {mean:.1f} steps each, on average")
+        if self.latest > 0.9 * self.runs:
+            warnings.append(
+                f"run {self.latest:,} of {self.runs:,} still found a new abstract state: "
+                "more runs would see more"
+            )
+        branches = len(self.stepper.noted.branches)
+        warnings += never_taken(missed, branches)
+        return Reach(
+            self.runs, self.steps, len(self._places), self.latest, branches, missed, tuple(warnings)
+        )
+
+
+def never_taken(missed: tuple[str, ...], branches: int) -> list[str]:
+    """The warning about missed branches, if there are any."""
+    some = ", ".join(missed[:_NAMED]) + (", ..." if len(missed) > _NAMED else "")
+    told = f"{len(missed)} of {counted(branches, 'branch', 'branches')} never taken: {some}"
+    return [told] if missed else []

@@ -1,0 +1,320 @@
+"""Tests claims of progress: goes on from a part of a random run, with fair steps.
+
+A fair step meets the enabled duty that was met least recently. Half of the runs also take other
+steps, since a loop may need them. A fair loop that refutes the claim is a violation. A run that is
+only long shows nothing, and is counted.
+"""
+
+from __future__ import annotations
+
+import itertools
+import random
+from collections import Counter
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from enum import Enum, auto
+from functools import cache
+
+from ....language.instance import Instance
+from ....language.ir.nodes import Property, PropertyKind
+from ....language.progress import Duty, assumed, cases, duties
+from ....language.values.core import Value
+from ....language.values.labels import Label, Trapped
+from ....support.plurals import counted
+from ...result import Violation
+from .code import Valueless
+from .findings import Findings
+from .stepper import BOUNDS, Observation
+from .walk import Walk, Walker, shortened
+
+FREE, SHARE = 2000, 20
+"""Fair runs look at FREE states, and at one more for every SHARE random steps: they are slower."""
+LONGEST_LOOP = 200
+
+
+class _End(Enum):
+    """The end of a fair run without a violation."""
+
+    MET = auto()
+    UNMET = auto()
+    CUT = auto()
+    IDLE = auto()  # the claim did not wait, or the run does not satisfy its assumptions
+
+
+@dataclass(frozen=True)
+class _Move:
+    """A step that changes the state. `target` has its notes, `state` has none."""
+
+    action: int
+    target: int
+    state: int
+    duties: frozenset[int]
+    is_fault: bool
+
+
+@dataclass(frozen=True)
+class _Truth:
+    """The predicates of a claim in a state. `trapped`: one of them has no value."""
+
+    goal: bool = True
+    when: bool = False
+    settled: bool = False
+    trapped: bool = False
+
+
+class FairRuns:
+    """Tests the claims in turn, each time for random arguments and for `steps` fair steps."""
+
+    def __init__(
+        self,
+        instance: Instance,
+        claims: Sequence[Property],
+        walker: Walker,
+        engine: str,
+        seed: int,
+        steps: int,
+    ) -> None:
+        own = walker.stepper.ir
+        ir = replace(own, properties=(*own.properties, *claims))
+        self._findings = Findings(instance, ir, walker, engine=engine)
+        self._claims = [_Claim(instance, item, walker) for item in claims]
+        self._turns = itertools.cycle(self._claims)
+        self._walker = walker
+        self._chance = random.Random(seed)  # its own, so that claims do not change the random runs
+        self._steps = steps
+        self._spent = 0
+
+    def go_on(self, walk: Walk, drawn: int, in_time: Callable[[], bool]) -> Violation | None:
+        """Continue a run without a finding, if the `drawn` random steps so far pay for that."""
+        if not self._claims or self._spent > FREE * len(self._claims) + drawn // SHARE:
+            return None
+        claim = next(self._turns)
+        case = _Case(claim, self._chance.choice(claim.cases).arguments)
+        walk = case.prefix(walk, self._chance)
+        end = case.extend(walk, self._chance, self._steps, in_time)
+        self._spent += max(len(walk.states), case.truth.cache_info().currsize)
+        if end is not None:
+            claim.ends[end] += 1
+            return None
+        if walk.finding is not None:
+            return self._findings.violated(walk, walk.finding)
+        walk = shortened(walk, self._walker, lambda other: case.refuted(other) is not None)
+        loop = case.refuted(walk)
+        assert loop is not None
+        return self._findings.lasso(walk, loop, claim.item)
+
+    def unmet(self) -> Iterator[str]:
+        """Name the claims that some run did not meet in time."""
+        for claim in self._claims:
+            if claim.ends[_End.UNMET]:
+                yield f"{claim.item.name} was not met within {counted(self._steps, 'fair step')}"
+
+    def lines(self) -> Iterator[str]:
+        """Say of each claim how its runs ended."""
+        words = {
+            _End.MET: "met",
+            _End.UNMET: f"not met within {counted(self._steps, 'fair step')}",
+            _End.CUT: "stopped by a bound or the time limit",
+            _End.IDLE: "not awaited, or its assumptions not satisfied,",
+        }
+        for claim in self._claims:
+            ends = claim.ends
+            told = [f"{words[end]} in {counted(ends[end], 'run')}" for end in _End if ends[end]]
+            yield f"{claim.item.name}: {'; '.join(told) or 'no run was continued for it'}"
+
+
+class _Claim:
+    """A claim with the duties of its steps. Duties are numbered as they turn up."""
+
+    def __init__(self, instance: Instance, item: Property, walker: Walker) -> None:
+        self.item = item
+        self.walker = walker
+        self.evaluator = instance.evaluator()
+        self.cases = cases(item, instance.universe)
+        self.ends: Counter[_End] = Counter()
+        self.strong: set[int] = set()
+        self._fairness = assumed(instance.ir, item)
+        self._numbers: dict[Duty, int] = {}
+        self._of_step = cache(lambda *step: self._duties(walker.stepper.label(*step)))
+
+    def _duties(self, label: Label) -> frozenset[int]:
+        numbers = self._numbers
+        found = {numbers.setdefault(d, len(numbers)): d for d in duties(self._fairness, label)}
+        self.strong.update(number for number, duty in found.items() if duty.fairness.strong)
+        return frozenset(found)
+
+    def moves(self, state: int) -> list[_Move] | None:
+        """The steps out of a state; None outside the constraint. Raises Valueless."""
+        stepper = self.walker.stepper
+        if not stepper.allowed(state):
+            return None
+        return [
+            _Move(
+                number,
+                target,
+                stepper.plain(target),
+                self._of_step(number, stepper.given(target)),
+                action.kind.is_fault,
+            )
+            for number, action in enumerate(stepper.ir.actions)
+            for target in stepper.expand(state, number)
+            if stepper.moves(state, target)
+        ]
+
+    def cut(self, state: int) -> frozenset[int]:
+        """The duties with a step that ends at a bound. They count as enabled."""
+        labels = self.evaluator.cut(self.walker.stepper.unpack(state))
+        return frozenset().union(*map(self._duties, labels))
+
+
+class _Case:
+    """A claim with its arguments, for one run. It remembers what it has seen of each state."""
+
+    def __init__(self, claim: _Claim, arguments: tuple[Value, ...]) -> None:
+        self._claim, self._item, self._arguments = claim, claim.item, arguments
+        self._lasting = claim.item.kind is PropertyKind.EVENTUALLY_ALWAYS
+        self.truth = cache(self._truth)
+        self._moves = cache(claim.moves)
+        self._cut = cache(claim.cut)
+        self._enabled = cache(lambda state: _duties_of(self._moves(state) or ()))
+        self._taken = cache(self._between)
+
+    def _truth(self, state: int) -> _Truth:
+        evaluator, name = self._claim.evaluator, self._item.name
+        values = self._claim.walker.stepper.unpack(state)
+        try:
+            return _Truth(
+                evaluator.holds(name, values, arguments=self._arguments),
+                evaluator.demands(name, values, arguments=self._arguments),
+                self._item.once is None or evaluator.settled(name, values),
+            )
+        except Trapped:
+            return _Truth(trapped=True)
+
+    def _waiting(self, states: Sequence[int]) -> Iterator[bool]:
+        """Yield for each state of a run if the goal is still owed there."""
+        waits = first_only = self._item.kind is PropertyKind.EVENTUALLY
+        for truth in map(self.truth, states):
+            waits = (waits or (truth.when and not first_only)) and not truth.goal
+            yield waits
+
+    # --- Going on ---
+
+    def prefix(self, walk: Walk, chance: random.Random) -> Walk:
+        """A part of a run at whose end the claim waits, if there is one."""
+        states = walk.states[: chance.randint(1, len(walk.states))]
+        for length, state in enumerate(states, 1):
+            if self.truth(state).trapped:
+                return walk.until(length)
+        waiting = [length for length, waits in enumerate(self._waiting(states), 1) if waits]
+        settled = [length for length in waiting if self.truth(states[length - 1]).settled]
+        return walk.until((settled or waiting or [len(states)])[-1])
+
+    def extend(
+        self, walk: Walk, chance: random.Random, steps: int, in_time: Callable[[], bool]
+    ) -> _End | None:
+        """Take up to so many fair steps. None means that the run has a finding, or is a lasso."""
+        begun, others = len(walk.states), chance.choice((0, 0.5))
+        *_, waits = self._waiting(walk.states)
+        met_at: dict[int, int] = {}
+        try:
+            while walk.finding is None:
+                state = walk.states[-1]
+                if (truth := self.truth(state)).trapped:
+                    raise Valueless(of_step=False)
+                if not self._lasting and (truth.goal or not waits):
+                    return _End.MET if waits or self._item.when is None else _End.IDLE
+                if self._loop(walk.states) is not None:
+                    break
+                if not (steps and in_time()):
+                    return _End.CUT if steps else self._after(walk.states[begun:])
+                moves, is_fair = self._options(state, met_at, chance, others)
+                if not moves:
+                    return self._at_rest(state)
+                move = chance.choice(moves)
+                met_at.update(dict.fromkeys(move.duties, len(walk.states)))
+                self._claim.walker.take(walk, move.action, move.target)
+                steps -= is_fair
+        except Valueless as valueless:
+            walk.finding = Observation(BOUNDS, BOUNDS, valueless.of_step)
+        return None
+
+    def _options(
+        self, state: int, met_at: dict[int, int], chance: random.Random, others: float
+    ) -> tuple[list[_Move], bool]:
+        """The steps to draw from, and True if they are those of the duty whose turn it is."""
+        calm = self._item.faults_stop
+        moves = [one for one in self._moves(state) or () if not (calm and one.is_fault)]
+        if moves and chance.random() < others:
+            move = chance.choice(moves)
+            if self.truth(move.state).settled or not self.truth(state).settled:
+                return [move], False
+        due = sorted(self._enabled(state))
+        turn = min(due, key=lambda duty: (met_at.get(duty, 0), chance.random()), default=None)
+        return [one for one in self._moves(state) or () if turn in one.duties], True
+
+    def _after(self, states: Sequence[int]) -> _End:
+        """Judge a run that took all its fair steps, by its second half."""
+        late = [self.truth(state) for state in states[len(states) // 2 :]]
+        if not all(one.settled for one in late):
+            return _End.IDLE
+        return _End.MET if all(one.goal for one in late) else _End.UNMET
+
+    def _at_rest(self, state: int) -> _End:
+        if self._moves(state) is None or self._cut(state):
+            return _End.CUT
+        return self._after([state])
+
+    # --- Lassos ---
+
+    def refuted(self, walk: Walk) -> int | None:
+        """The start of a fair loop at the end of any run, with which it refutes the claim."""
+        *_, waits = self._waiting(walk.states)
+        if walk.finding is not None or any(self.truth(one).trapped for one in walk.states):
+            return None
+        try:
+            return self._loop(walk.states) if waits or self._lasting else None
+        except Valueless:
+            return None
+
+    def _loop(self, states: Sequence[int]) -> int | None:
+        """The start of the shortest such loop, given that the claim waits at the end."""
+        last = len(states) - 1
+        if self._moves(states[last]) is None:
+            return None
+        taken: set[int] = set()
+        inside: set[int] = set()
+        judged = None
+        for at in range(last, states.index(states[last], max(0, last - LONGEST_LOOP)) - 1, -1):
+            truth = self.truth(states[at])
+            met = self._taken(states[at], states[at + 1]) if at < last else frozenset()
+            if met is None or not truth.settled or (truth.goal and not self._lasting):
+                return None
+            taken |= met
+            inside.add(states[at])
+            if states[at] == states[last] and judged != (judged := (len(inside), len(taken))):
+                fails = not all(self.truth(one).goal for one in inside)
+                if fails and self._is_fair(inside, taken):
+                    return at
+        return None
+
+    def _between(self, state: int, after: int) -> frozenset[int] | None:
+        """The duties that a step meets; None if it is a fault, and faults have to stop."""
+        moves = [one for one in self._moves(state) or () if one.state == after]
+        if self._item.faults_stop and moves and all(one.is_fault for one in moves):
+            return None
+        return _duties_of(moves)
+
+    def _is_fair(self, states: set[int], taken: set[int]) -> bool:
+        def met(enabled: list[frozenset[int]]) -> bool:
+            weak, strong = frozenset.intersection(*enabled), frozenset.union(*enabled)
+            return weak | (strong & self._claim.strong) <= taken
+
+        # Most loops are unfair without the steps that a bound cuts, which take long to find.
+        return met([self._enabled(one) for one in states]) and met(
+            [self._enabled(one) | self._cut(one) for one in states]
+        )
+
+
+def _duties_of(moves: Sequence[_Move]) -> frozenset[int]:
+    return frozenset().union(*(move.duties for move in moves))

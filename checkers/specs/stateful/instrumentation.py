@@ -1,0 +1,135 @@
+"""Instruments a spec so that each step records itself in extra variables, the notes.
+
+A step records its parameters, its choices and the arms of `if` and `match` it takes. This gets
+labels and branch coverage cheaply from compiled code, which returns only states. `stepper.py`
+clears the notes before a state is used.
+"""
+
+from __future__ import annotations
+
+import dataclasses
+from collections import Counter
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from ....language.ir import nodes
+from ....language.ir.analysis.guarded_parameters import leading
+from ....language.ir.nodes import (
+    Action,
+    Apply,
+    Assign,
+    Choose,
+    Const,
+    Expr,
+    For,
+    If,
+    Local,
+    Op,
+    Span,
+    SpecIR,
+    Stmt,
+    Variable,
+)
+from ....language.ir.types import BOOL, OptionType, Type
+
+
+@dataclass(frozen=True)
+class Branch:
+    """The arm taken when the condition at `span` equals `holds`.
+
+    An arm in a helper counts once, however many actions call it.
+    """
+
+    span: Span | None
+    holds: bool
+
+    def __str__(self) -> str:
+        place = (
+            "a condition" if self.span is None else f"{Path(self.span.file).name}:{self.span.line}"
+        )
+        return f"{place} {'true' if self.holds else 'false'}"
+
+
+@dataclass(frozen=True)
+class Noted:
+    """An instrumented spec. Its variables are the original ones, `given`, then one per branch.
+
+    `given` are the variables for parameters and choices. `parameters` lists, per action, those that
+    hold its parameters, in order.
+    """
+
+    ir: SpecIR
+    given: tuple[str, ...]
+    parameters: Mapping[str, tuple[str, ...]]
+    branches: tuple[Branch, ...]
+
+
+def noted(ir: SpecIR) -> Noted:
+    """Instrument a spec."""
+    writer = _Writer()
+    actions = tuple(writer.action(action) for action in ir.actions)
+    branches = tuple(Variable(name, BOOL, Const(BOOL, False)) for name in writer.branches.values())
+    given = tuple(Variable(name, kind, Const(kind, None)) for name, kind in writer.given.items())
+    changed = dataclasses.replace(ir, actions=actions, variables=(*ir.variables, *given, *branches))
+    return Noted(changed, tuple(writer.given), writer.parameters, tuple(writer.branches))
+
+
+@dataclass
+class _Writer:
+    """Adds the note variables. Their names start with `_`, which a spec's own cannot."""
+
+    given: dict[str, OptionType] = field(default_factory=dict)
+    parameters: dict[str, tuple[str, ...]] = field(default_factory=dict)
+    branches: dict[Branch, str] = field(default_factory=dict)
+    used: Counter[OptionType] = field(default_factory=Counter)
+
+    def action(self, action: Action) -> Action:
+        self.used.clear()
+        own = [(self._place(one.type), Local(one.type, one.name)) for one in action.parameters]
+        self.parameters[action.name] = tuple(place.var for place, _ in own)
+        notes = tuple(_written(place, value) for place, value in own)
+        # Keep the leading guards first: the compiler uses them to prune arguments.
+        guards = leading(action)
+        body = (*action.body[:guards], *notes, *self._body(action.body[guards:]))
+        return dataclasses.replace(action, body=body)
+
+    def _place(self, kind: Type) -> nodes.Path:
+        """Allocate a variable for a value. Different actions reuse the same variables."""
+        held = kind if isinstance(kind, OptionType) else OptionType(kind)
+        self.used[held] += 1
+        own = [name for name, other in self.given.items() if other == held]
+        if len(own) < self.used[held]:
+            own.append(f"_given_{len(self.given)}")
+            self.given[own[-1]] = held
+        return nodes.Path(own[self.used[held] - 1], (), held)
+
+    def _body(self, body: tuple[Stmt, ...]) -> tuple[Stmt, ...]:
+        return tuple(one for stmt in body for one in self._statements(stmt))
+
+    def _statements(self, stmt: Stmt) -> Iterator[Stmt]:
+        match stmt:
+            case If(condition, then, orelse):
+                span = condition.span or stmt.span
+                yield dataclasses.replace(
+                    stmt,
+                    then=(self._taken(Branch(span, True)), *self._body(then)),
+                    orelse=(self._taken(Branch(span, False)), *self._body(orelse)),
+                )
+            case For(_, body):
+                yield dataclasses.replace(stmt, body=self._body(body))
+            case Choose(binder):
+                yield stmt
+                yield _written(self._place(binder.type), Local(binder.type, binder.name))
+            case _:
+                yield stmt
+
+    def _taken(self, branch: Branch) -> Stmt:
+        name = self.branches.setdefault(branch, f"_taken_{len(self.branches)}")
+        return Assign(nodes.Path(name, (), BOOL), Const(BOOL, True))
+
+
+def _written(place: nodes.Path, value: Expr) -> Stmt:
+    if value.type != place.type:
+        value = Apply(place.type, Op.COERCE, (value,), label=place.var)
+    return Assign(place, value)

@@ -1,0 +1,110 @@
+"""`--engine simulate` on a spec alone: the random search of `stateful`, with long uniform runs."""
+
+from __future__ import annotations
+
+import sys
+import time
+from collections.abc import Sequence
+from dataclasses import replace
+
+from ....language.instance import Instance
+from ....language.ir.bounds import bounds
+from ....support.plurals import counted
+from ...result import INTERRUPTED, NO_START, CheckResult, PropertyVerdict, Violation
+from ..capacity import roomy
+from ..explorer.compiled import chosen, names_of
+from .search import Budget, RandomSearch
+from .stepper import BOUNDS, WITNESSES, Observation
+from .walk import Walk
+
+ENGINE = "simulate"
+STEPS, SECONDS = 1000, 10.0
+"""The default length of a walk, and the default time for all walks."""
+AGAIN = 1.0
+"""Seconds spent looking for a shorter walk to the same violation."""
+
+
+@roomy(ENGINE)
+def walk(
+    instance: Instance,
+    *,
+    properties: Sequence[str] | None = None,
+    seed: int = 0,
+    max_depth: int | None = None,
+    time_limit: float | None = None,
+) -> CheckResult:
+    """Take random walks of up to `max_depth` steps, checking each state and step.
+
+    Finding nothing is inconclusive. If only witnesses are asked for, the search ends when all are
+    reached. Refinements are not checked. Raises UsageError for an unknown property.
+    """
+    budget = Budget(sys.maxsize, (max_depth or STEPS) + 1, time_limit or SECONDS, seed)
+    return _LongWalks(instance, properties, budget).run()
+
+
+class _LongWalks(RandomSearch):
+    """Trades guidance for speed: no abstract states, and one expansion per step."""
+
+    engine = ENGINE
+    uncounted = 1
+
+    def __init__(self, instance: Instance, names: Sequence[str] | None, budget: Budget) -> None:
+        asked = chosen(instance.ir, names)
+        super().__init__(instance, names_of(asked.properties, ()), (), budget, None, None)
+        self._asked = names_of(asked.properties, asked.refinements)
+        self._deadline = self.started + (budget.time_limit or SECONDS)
+        self._found_after: float | None = None
+
+    def _draw(self) -> Walk:
+        drawn = self._begin()
+        try:
+            self._extend(drawn, self.walker.length, self._deadline)
+        finally:  # an interrupted walk counts too
+            self.atlas.count(drawn)
+        return drawn
+
+    def _begin(self) -> Walk:
+        starts = self.stepper.initial
+        return self.walker.begin(starts[int(self.chance.random() * len(starts))])
+
+    def _extend(self, drawn: Walk, length: int, deadline: float) -> None:
+        while self.walker.extend(drawn, self.chance, min(length, len(drawn.states) + STEPS)):
+            if len(drawn.states) == length or time.perf_counter() > deadline:
+                return
+
+    def _violation(self, walk: Walk, finding: Observation) -> Violation:
+        """Look for a shorter walk first: deleting steps takes time quadratic in the length."""
+        self.findings.require_room(walk, finding)
+        self._found_after = time.perf_counter() - self.started
+        deadline = time.perf_counter() + AGAIN
+        while len(walk.states) > 2 and time.perf_counter() < deadline:
+            self._extend(again := self._begin(), len(walk.states) - 1, deadline)
+            if again.finding == finding:
+                walk = again
+        report = self.findings.confirmed if finding.kind == BOUNDS else self.findings.violated
+        return report(walk, finding)
+
+    def _verdicts(self) -> dict[str, PropertyVerdict]:
+        return dict.fromkeys(self._asked, PropertyVerdict.INCONCLUSIVE) | super()._verdicts()
+
+    def _unanswered(self) -> list[str]:
+        checked = {item.name for item in self.ir.properties if item.kind not in WITNESSES}
+        checked.update(self.claims, (witness.name for witness in self.witnesses))
+        return [name for name in self._asked if name not in checked]
+
+    def _not_checked(self) -> tuple[str, ...]:
+        return (*self._unanswered(), "states that no random walk came to", *bounds(self.ir))
+
+    def _explained(self, reason: str) -> str:
+        if reason in (NO_START, INTERRUPTED):
+            return reason
+        if self._asked and self._unanswered() == list(self._asked):
+            return f"random walks do not show {', '.join(self._asked)}"
+        steps, walks = counted(self.atlas.steps, "step"), counted(self.atlas.runs, "random walk")
+        return f"nothing found in {steps} of {walks}"
+
+    def _result(self, reason: str) -> CheckResult:
+        result = super()._result(reason)
+        depth = sum(len(one.trace) for one in self.violations if one.trace is not None)
+        seconds = self._found_after or result.seconds
+        return replace(result, reach=None, events=self.atlas.steps, depth=depth, seconds=seconds)

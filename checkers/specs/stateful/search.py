@@ -1,0 +1,271 @@
+"""Random runs of an instance, alone or with an implementation that takes the same steps."""
+
+from __future__ import annotations
+
+import random
+import time
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, replace
+
+from ....language.instance import Instance
+from ....language.ir.bounds import bounds
+from ....language.ir.nodes import PropertyKind, SpecIR
+from ....language.values.labels import Trap
+from ....support.errors import UsageError
+from ....support.memory import peak_memory
+from ....support.plurals import counted
+from ....traces.trace import Outcome
+from ...result import (
+    INTERRUPTED,
+    NO_START,
+    WITNESSES_REACHED,
+    CheckResult,
+    PropertyVerdict,
+    Verdict,
+    Violation,
+    of_random_runs,
+)
+from .. import assertions
+from ..capacity import roomy
+from ..explorer.compiled import chosen
+from .code import Valueless
+from .coverage import Atlas
+from .fair_runs import FairRuns
+from .findings import ENGINE, Against, Findings
+from .stepper import BOUNDS, WITNESSES, Observation, Stepper
+from .walk import Walk, Walker
+
+RUNS = 10_000
+RUNS_AGAINST = 500
+"""The default with an implementation, whose runs are slower."""
+LENGTH = 50
+_SAY_EVERY = 100
+
+
+@dataclass(frozen=True)
+class Budget:
+    """Limits of a search; None selects the default. `length` is in states per run."""
+
+    runs: int | None = None
+    length: int | None = None
+    time_limit: float | None = None
+    seed: int = 0
+
+
+@roomy(ENGINE)
+def search(
+    instance: Instance,
+    *,
+    properties: Sequence[str] | None = None,
+    named: Sequence[str] = (),
+    budget: Budget | None = None,
+    against: Against | None = None,
+    progress: Callable[[str], None] | None = None,
+) -> CheckResult:
+    """Take random runs of an instance until one fails or the budget is spent.
+
+    `properties` selects the properties (None: all). Those in `named` were requested explicitly and
+    must be checkable on a single run. With `against`, an implementation must match the spec's state
+    after each step. The same seed gives the same runs.
+
+    Raises UsageError, SpecErrors, and InternalDisagreement if the reference rejects a run.
+    """
+    return RandomSearch(instance, properties, named, budget or Budget(), against, progress).run()
+
+
+class RandomSearch:
+    """Draws runs until one fails or the budget is spent. A subclass may draw them differently."""
+
+    engine = ENGINE
+    uncounted = 0  # the states of a run beyond the depth that the user gave
+
+    def __init__(
+        self,
+        instance: Instance,
+        properties: Sequence[str] | None,
+        named: Sequence[str],
+        budget: Budget,
+        against: Against | None,
+        progress: Callable[[str], None] | None,
+    ) -> None:
+        self.ir, self.left = judged(instance.ir, properties, named)
+        self.instance = instance
+        self.budget = budget
+        self.against = against
+        self.progress = progress
+        self.runs = budget.runs or (RUNS if against is None else RUNS_AGAINST)
+        self.stepper = Stepper(instance, self.ir)
+        self.walker = Walker(self.stepper, budget.length or LENGTH)
+        self.atlas = Atlas(self.stepper)
+        self.findings = Findings(instance, self.ir, self.walker, against, self.engine)
+        claims = [item for item in chosen(instance.ir, properties).properties if item.kind.of_runs]
+        self.claims = [item.name for item in claims]
+        steps = self.walker.length - self.uncounted
+        self.fair = FairRuns(instance, claims, self.walker, self.engine, budget.seed, steps)
+        self.witnesses: dict[Observation, int] = {}
+        self.longest = 0
+        self.violations: list[Violation] = []
+        self.chance = random.Random(budget.seed)
+        self.started = time.perf_counter()
+
+    def run(self) -> CheckResult:
+        """Search until something is found or a limit is reached."""
+        try:
+            reason = self._search()
+        except KeyboardInterrupt:
+            reason = INTERRUPTED
+        return self._result(reason)
+
+    def _search(self) -> str:
+        """Draw runs, and return the reason for stopping; empty if the question is settled."""
+        if not self._starts():
+            return NO_START
+        limit = self.budget.time_limit
+        while self.atlas.runs < self.runs:
+            if limit is not None and not self._in_time():
+                return f"the limit of {counted(limit, 'second')} was reached"
+            walk = self._draw()
+            self._note(walk)
+            if walk.finding is not None:
+                self.violations.append(self._violation(walk, walk.finding))
+            elif self.against is not None and (reason := self._compared(walk)):
+                return reason
+            if not self.violations:
+                found = self.fair.go_on(walk, self.atlas.steps, self._in_time)
+                self.violations += [found] if found else []
+            if self.violations or self._all_shown():
+                return ""
+        return f"the limit of {counted(self.runs, 'run')} was reached"
+
+    def _in_time(self) -> bool:
+        limit = self.budget.time_limit
+        return limit is None or time.perf_counter() - self.started <= limit
+
+    def _draw(self) -> Walk:
+        """Draw the next run, and enter it in the atlas."""
+        begun = self.atlas.begin(self.chance)
+        known = 0 if begun is None else len(begun.steps)
+        walk = self.walker.run(self.chance, begun)
+        self.atlas.note(walk, known)
+        return walk
+
+    def _violation(self, walk: Walk, finding: Observation) -> Violation:
+        return self.findings.violated(walk, finding)
+
+    def _starts(self) -> bool:
+        """Return True if there are initial states and none of them traps."""
+        try:
+            return bool(self.stepper.initial)
+        except Valueless:
+            starts = self.instance.reference().initial_states()
+            trap = next(one for one in starts if isinstance(one, Trap))
+            self.violations.append(assertions.start_failure(self.instance, trap))
+            return False
+
+    def _note(self, walk: Walk) -> None:
+        self.longest = max(self.longest, len(walk.states))
+        for finding, length in walk.witnesses.items():
+            self.witnesses[finding] = min(length, self.witnesses.get(finding, length))
+        if self.progress is not None and self.atlas.runs % _SAY_EVERY == 0:
+            seconds = time.perf_counter() - self.started
+            runs, steps = counted(self.atlas.runs, "run"), counted(self.atlas.steps, "step")
+            self.progress(f"{runs}, {steps}, {seconds:.0f} s")
+
+    def _all_shown(self) -> bool:
+        """Return True if only witnesses were requested and all have been reached."""
+        wanted = self.ir.properties
+        if self.against is not None or self.ir.refinements or self.claims or not wanted:
+            return False
+        return all(item.kind in WITNESSES for item in wanted) and (
+            len(self.witnesses) == len(wanted)
+        )
+
+    def _compared(self, walk: Walk) -> str:
+        """Replay a run on the implementation. Return the reason if that is inconclusive."""
+        result = self.findings.followed(walk)
+        if result.outcome is Outcome.INCONCLUSIVE:
+            return f"the implementation at step {result.step}: {result.reason}"
+        if result.outcome is not Outcome.REPRODUCED:
+            self.violations.append(self.findings.parted(walk, result))
+        return ""
+
+    def _result(self, reason: str) -> CheckResult:
+        answers = self._verdicts()
+        asked = list(answers.values())
+        if self.left or self.against is not None:  # random runs cannot prove these
+            asked.append(PropertyVerdict.INCONCLUSIVE)
+        verdict, reason = of_random_runs(
+            asked, "; ".join((self._explained(reason), *self.fair.unmet()))
+        )
+        if self.violations:
+            bounds = any(violation.kind == BOUNDS for violation in self.violations)
+            verdict = Verdict.ERROR if bounds else Verdict.VIOLATED
+            reason = self.violations[0].message if bounds else ""
+        names = [action.name for action in self.ir.actions]
+        reach = self.atlas.reach()
+        return CheckResult(
+            engine=self.engine,
+            verdict=verdict,
+            reason=reason,
+            distinct_states=None,
+            generated_states=None,
+            depth=self.longest,
+            seconds=time.perf_counter() - self.started,
+            peak_memory_bytes=peak_memory(),
+            engine_bytes=0,
+            properties=answers,
+            violations=tuple(self.violations),
+            coverage={name: self.atlas.taken[number] for number, name in enumerate(names)},
+            not_checked=self._not_checked(),
+            witnesses={finding.name: length for finding, length in self.witnesses.items()},
+            covered=WITNESSES_REACHED
+            if verdict is Verdict.HOLDS
+            else counted(self.atlas.steps, "step was judged", "steps were judged"),
+            reach=replace(reach, warnings=()) if self.violations else reach,
+            assumptions=() if self.violations else tuple(self.fair.lines()),
+            fair_runs={v.property: True for v in self.violations if v.property in self.claims},
+        )
+
+    def _explained(self, reason: str) -> str:
+        """Extend the reason for stopping to the reason for an inconclusive verdict."""
+        if self.atlas.runs:
+            reason = f"{reason}: nothing found in {counted(self.atlas.runs, 'run')}"
+        return "; ".join((reason, *self.findings.unseen(), *self.findings.pending()))
+
+    def _verdicts(self) -> dict[str, PropertyVerdict]:
+        names = [item.name for item in self.ir.properties] + self.claims
+        names += [item.name for item in self.ir.refinements]
+        found = dict.fromkeys(names, PropertyVerdict.INCONCLUSIVE)
+        found |= {finding.name: PropertyVerdict.REACHED for finding in self.witnesses}
+        found |= assertions.answers(self.ir, self.violations, complete=False)
+        violated = {violation.property for violation in self.violations}
+        return {n: PropertyVerdict.VIOLATED if n in violated else v for n, v in found.items()}
+
+    def _not_checked(self) -> tuple[str, ...]:
+        notes = [
+            "deadlock",
+            *([] if self.claims else ["liveness: that something happens in the end"]),
+            "states that no random run came to",
+            *bounds(self.ir),
+        ]
+        if self.left:
+            notes.insert(0, f"what one run cannot show: {', '.join(self.left)}")
+        return tuple(notes)
+
+
+def judged(
+    ir: SpecIR, properties: Sequence[str] | None = None, named: Sequence[str] = ()
+) -> tuple[SpecIR, tuple[str, ...]]:
+    """The spec with the properties of states and steps, and the names of those that no run shows.
+
+    Claims of progress are in neither: see `FairRuns`.
+    """
+    wanted = chosen(ir, properties)
+    left = tuple(p.name for p in wanted.properties if p.kind is PropertyKind.ALWAYS_POSSIBLE)
+    for name in named:
+        if name in left:
+            raise UsageError(
+                f"--engine {ENGINE} cannot check {name}: no single run shows what stays possible"
+            )
+    kept = tuple(p for p in wanted.properties if p.name not in left and not p.kind.of_runs)
+    return replace(wanted, properties=kept), left

@@ -1,0 +1,128 @@
+"""The spec and implementation under a Hypothesis test, and the test's failure reports."""
+
+from __future__ import annotations
+
+import dataclasses
+import inspect
+import re
+import shlex
+from pathlib import Path
+
+from ....language.instance import Instance
+from ....traces import itf
+from ....traces.claims.lassos import unjudged
+from ....traces.display.code import as_code
+from ....traces.trace import Outcome, Trace
+from ...result import Reach, Violation
+from .coverage import Atlas
+from .findings import CONFORMANCE, Against, Findings
+from .search import LENGTH, judged
+from .stepper import Stepper
+from .walk import Walk, Walker
+
+
+class Violated(AssertionError):
+    """A run violates a property. The message shows the run as Python code."""
+
+
+class Diverged(AssertionError):
+    """The implementation diverges from the spec. The message shows the run as Python code."""
+
+
+class Found(BaseException):
+    """Carries a failure past Hypothesis, bypassing its shrinker.
+
+    `walk.shortened` takes under a second. Hypothesis would rerun the test hundreds of times and
+    usually leave a longer run.
+    """
+
+    def __init__(self, failure: Violated | Diverged) -> None:
+        super().__init__(str(failure))
+        self.failure = failure
+
+
+class PoorReach(UserWarning):
+    """A test passed with poor coverage."""
+
+
+class Subject:
+    """An instance, and optionally an implementation, tested with runs that Hypothesis draws.
+
+    Counterexamples are saved in `folder` unless it is None. Raises SpecErrors.
+    """
+
+    def __init__(self, instance: Instance, against: Against | None, folder: Path | None) -> None:
+        ir, _ = judged(instance.ir)
+        self.instance = instance
+        self.stepper = Stepper(instance, ir)
+        self.walker = Walker(self.stepper, LENGTH)
+        self.atlas = Atlas(self.stepper)
+        self._findings = Findings(instance, ir, self.walker, against)
+        self._against = against
+        self._folder = folder
+        self._undecided = ""
+
+    def judge(self, walk: Walk) -> None:
+        """Raise Found where a run violates something."""
+        if walk.finding is not None:
+            raise Found(Violated(self._told(self._findings.violated(walk, walk.finding))))
+
+    def finish(self, walk: Walk) -> None:
+        """Record a passing run and replay it on the implementation.
+
+        Raises Found on a divergence, and UsageError if the adapter fails.
+        """
+        self.atlas.note(walk, 0)
+        if self._against is None:
+            return
+        result = self._findings.followed(walk)
+        if result.outcome is Outcome.INCONCLUSIVE:
+            self._undecided = f"the implementation was not compared to the end: {result.reason}"
+        elif result.outcome is not Outcome.REPRODUCED:
+            raise Found(Diverged(self._told(self._findings.parted(walk, result))))
+
+    def reach(self) -> Reach:
+        """Summarise the coverage, without the advice to take more runs."""
+        reach = self.atlas.reach()
+        names = [action.name for action in self.instance.ir.actions]
+        idle = [name for number, name in enumerate(names) if not self.atlas.taken[number]]
+        told = [one for one in reach.warnings if "more runs" not in one]
+        told += [f"not checked: {note}" for note in unjudged(self.instance.ir)]
+        if idle:
+            told.insert(0, f"never taken: {', '.join(idle)}")
+        if self._undecided:
+            told.insert(0, self._undecided)
+        return dataclasses.replace(reach, warnings=(*self._findings.unseen(), *told))
+
+    def _told(self, found: Violation) -> str:
+        """Format a failure as Python code and a replay command."""
+        assert found.trace is not None, "a walk is one"
+        lines = [found.message, "", as_code(found.trace, self.instance)]
+        path = self._saved(found, found.trace)
+        if path is not None:
+            against = " --against path/to/adapter.py:NAME" if found.kind == CONFORMANCE else ""
+            lines += ["", f"replay: quorate replay {shlex.quote(str(path))}{against}"]
+        return "\n".join(lines)
+
+    def _saved(self, found: Violation, trace: Trace) -> Path | None:
+        """Save the trace and return its path; None if saving is off or the spec is local."""
+        name = _place(self.instance.spec)
+        if self._folder is None or name is None:
+            return None
+        file = re.sub(r"[^\w=-]+", "-", f"{self.instance.name}.{found.property}")
+        path = self._folder / f"{file}.itf.json"
+        path.parent.mkdir(parents=True, exist_ok=True)
+        meta = dataclasses.replace(trace.meta, model=name)
+        trace = dataclasses.replace(trace, meta=meta)
+        itf.write(trace, path, self.instance.ir, self.instance.universe)
+        return path
+
+
+def _place(spec: type | None) -> str | None:
+    """Name a spec for the command line: by file under the working directory, else by module."""
+    if spec is None or "." in spec.__qualname__:
+        return None
+    file = Path(inspect.getfile(spec)).resolve()
+    here = Path.cwd().resolve()
+    place = str(file.relative_to(here)) if file.is_relative_to(here) else spec.__module__
+    return f"{place}:{spec.__name__}"

@@ -1,0 +1,434 @@
+"""Bounded model checking: runs up to a length, as one formula that grows step by step.
+
+A round for each level, the initial states being level 1. What the explorer finds when it expands a
+level (a step that breaks a property, a value outside its bound) and in the states of the next, the
+solver looks for in the same round, so that both report the same at the same depth. Where no run of
+states that are all different goes on to the next level, every reachable state has been covered.
+
+Each round also looks for `lassos` of its length. Without one, a claim of progress is inconclusive.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
+
+import z3
+
+from ....language.instance import Instance
+from ....language.ir.nodes import Property, PropertyKind
+from ....language.values.core import State
+from ....support.memory import peak_memory
+from ....support.plurals import counted
+from ....traces.trace import Trace
+from ...result import (
+    BEYOND_CONSTRAINT,
+    INTERRUPTED,
+    NO_START,
+    NOTHING_CLAIMED,
+    CheckResult,
+    PropertyVerdict,
+    Query,
+    Verdict,
+    Violation,
+)
+from .. import assertions
+from ..capacity import roomy
+from ..confirmation import Confirmation
+from ..strings import untried_strings
+from . import bits
+from .bits import Bit
+from .crosscheck import cross_checked
+from .interrupts import held
+from .lassos import Lassos
+from .queries import Clock, GaveUp, OutOfTime, Solver
+from .selection import Selection, select
+from .system import Predicate
+from .unrolling import Unrolling
+
+ENGINE = "bmc"
+SECONDS = 60.0
+"""The time limit where neither a depth nor a time is given."""
+
+_KINDS = (
+    PropertyKind.ALWAYS,
+    PropertyKind.STEP,
+    PropertyKind.SOMETIMES,
+    PropertyKind.SOMETIMES_STEP,
+    *(kind for kind in PropertyKind if kind.of_runs),
+)
+_WITNESSES = (PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP)
+
+
+@roomy(ENGINE)
+@held()
+def search(
+    instance: Instance,
+    *,
+    properties: Sequence[str] | None = None,
+    named: Sequence[str] = (),
+    max_depth: int | None = None,
+    time_limit: float | None = None,
+    progress: Callable[[str], None] | None = None,
+    cross_check: bool = True,
+) -> CheckResult:
+    """Look for the shortest runs that break properties, or are witnesses.
+
+    `properties` are names (None: all), of which this engine checks what a single run can show;
+    `named` are those that it may not leave out. Without `max_depth` (in levels) and `time_limit`
+    (in seconds) there is a time limit of `SECONDS`. With `cross_check`, what holds is put to the
+    explorer too.
+
+    All that is violated at the least depth is reported, each with a shortest run that the reference
+    has confirmed. Raises UsageError for properties that this engine cannot check and for types too
+    large for formulas, InternalDisagreement where the reference does not confirm a run.
+    """
+    selection = select(instance.ir, properties, named, _KINDS, ENGINE)
+    if max_depth is None and time_limit is None:
+        time_limit = SECONDS
+    clock = Clock(time_limit)
+    result = _Search(instance, selection, max_depth, clock, progress).run()
+    return cross_checked(instance, result, clock) if cross_check else result
+
+
+@dataclass(frozen=True)
+class _Goal:
+    """Something to be found in a round, at a level: in a state, on a step, or out of a state.
+
+    `item` is None for the constraint and for steps without a next state; `valueless` says that it
+    is about the property not having a value.
+    """
+
+    item: Property | None
+    valueless: bool
+    level: int
+    literal: z3.BoolRef
+    shown: Bit
+    length: int
+    """The length of the run that reaches it, in states."""
+
+
+class _Search:
+    def __init__(
+        self,
+        instance: Instance,
+        selection: Selection,
+        max_depth: int | None,
+        clock: Clock,
+        progress: Callable[[str], None] | None,
+    ) -> None:
+        self.instance = instance
+        self.selection = selection
+        self.properties = selection.chosen
+        self.max_depth = max_depth
+        self.clock = clock
+        self.progress = progress
+        self.queries: list[Query] = []
+        self.solver = Solver(clock, self.queries)
+        self.confirmed = Confirmation(instance, ENGINE, selection.chosen)
+        self.depth = 0  # levels whose states have all been looked at
+        self.violations: list[Violation] = []
+        self.found: dict[str, PropertyVerdict] = {}
+        self.lengths: dict[str, int] = {}
+        self.trapped = False
+        self.covered = False
+        self.claims = [item.name for item in self.properties if item.kind.of_runs]
+        self.looped = 0  # the length up to which lassos were looked for
+
+    def run(self) -> CheckResult:
+        """Search until something is found, all is covered, or a limit is reached."""
+        try:
+            reason = self._rounds()
+        except OutOfTime:
+            reason = f"the limit of {counted(self.clock.seconds or 0, 'second')} was reached"
+        except GaveUp as why:
+            reason = f"the solver gave up ({why})"
+        except KeyboardInterrupt:
+            reason = INTERRUPTED
+        return self._result(reason)
+
+    # -- the search --------------------------------------------------------------------------------
+
+    def _rounds(self) -> str:
+        """Level by level. Why the search ended before all was covered, or nothing."""
+        self._say("encoding")
+        self.formulas = Unrolling(self.instance, self.clock)
+        lassos = Lassos(self.formulas, self.confirmed, self.clock, self.queries)
+        self.judged = [(p, self.formulas.judged(p)) for p in self.properties if not p.kind.of_runs]
+        self.judged += [(claim.item, claim.of_a_state) for claim in lassos.claims]
+        self._begin()
+        self._loops(lassos)
+        while not (self.violations or (self.covered and lassos.exhausted)):
+            length = max(self.depth, self.looped)
+            if length == self.max_depth:
+                return f"the limit of depth {self.max_depth} was reached"
+            self._say(f"runs of {counted(length + 1, 'state')}")
+            if not self.covered:
+                self._round()
+            self._loops(lassos)
+        return ""
+
+    def _loops(self, lassos: Lassos) -> None:
+        """Look for lassos with one more state."""
+        for violation in () if self.trapped else lassos.longer():
+            self.found[violation.property] = PropertyVerdict.VIOLATED
+            self.violations.append(violation)
+        self.looped = lassos.searched
+
+    def _begin(self) -> None:
+        """The initial states, and the properties of states in them."""
+        formulas = self.formulas
+        self.solver.add(formulas.initial())
+        self.solver.add(formulas.state(1).fits)
+        for condition, trap in formulas.start.endings:
+            alone = Solver(self.clock, self.queries)
+            alone.add(condition)
+            if alone.finds(f"the start: {trap.message}"):
+                self.violations.append(assertions.start_failure(self.instance, trap))
+                self.trapped = True
+                break
+        if self._goes_on("an initial state", ()):
+            self._look(list(self._goals_of_states(1, ())))
+            self.depth = 1
+        else:
+            self.covered = True
+
+    def _round(self) -> None:
+        """From one level to the next."""
+        formulas, level = self.formulas, self.depth
+        arrives = bits.both(formulas.at(formulas.transition, level), formulas.state(level + 1).fits)
+        steps = self.solver.literal(arrives)
+        moves = self.solver.literal(bits.both(steps, formulas.differ(level + 1, level)))
+        goals = [
+            *self._goals_of_steps(level, steps),
+            *self._goals_of_states(level + 1, (moves,)),
+        ]
+        self._look(goals)
+        if self.violations:
+            self.depth += 1
+            return
+        self.solver.add(moves)
+        if self._goes_on(f"a run of {counted(level + 1, 'state')}", (moves,)):
+            self.depth += 1
+        else:
+            self.covered = True
+
+    def _goes_on(self, what: str, assumptions: tuple[z3.BoolRef, ...]) -> bool:
+        """Ask if a loop-free run of the asserted length exists.
+
+        That two are different is asserted where a run had them the same.
+        """
+        while self.solver.finds(what, *assumptions):
+            model = self.solver.model()
+            states: dict[State, int] = {}
+            last = self.depth + 1
+            again = False
+            for level in range(1, last + 1):
+                before = states.setdefault(self.formulas.read(level, model), level)
+                if before != level:
+                    self.solver.add(self.formulas.differ(level, before))
+                    again = True
+            if not again:
+                return True
+        return False
+
+    # -- goals -------------------------------------------------------------------------------------
+
+    def _goals_of_states(self, level: int, given: tuple[z3.BoolRef, ...]) -> Iterator[_Goal]:
+        """The violations and witnesses to look for in a level's state, assuming `given`."""
+        wanted = [(item, p) for item, p in self.judged if not item.kind.of_steps]
+        constraint = (None, self.formulas.constraint)
+        for item, predicate in (*wanted, constraint):
+            traps = bits.some(condition for condition, _ in predicate.traps)
+            if item is not None:
+                yield from self._goal(
+                    item, False, level, self._shown(item, predicate), given, level
+                )
+            yield from self._goal(item, True, level, traps, given, level)
+
+    def _goals_of_steps(self, level: int, steps: z3.BoolRef) -> Iterator[_Goal]:
+        """The violations and witnesses to look for in a step out of a level."""
+        failing = bits.some(condition for condition, _ in self.formulas.endings)
+        yield from self._goal(None, False, level, failing, (), level)
+        for item, predicate in self.judged:
+            if item.kind.of_steps:
+                traps = bits.some(condition for condition, _ in predicate.traps)
+                shown = self._shown(item, predicate)
+                yield from self._goal(item, False, level, shown, (steps,), level + 1)
+                yield from self._goal(item, True, level, traps, (steps,), level + 1)
+
+    def _shown(self, item: Property, predicate: Predicate) -> Bit:
+        holds, traps = predicate.holds, predicate.traps
+        wanted = holds if item.kind in _WITNESSES else bits.negation(holds)
+        return bits.every((wanted, *(bits.negation(condition) for condition, _ in traps)))
+
+    def _goal(
+        self,
+        item: Property | None,
+        valueless: bool,
+        level: int,
+        bit: Bit,
+        given: tuple[z3.BoolRef, ...],
+        length: int,
+    ) -> Iterator[_Goal]:
+        if item is not None and item.name in self.lengths and not valueless:
+            return
+        moved = self.formulas.at(bit, level)
+        if moved is False:
+            return
+        literal = self.solver.literal(bits.every((moved, *given)))
+        yield _Goal(item, valueless, level, literal, moved, length)
+
+    def _look(self, goals: Sequence[_Goal]) -> None:
+        """Find what there is of the goals of a round."""
+        bad = [g for g in goals if not self._is_witness(g)]
+        good = [g for g in goals if self._is_witness(g)]
+        for goal in self._reached(bad, "a violation"):
+            self._violated(goal)
+        for goal in self._reached(good, "a witness"):
+            assert goal.item is not None
+            self.found[goal.item.name] = PropertyVerdict.REACHED
+            self.lengths[goal.item.name] = goal.length
+            self._trace(goal)
+        for goal in good:
+            self.solver.add(z3.Not(goal.literal))
+        for goal in bad if not self.violations else ():
+            # What cannot be wrong here helps to show that nothing is wrong later. It is so of the
+            # runs that go on, whose steps and states are asserted next.
+            self.solver.add(bits.negation(goal.shown))
+
+    def _is_witness(self, goal: _Goal) -> bool:
+        return goal.item is not None and goal.item.kind in _WITNESSES and not goal.valueless
+
+    def _reached(self, goals: Sequence[_Goal], what: str) -> Iterator[_Goal]:
+        """Those of the goals that are reached; while one is looked at, the model shows it."""
+        left = list(goals)
+        length = max((goal.length for goal in goals), default=0)
+        while left:
+            some = self.solver.literal(bits.some(goal.literal for goal in left))
+            if not self.solver.finds(f"{what} in {counted(length, 'state')}", some):
+                return
+            model = self.solver.model()
+            shown = [g for g in left if z3.is_true(model.eval(g.literal, model_completion=True))]
+            for goal in shown:
+                left.remove(goal)
+                yield goal
+
+    # -- what was found ----------------------------------------------------------------------------
+
+    def _states(self, length: int) -> list[State]:
+        model = self.solver.model()
+        return [self.formulas.read(level, model) for level in range(1, length + 1)]
+
+    def _trace(self, goal: _Goal) -> Trace:
+        """The run to a goal that the last model has, confirmed by the reference."""
+        assert goal.item is not None
+        run = self.confirmed.run(self._states(goal.length))
+        holds = goal.item.kind in _WITNESSES
+        if goal.item.kind.of_steps:
+            return self.confirmed.step(run, goal.item, holds=holds)
+        return self.confirmed.state(run, goal.item, holds=holds)
+
+    def _violated(self, goal: _Goal) -> None:
+        if goal.item is not None and not goal.valueless:
+            trace = self._trace(goal)
+            self.found[goal.item.name] = PropertyVerdict.VIOLATED
+            self.violations.append(
+                Violation(goal.item.name, goal.item.kind.value, trace, trace.claim)
+            )
+            return
+        if any(violation.kind in assertions.TRAP_KINDS for violation in self.violations):
+            return
+        self.trapped = True
+        run = self.confirmed.run(self._states(goal.level))
+        if goal.item is None and not goal.valueless:
+            trace = self.confirmed.trap(run)[0]
+        else:
+            trace = self.confirmed.property_trap(run)[0]
+        self.violations.append(assertions.failure(trace))
+
+    # -- the answer --------------------------------------------------------------------------------
+
+    def _say(self, text: str) -> None:
+        if self.progress is not None:
+            self.progress(f"{text}, {self.clock.passed:.0f} s")
+
+    def _result(self, reason: str) -> CheckResult:
+        self._decide()
+        verdict, why = self._verdict(reason)
+        what = "different states"
+        if self.instance.ir.constraint is not None:
+            what += " inside the constraint"
+        covered = f"no run of {what} is longer than {self.depth}: all are covered"
+        answers = {p.name: self.found[p.name] for p in self.properties}
+        complete = self.covered and self.depth > 0
+        answers |= assertions.answers(
+            self.instance.ir, self.violations, complete=complete and not self.trapped
+        )
+        return CheckResult(
+            engine=ENGINE,
+            verdict=verdict,
+            reason=why,
+            depth=max(self.depth, self.looped),
+            seconds=self.clock.passed,
+            peak_memory_bytes=peak_memory(),
+            properties=answers,
+            violations=tuple(self.violations),
+            not_checked=tuple(self._not_checked()),
+            witnesses=self.lengths,
+            covered=covered if answers else f"{NOTHING_CLAIMED}: {covered}",
+            queries=tuple(self.queries),
+            fair_runs={v.property: True for v in self.violations if v.property in self.claims},
+        )
+
+    def _decide(self) -> None:
+        """Verdicts of the properties that were not found broken, or shown."""
+        for item in self.properties:
+            if item.name in self.found:
+                continue
+            verdict = PropertyVerdict.INCONCLUSIVE
+            if not self.depth or item.kind.of_runs:
+                pass  # anything holds of no state, and a claim of progress may be empty or cut
+            elif self.covered and item.kind not in _WITNESSES:
+                verdict = PropertyVerdict.HOLDS
+            elif self.trapped:
+                pass  # the state after a trap is unknown
+            elif self.covered and self.instance.ir.constraint is None:
+                verdict = PropertyVerdict.UNREACHED
+                where = "step" if item.kind.of_steps else "state"
+                message = f"no reachable {where} is a witness of {item.name}"
+                self.violations.append(Violation(item.name, "sometimes", None, message))
+            self.found[item.name] = verdict
+
+    def _verdict(self, reason: str) -> tuple[Verdict, str]:
+        if bounds := [v.message for v in self.violations if v.kind == "bounds"]:
+            return Verdict.ERROR, "; ".join(bounds)
+        if self.violations:
+            return Verdict.VIOLATED, reason
+        lassos = list(self._no_lasso())
+        if not self.covered:
+            steps = counted(self.depth - 1, "step")
+            none = f"{reason}: no counterexample of up to {steps}" if self.depth else reason
+            return Verdict.INCONCLUSIVE, "; ".join((none, *lassos))
+        if not self.depth:
+            return Verdict.INCONCLUSIVE, NO_START
+        open_ = [n for n, v in self.found.items() if v is PropertyVerdict.INCONCLUSIVE]
+        if open_:
+            cut = "states outside the constraint were not expanded"
+            witnesses = (f"{name}: {cut}" for name in open_ if name not in self.claims)
+            return Verdict.INCONCLUSIVE, "; ".join(filter(None, (reason, *witnesses, *lassos)))
+        return Verdict.HOLDS, ""
+
+    def _no_lasso(self) -> Iterator[str]:
+        if self.claims:
+            steps = counted(max(self.looped - 1, 0), "step")
+            yield (
+                f"{', '.join(self.claims)}: no fair lasso of up to {steps},"
+                " which is no proof (--engine explore decides)"
+            )
+
+    def _not_checked(self) -> Iterator[str]:
+        yield from self.selection.not_checked("what one run cannot show")
+        yield from untried_strings(self.instance)
+        if self.instance.ir.constraint is not None:
+            yield BEYOND_CONSTRAINT

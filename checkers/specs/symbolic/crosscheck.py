@@ -1,0 +1,82 @@
+"""Puts a solver's "holds" to the explorer, which shares no encoding with it."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from ....language.base.diagnostics import SpecErrors
+from ....language.instance import Instance
+from ....support.plurals import counted
+from ...errors import InternalDisagreement
+from ...result import INTERRUPTED, CheckResult, PropertyVerdict, Verdict
+from ..assertions import TRAP_KINDS
+from .interrupts import at_once
+from .queries import Clock
+
+SECONDS = 3.0
+STATES = 50_000
+"""The explorer's budget for one answer of a solver."""
+
+_OF_ALL_STATES = (PropertyVerdict.HOLDS, PropertyVerdict.UNREACHED)
+
+
+def searched(instance: Instance, names: Sequence[str], seconds: float, states: int) -> CheckResult:
+    """Explore within a budget. Raises KeyboardInterrupt, and SpecErrors if it is too large."""
+    from ..explorer import explore
+
+    with at_once():
+        found = explore(
+            instance, workers=1, properties=names, max_states=states, time_limit=seconds, once=True
+        )
+    return found.ended()
+
+
+def cross_checked(instance: Instance, result: CheckResult, clock: Clock) -> CheckResult:
+    """Search for a run against what a result says about all states.
+
+    A run that ends in an exception becomes the verdict. Raises InternalDisagreement for another.
+    """
+    claimed = [name for name, answer in result.properties.items() if answer in _OF_ALL_STATES]
+    if not claimed and result.verdict is not Verdict.HOLDS:
+        return result
+    names = [item.name for item in instance.ir.properties if item.name in claimed]
+    left = SECONDS if clock.seconds is None else clock.seconds - clock.passed
+    try:
+        found = searched(instance, names, min(SECONDS, max(left, 0.1)), STATES)
+    except SpecErrors as errors:
+        note = f"the same by the explorer: {errors.diagnostics[0].message}"
+        return replace(result, not_checked=(*result.not_checked, note))
+    except KeyboardInterrupt:
+        return replace(_withdrawn(result), verdict=Verdict.INCONCLUSIVE, reason=INTERRUPTED)
+    runs = [one for one in found.violations if one.kind != "sometimes"]
+    if any(one.kind in TRAP_KINDS for one in runs):
+        broken = {one.property: PropertyVerdict.VIOLATED for one in runs if one.kind != "bounds"}
+        result = _withdrawn(result)
+        return replace(
+            result,
+            verdict=found.verdict,
+            reason=found.reason,
+            properties={**result.properties, **broken},
+            violations=(*result.violations, *runs),
+        )
+    if wrong := [*(one.property for one in runs), *found.witnesses]:
+        raise InternalDisagreement(
+            f"{result.engine} finds no run that decides {', '.join(wrong)} of {instance.name}, and"
+            " the explorer does: do not trust the solver (without --engine, the run is shown)"
+        )
+    whole = "" if found.verdict is Verdict.INCONCLUSIVE else "all "
+    line = f"the explorer agrees on {whole}{counted(found.distinct_states or 0, 'state')}"
+    return replace(result, assumptions=(*result.assumptions, line))
+
+
+def _withdrawn(result: CheckResult) -> CheckResult:
+    """The result without its claims about all states."""
+    return replace(
+        result,
+        properties={
+            name: PropertyVerdict.INCONCLUSIVE if answer in _OF_ALL_STATES else answer
+            for name, answer in result.properties.items()
+        },
+        violations=tuple(one for one in result.violations if one.kind != "sometimes"),
+    )

@@ -1,0 +1,263 @@
+"""Induction: is a property true at the start, and kept by every step out of whatever state has it?
+
+What is proved needs no search: the state before the step is any in which all conjuncts hold. Where
+an action breaks a conjunct, a step shows it (a counterexample to induction, see `steps`). With k
+above 1 (k-induction), the step ends a run of k different states in which all conjuncts hold, and
+the first k levels are searched.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+
+from ....language.evaluation.traps import ASSERTIONS
+from ....language.instance import Instance
+from ....language.ir.nodes import PropertyKind
+from ....language.values.core import State
+from ....support.errors import UsageError
+from ....support.memory import peak_memory
+from ....support.plurals import counted
+from ....traces.formatting import show
+from ...result import (
+    BEYOND_CONSTRAINT,
+    INTERRUPTED,
+    CheckResult,
+    Obligation,
+    PropertyVerdict,
+    Query,
+    Verdict,
+    Violation,
+)
+from .. import assertions
+from ..capacity import roomy
+from ..confirmation import Confirmation
+from ..strings import untried_strings
+from . import bits, bmc
+from .conjuncts import Conjunct, conjuncts
+from .crosscheck import cross_checked
+from .interrupts import held
+from .queries import Answer, Clock, OutOfTime, Solver
+from .selection import Selection, select
+from .steps import Broken, Steps, judged, left_bounds
+from .unrolling import Unrolling
+
+ENGINE = "induction"
+SECONDS = 300.0
+"""The time limit where none is given."""
+
+
+@roomy(ENGINE)
+@held()
+def prove(
+    instance: Instance,
+    *,
+    properties: Sequence[str] | None = None,
+    named: Sequence[str] = (),
+    k: int = 1,
+    time_limit: float | None = None,
+    progress: Callable[[str], None] | None = None,
+) -> CheckResult:
+    """Prove that invariants of an instance are kept, together, by every action.
+
+    `properties` are names (None: all), of which this engine takes the invariants; `named` are those
+    that it may not leave out. The verdict is `holds` where all conjuncts are proved, `violated`
+    where a run breaks one (at the start, or out of a reachable state), else inconclusive. What
+    holds is put to the explorer too.
+
+    Raises UsageError for properties that are no invariants and for types too large for formulas,
+    InternalDisagreement where the reference does not confirm a step.
+    """
+    kinds = (PropertyKind.ALWAYS,)
+    selection = select(instance.ir, properties, named, kinds, ENGINE)
+    if not selection.chosen and not assertions.asserts(instance.ir):
+        raise UsageError(f"{instance.name}: there is no invariant to prove among what is checked")
+    clock = Clock(time_limit or SECONDS)
+    return cross_checked(instance, _Proof(instance, selection, k, clock, progress).run(), clock)
+
+
+class _Proof:
+    def __init__(
+        self,
+        instance: Instance,
+        selection: Selection,
+        k: int,
+        clock: Clock,
+        progress: Callable[[str], None] | None,
+    ) -> None:
+        self.instance = instance
+        self.selection = selection
+        self.k = k
+        self.clock = clock
+        self.progress = progress
+        self.parts = tuple(part for item in selection.chosen for part in conjuncts(item))
+        self.queries: list[Query] = []
+        self.obligations: list[Obligation] = []
+        self.confirmed = Confirmation(instance, ENGINE, selection.chosen)
+        self.violations: list[Violation] = []
+        self.unproved: list[Violation] = []
+        self.depth = 0  # levels that were searched: none where there is no initial state
+        self.open_bounds: dict[str, State | None] = {}  # actions that may trap, and where
+
+    def run(self) -> CheckResult:
+        """Base, then steps, then what the steps that fail come to."""
+        try:
+            reason = self._base()
+            if not (self.violations or reason):
+                self._steps()
+                if self.open_bounds and not (self.violations or self.unproved):
+                    reason = self._explored()
+        except OutOfTime:
+            reason = f"the limit of {counted(self.clock.seconds or 0, 'second')} was reached"
+        except KeyboardInterrupt:
+            reason = INTERRUPTED
+        return self._result(reason)
+
+    # -- obligations -------------------------------------------------------------------------------
+
+    def _base(self) -> str:
+        """The first k levels. Why it was not decided, or nothing."""
+        self._say("the start")
+        formulas = Unrolling(self.instance, self.clock)
+        self.steps = Steps(formulas, self.parts, self.confirmed, self.clock, self.queries, k=self.k)
+        solver = Solver(self.clock, self.queries)
+        solver.add(formulas.initial())
+        solver.add(formulas.state(1).fits)
+        for number, part in enumerate(self.parts):
+            fails = bits.negation(formulas.at(self.steps.conditions[number], 1))
+            broken = solver.literal(fails)
+            self._note("", part, solver.ask(f"the start: {part.text}", broken))
+        names = [item.name for item in self.selection.chosen]
+        found = bmc.search(
+            self.instance,
+            properties=names,
+            max_depth=self.k,
+            time_limit=self.clock.left(),
+            cross_check=False,
+        )
+        self.queries += found.queries
+        self.depth = found.depth
+        self.violations += found.violations
+        whole = found.verdict is Verdict.HOLDS or found.depth == self.k
+        return "" if whole or found.violations else found.reason
+
+    def _steps(self) -> None:
+        """Each action and each conjunct: can the one break the other? A step for each property."""
+        broken: dict[str, Broken] = {}
+        try:
+            for number, action in enumerate(self.instance.ir.actions):
+                self._say(action.name)
+                for place, part in enumerate(self.parts):
+                    answer = self.steps.breaks(number, place)
+                    self._note(action.name, part, answer)
+                    if answer is Answer.SAT and part.item.name not in broken:
+                        broken[part.item.name] = self.steps.shown(number, place)
+            self.open_bounds |= self.steps.out_of_bounds()
+        except OutOfTime:
+            self._judge(list(broken.values()))
+            raise
+        self._judge(list(broken.values()))
+
+    def _note(self, action: str, part: Conjunct, answer: Answer) -> None:
+        self.obligations.append(
+            Obligation(part.item.name, part.text, part.place, action, answer.of_a_proof)
+        )
+
+    def _judge(self, broken: Sequence[Broken]) -> None:
+        """Find the counterexamples to induction that start in reachable states."""
+        if broken:
+            self._say("asking the explorer")
+        for found in judged(broken, self.confirmed, self.clock):
+            (self.unproved if found.kind == "inductive" else self.violations).append(found)
+
+    def _explored(self) -> str:
+        """Find out whether a run leaves a bound. Why that is not known, or nothing.
+
+        Such a step has no next state in which a conjunct could fail, so nothing is proved of it.
+        """
+        self._say("asking the explorer")
+        found = left_bounds(self.instance, self.clock)
+        if found is None:
+            names = ", ".join(self.open_bounds)
+            what = "fail" if assertions.asserts(self.instance.ir) else "leave a bound"
+            self.unproved += [
+                self._trapping(name, what, state)
+                for name, state in self.open_bounds.items()
+                if state is not None
+            ][:1]
+            return f"the conjuncts allow {names} to {what}; whether a run does is not known"
+        self.open_bounds.clear()
+        self.violations += found
+        return ""
+
+    def _trapping(self, action: str, what: str, state: State) -> Violation:
+        """The result for a state out of which an action traps."""
+        pairs = zip(self.instance.ir.variables, state, strict=True)
+        lines = [f"  {variable.name} = {show(value)}" for variable, value in pairs]
+        first = f"{action} can {what} in a state that need not be reachable:"
+        name = ASSERTIONS if assertions.asserts(self.instance.ir) else "bounds"
+        return Violation(name, "inductive", None, "\n".join([first, *lines]))
+
+    # -- the answer --------------------------------------------------------------------------------
+
+    def _say(self, text: str) -> None:
+        if self.progress is not None:
+            self.progress(f"{text}, {self.clock.passed:.0f} s")
+
+    def _result(self, reason: str) -> CheckResult:
+        failed = [one for one in self.obligations if one.answer != "proved"]
+        verdict = Verdict.INCONCLUSIVE
+        if any(one.kind == "bounds" for one in self.violations):
+            verdict = Verdict.ERROR
+            reason = "; ".join(v.message for v in self.violations if v.kind == "bounds")
+        elif self.violations:
+            verdict, reason = Verdict.VIOLATED, ""
+        elif not reason and not failed:
+            verdict = Verdict.HOLDS
+        elif not reason:
+            reason = self._why_not(failed)
+        several = "" if self.k == 1 else f", {self.k} steps at a time"
+        if self.instance.ir.constraint is not None:
+            several += ", inside the constraint"
+        parts, actions = len(self.parts), len(self.instance.ir.actions)
+        return CheckResult(
+            engine=ENGINE,
+            verdict=verdict,
+            reason=reason,
+            depth=self.depth,
+            seconds=self.clock.passed,
+            peak_memory_bytes=peak_memory(),
+            properties=self._properties(verdict),
+            violations=tuple(self.violations),
+            not_checked=tuple(self._not_checked()),
+            covered=f"{counted(parts, 'conjunct')}, true at the start and kept by "
+            f"{counted(actions, 'action')}{several}",
+            queries=tuple(self.queries),
+            obligations=tuple(self.obligations),
+            unproved=tuple(self.unproved),
+        )
+
+    def _why_not(self, failed: Sequence[Obligation]) -> str:
+        """The reason that the conjuncts are unproved, when no run violates them."""
+        broken = [one for one in failed if one.answer == "failed"]
+        names = ", ".join(dict.fromkeys(one.property for one in broken or failed))
+        if not broken:
+            return f"the solver gave no answer about {names}"
+        return f"not inductive: {names}" if self.k == 1 else f"not {self.k}-inductive: {names}"
+
+    def _properties(self, verdict: Verdict) -> dict[str, PropertyVerdict]:
+        """Together or not at all: each conjunct was proved from all of them."""
+        broken = {violation.property for violation in self.violations}
+        usual = PropertyVerdict.HOLDS if verdict is Verdict.HOLDS else PropertyVerdict.INCONCLUSIVE
+        return {
+            item.name: PropertyVerdict.VIOLATED if item.name in broken else usual
+            for item in self.selection.chosen
+        } | assertions.answers(self.instance.ir, self.violations, complete=verdict is Verdict.HOLDS)
+
+    def _not_checked(self) -> Iterator[str]:
+        yield from self.selection.not_checked("properties other than invariants")
+        yield from untried_strings(self.instance)
+        if self.instance.ir.constraint is not None:
+            yield BEYOND_CONSTRAINT
+        if self.open_bounds:
+            names = ", ".join(self.open_bounds)
+            yield f"that all values stay in their bounds (the conjuncts allow {names} not to)"

@@ -1,0 +1,272 @@
+"""Finds the invariants that a property lacks to be proved by induction.
+
+1. Small instances are explored; the candidates are the minimal clauses that are true in every
+   state seen (`clauses`).
+2. Those that some step breaks are dropped, until the rest is kept by every step (`filtering`).
+3. Of the rest, a few that the property needs are chosen, and those that turn out to be of no use
+   are dropped again.
+4. They are written down in Python (`source`), and that is what is proved: for any size where the
+   spec allows it, else for the instance. A candidate that holds in small sizes only is dropped
+   there, and the choice begins anew.
+"""
+
+from __future__ import annotations
+
+import tempfile
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import Any
+
+from .....language.instance import Instance
+from .....language.ir.nodes import PropertyKind
+from .....support.errors import UsageError
+from .....support.plurals import counted
+from ....result import INTERRUPTED, CheckResult, Query, Verdict
+from ...explorer import explore
+from ...explorer.queries.visited import visited
+from .. import induction
+from ..interrupts import at_once, held
+from ..prove.engine import prove
+from ..prove.lifting import Lifted, NotGeneric, lifted
+from ..queries import Clock, OutOfTime
+from .clauses import Clause, Template, candidates
+from .filtering import Choice, Filter
+from .patterns import Grammar
+from .source import Module, module
+from .truth import Truth
+
+Lemmas = Mapping[str, Callable[..., Any]]
+Build = Callable[[Mapping[str, Any], Lemmas], Instance]
+"""The instance with other values of some parameters, and with more properties."""
+
+MOST_STATES = 100_000
+"""States of an instance that are visited."""
+LEARNT = 1_000
+"""States of an instance that are learnt from, spread over all that were visited."""
+SECONDS = 300.0
+"""The time limit where none is given."""
+TRIES = 8
+"""The number of retries after dropping candidates that hold only in small sizes."""
+
+
+@dataclass(frozen=True)
+class Inference:
+    """The answer: `found` defines the invariants, and `result` is of the proof with them.
+
+    Where there is no proof, these are the closest that was found, and the result has a step that is
+    left (`unproved`). `instance` has the invariants among its properties. `learnt` says how many
+    states and candidates it took.
+    """
+
+    found: Module
+    result: CheckResult
+    instance: Instance
+    learnt: str
+
+
+@dataclass
+class _Search:
+    """An inference under way."""
+
+    instance: Instance
+    build: Build
+    goals: tuple[str, ...]
+    template: Template
+    command: str
+    clock: Clock
+    progress: Callable[[str], None] | None
+    seen: list[Truth] = field(default_factory=list)
+    sizes: list[Filter] = field(default_factory=list)
+    candidates: list[Clause] = field(default_factory=list)
+    queries: list[Query] = field(default_factory=list)
+    states: int = 0
+
+    def run(self) -> Inference:
+        """Look for clauses until they make a proof for any size, or nothing more can be done."""
+        self.lifted = self._lifted()
+        self._explore()
+        self._say("making candidates")
+        self.candidates = candidates(self.seen, self.template, self.clock)
+        self.sizes = [self._filter(truth.grammar) for truth in self.seen]
+        small: set[Clause] = set()  # what is kept in small sizes only
+        for _ in range(TRIES):
+            choice = self._choice(small)
+            answer = self._answer(choice)
+            failed = {o.property for o in answer.result.obligations if o.answer != "proved"}
+            named = zip(choice.clauses, answer.found.names, strict=True)
+            wrong = {clause for clause, name in named if name in failed}
+            if choice.open or not wrong or answer.result.reason == INTERRUPTED:
+                break
+            self.clock.left()
+            small |= wrong
+        return answer
+
+    def so_far(self, reason: str, first: CheckResult) -> Inference:
+        """The clauses chosen when the search was ended, of which nothing is proved."""
+        best = next((size.best for size in reversed(self.sizes) if size.best), ())
+        grammar = Grammar(self.instance) if not self.seen else self.seen[0].grammar
+        found = module(grammar, best, f"Not proved: {reason}.\n\nFound by: {self.command}")
+        result = replace(
+            first, verdict=Verdict.INCONCLUSIVE, reason=reason, seconds=self.clock.passed
+        )
+        with loaded(found) as lemmas:
+            return Inference(found, result, self.build({}, lemmas), self._learnt(len(best)))
+
+    def _learnt(self, chosen: int) -> str:
+        some = sum(truth.states for truth in self.seen)
+        return (
+            f"{some:,} of {counted(self.states, 'state')}, of {counted(len(self.seen), 'size')}:"
+            f" {counted(len(self.candidates), 'candidate')}, {chosen} chosen"
+        )
+
+    def _choice(self, small: set[Clause]) -> Choice:
+        """Clauses with which the goals are inductive in all sizes looked at, if there are any."""
+        choice = Choice((), tuple(c for c in self.candidates if c not in small))
+        for size in self.sizes:
+            choice = size.needed(choice.left, choice.clauses)
+            if choice.open:
+                break
+            choice = size.simpler(choice)
+        return choice
+
+    def _lifted(self) -> Lifted | None:
+        """The spec without its sizes; None where it has a meaning in one size only."""
+        try:
+            return lifted(self.instance, lambda sizes: self.build(sizes, {}))
+        except NotGeneric:
+            return None
+
+    def _explore(self) -> None:
+        """See states of the instance, and of those that are larger by one in some parameter."""
+        kinds = None
+        sizes = [self.instance]
+        if self.lifted is not None:
+            kinds = [variable.type for variable in self.lifted.ir.variables]
+            parameters = self.instance.parameters
+            names = (*self.lifted.nodes, *self.lifted.ordered)
+            sizes += [self.build({name: parameters[name] + 1}, {}) for name in names]
+        for instance in sizes:
+            self._say(f"exploring {shown(instance)}")
+            left = self.clock.left()
+            with at_once():
+                there = visited(instance, most=LEARNT, max_states=MOST_STATES, time_limit=left)
+            self.states += there.number
+            self.seen.append(Truth(Grammar(instance, kinds), there.states))
+
+    def _purpose(self, *, proved: bool) -> str:
+        """Describe the purpose of the invariants and the method that found them."""
+        goals = ", ".join(self.goals)
+        what = f"Invariants with which every step keeps {goals}."
+        if not proved:
+            what = f"Kept as long as {goals} is, but not enough to prove it."
+        return f"{what}\n\nFound by: {self.command}"
+
+    def _filter(self, grammar: Grammar) -> Filter:
+        by_name = {item.name: item for item in grammar.instance.ir.properties}
+        goals = [by_name[name] for name in self.goals]
+        return Filter(grammar, self.template, goals, self.clock, self.queries, self.progress)
+
+    def _answer(self, choice: Choice) -> Inference:
+        """The proof with what was found, as it is written."""
+        proved = choice.open is None
+        grammar = self.sizes[0].grammar
+        found = module(grammar, choice.clauses, self._purpose(proved=proved))
+        self._say("proving")
+        names = (*self.goals, *found.names)
+        with loaded(found) as lemmas:
+            instance = self.build({}, lemmas)
+            result = self._proof(instance, names, lemmas) if proved else None
+            if result is None:
+                result = induction.prove(
+                    instance,
+                    properties=names,
+                    time_limit=self.clock.left(),
+                    progress=self.progress,
+                )
+        result = replace(
+            result, seconds=self.clock.passed, queries=(*self.queries, *result.queries)
+        )
+        return Inference(found, result, instance, self._learnt(len(choice.clauses)))
+
+    def _proof(
+        self, instance: Instance, names: tuple[str, ...], lemmas: Lemmas
+    ) -> CheckResult | None:
+        """The proof for any size; None where the spec or a goal has no meaning without sizes."""
+        if self.lifted is None:
+            return None
+        try:
+            return prove(
+                instance,
+                lambda sizes: self.build(sizes, lemmas),
+                properties=names,
+                time_limit=self.clock.left(),
+                progress=self.progress,
+            )
+        except UsageError:
+            self.lifted = None
+            return None
+
+    def _say(self, text: str) -> None:
+        if self.progress is not None:
+            self.progress(f"{text}, {self.clock.passed:.0f} s")
+
+
+@held()
+def infer(
+    instance: Instance,
+    build: Build,
+    *,
+    goals: Sequence[str],
+    template: Template | None = None,
+    command: str = "quorate infer",
+    time_limit: float | None = None,
+    progress: Callable[[str], None] | None = None,
+) -> Inference:
+    """Look for invariants with which the goals are inductive, and prove them together.
+
+    The result is VIOLATED where the instance breaks a goal, INCONCLUSIVE where no clauses of the
+    template suffice. Raises UsageError for goals that are no invariants.
+    """
+    kinds = {item.name: item.kind for item in instance.ir.properties}
+    wrong = [name for name in goals if kinds.get(name) is not PropertyKind.ALWAYS]
+    if wrong:
+        known = [name for name, kind in kinds.items() if kind is PropertyKind.ALWAYS]
+        raise UsageError(
+            f"{wrong[0]} is not an invariant of {instance.name} (invariants: {', '.join(known)})"
+        )
+    clock = Clock(time_limit or SECONDS)
+    with at_once():
+        first = explore(
+            instance, workers=1, properties=goals, max_states=MOST_STATES, time_limit=clock.seconds
+        )
+    if first.verdict in (Verdict.VIOLATED, Verdict.ERROR):
+        return Inference(Module("", (), {}), first, instance, "")
+    search = _Search(
+        instance, build, tuple(goals), template or Template(), command, clock, progress
+    )
+    try:
+        return search.run()
+    except OutOfTime:
+        reason = f"the limit of {counted(clock.seconds or 0, 'second')} was reached"
+    except KeyboardInterrupt:
+        reason = INTERRUPTED
+    return search.so_far(reason, first)
+
+
+def shown(instance: Instance) -> str:
+    """The sizes of an instance."""
+    return ", ".join(f"{name}={value}" for name, value in instance.parameters.items())
+
+
+@contextmanager
+def loaded(found: Module) -> Iterator[dict[str, Callable[..., Any]]]:
+    """The invariants of a module, as long as its file is there to be read."""
+    with tempfile.TemporaryDirectory() as folder:
+        path = Path(folder) / "inferred" / "lemmas.py"  # what is shown of it is the same each time
+        path.parent.mkdir()
+        path.write_text(found.text, encoding="utf-8")
+        names: dict[str, Any] = {"__name__": "lemmas", **found.known}
+        exec(compile(found.text, str(path), "exec"), names)
+        yield {name: names[name] for name in found.names}

@@ -1,0 +1,376 @@
+"""The grammar of literals: patterns with holes, derived from the types of the variables.
+
+A hole is filled by a variable that runs over nodes of a set or over the values of an ordered
+parameter. `Lease(token, client) in messages` is one with two holes; `newest < token` one with one.
+"""
+
+from __future__ import annotations
+
+import itertools
+import math
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from .....language.instance import Instance
+from .....language.ir.nodes import Apply, Binder, Comprehension, Const, Expr, Fold, Local, Op, Var
+from .....language.ir.types import (
+    BOOL,
+    BagType,
+    BoolType,
+    EnumType,
+    IntType,
+    MapType,
+    NodeType,
+    OptionType,
+    RecordType,
+    SetType,
+    Type,
+    UnionType,
+)
+from .....language.ir.walk import find, types_of
+from .....language.values.core import Value
+from .....language.values.domains import values_of
+from ..prove.lifting import Ordered
+
+MEMBER = "member"
+"""The bound variable over the members of a possible quorum."""
+
+MOST_FORMS = 24
+"""Forms of the elements of one set that are looked at; the simplest come first."""
+
+
+Filling = tuple[Value, ...]
+"""A value for each hole of a pattern."""
+
+
+@dataclass(frozen=True)
+class Range:
+    """The range of a variable: the values of `type`, written `source` in a spec.
+
+    These are the nodes of a set, or the values of an ordered parameter that all its types have.
+    """
+
+    type: Type
+    source: str
+
+
+@dataclass(frozen=True, eq=False)
+class Pattern:
+    """A statement with holes, each for a value of a range that is named.
+
+    In `expr` they are locals, named by `hole`; in `text`, `{0}`, `{1}`.
+
+    - `of_variables`: nothing of a state is in it.
+    - `symmetric`: exchanging the two holes says the same.
+    - `of_quorum`: it says that some nodes are a quorum. That they are none is never said: for any
+      size, that is out of the solver's reach.
+    """
+
+    text: str
+    expr: Expr
+    holes: tuple[str, ...] = ()
+    of_variables: bool = False
+    symmetric: bool = False
+    of_quorum: bool = False
+
+    def shown(self, names: Sequence[str]) -> str:
+        """The text with its holes filled."""
+        return self.text.format(*names)
+
+
+def hole(number: int) -> str:
+    """The local that stands for a hole."""
+    return f"hole{number}"
+
+
+@dataclass(frozen=True)
+class _Term:
+    """A value that a state has, or a constant; its holes are numbered from 0."""
+
+    text: str
+    expr: Expr
+    kind: Any
+    """Its type without the sizes of the instance (see `prove.lifting`)."""
+    holes: tuple[str, ...] = ()
+
+    def moved(self, by: int) -> _Term:
+        """A copy with its holes numbered from `by`."""
+        if not by or not self.holes:
+            return self
+        text = self.text.format(*(f"{{{n + by}}}" for n in range(len(self.holes))))
+        names = {hole(n): hole(n + by) for n in range(len(self.holes))}
+        return _Term(text, _renamed(self.expr, names), self.kind, self.holes)
+
+
+def _renamed(expr: Expr, names: Mapping[str, str]) -> Expr:
+    """An expression of operators, its locals called otherwise."""
+    if isinstance(expr, Local):
+        return Local(expr.type, names[expr.name])
+    if isinstance(expr, Apply):
+        args = tuple(_renamed(arg, names) for arg in expr.args)
+        return Apply(expr.type, expr.op, args, expr.name, expr.label)
+    return expr
+
+
+def _with_quorums(root: object) -> set[str]:
+    """The node sets of which a spec asks whether some are a quorum."""
+    found: set[str] = set()
+    for part in find(root, Apply):
+        if part.op is Op.QUORUM:
+            whole = part.args[1].type
+            if isinstance(whole, SetType) and isinstance(whole.element, NodeType):
+                found.add(whole.element.sort.name)
+    return found
+
+
+class Grammar:
+    """The statements of one instance, the same for all sizes: patterns over ranges.
+
+    `kinds` are the types of the variables without sizes, if known.
+    """
+
+    def __init__(self, instance: Instance, kinds: Sequence[Any] | None = None) -> None:
+        self.instance = instance
+        variables = instance.ir.variables
+        self._kinds = tuple(kinds or (v.type for v in variables))
+        self.ranges = self._ranges(instance)
+        self._starts = _constants(instance)
+        found: list[_Term] = []
+        for variable, kind in zip(variables, self._kinds, strict=True):
+            self._read(
+                _Term(f"spec.{variable.name}", Var(variable.type, variable.name), kind), found
+            )
+        of_states = tuple(self._statements(found))
+        quorums = [sort for sort in self.ranges if sort in _with_quorums(instance.ir)]
+        of_quorums = (one for sort in quorums for one in self._quorums(of_states, sort))
+        self.patterns = (*self._alike(), *of_states, *of_quorums)
+        self._values = {
+            name: tuple(values_of(one.type, instance.universe)) for name, one in self.ranges.items()
+        }
+
+    def fillings(self, holes: Sequence[str]) -> list[Filling]:
+        """All ways to fill holes, or to bind variables, of these ranges."""
+        return list(itertools.product(*(self._values[name] for name in holes)))
+
+    # --- Ranges ---
+
+    def _ranges(self, instance: Instance) -> dict[str, Range]:
+        """The range for each node set and each ordered parameter."""
+        found: dict[str, Range] = {}
+        for sort in instance.ir.sorts:
+            sets = " | ".join(f"spec.{name}" for name in dict(sort.groups) or [sort.name])
+            found[sort.name] = Range(NodeType(sort), sets)
+        for kind in types_of(self._kinds):
+            if isinstance(kind, Ordered):
+                known = found.get(kind.parameter)
+                low = kind.low
+                if known is not None:
+                    assert isinstance(known.type, IntType)
+                    low = max(low, known.type.low)
+                high = instance.parameters[kind.parameter] + kind.above
+                end = f"spec.{kind.parameter}" + (f" + {kind.above + 1}" if kind.above > -1 else "")
+                source = f"range({low}, {end})" if low else f"range({end})"
+                found[kind.parameter] = Range(IntType(low, high), source)
+        return found
+
+    def _filled(self, kind: Any, target: Type) -> list[_Term]:
+        """Terms that can stand for any value of a type, or for certain ones."""
+        found: list[_Term] = []
+        name = _range_of(kind)
+        if name is not None:
+            run = self.ranges[name].type
+            local: Expr = Local(run, hole(0))
+            if run != target:
+                local = Apply(target, Op.COERCE, (local,))
+            found.append(_Term("{0}", local, kind, (name,)))
+        match kind, target:
+            case (Ordered(parameter), IntType(low)) if low < self._low(parameter):
+                below = range(low, self._low(parameter))
+                found += [_Term(str(n), Const(target, n), kind) for n in below]
+            case EnumType("str", members), _:
+                found += [_Term(repr(m), Const(target, m), kind) for m in members]
+            case EnumType(name, members), _:
+                found += [_Term(f"{name}.{m}", Const(target, m), kind) for m in members]
+            case BoolType(), _:
+                found += [_Term(str(value), Const(target, value), kind) for value in (True, False)]
+            case OptionType(inner), OptionType(wanted):
+                found.append(_Term("None", Const(target, None), kind))
+                for term in self._filled(inner, wanted):
+                    lifted = Apply(target, Op.COERCE, (term.expr,))
+                    found.append(_Term(term.text, lifted, kind, term.holes))
+        return found
+
+    def _low(self, parameter: str) -> int:
+        kind = self.ranges[parameter].type
+        assert isinstance(kind, IntType)
+        return kind.low
+
+    # --- What a state has ---
+
+    def _read(self, term: _Term, found: list[_Term]) -> None:
+        """The values that a term leads to: at all keys of maps, in all fields of records."""
+        kind, own = term.kind, term.expr.type
+        match kind, own:
+            case MapType(key, value), MapType(own_key, own_value):
+                for at in self._filled(key, own_key):
+                    moved = at.moved(len(term.holes))
+                    get = Apply(own_value, Op.GET, (term.expr, moved.expr))
+                    holes = (*term.holes, *at.holes)
+                    self._read(_Term(f"{term.text}[{moved.text}]", get, value, holes), found)
+            case RecordType(_, fields), RecordType(_, own_fields):
+                for (name, inner), (_, own_inner) in zip(fields, own_fields, strict=True):
+                    part = Apply(own_inner, Op.FIELD, (term.expr,), name)
+                    step = f"[{name[1:]}]" if kind.name == "tuple" else f".{name}"
+                    self._read(_Term(term.text + step, part, inner, term.holes), found)
+            case _:
+                found.append(term)
+
+    # --- Statements ---
+
+    def _alike(self) -> Iterator[Pattern]:
+        """Patterns that compare two variables for equality or order."""
+        for name, run in self.ranges.items():
+            first, second = (Local(run.type, hole(number)) for number in (0, 1))
+            same = Apply(BOOL, Op.EQ, (first, second))
+            yield Pattern("{0} == {1}", same, (name, name), True, symmetric=True)
+            if not isinstance(run.type, NodeType) or run.type.sort.ordered:
+                less = Apply(BOOL, Op.LT, (first, second))
+                yield Pattern("{0} < {1}", less, (name, name), True)
+
+    def _statements(self, terms: Sequence[_Term]) -> Iterator[Pattern]:
+        for term in terms:
+            yield from self._of_one(term)
+        for first, second in itertools.combinations_with_replacement(terms, 2):
+            numbers = isinstance(first.kind, Ordered | IntType) and type(first.kind) is type(
+                second.kind
+            )
+            alike = numbers and _range_of(first.kind) == _range_of(second.kind)
+            if alike and (first is not second or first.holes):
+                yield from self._compared(first, second, both=first is not second)
+
+    def _of_one(self, term: _Term) -> Iterator[Pattern]:
+        kind, own = term.kind, term.expr.type
+        match kind, own:
+            case BoolType(), _:
+                yield Pattern(term.text, term.expr, term.holes)
+            case EnumType(name, members), _:
+                # Of two members, one is the other's negation.
+                for member in members[:1] if len(members) == 2 else members:
+                    is_it = Apply(BOOL, Op.EQ, (term.expr, Const(own, member)))
+                    test = f"== {member!r}" if name == "str" else f"is {name}.{member}"
+                    yield Pattern(f"{term.text} {test}", is_it, term.holes)
+            case OptionType(), OptionType():
+                none = Apply(BOOL, Op.IS_NONE, (term.expr,))
+                yield Pattern(f"{term.text} is None", none, term.holes)
+                for value in self._filled(kind, own)[1:]:
+                    yield self._equal(term, value)
+            case NodeType(), _:
+                for value in self._filled(kind, own):
+                    yield self._equal(term, value)
+            case Ordered(), IntType():
+                for value in self._filled(kind, own):
+                    yield from self._compared(term, value)
+                for number in self._starts:
+                    if own.low <= number <= own.high and number >= self._low(kind.parameter):
+                        yield self._equal(term, _Term(str(number), Const(own, number), kind))
+            case IntType(), IntType(low, high):
+                for number in (n for n in self._starts if low <= n <= high):
+                    yield self._equal(term, _Term(str(number), Const(own, number), kind))
+            case ((SetType(element) | BagType(element)), (SetType(inner) | BagType(inner))):
+                for value in self._elements(element, inner):
+                    moved = value.moved(len(term.holes))
+                    inside = Apply(BOOL, Op.CONTAINS, (term.expr, moved.expr))
+                    holes = (*term.holes, *value.holes)
+                    yield Pattern(f"{moved.text} in {term.text}", inside, holes)
+
+    def _quorums(self, patterns: Sequence[Pattern], sort: str) -> Iterator[Pattern]:
+        """That a statement is true of a quorum, for each hole that a node of `sort` fills."""
+        nodes = self.ranges[sort]
+        domain = Apply(SetType(nodes.type), Op.DOMAIN)
+        for pattern in patterns:
+            for place in (p for p, one in enumerate(pattern.holes) if one == sort):
+                rest = pattern.holes[:place] + pattern.holes[place + 1 :]
+                numbers = [n - (n > place) for n in range(len(pattern.holes))]
+                names = {hole(n): hole(new) for n, new in enumerate(numbers)}
+                names[hole(place)] = MEMBER
+                binder = Binder(MEMBER, nodes.type, domain, _renamed(pattern.expr, names))
+                member = Local(nodes.type, MEMBER)
+                members = Comprehension(domain.type, Fold.SET, (binder,), member)
+                shown = [f"{{{new}}}" for new in numbers]
+                shown[place] = MEMBER
+                text = f"{{{{{MEMBER} for {MEMBER} in {nodes.source} if {pattern.shown(shown)}}}}}"
+                quorum = Apply(BOOL, Op.QUORUM, (members, domain))
+                yield Pattern(f"is_quorum({text}, {nodes.source})", quorum, rest, of_quorum=True)
+
+    def _equal(self, first: _Term, second: _Term) -> Pattern:
+        moved = second.moved(len(first.holes))
+        same = Apply(BOOL, Op.EQ, (first.expr, moved.expr))
+        return Pattern(f"{first.text} == {moved.text}", same, (*first.holes, *second.holes))
+
+    def _compared(self, first: _Term, second: _Term, *, both: bool = True) -> Iterator[Pattern]:
+        """Two ordered values; `both`: the second may also be the smaller one."""
+        moved = second.moved(len(first.holes))
+        holes = (*first.holes, *second.holes)
+        one, other = first.expr, moved.expr
+        if one.type != other.type:
+            yield Pattern(f"{first.text} == {moved.text}", _same_number(one, other), holes)
+        else:
+            yield Pattern(f"{first.text} == {moved.text}", Apply(BOOL, Op.EQ, (one, other)), holes)
+        yield Pattern(f"{first.text} < {moved.text}", Apply(BOOL, Op.LT, (one, other)), holes)
+        if both:
+            yield Pattern(f"{moved.text} < {first.text}", Apply(BOOL, Op.LT, (other, one)), holes)
+
+    def _elements(self, kind: Any, own: Type) -> list[_Term]:
+        """The forms of a set's elements; none where there is no way to write them."""
+        match kind, own:
+            case RecordType(), RecordType():
+                return self._records(kind, own)
+            case UnionType(variants), UnionType(own_variants):
+                found = []
+                for variant, own_variant in zip(variants, own_variants, strict=True):
+                    for record in self._records(variant, own_variant):
+                        wide = Apply(own, Op.COERCE, (record.expr,))
+                        found.append(_Term(record.text, wide, kind, record.holes))
+                return found
+        return self._filled(kind, own)
+
+    def _records(self, kind: RecordType, own: RecordType) -> list[_Term]:
+        pairs = zip(kind.fields, own.fields, strict=True)
+        parts = [self._filled(inner, wanted) for (_, inner), (_, wanted) in pairs]
+        if math.prod(map(len, parts)) == 0:
+            return []
+        found = []
+        for combined in itertools.islice(itertools.product(*parts), MOST_FORMS):
+            terms, holes = [], 0
+            for part in combined:
+                terms.append(part.moved(holes))
+                holes += len(part.holes)
+            text = f"{kind.name}({', '.join(term.text for term in terms)})"
+            if kind.name == "tuple":
+                text = f"({' '.join(f'{term.text},' for term in terms)})"
+            made = Apply(own, Op.RECORD, tuple(term.expr for term in terms))
+            found.append(_Term(text, made, kind, tuple(h for part in combined for h in part.holes)))
+        return found
+
+
+def _same_number(one: Expr, other: Expr) -> Expr:
+    """Equality of integers of different types, which the IR has for one type only."""
+    least = Apply(BOOL, Op.LE, (one, other)), Apply(BOOL, Op.LE, (other, one))
+    return Apply(BOOL, Op.AND, least)
+
+
+def _range_of(kind: Any) -> str | None:
+    """The name of the range that has the values of a type, if one has."""
+    match kind:
+        case NodeType(sort):
+            return sort.name
+        case Ordered(parameter):
+            return parameter
+    return None
+
+
+def _constants(instance: Instance) -> tuple[int, ...]:
+    """The integers in initial values, among them any that stands for "none yet"."""
+    literals = find(instance.ir.variables, Const)
+    return tuple(sorted({one.value for one in literals if type(one.value) is int}))

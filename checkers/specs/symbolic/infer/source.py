@@ -1,0 +1,129 @@
+"""Formats clauses as readable Python invariants, to keep beside a spec."""
+
+from __future__ import annotations
+
+import builtins
+import keyword
+import re
+import sys
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+from .....language.values.core import singular
+from .clauses import Clause
+from .patterns import Grammar
+
+_INDENT = " " * 4
+_WIDTH = 100
+_USED = {"spec", "member", "is_quorum", "invariant", *dir(builtins)}
+"""Names that mean something else in what is written."""
+
+
+@dataclass(frozen=True)
+class Module:
+    """A Python module that defines invariants, by `names`; `known` are the classes it speaks of."""
+
+    text: str
+    names: tuple[str, ...]
+    known: Mapping[str, type]
+
+
+def module(grammar: Grammar, clauses: Sequence[Clause], purpose: str) -> Module:
+    """The module that defines an invariant for each clause; `purpose` is its docstring."""
+    taken = {item.name for item in grammar.instance.ir.properties}
+    names: list[str] = []
+    number = 0
+    while len(names) < len(clauses):
+        number += 1
+        if f"lemma_{number}" not in taken:
+            names.append(f"lemma_{number}")
+    spec = grammar.instance.spec
+    owner = spec.__name__ if spec is not None else "object"
+    bodies = [
+        f"@invariant\ndef {name}(spec: {owner}) -> bool:\n{_body(grammar, clause)}\n"
+        for name, clause in zip(names, clauses, strict=True)
+    ]
+    known = _classes(grammar, "\n".join(bodies))
+    head = f'"""{purpose}\n"""\n'
+    words = ("invariant", "is_quorum") if "is_quorum(" in "".join(bodies) else ("invariant",)
+    imports = "\n".join((f"from quorate.language import {', '.join(words)}", *_imports(known)))
+    return Module("\n\n".join((f"{head}\n{imports}\n", *bodies)), tuple(names), known)
+
+
+def _classes(grammar: Grammar, text: str) -> dict[str, type]:
+    """The classes that a text names: the spec, records, enumerations."""
+    instance = grammar.instance
+    known: dict[str, type] = {**instance.universe.enums, **instance.universe.records}
+    if instance.spec is not None:
+        known[instance.spec.__name__] = instance.spec
+    words = set(re.findall(r"\w+", text))
+    return {name: kind for name, kind in sorted(known.items()) if name in words}
+
+
+def _imports(known: Mapping[str, type]) -> Iterator[str]:
+    """Imports of the classes that a module has under their names, and which ones have none."""
+    by_module: dict[str, list[str]] = {}
+    for name, kind in known.items():
+        is_there = getattr(sys.modules.get(kind.__module__), name, None) is kind
+        if is_there and all(part.isidentifier() for part in kind.__module__.split(".")):
+            by_module.setdefault(kind.__module__, []).append(name)
+        else:
+            yield f"# {name} of {kind.__module__} cannot be imported: paste this beside it."
+    for place, names in sorted(by_module.items()):
+        yield f"from {place} import {', '.join(names)}"
+
+
+def _body(grammar: Grammar, clause: Clause) -> str:
+    """Format a clause as an implication, with its negated literals as the premises."""
+    names = _names(grammar, clause.variables)
+    conditions: list[str] = []
+    conclusions: list[str] = []
+    for literal in sorted(clause.literals, key=lambda one: (one.at, one.pattern)):
+        shown = grammar.patterns[literal.pattern].shown([names[place] for place in literal.at])
+        (conclusions if literal.positive else conditions).append(shown)
+    binders = [
+        f"for {name} in {grammar.ranges[one].source}"
+        for name, one in zip(names, clause.variables, strict=True)
+    ]
+    if not binders:
+        return f"{_INDENT}return {_plain(conditions, conclusions)}"
+    if conclusions:
+        fold, first = "all", " or ".join(conclusions)
+        filters = [f"if {' and '.join(conditions)}"] if conditions else []
+    else:
+        fold, first, filters = "not any", " and ".join(conditions), []
+    parts = [first, *binders, *filters]
+    line = f"{_INDENT}return {fold}({' '.join(parts)})"
+    if len(line) <= _WIDTH:
+        return line
+    inside = "\n".join(_wrapped(part) for part in parts)
+    return f"{_INDENT}return {fold}(\n{inside}\n{_INDENT})"
+
+
+def _plain(conditions: Sequence[str], conclusions: Sequence[str]) -> str:
+    """An implication without variables."""
+    given = " and ".join(conditions)
+    if not conditions:
+        return " or ".join(conclusions)
+    negated = f"not ({given})"
+    return " or ".join((negated, *conclusions))
+
+
+def _wrapped(part: str) -> str:
+    """A part of a comprehension on a line of its own; one that is too long is taken apart."""
+    deep = _INDENT * 2
+    if len(deep + part) > _WIDTH:
+        part = re.sub(r" (and|or) ", rf"\n{deep}\1 ", part)
+        part = re.sub(r"\((\{.*\}), (.*)\)", rf"(\n{deep}    \1,\n{deep}    \2,\n{deep})", part)
+    return deep + part
+
+
+def _names(grammar: Grammar, variables: Sequence[str]) -> list[str]:
+    """Names for variables: `rm` over `rms`, `token` over `max_token`; with numbers if several."""
+    stems = [singular(name.removeprefix("max_")) for name in variables]
+    taken = {*grammar.instance.universe.enums, *grammar.instance.universe.records, *_USED}
+    found: list[str] = []
+    for place, stem in enumerate(stems):
+        name = f"{stem}{stems[: place + 1].count(stem)}" if stems.count(stem) > 1 else stem
+        found.append(f"{name}_" if name in taken or keyword.iskeyword(name) else name)
+    return found

@@ -1,0 +1,89 @@
+"""Truth tables of patterns, for all bindings and many states at once.
+
+The truth of a statement over n states is an integer of n bits, so that "in every state" is one
+operation.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+from .....language.evaluation.expressions import Expressions, Frame
+from .....language.ir.nodes import Apply, Comprehension, Expr, Var
+from .....language.values.core import State, Value
+from .patterns import Filling, Grammar, Pattern, hole
+
+
+@dataclass(frozen=True, order=True)
+class Literal:
+    """A pattern or its negation; `at` has the variable for each of its holes."""
+
+    pattern: int
+    at: tuple[int, ...]
+    positive: bool
+
+    @property
+    def negated(self) -> Literal:
+        """The opposite."""
+        return Literal(self.pattern, self.at, not self.positive)
+
+
+class Truth:
+    """The patterns of a grammar, filled with every value of their holes, in a list of states."""
+
+    def __init__(self, grammar: Grammar, states: Sequence[State]) -> None:
+        self.grammar = grammar
+        self.states = len(states)
+        self._expressions = Expressions(grammar.instance.universe)
+        self._names = [variable.name for variable in grammar.instance.ir.variables]
+        self._seen = states
+        self._known: dict[tuple[int, Filling], int] = {}
+
+    def size(self, variables: Sequence[str]) -> int:
+        """The number of bits in a truth table: states times bindings."""
+        return self.states * len(self.grammar.fillings(variables))
+
+    def over(self, literal: Literal, variables: Sequence[str]) -> int:
+        """The truth table of a literal's pattern, ordered by binding and then by state."""
+        found = 0
+        for binding in reversed(self.grammar.fillings(variables)):
+            bits = self._bits(literal.pattern, tuple(binding[place] for place in literal.at))
+            found = found << self.states | bits
+        return found
+
+    def _bits(self, number: int, filling: Filling) -> int:
+        """The states in which a filled pattern is true, computed on demand."""
+        key = number, filling
+        if key not in self._known:
+            self._known[key] = self._over(self.grammar.patterns[number], filling)
+        return self._known[key]
+
+    def _over(self, pattern: Pattern, filling: Filling) -> int:
+        """Evaluate a statement once for each distinct value of the variables that it reads."""
+        read = sorted({self._names.index(name) for name in _variables(pattern.expr)})
+        bound = {hole(number): value for number, value in enumerate(filling)}
+        known: dict[tuple[Value, ...], bool] = {}
+        digits = []
+        for state in self._seen:
+            seen = tuple(state[place] for place in read)
+            if seen not in known:
+                variables = dict(zip((self._names[p] for p in read), seen, strict=True))
+                frame = Frame(variables, None, bound)
+                known[seen] = bool(self._expressions.value(pattern.expr, frame))
+            digits.append("1" if known[seen] else "0")
+        return int("".join(reversed(digits)), 2) if digits else 0
+
+
+def _variables(expr: Expr) -> Iterator[str]:
+    """The state variables that a pattern reads."""
+    match expr:
+        case Var(_, name):
+            yield name
+        case Apply(args=args):
+            for arg in args:
+                yield from _variables(arg)
+        case Comprehension(binders=binders):
+            for binder in binders:
+                if binder.condition is not None:
+                    yield from _variables(binder.condition)

@@ -1,0 +1,243 @@
+"""Finds fair lassos of a given length that refute claims of progress.
+
+The last state of the run equals an earlier one, or the run stays in it. A fair loop may have to
+pass a state twice, so these runs have a solver of their own, which allows that.
+
+"No step of this duty is enabled" speaks of all arguments and choices, and there may be too many
+duties to list. So fairness is added on demand. The reference names a step that a lasso neglects;
+from then on, a loop in which that very step is enabled has to meet its duty. Every fair lasso
+satisfies this, and the unfair one does not.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, field, replace
+
+import z3
+
+from ....language.ir.nodes import Property, PropertyKind
+from ....language.progress import Duty, assumed, cases, duties
+from ....language.values.core import State
+from ....support.plurals import counted
+from ....traces.claims.lassos import judge
+from ...result import Query, Violation
+from ..confirmation import Confirmation
+from . import bits, compare
+from .bits import Bit
+from .names import added, numbered
+from .queries import Clock, Solver
+from .system import Predicate, Step
+from .unrolling import Unrolling, unknowns
+
+_TRUE = Predicate(True, ())
+
+
+class Claim:
+    """The predicates of a claim of progress over `x`: goal and `when` of each case, and `once`."""
+
+    def __init__(self, item: Property, formulas: Unrolling) -> None:
+        self.item = item
+        self.cases = [
+            (
+                formulas.predicate(case.predicate, steps=False),
+                formulas.predicate(case.when, steps=False) if case.when else _TRUE,
+            )
+            for case in cases(item, formulas.system.types.universe)
+        ]
+        self.once = formulas.predicate(item.once, steps=False) if item.once else _TRUE
+
+    @property
+    def of_a_state(self) -> Predicate:
+        """The claim as a state can break it: only by leaving a predicate without a value."""
+        predicates = (self.once, *(one for case in self.cases for one in case))
+        return Predicate(True, tuple(trap for one in predicates for trap in one.traps))
+
+
+@dataclass
+class _Known:
+    """A duty: that it is `taken` from `x` to `y`, and some conditions that enable it in `x`."""
+
+    taken: Bit
+    enabling: list[Bit] = field(default_factory=list)
+
+
+class Lassos:
+    """Runs that grow state by state. There is no lasso of up to `searched` states.
+
+    `exhausted` says that no run is longer than that.
+    """
+
+    def __init__(
+        self, formulas: Unrolling, confirmed: Confirmation, clock: Clock, queries: list[Query]
+    ) -> None:
+        self.claims = [Claim(one, formulas) for one in confirmed.properties if one.kind.of_runs]
+        self.searched = 0
+        self.exhausted = not self.claims
+        self._formulas = formulas
+        self._confirmed = confirmed
+        self._ir = confirmed.instance.ir
+        self._clock, self._queries = clock, queries
+        self._solver = Solver(clock, queries)
+        self._in_loop: dict[int, z3.BoolRef] = {}  # by level
+        self._known: dict[Duty, _Known] = {}
+
+    def longer(self) -> Iterator[Violation]:
+        """Yield a lasso with one more state for each claim that has one.
+
+        Raises OutOfTime, GaveUp and InternalDisagreement.
+        """
+        if self.exhausted:
+            return
+        last = self.searched + 1
+        self._extend(last)
+        if not self._solver.finds(f"a run of {counted(last, 'state')}, equal ones too"):
+            self.exhausted = True
+            return
+        closed = self._closed(last)
+        for claim in self.claims:
+            wanted = bits.every((closed, self._refuted(claim), self._calm(claim, last)))
+            literal = self._solver.literal(wanted)
+            if found := self._fair_lasso(claim.item, literal, last):
+                yield found
+            self._solver.add(bits.negation(literal))
+        self.searched = last
+
+    def _fair_lasso(self, item: Property, wanted: z3.BoolRef, last: int) -> Violation | None:
+        solver, confirmed = self._solver, self._confirmed
+        due = [duty for duty in self._known if duty.fairness.name in item.fairness]
+        while True:
+            solver.add(bits.implies(wanted, bits.every(self._fair(duty, last) for duty in due)))
+            if not solver.finds(f"{item.name}: a lasso of {counted(last, 'state')}", wanted):
+                return None
+            model = solver.model()
+            run = confirmed.run([self._formulas.read(level, model) for level in self._in_loop])
+            loop = [z3.is_true(model.eval(one, True)) for one in self._in_loop.values()].index(True)
+            trace = replace(confirmed.trace(run, item.name, item.kind.value), loop=loop)
+            told = judge(trace, confirmed.evaluator, self._ir, confirmed.instance.universe)
+            if told.neglected is None:
+                return confirmed.lasso(run, loop, item)
+            due = duties(assumed(self._ir, item), told.neglected[1])
+            states = dict.fromkeys(run.states[loop:])
+            if not sum(self._learn(duty, state) for duty in due for state in states):
+                raise confirmed.disagreement(f"a lasso is fair, but {told.reason}", run.last)
+
+    # --- The run ---
+
+    def _extend(self, level: int) -> None:
+        formulas, add = self._formulas, self._solver.add
+        self._in_loop[level] = bits.fresh_bit(numbered("in the loop", level))
+        add(formulas.state(level).fits)
+        add(formulas.at(formulas.constraint.holds, level))
+        if level == 1:
+            add(formulas.initial())
+            return
+        add(formulas.at(formulas.transition, level - 1))
+        add(formulas.differ(level, level - 1))
+        add(bits.implies(self._in_loop[level - 1], self._in_loop[level]))
+
+    def _closed(self, last: int) -> Bit:
+        """That the first state of the loop equals the last state, or is the last."""
+        parts: list[Bit] = [self._in_loop[last]]
+        for level in range(1, last):
+            other = bits.both(self._in_loop[level], self._formulas.differ(level, last))
+            parts.append(bits.implies(other, self._in_loop.get(level - 1, False)))
+        return bits.every(parts)
+
+    def _recurs(self, bit: Bit, before: int | None = None) -> Bit:
+        """That something is true in the loop. For a step, give the last level as `before`."""
+        return bits.some(
+            bits.both(inside, self._formulas.at(bit, level))
+            for level, inside in self._in_loop.items()
+            if level != before
+        )
+
+    def _stays(self, bit: Bit, before: int | None = None) -> Bit:
+        return bits.negation(self._recurs(bits.negation(bit), before))
+
+    def _refuted(self, claim: Claim) -> Bit:
+        kind = claim.item.kind
+        return bits.some(self._fails(kind, goal.holds, when.holds) for goal, when in claim.cases)
+
+    def _fails(self, kind: PropertyKind, goal: Bit, when: Bit) -> Bit:
+        unmet, at = bits.negation(goal), self._formulas.at
+        if kind is PropertyKind.EVENTUALLY_ALWAYS:
+            return self._recurs(unmet)
+        if kind is PropertyKind.EVENTUALLY:
+            return bits.every(at(unmet, level) for level in self._in_loop)
+        waits: Bit = False
+        for level in self._in_loop:
+            waits = bits.both(bits.either(waits, at(when, level)), at(unmet, level))
+        return bits.both(waits, self._stays(unmet))
+
+    def _calm(self, claim: Claim, last: int) -> Bit:
+        """That the loop satisfies `once` and `faults_stop`."""
+        settled = self._stays(claim.once.holds)
+        if not claim.item.faults_stop:
+            return settled
+        pairs = zip(self._ir.actions, self._formulas.transitions, strict=True)
+        faultless = bits.some(taken for action, taken in pairs if not action.kind.is_fault)
+        return bits.both(settled, self._stays(faultless, last))
+
+    # --- Fairness ---
+
+    def _fair(self, duty: Duty, last: int) -> Bit:
+        known = self._known[duty]
+        owed = (self._recurs if duty.fairness.strong else self._stays)(bits.some(known.enabling))
+        return bits.implies(owed, self._recurs(known.taken, last))
+
+    def _learn(self, duty: Duty, state: State) -> bool:
+        """Note arguments and choices that enable a duty in a state. Return True if that is news."""
+        formulas, system = self._formulas, self._formulas.system
+        if duty not in self._known:
+            self._known[duty] = _Known(self._taken(duty))
+        known = self._known[duty]
+        enabled = bits.term(
+            bits.some(bits.both(given, self._leaves(step)) for step, _, given in self._steps(duty))
+        )
+        solver = Solver(self._clock, self._queries)
+        solver.add(formulas.before.fits)
+        solver.add(system.is_state(system.known(state).variables, formulas.before))
+        solver.add(bits.both(enabled, bits.negation(bits.some(known.enabling))))
+        if not solver.finds(f"a step of {duty.fairness.name}"):
+            return False
+        model = solver.model()
+        values = [(one, model.eval(one, True)) for one in _inputs(enabled).values()]
+        known.enabling.append(z3.simplify(z3.substitute(enabled, *values)))
+        return True
+
+    def _taken(self, duty: Duty) -> Bit:
+        """That a step meets a duty. It has unknowns of its own, since one step may meet several."""
+        taken = bits.term(bits.some(bits.both(given, to) for _, to, given in self._steps(duty)))
+        own = [
+            (one, z3.Const(numbered(added(name, "duty"), len(self._known)), one.sort()))
+            for name, one in _inputs(taken).items()
+        ]
+        found: Bit = z3.substitute(taken, *own)
+        return found
+
+    def _steps(self, duty: Duty) -> Iterator[tuple[Step, Bit, Bit]]:
+        """Yield each action of a duty: its step, that it leads to `y`, and the duty's arguments."""
+        formulas, fairness = self._formulas, duty.fairness
+        constant = formulas.system.types.constant
+        for step, leads in zip(formulas.steps, formulas.transitions, strict=True):
+            assert step.action is not None
+            if step.action.name in ((duty.action,) if duty.action else fairness.actions):
+                types = {one.name: one.type for one in step.action.parameters}
+                names = types if fairness.per is None else fairness.per
+                given = bits.every(
+                    compare.equal(step.parameters[name], constant(value, types[name]))
+                    for name, value in zip(names, duty.values, strict=True)
+                )
+                yield step, leads, given
+
+    def _leaves(self, step: Step) -> Bit:
+        """That a step changes `x`, or ends at a bound or a trap: neither makes a run stop."""
+        same = self._formulas.system.is_state(step.target, self._formulas.before)
+        traps = (condition for condition, _ in step.endings)
+        return bits.some((bits.both(step.enabled, bits.negation(same)), step.cut, *traps))
+
+
+def _inputs(formula: z3.BoolRef) -> dict[str, z3.ExprRef]:
+    """The unknowns that stand for arguments and choices."""
+    return {name: one for name, one in unknowns([formula]).items() if name.startswith("i.")}

@@ -1,0 +1,489 @@
+"""Proofs by induction for instances of any size, from the spec that the explorer runs.
+
+1. The spec's IR without its sizes (`lifting`), as first-order logic (`theory`).
+2. The verification conditions are built: that each conjunct holds at the start, and that each
+   action keeps it where all hold. What keeps one out of the decidable fragment is said first.
+3. The instance at hand is explored: it has to be a model of the axioms in which the conjuncts hold,
+   every action is taken and the witnesses are reached. A proof about nothing would show here.
+4. Conjuncts that follow from the others need no more; the conditions of the others are put to Z3.
+5. Where something can go against one, it is looked for in small instances.
+6. Where nothing can, claims of `progress` are proved from the conjuncts.
+7. Instances of other sizes are explored before anything is called proved (`opinion`).
+8. A proof is about the steps that return. Those that may raise are named.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import replace
+
+from .....language.evaluation.traps import HIDDEN, has_assertions
+from .....language.instance import Instance
+from .....language.ir.bounds import bounds
+from .....language.ir.capacity import is_wide
+from .....language.ir.nodes import Apply, Const, Op, Property, PropertyKind, SpecIR
+from .....language.ir.types import BOOL
+from .....language.ir.walk import find, types_of
+from .....support.errors import UsageError
+from .....support.memory import peak_memory
+from .....support.plurals import counted
+from ....errors import InternalDisagreement
+from ....result import (
+    INTERRUPTED,
+    CheckResult,
+    Obligation,
+    OtherSize,
+    PropertyVerdict,
+    Verdict,
+    Violation,
+)
+from ... import assertions
+from ...strings import untried_strings
+from ..conjuncts import Conjunct, conjuncts, place_of
+from ..interrupts import held
+from ..queries import Answer, Clock, OutOfTime
+from .asserted import passes, returns
+from .crosscheck import Raised, second_opinion, shown
+from .evidence import Evidence, evidence
+from .examples import Examples
+from .lifting import Build, lifted
+from .obligations import Claim, Claims
+from .progress import Progress, provable
+from .queries import PATIENT, QUICK, Question, Questions
+from .structures import counterexample
+from .theory import Theory
+from .values import Outside
+
+ENGINE = "prove"
+_NAMED = 3
+"""Questions that are named where many are meant."""
+_FAILS = {"failed": "does not keep", "unknown": "may not keep"}
+
+
+@held()
+def prove(
+    instance: Instance,
+    build: Build,
+    *,
+    properties: Sequence[str],
+    time_limit: float | None = None,
+    progress: Callable[[str], None] | None = None,
+    announce: Callable[[str], None] | None = None,
+) -> CheckResult:
+    """Prove that invariants hold in instances of any size.
+
+    `properties` are conjuncts: those not implied by others must be inductive together. `build`
+    makes the instance with other parameter values. `progress` receives the current activity;
+    `announce` learns before any proof if all queries are decidable. Claims of progress among
+    `properties` are proved by their rankings, from the conjuncts.
+
+    The verdict is HOLDS where all is proved, VIOLATED where an instance breaks a conjunct, ERROR
+    where a run of one raises, else INCONCLUSIVE: the reason names conjunct and action.
+
+    Raises UsageError for properties that are no invariants, NotGeneric for a spec that depends on
+    its sizes, and where an invariant or an action cannot be said in first-order logic;
+    InternalDisagreement where the explorer breaks in some size what is proved for all.
+    """
+    ranked = provable(instance.ir, properties)
+    others = [name for name in properties if name not in ranked]
+    items = _invariants(instance, others) if others or not ranked else ()
+    _refuse_checks(instance, instance.ir, items)
+    clock = Clock(time_limit)
+    found = lifted(instance, build, [*(item.name for item in items), *ranked])
+    provable(found.ir, ranked)
+    _refuse_checks(instance, found.ir, found.ir.properties)  # those that these sizes fold away
+    by_name = {item.name: item for item in found.ir.properties}
+    parts = tuple(part for item in items for part in conjuncts(_asserting(by_name[item.name])))
+    try:
+        claims = Claims(Theory(found), parts)
+        return _Proof(instance, build, items, claims, clock, progress, announce).run()
+    except Outside as outside:
+        where = place_of(outside.span)
+        raise UsageError(
+            f"{instance.name} cannot be proved for any number: first-order logic cannot express"
+            f" {outside}" + (f" ({where})" if where else "") + "; --engine induction may prove it"
+            " for the given sizes"
+            + "".join(f"; {name} is a fixed number: {why}" for name, why in found.reasons.items())
+        ) from None
+
+
+def _asserting(item: Property) -> Property:
+    """An invariant that also says that its assertions hold."""
+    if not has_assertions(item):
+        return item
+    return replace(item, predicate=Apply(BOOL, Op.AND, (passes(item.predicate), item.predicate)))
+
+
+def _refuse_checks(instance: Instance, ir: SpecIR, items: tuple[Property, ...]) -> None:
+    """Raise UsageError for `while`, recursion, and assertions in the constraint."""
+    limits = (one for one in find((ir.actions, ir.start, items), Apply) if one.name == "limit")
+    claims = (one for one in find(ir.constraint, Apply) if one.name == "assert")
+    for one in (*limits, *claims):
+        if one.op is Op.CHECK and not one.label.endswith(HIDDEN):
+            what = (
+                "`while` or recursion" if one.name == "limit" else f"`{one.label}` in a constraint"
+            )
+            raise UsageError(
+                f"{instance.name} cannot be proved for any number: --engine {ENGINE} does not "
+                f"take {what} ({place_of(one.span)}); --engine induction does, for the given sizes"
+            )
+
+
+def _invariants(instance: Instance, names: Sequence[str]) -> tuple[Property, ...]:
+    if not names and not assertions.asserts(instance.ir):
+        raise UsageError(f"{instance.name}: there is no invariant to prove")
+    by_name = {item.name: item for item in instance.ir.properties}
+    for name in names:
+        if name not in by_name or by_name[name].kind is not PropertyKind.ALWAYS:
+            known = [p.name for p in instance.ir.properties if p.kind is PropertyKind.ALWAYS]
+            raise UsageError(
+                f"--engine {ENGINE} proves invariants, and {name} is not one"
+                f" (invariants: {', '.join(known) or 'none'})"
+            )
+    return tuple(by_name[name] for name in names)
+
+
+class _Proof:
+    """A proof under way."""
+
+    def __init__(
+        self,
+        instance: Instance,
+        build: Build,
+        items: tuple[Property, ...],
+        claims: Claims,
+        clock: Clock,
+        progress: Callable[[str], None] | None,
+        announce: Callable[[str], None] | None,
+    ) -> None:
+        self.instance = instance
+        self.items = items
+        self.claims = claims
+        self.found = found = claims.theory.lifted
+        self.clock = clock
+        self.progress = progress
+        self.announce = announce
+        self.asked = Questions(clock)
+        self.conditions: list[list[Question]] = []  # of each conjunct, and last of the assertions
+        self.left = set(range(len(claims.items)))  # the places of those that follow from no others
+        self.answers: dict[Question, Answer] = {}
+        self.fragment: list[str] = []
+        self.evidence = Evidence()
+        self.sizes = {name: instance.parameters[name] for name in (*found.nodes, *found.ordered)}
+        self.examples = Examples(build, self.sizes, claims.items, ENGINE, clock, self.asked.queries)
+        self.ranked = Progress(instance, claims, self._ask)
+        self.others: tuple[OtherSize, ...] | None = None  # before they were explored
+        self.raised: tuple[Violation, ...] = ()  # in other sizes
+        self.may_raise: list[str] = []
+        self.states: dict[str, Violation] = {}  # by property, where no instance shows the failure
+
+    def run(self) -> CheckResult:
+        """From the conditions to the answer."""
+        reason = ""
+        try:
+            self._prepare()
+            self._say("exploring the instance at hand")
+            self.evidence = evidence(self.instance, self.items, self.clock.left())
+            self._prove()
+            if not (self._open() or self.evidence.violations):
+                self.ranked.prove(self.clock)
+            self._show_states()
+            self._doubt()
+        except Raised as raised:
+            self.raised = raised.violations
+        except OutOfTime:
+            reason = f"the limit of {counted(self.clock.seconds or 0, 'second')} was reached"
+        except KeyboardInterrupt:
+            reason = INTERRUPTED
+        return self._result(reason)
+
+    def _say(self, what: str) -> None:
+        if self.progress is not None:
+            self.progress(f"{what}, {self.clock.passed:.0f} s")
+
+    def _prepare(self) -> None:
+        """Build the conditions, and say whether Z3 can decide them all."""
+        items = self.claims.items
+        for item in items:
+            self._say(f"proof obligations of {item.item.name}")
+            self.clock.left()
+            initial = Question(self.claims.initial(item), "the initial states")
+            kept = [Question(one, one.action) for one in self.claims.kept(item, items)]
+            self.conditions.append([initial, *kept])
+        asserted = self.claims.asserted()
+        self.conditions.append([Question(one, one.action or "the start") for one in asserted])
+        self.fragment = self._fragment()
+        if self.announce is not None:
+            for line in self.fragment:
+                self.announce(line)
+
+    def _fragment(self) -> list[str]:
+        """Report if the conditions are in the decidable fragment, with a reason for any outside."""
+        asked = [q for questions in self.conditions for q in questions if q.form is not None]
+        outside: dict[frozenset[tuple[str, str]], list[Question]] = {}
+        for question in asked:
+            if question.circle:
+                sorts = frozenset((step.source, step.target) for step in question.circle)
+                outside.setdefault(sorts, []).append(question)
+        if not outside and any(map(is_wide, types_of(self.found.ir.variables))):
+            return ["ints without bounds are outside the decidable fragment: Z3 may not answer"]
+        if not outside:
+            about = " about invariants" if self.ranked.verdicts() else ""
+            return [f"every question{about} is in the decidable fragment (EPR, stratified)"]
+        return [
+            f"{len(questions)} of {len(asked)} questions are outside the decidable fragment (EPR,"
+            f" stratified): {'; '.join(step.words for step in questions[0].circle)}"
+            f" ({_shortened([question.name for question in questions])})"
+            for questions in outside.values()
+        ]
+
+    # --- Asking ---
+
+    def _prove(self) -> None:
+        """Ask about every conjunct that does not follow from the others; raises OutOfTime."""
+        for place in range(len(self.claims.items)):
+            self._follows(place, QUICK)
+        for place in (*sorted(self.left), -1):
+            for question in self.conditions[place]:
+                self._ask(question, QUICK)
+        # One failure is enough: do not wait for the answers to all other queries.
+        self._exemplify()
+        for number in PATIENT:
+            open_ = self._open()
+            if self.evidence.violations or Answer.SAT in map(self.answers.get, open_):
+                return
+            for question in open_:
+                if question in self.conditions[-1]:
+                    self._ask(question, [number])
+                    continue
+                place = self.claims.items.index(question.claim.item)
+                if question in self.conditions[place] and not self._follows(place, [number]):
+                    self._ask(question, [number])
+
+    def _follows(self, place: int, rounds: Iterable[int]) -> bool:
+        """Check if the remaining conjuncts imply this one, which then needs no induction."""
+        item = self.claims.items[place]
+        others = [one for at, one in enumerate(self.claims.items) if at in self.left - {place}]
+        question = Question(self.claims.following(item, others), f"{item.item.name} follows")
+        if self._ask(question, rounds) is not Answer.UNSAT:
+            return False
+        self.left.remove(place)
+        self.conditions[place] = [question]
+        return True
+
+    def _ask(self, question: Question, rounds: Iterable[int]) -> Answer:
+        self._say(question.purpose)
+        self.answers[question] = self.asked.ask(question, rounds)
+        return self.answers[question]
+
+    def _open(self) -> list[Question]:
+        """Conditions of which it is not known that nothing goes against them."""
+        asked = [one for questions in self.conditions for one in questions if one in self.answers]
+        return [one for one in asked if self.answers[one] is not Answer.UNSAT]
+
+    def _exemplify(self) -> None:
+        """Look for what goes wrong, where that is not known from the instance at hand."""
+        claims = {question.claim: question for question in self._open()}
+        if claims and not self.evidence.violations:
+            self._say("looking for a small counterexample")
+            self.examples.look(list(claims))
+        for claim in (*self.examples.shown, *filter(self._refuted, claims)):
+            self.answers[claims[claim]] = Answer.SAT
+
+    def _refuted(self, claim: Claim) -> bool:
+        """True if a run of the instance at hand refutes a condition, whatever Z3 had time for.
+
+        All conjuncts hold before the last step of a shortest run that breaks one. A run does not
+        say which part of a property it breaks.
+        """
+        name = claim.item.item.name
+        traces = [(one, one.trace) for one in self.evidence.violations if one.trace is not None]
+        return sum(one.item.name == name for one in self.claims.items) == 1 and any(
+            (one.kind, one.property) == ("always", name)
+            and len(trace) == min(len(other) for _, other in traces)
+            and [label.action for label in trace.labels[-1:]] == [claim.action]
+            for one, trace in traces
+        )
+
+    def _show_states(self) -> None:
+        """Find a state for each failed property that has no counterexample in an instance."""
+        if self.evidence.violations:
+            return
+        failed = {
+            one.claim: f"{one.claim.action or 'the start'} does not keep {one.claim.item.text}"
+            for one in self._open()
+            if self.answers[one] is Answer.SAT
+        }
+        shown = {one.property for some in self._findings() for one in some}
+        for claim, what in (failed | self.ranked.failed()).items():
+            name = claim.item.item.name
+            if name not in shown | self.states.keys():
+                self._say("looking for a state")
+                found = counterexample(self.claims, claim, what, self.clock, self.asked.queries)
+                self.states |= {name: found} if found else {}
+        for one in self._open():  # Without a state, the encoding may be to blame.
+            if one.claim.item.item.name not in shown | self.states.keys():
+                self.answers[one] = Answer.UNKNOWN
+
+    def _raising(self) -> list[str]:
+        """The invariants and actions of which it is not proved that they raise nothing."""
+        claims, names = self.claims, []
+        for item in claims.theory.lifted.ir.properties:
+            # That an invariant has a value may be inductive, and then is known to the steps.
+            condition = returns(item.predicate, sufficient=True)
+            if item.kind is PropertyKind.ALWAYS and condition != Const(BOOL, True):
+                own = Conjunct(item, condition, None)
+                try:
+                    more = Claims(claims.theory, (*claims.items, own))
+                except Outside:
+                    names.append(item.name)
+                    continue
+                if self._holds([more.following(own, claims.items)]) or self._holds(
+                    [more.initial(own), *more.kept(own, more.items)]
+                ):
+                    claims = more
+                else:
+                    names.append(item.name)
+        steps = (one for one in claims.returning() if not self._holds([one]))
+        return [*(one.action or "the start" for one in steps), *names]
+
+    def _holds(self, claims: Iterable[Claim]) -> bool:
+        """True if Z3 quickly proves some claims on which the verdict does not depend."""
+        questions = (Question(one, f"{one.action or 'a state'} raises nothing") for one in claims)
+        try:
+            return all(self.asked.ask(one, QUICK) is Answer.UNSAT for one in questions)
+        except OutOfTime:
+            return False
+
+    def _doubt(self) -> None:
+        """Have the explorer look at other sizes, if all is proved; raises InternalDisagreement."""
+        if self._open():
+            return
+        broken = [one for one in self.evidence.violations if one.kind != "bounds"]
+        if broken:
+            raise InternalDisagreement(
+                f"{broken[0].property} of {self.instance.name} is proved for any number, and the"
+                " explorer breaks it in the instance at hand: do not trust the proof"
+            )
+        if self.ranked.violations or self.evidence.violations:
+            return
+        if self.sizes:
+            self._say("exploring other sizes")
+            names = [item.name for item in self.items] + self.ranked.proved
+            self.others = second_opinion(self.examples.build, self.sizes, names, self.clock)
+        if self.sizes or not self.evidence.complete:
+            self.may_raise = self._raising()
+
+    # --- The answer ---
+
+    def _result(self, reason: str) -> CheckResult:
+        violations, unproved = self._findings()
+        obligations = tuple(self._obligations())
+        proved = not reason and all(one.answer == "proved" for one in obligations)
+        trapped = [v.message for v in violations if v.kind == "bounds"]
+        if trapped:
+            verdict, reason = Verdict.ERROR, "; ".join(trapped)
+        elif violations:
+            verdict, reason = Verdict.VIOLATED, ""
+        elif proved and not (self.evidence.empty or self.ranked.reasons):
+            verdict = Verdict.HOLDS
+        else:
+            verdict, reason = Verdict.INCONCLUSIVE, reason or self._why_not(obligations)
+        # A conjunct stands or falls with all that its proof uses.
+        each = PropertyVerdict.HOLDS if proved else PropertyVerdict.INCONCLUSIVE
+        broken = {violation.property for violation in violations}
+        return CheckResult(
+            engine=ENGINE,
+            verdict=verdict,
+            reason=reason,
+            depth=self.evidence.depth,
+            seconds=self.clock.passed,
+            peak_memory_bytes=peak_memory(),
+            properties={
+                item.name: PropertyVerdict.VIOLATED if item.name in broken else each
+                for item in self.items
+            }
+            | self.ranked.verdicts()
+            | assertions.answers(self.instance.ir, violations, complete=proved),
+            violations=violations,
+            not_checked=(
+                "deadlock",
+                *bounds(self.instance.ir),
+                *untried_strings(self.instance),
+                *self.ranked.not_checked(),
+                "that values stay in their bounds in other sizes",
+            ),
+            witnesses=self.evidence.witnesses,
+            covered=self._covered(),
+            queries=tuple(self.asked.queries),
+            obligations=(*obligations, *self.ranked.obligations),
+            fair_runs=self.ranked.fair_runs,
+            unproved=unproved,
+            assumptions=tuple(self._assumptions()),
+            any_value=self._any_value,
+            other_sizes=self.others or (),
+        )
+
+    def _covered(self) -> str:
+        sizes = ", ".join(self._any_value)
+        covered = f"proved for any number of {sizes}" if sizes else "proved"
+        if not self.may_raise:
+            return covered
+        where = "in other sizes" if sizes else "beyond the explored states"
+        return f"{covered}; steps may raise {where} (in {_shortened(self.may_raise)})"
+
+    @property
+    def _any_value(self) -> tuple[str, ...]:
+        return (*self.found.nodes, *self.found.ordered)
+
+    def _findings(self) -> tuple[tuple[Violation, ...], tuple[Violation, ...]]:
+        """Runs that break something, and steps that only show why a proof fails."""
+        found = self.examples.found.values()
+        runs = tuple(one for one in found if one.kind != "inductive")
+        steps = tuple(one for one in found if one not in runs)
+        violations = (*self.evidence.violations, *runs, *self.ranked.violations, *self.raised)
+        return violations, (*steps, *self.states.values())
+
+    def _obligations(self) -> Iterator[Obligation]:
+        for questions in self.conditions:
+            for question in questions:
+                if question in self.answers:
+                    claim, answer = question.claim, self.answers[question].of_a_proof
+                    one = claim.item
+                    yield Obligation(one.item.name, one.text, one.place, claim.action, answer)
+
+    def _why_not(self, obligations: Sequence[Obligation]) -> str:
+        """The claims that failed, and what the instance does not show."""
+        failed = [
+            f"{o.action or 'the start'} {_FAILS[o.answer]} {o.property}"
+            for o in obligations
+            if o.answer != "proved"
+        ]
+        return "; ".join([*dict.fromkeys(failed), *self.evidence.empty, *self.ranked.reasons])
+
+    def _assumptions(self) -> Iterator[str]:
+        """Describe the proof's assumptions and method."""
+        for axiom in self.claims.theory.logic.axioms():
+            yield f"axiom: {axiom.sentence}"
+        for name, value in self.found.fixed.items():
+            reason = self.found.reasons.get(name)
+            if value or reason:
+                yield f"{name} is {value}" + (f": {reason}" if reason else "")
+        for move in (self.claims.start, *self.claims.moves):
+            for left in move.left_out:
+                yield (
+                    f"{move.name}: {left.what} is not in the logic: {left.instead}, so that more"
+                    f" can happen ({place_of(left.span)})"
+                )
+        yield from self.fragment
+        yield from self.ranked.lines()
+        yield from self.evidence.lines
+        if self.others is not None:
+            yield from shown(self.others)
+        yield from self.examples.lines()
+
+
+def _shortened(names: list[str]) -> str:
+    """The first of many names."""
+    more = len(names) - _NAMED
+    return ", ".join(names[:_NAMED]) + (f" and {more} more" if more > 0 else "")

@@ -1,0 +1,699 @@
+"""Translates the expressions of a size-independent spec to first-order logic."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass, field, replace
+from typing import Any, TypeGuard
+
+import z3
+
+from .....language.ir.capacity import is_wide
+from .....language.ir.nodes import (
+    Apply,
+    Bind,
+    Binder,
+    Comprehension,
+    Const,
+    Do,
+    Expr,
+    Fold,
+    For,
+    If,
+    Local,
+    Op,
+    Stmt,
+    Var,
+)
+from .....language.ir.types import (
+    BOOL,
+    BoolType,
+    EnumType,
+    IntType,
+    MapType,
+    NodeType,
+    OptionType,
+    RecordType,
+    SeqType,
+    SetType,
+    UnionType,
+)
+from .. import bits
+from ..bits import Bit
+from ..interrupts import hear
+from . import integers
+from .compare import Meanings
+from .lifting import LIMIT, Ordered, Unsteady
+from .logic import exists, forall
+from .loops import Effect, effects
+from .unknowns import MOST
+from .values import (
+    Case,
+    Count,
+    End,
+    HowMany,
+    Individual,
+    Integer,
+    Listed,
+    Loose,
+    MapOf,
+    Meaning,
+    Number,
+    Optional,
+    Outside,
+    Point,
+    SetOf,
+    Tuple,
+    Variants,
+    as_bit,
+    as_set,
+    as_tuple,
+)
+
+
+@dataclass(frozen=True)
+class Frame:
+    """The environment of locals and state variables.
+
+    It never changes: sets and maps read it when they are asked, which may be after later steps.
+    """
+
+    variables: Mapping[str, Meaning]
+    after: Mapping[str, Meaning] | None = None
+    locals: Mapping[str, Meaning] = field(default_factory=dict)
+
+    def binding(self, name: str, value: Meaning) -> Frame:
+        """A copy with one local bound."""
+        return replace(self, locals={**self.locals, name: value})
+
+    def storing(self, name: str, value: Meaning) -> Frame:
+        """A copy with one state variable set."""
+        return replace(self, variables={**self.variables, name: value})
+
+
+class Expressions:
+    """Translates expressions. Raises `Outside` for one that the logic cannot express."""
+
+    def __init__(self, meanings: Meanings) -> None:
+        self.meanings = meanings
+
+    def bit(self, expr: Expr, frame: Frame) -> Bit:
+        """The meaning of an expression that is true or false."""
+        return as_bit(self.value(expr, frame))
+
+    def value(self, expr: Expr, frame: Frame) -> Meaning:
+        """The meaning of an expression; an interrupt is heard."""
+        hear()
+        try:
+            return self._value(expr, frame)
+        except Outside as outside:
+            if outside.span is None:
+                outside.span = expr.span
+            raise
+
+    def _value(self, expr: Expr, frame: Frame) -> Meaning:
+        match expr:
+            case Const(kind, value):
+                return self._literal(kind, value)
+            case Local(_, name):
+                return frame.locals[name]
+            case Var(_, name, after):
+                if after:
+                    assert frame.after is not None, "only step properties read the later state"
+                    return frame.after[name]
+                return frame.variables[name]
+            case Apply():
+                return self._apply(expr, frame)
+            case Comprehension():
+                return self._comprehension(expr, frame)
+            case Do(_, body, result):
+                return self.value(result, self.run(body, frame))
+
+    def _literal(self, kind: Any, value: Any) -> Meaning:
+        match kind:
+            case BoolType():
+                return bool(value)
+            case EnumType(name, members):
+                return Individual(name, self.meanings.logic.members(kind)[members.index(value)])
+            case NodeType(sort):
+                return Individual(sort.name, z3.FreshConst(self.meanings.logic.sort(sort.name)))
+            case OptionType():
+                return Optional(False, None)
+            case Unsteady():
+                raise Outside("a number that depends on the instance's sizes")
+            case Ordered(parameter, _, above) if value == LIMIT:
+                is_number = parameter in self.meanings.extents
+                return End(parameter, above) if is_number else HowMany(parameter, above)
+            case IntType() | Ordered():
+                return Number(int(value))
+        raise Outside("a literal of this type")
+
+    def run(self, body: tuple[Stmt, ...], frame: Frame) -> Frame:
+        """The frame after the statements of a `Do`, which change only locals."""
+        for stmt in body:
+            match stmt:
+                case Bind(name, _, value):
+                    frame = frame.binding(name, self.value(value, frame))
+                case If(condition, then, orelse):
+                    frame = self._branch(self.bit(condition, frame), then, orelse, frame)
+                case For():
+                    frame = self._loop(stmt, frame)
+                case _:
+                    raise AssertionError(f"not a pure statement: {stmt!r}")
+        return frame
+
+    def _loop(self, given: For, frame: Frame) -> Frame:
+        """The frame after a loop whose rounds are independent."""
+        loop, changed = effects(given, frame.locals)
+        after = {name: self._looped(loop, frame, name, one) for name, one in changed.items()}
+        return replace(frame, locals={**frame.locals, **after})
+
+    def _looped(self, loop: For, frame: Frame, name: str, effect: Effect) -> Meaning:
+        """A local after a loop, from what single rounds make of its value before."""
+        binder, grows = loop.binder, effect is Effect.GROWS
+        source = self._source(binder, frame)
+
+        def joined(old: Meaning, part: Callable[[Meaning], Any]) -> Meaning:
+            """The new value of the part `old` of the local."""
+
+            def changes(inner: Frame) -> Bit:
+                return bits.same(part(self.run(loop.body, inner).locals[name]), grows)
+
+            def at_key(key: Meaning) -> Meaning:
+                assert isinstance(old, MapOf)
+                runs = bits.both(source.contains(key), self._condition(binder, frame, key))
+                new = part(self.run(loop.body, frame.binding(binder.name, key)).locals[name])
+                return self.meanings.chosen(runs, new.get(key), old.get(key))
+
+            match old:
+                case Tuple((held,)):
+                    return Tuple((joined(held, lambda whole: part(whole).fields[0]),))
+                case MapOf() if effect is Effect.BY_KEY:
+                    return replace(old, get=at_key)
+                case MapOf(get=get):
+                    return replace(old, get=lambda k: joined(get(k), lambda v: part(v).get(k)))
+                case Listed(members):
+                    return Listed(as_set(joined(members, lambda whole: part(whole).members)))
+                case SetOf(element, has):
+                    return SetOf(
+                        element, lambda x: as_bit(joined(has(x), lambda v: part(v).contains(x)))
+                    )
+            return bits.chosen(self._some((binder,), frame, changes), grows, as_bit(old))
+
+        return joined(frame.locals[name], lambda whole: whole)
+
+    def _branch(
+        self, condition: Bit, then: tuple[Stmt, ...], orelse: tuple[Stmt, ...], frame: Frame
+    ) -> Frame:
+        if isinstance(condition, bool):
+            return self.run(then if condition else orelse, frame)
+        one, other = (self.run(arm, frame).locals for arm in (then, orelse))
+        return replace(frame, locals=self.merged(condition, one, other))
+
+    def merged(
+        self, condition: Bit, then: Mapping[str, Meaning], otherwise: Mapping[str, Meaning]
+    ) -> Mapping[str, Meaning]:
+        """Merge two branches. A name bound in only one is never read after the other."""
+        found = {**otherwise, **then}
+        for name in then.keys() & otherwise.keys():
+            found[name] = self.meanings.chosen(condition, then[name], otherwise[name])
+        return found
+
+    # --- Operators ---
+
+    def _apply(self, expr: Apply, frame: Frame) -> Meaning:
+        match expr.op:
+            case Op.AND:
+                return self._junction(expr, frame, bits.every, deciding=False)
+            case Op.OR:
+                return self._junction(expr, frame, bits.some, deciding=True)
+            case Op.IF:
+                condition = self.bit(expr.args[0], frame)
+                if isinstance(condition, bool):
+                    return self.value(expr.args[1 if condition else 2], frame)
+                then, otherwise = (self.value(arg, frame) for arg in expr.args[1:])
+                return self.meanings.chosen(condition, then, otherwise)
+            case Op.CHECK:  # see `asserted.py`
+                return True
+            case Op.DOMAIN:
+                kind = element_of(expr.type)
+                return SetOf(kind, lambda x: self.meanings.fits(x, kind, exactly=True), whole=True)
+            case Op.LT | Op.LE if any(map(_is_extreme, expr.args)):
+                first, second = expr.args if expr.op is Op.LT else reversed(expr.args)
+                return bits.same(self._below(first, frame, second, frame), expr.op is Op.LT)
+        args = [self.value(arg, frame) for arg in expr.args]
+        if expr.op in integers.OPERATORS and any(isinstance(arg, Integer) for arg in args):
+            return integers.computed(expr.op, args)
+        apply = _OPERATORS.get(expr.op)
+        if apply is None:
+            raise Outside(f"the operator {expr.op.value}")
+        return apply(self, expr, args)
+
+    def _junction(
+        self, expr: Apply, frame: Frame, join: Callable[[list[Bit]], Bit], *, deciding: bool
+    ) -> Bit:
+        found: list[Bit] = []
+        for arg in expr.args:
+            found.append(self.bit(arg, frame))
+            if found[-1] is deciding:
+                return deciding
+        return join(found)
+
+    def equality(self, _: Apply, args: list[Meaning]) -> Meaning:
+        """EQ."""
+        return self.meanings.equal(args[0], args[1])
+
+    def comparison(self, expr: Apply, args: list[Meaning]) -> Meaning:
+        """LT, LE."""
+        first, second = args if expr.op is Op.LT else reversed(args)
+        kind = expr.args[0].type
+        if isinstance(kind, EnumType):
+            less = self._earlier(kind, first, second)
+        else:
+            less = self.meanings.less(first, second)
+        return less if expr.op is Op.LT else bits.negation(less)
+
+    def _below(self, first: Expr, one: Frame, second: Expr, other: Frame) -> Bit:
+        """The formula for `<` of ints, of which a minimum or maximum is compared by its items."""
+        if _is_extreme(first):
+            every = first.fold is Fold.MAX
+            return self._items(first, one, lambda x, at: self._below(x, at, second, other), every)
+        if _is_extreme(second):
+            every = second.fold is Fold.MIN
+            return self._items(second, other, lambda x, at: self._below(first, one, x, at), every)
+        return self.meanings.less(self.value(first, one), self.value(second, other))
+
+    def _items(
+        self, expr: Comprehension, frame: Frame, test: Callable[[Expr, Frame], Bit], every: bool
+    ) -> Bit:
+        """That `every` item of a fold passes a test, or else some; without any, its default."""
+        decided = self._some(
+            expr.binders, frame, lambda inner: bits.same(test(expr.body, inner), not every)
+        )
+        found = bits.same(decided, not every)
+        if expr.default is None:
+            return found
+        there = self._some(expr.binders, frame, lambda _: True)
+        return bits.chosen(there, found, test(expr.default, frame))
+
+    def _earlier(self, kind: EnumType, first: Meaning, second: Meaning) -> Bit:
+        """The formula that one member is defined before another."""
+        members = [self._literal(kind, name) for name in kind.members]
+        is_first = [self.meanings.equal(first, member) for member in members]
+        is_second = [self.meanings.equal(second, member) for member in members]
+        return bits.some(
+            bits.both(bits.some(is_first[:place]), later) for place, later in enumerate(is_second)
+        )
+
+    def sum_of(self, expr: Apply, args: list[Meaning]) -> Meaning:
+        """ADD, SUB of a known number."""
+        match expr.op, args[0], args[1]:
+            case Op.ADD, Point(parameter, low, term, offset), Number(value):
+                return Point(parameter, low, term, offset + value)
+            case Op.ADD, Number(value), Point(parameter, low, term, offset):
+                return Point(parameter, low, term, offset + value)
+            case Op.SUB, Point(parameter, low, term, offset), Number(value):
+                return Point(parameter, low, term, offset - value)
+            case (Op.ADD, End() | HowMany() as size, Number(value)) | (
+                Op.ADD,
+                Number(value),
+                End() | HowMany() as size,
+            ):
+                return replace(size, above=size.above + value)
+            case Op.SUB, End() | HowMany() as size, Number(value):
+                return replace(size, above=size.above - value)
+            case Op.ADD, Number(value), Number(other):
+                return Number(value + other)
+            case Op.SUB, Number(value), Number(other):
+                return Number(value - other)
+        raise Outside("arithmetic")
+
+    def part(self, expr: Apply, args: list[Meaning]) -> Meaning:
+        """FIELD, IS, IS_NONE, NARROW."""
+        source: Any = expr.args[0].type
+        match expr.op, args[0]:
+            case Op.FIELD, Tuple(fields):
+                return fields[[name for name, _ in source.fields].index(expr.name)]
+            case Op.IS_NONE, Optional(present):
+                return bits.negation(present)
+            case Op.NARROW, Optional(_, inner):
+                if inner is None:
+                    raise Outside("the value of an option that is None")
+                return inner
+            case Op.IS, Variants(cases):
+                place = source.tag(expr.name)
+                return cases[place][0] if place in cases else False
+            case Op.NARROW, Variants(cases):
+                kind: Any = expr.type
+                place = source.tag(kind.name)
+                if place not in cases:
+                    return self.meanings.unknown(kind, f"nothing of {kind.name}")
+                return cases[place][1]
+        raise Outside(f"the operator {expr.op.value}")
+
+    def coerced(self, expr: Apply, args: list[Meaning]) -> Meaning:
+        """COERCE."""
+        return self._coerced(args[0], expr.args[0].type, expr.type)
+
+    def _coerced(self, value: Meaning, source: Any, target: Any) -> Meaning:
+        match source, target:
+            case _ if source == target:
+                return value
+            case OptionType(inner), OptionType(wanted):
+                assert isinstance(value, Optional)
+                if value.inner is None:
+                    return value
+                return Optional(value.present, self._coerced(value.inner, inner, wanted))
+            case _, OptionType(wanted):
+                return Optional(True, self._coerced(value, source, wanted))
+            case EnumType(_, ours), EnumType(_, theirs) if set(ours) <= set(theirs):
+                result = self._literal(target, ours[0])
+                for text in ours[1:]:
+                    found = self.meanings.equal(value, self._literal(source, text))
+                    result = self.meanings.chosen(found, self._literal(target, text), result)
+                return result
+            case RecordType(name), UnionType():
+                place: Any = target.tag(name)
+                return Variants({place: (True, as_tuple(value))})
+            case UnionType(variants), UnionType():
+                assert isinstance(value, Variants)
+                places = {place: target.tag(variants[place].name) for place in value.cases}
+                return Variants({t: value.cases[p] for p, t in places.items() if t is not None})
+            case SetType(inner), SetType(wanted) if inner == wanted:
+                return value
+            case SetType(IntType()), SetType(wanted) if is_wide(wanted):
+                return replace(as_set(value), element=wanted, whole=False)
+            case SeqType(inner), SeqType(wanted):
+                return Listed(self._image(as_set(value), inner, wanted))
+            case MapType(_, inner), MapType(key, wanted):
+                assert isinstance(value, MapOf)
+                return MapOf(key, wanted, lambda k: self._coerced(value.get(k), inner, wanted))
+        if isinstance(value, Point | Loose | Number | Integer | End | HowMany | Count):
+            return value  # its bounds are looked at where it is stored
+        raise Outside("a change of type")
+
+    def _image(self, members: SetOf, source: Any, target: Any) -> SetOf:
+        """The elements of a set as values of another type."""
+        if source == target:
+            return members
+
+        def coerced(item: Meaning) -> Meaning:
+            return self.fitted(self._coerced(item, source, target), target)
+
+        if members.items is not None:
+            return self._written(target, map(coerced, members.items))
+        equal = self.meanings.equal
+        return SetOf(target, lambda x: self._any(members, "", lambda one: equal(x, coerced(one))))
+
+    def _written(self, element: Any, given: Iterable[Meaning]) -> SetOf:
+        """The set of some values."""
+        items = tuple(self.fitted(one, element) for one in given)
+        equal = self.meanings.equal
+        return SetOf(element, lambda x: bits.some(equal(x, one) for one in items), items=items)
+
+    def record(self, expr: Apply, args: list[Meaning]) -> Meaning:
+        """RECORD: numbers become points of the fields' types."""
+        kind: Any = expr.type
+        pairs = zip(args, kind.fields, strict=True)
+        return Tuple(tuple(self.fitted(checked(arg)[1], field) for arg, (_, field) in pairs))
+
+    def fitted(self, value: Meaning, kind: Any) -> Meaning:
+        """A value as one of the type of the place where it is stored."""
+        match kind, value:
+            case Ordered(), (
+                Point() | Loose() | Number() | Integer() | End() | HowMany() | Count()
+            ):
+                return self.meanings.point(value, kind)
+            case IntType(), _ if is_wide(kind):
+                return Integer(integers.term_of(value))
+            case OptionType(inner), Optional(present, content) if content is not None:
+                return Optional(present, self.fitted(content, inner))
+        return value
+
+    def on_map(self, expr: Apply, args: list[Meaning]) -> Meaning:
+        """GET, WITH, EACH."""
+        if expr.op is Op.EACH:
+            kind: Any = expr.type
+            value = self.fitted(args[0], kind.value)
+            return MapOf(kind.key, kind.value, lambda _: value)
+        table = args[0]
+        assert isinstance(table, MapOf)
+        if expr.op is Op.GET:
+            return table.get(args[1])
+        return self.with_value(table, args[1], args[2])
+
+    def with_value(self, table: MapOf, key: Meaning, value: Meaning) -> MapOf:
+        """A map with another value at a key."""
+        new = self.fitted(value, table.value)
+
+        def get(k: Meaning) -> Meaning:
+            return self.meanings.chosen(self.meanings.equal(k, key), new, table.get(k))
+
+        return MapOf(table.key, table.value, get)
+
+    def on_set(self, expr: Apply, args: list[Meaning]) -> Meaning:
+        """The operators of sets."""
+        kind: Any = expr.type
+        first = args[0] if args else None
+        match expr.op, first:
+            case Op.SET, _:
+                return self._written(kind.element, args)
+            case Op.SEQ, _:
+                return Listed(self._written(kind.element, args))
+            case Op.RANGE, _:
+                return self._range(expr, args)
+            case Op.CONCAT, Listed(members):
+                return Listed(united(members, as_set(args[1])))
+            case Op.CONTAINS, Listed(members):
+                return members.contains(args[1])
+            case Op.SIZE, Listed(members):
+                return _zero_unless(bits.negation(self.meanings.is_empty(members)))
+        if not isinstance(first, SetOf):
+            raise Outside(f"the operator {expr.op.value} of something other than a set")
+        match expr.op:
+            case Op.CONTAINS:
+                return first.contains(args[1])
+            case Op.SIZE:
+                return Count(first)
+        second = args[1]
+        assert isinstance(second, SetOf)
+        return self._of_two(expr.op, first, second)
+
+    def _of_two(self, op: Op, first: SetOf, second: SetOf) -> Meaning:
+        match op:
+            case Op.SUBSET:
+                return self.meanings.for_all(
+                    first.element, lambda x: bits.implies(first.contains(x), second.contains(x))
+                )
+            case Op.QUORUM:
+                return self._quorum(first, second)
+            case Op.UNION:
+                return united(first, second)
+            case Op.INTERSECTION:
+                return SetOf(
+                    first.element, lambda x: bits.both(first.contains(x), second.contains(x))
+                )
+            case Op.DIFFERENCE:
+                return SetOf(
+                    first.element,
+                    lambda x: bits.both(first.contains(x), bits.negation(second.contains(x))),
+                )
+        raise Outside(f"the operator {op.value}")
+
+    def _range(self, expr: Apply, args: list[Meaning]) -> Meaning:
+        first, last = args
+        element = element_of(expr.type)
+        match first, last, element:
+            case Number(start), Number(stop), IntType() if stop - start <= MOST:
+                return self._written(element, map(Number, range(start, stop)))
+        if not isinstance(element, Ordered) or any(isinstance(end, Loose) for end in args):
+            raise Outside("a range of numbers that are not ordered values of a parameter")
+        extent = self.meanings.extents[element.parameter]
+        if element.low < extent.low or element.above > extent.above:
+            raise Outside(f"a range beyond all values of {element.parameter}")
+
+        def contains(x: Meaning) -> Bit:
+            above = bits.negation(self.meanings.less(x, first))
+            return bits.both(above, self.meanings.less(x, last))
+
+        return SetOf(element, contains)
+
+    def _quorum(self, part: SetOf, whole: SetOf) -> Bit:
+        """A set is a quorum where all members of one of the axioms' quorums are in it."""
+        if (
+            not whole.whole
+            or part.element != whole.element
+            or not isinstance(part.element, NodeType)
+        ):
+            raise Outside("a quorum of something other than all nodes")
+        sort, logic = part.element.sort.name, self.meanings.logic
+        quorum = logic.variable(logic.quorums(sort), "quorum")
+        node = logic.variable(logic.sort(sort), sort)
+        inside = part.contains(Individual(sort, node))
+        return exists(
+            [quorum], forall([node], bits.implies(logic.member(sort, quorum, node), inside))
+        )
+
+    # --- Comprehensions ---
+
+    def _comprehension(self, expr: Comprehension, frame: Frame) -> Meaning:
+        match expr.fold:
+            case Fold.ANY:
+                return self._some(expr.binders, frame, lambda inner: self.bit(expr.body, inner))
+            case Fold.ALL:
+                return bits.negation(
+                    self._some(
+                        expr.binders,
+                        frame,
+                        lambda inner: bits.negation(self.bit(expr.body, inner)),
+                    )
+                )
+            case Fold.SET:
+                return self._set(expr, frame)
+            case Fold.MAP:
+                (binder,) = expr.binders
+                kind: Any = expr.type
+
+                def get(key: Meaning) -> Meaning:
+                    return self.fitted(
+                        self.value(expr.body, frame.binding(binder.name, key)), kind.value
+                    )
+
+                return MapOf(kind.key, kind.value, get)
+            case Fold.SUM:
+                return _zero_unless(
+                    self._some(
+                        expr.binders,
+                        frame,
+                        lambda inner: self._is_positive(expr.body, inner),
+                    )
+                )
+        raise Outside(f"{expr.fold.value}(...) over a set")
+
+    def _is_positive(self, expr: Expr, frame: Frame) -> Bit:
+        """That a term of a count is above 0. No other may cancel it out."""
+        match expr:
+            case Apply(op=Op.IF, args=(test, *arms)):
+                positive = (self._is_positive(arm, frame) for arm in arms)
+                return bits.chosen(self.bit(test, frame), *positive)
+            case Const(_, int(value)) if value >= 0:
+                return value > 0
+        raise Outside("sum(...) over a set")
+
+    def _set(self, expr: Comprehension, frame: Frame) -> SetOf:
+        element = element_of(expr.type)
+        (first, *more) = expr.binders
+        body = expr.body
+        if not more and isinstance(body, Local) and body.name == first.name:
+            source = self._source(first, frame)
+
+            def admitted(x: Meaning) -> Bit:
+                return bits.both(source.contains(x), self._condition(first, frame, x))
+
+            return SetOf(element, admitted)
+
+        def contains(x: Meaning) -> Bit:
+            return self._some(
+                expr.binders,
+                frame,
+                lambda inner: self.meanings.equal(x, self.fitted(self.value(body, inner), element)),
+            )
+
+        return SetOf(element, contains)
+
+    def _source(self, binder: Binder, frame: Frame) -> SetOf:
+        return as_set(self.value(binder.source, frame))
+
+    def _condition(self, binder: Binder, frame: Frame, element: Meaning) -> Bit:
+        if binder.condition is None:
+            return True
+        return self.bit(binder.condition, frame.binding(binder.name, element))
+
+    def _some(self, binders: tuple[Binder, ...], frame: Frame, body: Callable[[Frame], Bit]) -> Bit:
+        """Quantify the body existentially over the binders."""
+        if not binders:
+            return body(frame)
+        first, rest = binders[0], binders[1:]
+
+        def holds(value: Meaning) -> Bit:
+            admitted = self._condition(first, frame, value)
+            if admitted is False:
+                return False
+            return bits.both(admitted, self._some(rest, frame.binding(first.name, value), body))
+
+        return self._any(self._source(first, frame), first.name, holds)
+
+    def _any(self, source: SetOf, name: str, test: Callable[[Meaning], Bit]) -> Bit:
+        """That some element of a set passes a test. `name` is its name in the spec."""
+        if source.items is not None:
+            return bits.some(map(test, source.items))
+
+        def holds(case: Case) -> Bit:
+            there = source.contains(case.value)
+            passed = False if there is False else test(case.value)
+            return exists(case.variables, bits.every((case.fits, there, *bits.parts(passed))))
+
+        cases = self.meanings.cases(source.element, name, exactly=source.whole)
+        return bits.some(holds(case) for case in cases)
+
+
+def _is_extreme(expr: Expr) -> TypeGuard[Comprehension]:
+    return isinstance(expr, Comprehension) and expr.fold in (Fold.MIN, Fold.MAX)
+
+
+def _zero_unless(positive: Bit) -> Count:
+    """A number of which the logic knows only if it is above 0."""
+    return Count(SetOf(BOOL, lambda _: positive))
+
+
+def checked(value: Meaning) -> tuple[Bit, Meaning]:
+    """A value that goes into a variable or a record: a condition for it to fit, and the value."""
+    match value:
+        case Loose(point, inside):
+            return inside, point
+        case Optional(present, Loose(point, inside)):
+            return bits.implies(present, inside), Optional(present, point)
+    return True, value
+
+
+def united(first: SetOf, second: SetOf) -> SetOf:
+    """The elements of either."""
+    items = None if first.items is None or second.items is None else first.items + second.items
+    return SetOf(
+        first.element, lambda x: bits.either(first.contains(x), second.contains(x)), items=items
+    )
+
+
+def element_of(kind: Any) -> Any:
+    """The element type of a set type."""
+    if not isinstance(kind, SetType):
+        raise Outside("a collection that is not a set")
+    return kind.element
+
+
+_OPERATORS: dict[Op, Callable[[Expressions, Apply, list[Meaning]], Meaning]] = {
+    Op.NOT: lambda _, __, args: bits.negation(as_bit(args[0])),
+    Op.EQ: Expressions.equality,
+    Op.COERCE: Expressions.coerced,
+    Op.RECORD: Expressions.record,
+    **dict.fromkeys((Op.LT, Op.LE), Expressions.comparison),
+    **dict.fromkeys((Op.ADD, Op.SUB), Expressions.sum_of),
+    **dict.fromkeys((Op.FIELD, Op.IS, Op.IS_NONE, Op.NARROW), Expressions.part),
+    **dict.fromkeys((Op.GET, Op.WITH, Op.EACH), Expressions.on_map),
+    **dict.fromkeys(
+        (
+            Op.SET,
+            Op.SEQ,
+            Op.CONCAT,
+            Op.RANGE,
+            Op.CONTAINS,
+            Op.SIZE,
+            Op.SUBSET,
+            Op.QUORUM,
+            Op.UNION,
+            Op.INTERSECTION,
+            Op.DIFFERENCE,
+        ),
+        Expressions.on_set,
+    ),
+}

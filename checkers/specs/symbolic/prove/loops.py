@@ -1,0 +1,189 @@
+"""Recognises the loops whose rounds are independent, so that a quantifier can stand for them.
+
+A name that outlives a round must only grow, only shrink, or be a map of which each round uses the
+key of its own element.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import replace
+from enum import Enum
+from typing import Any
+
+from .....language.ir.nodes import (
+    Apply,
+    Assign,
+    Bind,
+    Binder,
+    Change,
+    Const,
+    Expr,
+    For,
+    If,
+    Index,
+    Key,
+    Local,
+    Mutate,
+    Op,
+    Path,
+    Stmt,
+    Var,
+)
+from .....language.ir.types import BOOL, BoolType, DictType, SetType
+from .....language.ir.walk import locals_bound, locals_read, rewritten, state_written, statements_of
+from .asserted import may_fail
+from .values import Outside
+
+_CHANGES = {Change.ADD: Op.UNION, Change.UNITE: Op.UNION, Change.DISCARD: Op.DIFFERENCE}
+_STEP_BY_STEP = "a loop that changes the state step by step"
+
+
+class Effect(Enum):
+    """The way in which the rounds of a loop change a name."""
+
+    GROWS = "grows"  # a bool to True; a collection, also in a map, by more elements
+    SHRINKS = "shrinks"
+    BY_KEY = "by key"
+
+
+def on_locals(loop: For, types: dict[str, Any]) -> tuple[Stmt, ...]:
+    """A loop that changes variables of these types, as one on copies of them. Raises `Outside`."""
+    kinds = Bind | If | For | Assign | Mutate
+    if not all(isinstance(stmt, kinds) for stmt in statements_of(loop.body)):
+        raise Outside(_STEP_BY_STEP, loop.span)
+    copies = {name: Local(types[name], f"self.{name}") for name in sorted(state_written(loop.body))}
+
+    def local(node: Var | Assign | Mutate) -> Expr | Stmt:
+        if isinstance(node, Var):
+            return copies.get(node.name, node)
+        copy = copies[node.place.var]
+        return Bind(copy.name, copy.type, _changed(copy, node.place.steps, node), node.span)
+
+    return (
+        *(Bind(one.name, one.type, Var(one.type, name)) for name, one in copies.items()),
+        rewritten(loop, Var | Assign | Mutate, local),
+        *(Assign(Path(name, (), one.type), one, loop.span) for name, one in copies.items()),
+    )
+
+
+def _changed(old: Expr, steps: tuple[Key | Index, ...], stmt: Assign | Mutate) -> Expr:
+    kind: Any = old.type
+    match steps, stmt:
+        case (Key(key), *rest), _:
+            inner = _changed(Apply(kind.value, Op.GET, (old, key)), tuple(rest), stmt)
+            return Apply(kind, Op.WITH, (old, key, inner))
+        case (), Assign(_, value):
+            return value
+        case (), Mutate(change, _, args) if isinstance(kind, SetType) and change in _CHANGES:
+            other = args[0] if change is Change.UNITE else Apply(kind, Op.SET, args)
+            return Apply(kind, _CHANGES[change], (old, other))
+    raise Outside(_STEP_BY_STEP, stmt.span)
+
+
+def effects(loop: For, outer: Collection[str]) -> tuple[For, dict[str, Effect]]:
+    """A loop without the order of its lists, and its effect on the `outer` locals.
+
+    Raises `Outside` if a round may depend on another.
+    """
+    loop = _once(rewritten(loop, Apply, _appended))
+    needed = {*outer, *locals_read(loop.body)}
+    used = rewritten(loop.body, Bind, lambda b: b if b.name in needed or may_fail(b) else ())
+    loop = replace(loop, body=used)
+    found = {}
+    for name in sorted(locals_bound(loop.body).intersection(outer)):
+        fitting = (effect for effect in Effect if _has_only(loop, name, effect))
+        if (effect := next(fitting, None)) is None:
+            computes = "a loop that computes step by step"
+            raise Outside(_STEP_BY_STEP if name.startswith("self.") else computes, loop.span)
+        found[name] = effect
+    return loop, found
+
+
+def _appended(expr: Apply) -> Apply:
+    """Append where `xs[:n] + more + xs[n:]` inserts, as `sorted` does."""
+    match expr.op, expr.args:
+        case Op.CONCAT, (
+            Apply(op=Op.CONCAT, args=(Apply(op=Op.TAKE) as head, more)),
+            Apply(op=Op.DROP) as tail,
+        ) if head.args == tail.args:
+            return replace(expr, args=(head.args[0], more))
+    return expr
+
+
+def _once(loop: For) -> For:
+    """One round for `for _ in range(n)`. If rounds are independent, further ones add nothing."""
+    match loop.binder:
+        case Binder(name, _, Apply(op=Op.RANGE, args=ends), None):
+            if name not in locals_read(loop.body):
+                single = Apply(SetType(BOOL), Op.SET, (Const(BOOL, True),))
+                return replace(loop, binder=Binder(name, BOOL, single, Apply(BOOL, Op.LT, ends)))
+    return loop
+
+
+def _has_only(loop: For, name: str, effect: Effect) -> bool:
+    """True if nothing is left of a local once all its uses with this effect are taken out."""
+    element, nothing = Local(loop.binder.type, loop.binder.name), Const(loop.binder.type, None)
+    by_key = effect is Effect.BY_KEY
+    if by_key and (not isinstance(loop.binder.source.type, SetType) or _rebinds(loop)):
+        return False
+
+    def without(node: Bind | Apply) -> Any:
+        if isinstance(node, Apply):
+            own = by_key and node.op is Op.GET and node.args[1] == element
+            return nothing if own and _is_table(node.args[0], name) else node
+        if node.name != name:
+            return node
+        value = _bare(node.value)
+        old = Local(node.type, name)
+        rest = _at_key(value, name, element) if by_key else _operands(value, old, effect)
+        return node if rest is None else tuple(Bind("", one.type, one) for one in rest)
+
+    left = rewritten(loop.body, Bind | Apply, without), loop.binder.condition or nothing
+    return name not in locals_read(left) | locals_bound(left)
+
+
+def _rebinds(loop: For) -> bool:
+    return loop.binder.name in locals_bound(loop.body)
+
+
+def _bare(expr: Expr) -> Expr:
+    """An expression without checks of its capacity."""
+    while isinstance(expr, Apply) and expr.op is Op.COERCE:
+        expr = expr.args[0]
+    return expr
+
+
+def _is_table(expr: Expr, name: str) -> bool:
+    """True for a local that is a map, and for the map that encodes a local dict."""
+    if isinstance(expr, Apply) and expr.op is Op.FIELD and isinstance(expr.args[0].type, DictType):
+        expr = expr.args[0]
+    return isinstance(expr, Local) and expr.name == name
+
+
+def _at_key(value: Expr, name: str, key: Expr) -> list[Expr] | None:
+    """The new item, if a value is the local with another item at the key."""
+    match value:
+        case Apply(DictType(), Op.RECORD, (held,)):
+            return _at_key(held, name, key)
+        case Apply(op=Op.WITH, args=(table, where, item)) if where == key:
+            return [item] if _is_table(table, name) else None
+    return None
+
+
+def _operands(value: Expr, old: Expr, effect: Effect) -> list[Expr] | None:
+    """The other operands, if a value can only be more than `old`, or only less."""
+    grows = effect is Effect.GROWS
+    joins = (Op.UNION, Op.CONCAT, Op.OR) if grows else (Op.INTERSECTION, Op.AND)
+    match value:
+        case Const(_, bool(truth)) if truth is grows and isinstance(old.type, BoolType):
+            return []
+        case Apply(op=Op.WITH, args=(table, key, item)) if table == old:
+            kind: Any = old.type
+            inner = _operands(_bare(item), Apply(kind.value, Op.GET, (old, key)), effect)
+            return None if inner is None else [key, *inner]
+        case Apply(op=Op.DIFFERENCE, args=(first, second)) if not grows and _bare(first) == old:
+            return [second]
+        case Apply(op=op, args=args) if op in joins and old in map(_bare, args):
+            return [one for one in args if _bare(one) != old]
+    return None

@@ -1,0 +1,125 @@
+"""Proof obligations: a conjunct holds initially, is implied, or is preserved by an action."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+import z3
+
+from .....language.evaluation.traps import ASSERTIONS
+from .....language.ir.nodes import Const, Property, PropertyKind, Span
+from .....language.ir.types import BOOL
+from .. import bits
+from ..bits import Bit
+from ..conjuncts import Conjunct
+from ..terms import (
+    applications,
+)
+from .clauses import clauses
+from .relational import Relational
+from .theory import Move, Theory
+
+
+@dataclass(frozen=True, eq=False)
+class Claim:
+    """An obligation, which fails if `bad` and `given` are satisfiable together.
+
+    `action` is empty for the start. `bad` is None where it certainly cannot be.
+    """
+
+    item: Conjunct
+    action: str
+    bad: z3.BoolRef | None
+    given: tuple[z3.BoolRef, ...]
+    axioms: tuple[z3.BoolRef, ...]
+    orders: Mapping[str, z3.FuncDeclRef]
+
+    def formulas(
+        self, cut: frozenset[tuple[str, str]] = frozenset(), *, few: bool = False
+    ) -> tuple[z3.BoolRef, ...]:
+        """The query for Z3, as clauses. See `Relational` for `cut`.
+
+        With `few`, of the given only what is about nothing else than `bad` is: fewer premises, so
+        that what follows from them follows.
+        """
+        assert self.bad is not None, "nothing is to be asked"
+        known = symbols(self.bad) if few else frozenset()
+        given = [one for one in self.given if not few or symbols(one) <= known]
+        formula = z3.And(self.bad, *given)
+        return clauses(Relational(self.orders, cut).rewritten(self.axioms, formula))
+
+
+def symbols(formula: z3.ExprRef) -> frozenset[str]:
+    """The relations and functions in a formula."""
+    return frozenset(one.decl().name() for one in applications([formula], z3.Z3_OP_UNINTERPRETED))
+
+
+class Claims:
+    """The claims of one proof, whose conjuncts are `items`."""
+
+    def __init__(self, theory: Theory, items: tuple[Conjunct, ...]) -> None:
+        self.theory = theory
+        self.items = items
+        self.before = theory.world()
+        self.start = theory.start()
+        self.moves = tuple(theory.moves(self.before))
+        self._now = [theory.holds(item.expr, self.before) for item in items]
+
+    def _before(self, item: Conjunct) -> Bit:
+        """A conjunct of the state before a step."""
+        return next(bit for one, bit in zip(self.items, self._now, strict=True) if one is item)
+
+    def following(self, item: Conjunct, used: Sequence[Conjunct]) -> Claim:
+        """That a conjunct follows from others."""
+        given = [self._before(other) for other in used]
+        broken = bits.negation(self._before(item))
+        return self.claim(item, "", [broken], [*given, *self.before.fits])
+
+    def initial(self, item: Conjunct) -> Claim:
+        """That a conjunct holds at the start."""
+        after = self.theory.holds(item.expr, self.start.after)
+        bad = bits.negation(after)
+        return self.claim(item, "", [self.start.enabled, self.start.returns, bad], [])
+
+    def kept(self, item: Conjunct, used: Sequence[Conjunct]) -> Iterator[Claim]:
+        """That each action keeps a conjunct, in states in which all that are `used` hold."""
+        for move in self.moves:
+            after = self.theory.holds(item.expr, move.after)
+            if _alike(after, self._before(item)):
+                yield self.claim(item, move.name, [False], [])
+                continue
+            given = [self._before(other) for other in used]
+            bad = [move.enabled, move.returns, bits.negation(after)]
+            yield self.claim(item, move.name, bad, [*given, *self.before.fits])
+
+    def asserted(self) -> Iterator[Claim]:
+        """That no assertion fails at the start, or in a step from a state with all conjuncts."""
+        for move in (self.start, *self.moves):
+            for span, bad in move.failures:
+                yield self._without(ASSERTIONS, move, bad, span)
+
+    def returning(self) -> Iterator[Claim]:
+        """That no other exception is raised there."""
+        for move in (self.start, *self.moves):
+            yield self._without("no exception", move, move.raises, None)
+
+    def _without(self, what: str, move: Move, bad: Bit, span: Span | None) -> Claim:
+        item = Property(what, PropertyKind.STEP, Const(BOOL, True))
+        name, given = (move.name, [*self._now, *self.before.fits]) if move.action else ("", [])
+        return self.claim(Conjunct(item, item.predicate, span), name, [bad], given)
+
+    def claim(self, item: Conjunct, action: str, bad: list[Bit], given: list[Bit]) -> Claim:
+        """That `bad` cannot be where `given` holds."""
+        axioms = tuple(axiom.formula for axiom in self.theory.logic.axioms())
+        together = bits.every((*bad, *given))
+        found = None if together is False else bits.term(bits.every(bad))
+        terms = tuple(bits.term(one) for one in given)
+        return Claim(item, action, found, terms, axioms, self.theory.logic.orders)
+
+
+def _alike(one: Bit, other: Bit) -> bool:
+    """True if two formulas are syntactically equal, so the step cannot have affected them."""
+    if isinstance(one, bool) or isinstance(other, bool):
+        return one is True or (isinstance(other, bool) and one is other)
+    return bool(one.eq(other))

@@ -1,0 +1,115 @@
+"""The claims of progress in a proof: those that can be tried, and the verdict of each."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+
+from .....language.evaluation.traps import has_assertions
+from .....language.instance import Instance
+from .....language.ir.bounds import bounds_of
+from .....language.ir.nodes import SpecIR
+from .....language.progress import is_budget
+from .....support.errors import UsageError
+from ....errors import InternalDisagreement
+from ....result import Obligation, PropertyVerdict, Violation
+from ..queries import Answer, Clock
+from .evidence import explored
+from .obligations import Claim, Claims
+from .queries import Question
+from .ranking import Ranking
+
+
+def provable(ir: SpecIR, names: Sequence[str]) -> list[str]:
+    """The claims of progress among some properties. Raises UsageError if one cannot be tried."""
+    items = [item for item in ir.properties if item.name in names and item.kind.of_runs]
+    for item in items:
+        if not item.ranking:
+            raise UsageError(
+                f'a proof of {item.name} needs a ranking: add ranking="pending" to'
+                f" @{item.kind.value}, with a method that returns a set which fair steps shrink;"
+                " --engine explore decides the claim for the given sizes"
+            )
+        if has_assertions(item):
+            raise UsageError(
+                f"{item.name} cannot be proved with an `assert` or `raise` in its methods:"
+                " state that as an invariant"
+            )
+        for action in ir.actions:
+            for beyond in () if is_budget(ir, item, action) else bounds_of(action.body):
+                raise UsageError(
+                    f"{item.name} cannot be proved: a bound of {action.name} leaves out {beyond},"
+                    " and the claim is about those runs too; remove the `within`, or write"
+                    " `require` if the protocol itself stops there"
+                )
+    return [item.name for item in items]
+
+
+class Progress:
+    """Proves the claims of progress of a lifted spec. `proved` names those that hold.
+
+    Raises `Outside`.
+    """
+
+    def __init__(
+        self, instance: Instance, claims: Claims, ask: Callable[[Question, Iterable[int]], Answer]
+    ) -> None:
+        self._instance = instance
+        items = (item for item in claims.theory.lifted.ir.properties if item.kind.of_runs)
+        self._rankings = {item.name: Ranking(claims, item, ask) for item in items}
+        self.proved: list[str] = []
+        self.obligations: list[Obligation] = []
+        self.violations: tuple[Violation, ...] = ()
+        self.fair_runs: Mapping[str, bool] = {}
+        self.reasons: list[str] = []
+
+    def prove(self, clock: Clock) -> None:
+        """Check the rankings, once the invariants are proved, and compare with the explorer.
+
+        Raises OutOfTime and InternalDisagreement.
+        """
+        if not self._rankings:
+            return
+        result = explored(self._instance, list(self._rankings), clock.left())
+        self.violations, self.fair_runs = result.violations, result.fair_runs
+        for name, ranking in self._rankings.items():
+            own = list(ranking.obligations())
+            self.obligations += own
+            if failed := dict.fromkeys(one.conjunct for one in own if one.answer != "proved"):
+                self.reasons += [f"{name}: it is not proved that {one}" for one in failed]
+            elif result.properties.get(name) is PropertyVerdict.VIOLATED:
+                raise InternalDisagreement(
+                    f"{name} of {self._instance.name} is proved for any number, and the explorer"
+                    " has a lasso in the instance at hand: do not trust the proof"
+                )
+            # Some run satisfies any fairness. That is not so of the other assumptions.
+            elif (ranking.item.once or ranking.item.faults_stop) and not self.fair_runs.get(name):
+                self.reasons.append(
+                    f"{name}: no run of this instance is known to satisfy its assumptions,"
+                    " so the claim may be empty"
+                )
+            else:
+                self.proved.append(name)
+
+    def failed(self) -> dict[Claim, str]:
+        """The conditions that something goes against, each in words."""
+        return {c: what for one in self._rankings.values() for c, what in one.failed.items()}
+
+    def verdicts(self) -> dict[str, PropertyVerdict]:
+        """The answer for each claim."""
+        found = dict.fromkeys(self._rankings, PropertyVerdict.INCONCLUSIVE)
+        found |= dict.fromkeys(self.proved, PropertyVerdict.HOLDS)
+        broken = (one.property for one in self.violations if one.property in found)
+        return found | dict.fromkeys(broken, PropertyVerdict.VIOLATED)
+
+    def lines(self) -> Iterator[str]:
+        """Say which fairness each proof uses."""
+        for name, ranking in self._rankings.items():
+            yield from (f"{name}: {note}" for note in ranking.notes)
+
+    def not_checked(self) -> Iterator[str]:
+        """Name the claims that were not tried."""
+        claims = (item.name for item in self._instance.ir.properties if item.kind.of_runs)
+        if left := ", ".join(name for name in claims if name not in self._rankings):
+            yield f"claims of progress without a ranking, or not asked for: {left}"
+        elif not self._rankings:
+            yield "liveness: that something happens in the end"

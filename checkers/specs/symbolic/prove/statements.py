@@ -1,0 +1,296 @@
+"""Translates the actions of a size-independent spec to first-order logic.
+
+A guard that the logic cannot express is left out, and a value that it cannot express may be
+any: then more can happen than in the spec, so that what is proved holds of the spec too. What was
+left out is noted (`Body.left_out`), with its place.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+from typing import Any
+
+from .....language.evaluation.traps import has_assertions
+from .....language.ir.nodes import (
+    Assign,
+    Bind,
+    Change,
+    Choose,
+    Expr,
+    For,
+    If,
+    Key,
+    Mutate,
+    Require,
+    Span,
+    Stmt,
+    Variable,
+)
+from .....language.ir.types import IntType, MapType, OptionType, SetType
+from .....language.ir.walk import conjuncts
+from .. import bits
+from ..bits import Bit
+from .asserted import passes, returns
+from .compare import Meanings
+from .expressions import Expressions, Frame, checked, united
+from .lifting import Ordered
+from .loops import on_locals
+from .values import Loose, MapOf, Meaning, Number, Optional, Outside, SetOf, as_set
+
+
+@dataclass(frozen=True)
+class LeftOut:
+    """A piece of an action that the logic cannot express, and what stands for it."""
+
+    what: str
+    instead: str
+    span: Span | None
+
+
+@dataclass
+class Body:
+    """A body that has been run: the state that it leaves, where `enabled`.
+
+    An exception other than an assertion's implies one of `raises`; without any, all `returns` hold.
+    """
+
+    frame: Frame
+    enabled: list[Bit] = field(default_factory=list)
+    left_out: list[LeftOut] = field(default_factory=list)
+    failures: list[tuple[Span | None, Bit]] = field(default_factory=list)  # of assertions
+    raises: list[Bit] = field(default_factory=list)
+    returns: list[Bit] = field(default_factory=list)
+
+
+class Statements:
+    """Runs bodies. `name` makes the names of their unknowns unique."""
+
+    def __init__(self, meanings: Meanings, name: str, variables: Iterable[Variable]) -> None:
+        self._types = {one.name: one.type for one in variables}
+        self._meanings = meanings
+        self._expressions = Expressions(meanings)
+        self._name = name
+        self._path: list[Bit] = []
+        self._unknowns = 0
+
+    def run(self, body: tuple[Stmt, ...], made: Body) -> Body:
+        """Run a body from where another one has ended; raises `Outside`."""
+        self._run(body, made)
+        return made
+
+    def initial(self, value: Expr, kind: Any, made: Body) -> Meaning:
+        """A value that a variable of a type starts with; raises `Outside`."""
+        return self._kept(self._expressions.value(value, made.frame), kind, made)
+
+    def _kept(self, value: Meaning, kind: Any, made: Body) -> Meaning:
+        """A value as one of a type: there is no step where it is none, as in a small size."""
+        if isinstance(value, Number) and isinstance(kind, Ordered):
+            there, point = self._meanings.numbered(kind.parameter, value.value)
+            made.enabled.append(bits.implies(bits.every(self._path), there))
+            return point
+        fits, value = checked(value)
+        made.enabled.append(bits.implies(bits.every(self._path), fits))
+        return self._expressions.fitted(value, kind)
+
+    def _run(self, body: tuple[Stmt, ...], made: Body) -> None:
+        for stmt in body:
+            try:
+                self._statement(stmt, made)
+            except Outside as outside:
+                outside.span = outside.span or stmt.span
+                raise
+
+    def _assert(self, stmt: Stmt, made: Body) -> None:
+        """Note when an assertion of a statement fails. Unlike a guard, it is never left out."""
+        own = stmt.condition if isinstance(stmt, If) else stmt
+        if has_assertions(own):
+            holds = self._expressions.bit(passes(own), made.frame)
+            holds = bits.implies(bits.every(self._path), holds)
+            made.failures.append((stmt.span, bits.every((*made.enabled, bits.negation(holds)))))
+            made.enabled.append(holds)
+
+    def _exceptions(self, stmt: Stmt, made: Body) -> None:
+        """Note when an operation of a statement raises."""
+        own = stmt.condition if isinstance(stmt, If) else stmt
+        conditions: list[Bit] = []
+        for sufficient in (True, False):
+            try:
+                condition = returns(own, sufficient=sufficient)
+                conditions.append(self._expressions.bit(condition, made.frame))
+            except Outside:
+                conditions.append(not sufficient)
+        self._partial(made, *conditions)
+
+    def _partial(self, made: Body, sufficient: Bit, necessary: Bit) -> None:
+        """Note an operation with the conditions under which it returns."""
+        path = bits.every(self._path)
+        made.raises.append(bits.every((bits.negation(sufficient), path, *made.enabled)))
+        made.returns.append(bits.implies(path, necessary))
+
+    def _statement(self, stmt: Stmt, made: Body) -> None:
+        if isinstance(stmt, For) and len(copying := on_locals(stmt, self._types)) > 1:
+            self._run(copying, made)
+            return
+        self._assert(stmt, made)
+        self._exceptions(stmt, made)
+        match stmt:
+            case Require(condition):
+                for part in conjuncts(condition):
+                    self._require(part, made)
+            case If(condition, then, orelse):
+                self._branch(self._condition(condition, made), then, orelse, made)
+            case Choose():
+                self._choose(stmt, made)
+            case Bind(name, kind, value):
+                made.frame = made.frame.binding(name, self._temporary(value, kind, made))
+            case Assign() | Mutate():
+                self._store(stmt, made)
+            case For():
+                made.frame = self._expressions.run((stmt,), made.frame)
+
+    def _require(self, condition: Expr, made: Body) -> None:
+        try:
+            bit = self._expressions.bit(condition, made.frame)
+        except Outside as outside:
+            made.left_out.append(LeftOut(str(outside), "the guard is left out", outside.span))
+            return
+        made.enabled.append(bits.implies(bits.every(self._path), bit))
+
+    def _condition(self, condition: Expr, made: Body) -> Bit:
+        try:
+            return self._expressions.bit(condition, made.frame)
+        except Outside as outside:
+            made.left_out.append(LeftOut(str(outside), "either arm is possible", outside.span))
+            return bits.fresh_bit(self._fresh("either"))
+
+    def _fresh(self, what: str) -> str:
+        self._unknowns += 1
+        return f"{self._name}.{self._unknowns}.{what}"  # no parameter begins with a digit
+
+    def _stored(self, value: Expr, kind: Any, made: Body) -> Meaning:
+        """A value for a place of a type; any, where the logic cannot express it."""
+        try:
+            found = self._kept(self._expressions.value(value, made.frame), kind, made)
+            self._meanings.require_words(found)
+            return found
+        except Outside as outside:
+            made.left_out.append(LeftOut(str(outside), "it may be any value", outside.span))
+            return self._meanings.unknown(kind, self._fresh("any"))
+
+    def _temporary(self, value: Expr, kind: Any, made: Body) -> Meaning:
+        """Prepare a value for a local, to which no declared bound applies."""
+        try:
+            found = self._expressions.value(value, made.frame)
+            if checked(found)[1] is found:  # A loose number stays one.
+                found = self._expressions.fitted(found, kind)
+            self._meanings.require_words(found)
+            return found
+        except Outside as outside:
+            span = outside.span or value.span
+            made.left_out.append(LeftOut(str(outside), "it may be any value", span))
+            return self._unbounded(kind)
+
+    def _unbounded(self, kind: Any) -> Meaning:
+        """Any value of a local; its integers may lie outside the values of their parameter."""
+        if not _has_integers(kind):
+            return self._meanings.unknown(kind, self._fresh("any"))
+        there = bits.fresh_bit(self._fresh("there"))
+        match kind:
+            case OptionType(inner):
+                return Optional(there, self._unbounded(inner))
+            case Ordered():
+                point = self._meanings.point(self._meanings.unknown(kind, self._fresh("any")), kind)
+                return Loose(point, there, bits.fresh_bit(self._fresh("above")))
+        raise Outside("a temporary collection of computed numbers")
+
+    def _branch(
+        self, condition: Bit, then: tuple[Stmt, ...], orelse: tuple[Stmt, ...], made: Body
+    ) -> None:
+        if isinstance(condition, bool):
+            self._run(then if condition else orelse, made)
+            return
+        before, ends = made.frame, []
+        for arm, way in ((then, condition), (orelse, bits.negation(condition))):
+            made.frame = before
+            self._path.append(way)
+            self._run(arm, made)
+            self._path.pop()
+            ends.append(made.frame)
+        one, other = ends
+        merged = self._expressions.merged
+        made.frame = Frame(
+            merged(condition, one.variables, other.variables),
+            before.after,
+            merged(condition, one.locals, other.locals),
+        )
+
+    def _choose(self, stmt: Choose, made: Body) -> None:
+        binder = stmt.binder
+        source = as_set(self._expressions.value(binder.source, made.frame))
+        if source.items and isinstance(binder.type, IntType):  # bounded ints have no unknowns
+            element = source.items[0]
+            for item in source.items[1:]:
+                is_it = bits.fresh_bit(self._fresh(binder.name))
+                element = self._meanings.chosen(is_it, item, element)
+        else:
+            element = self._meanings.unknown(binder.type, self._fresh(binder.name))
+            path = bits.every(self._path)
+            made.enabled.append(bits.implies(path, self._meanings.fits(element, binder.type)))
+            made.enabled.append(bits.implies(path, source.contains(element)))
+        made.frame = made.frame.binding(binder.name, element)
+        if binder.condition is not None:
+            self._require(binder.condition, made)
+
+    # --- Places ---
+
+    def _store(self, stmt: Assign | Mutate, made: Body) -> None:
+        """Change a place."""
+        place, frame = stmt.place, made.frame
+        holders: list[tuple[MapOf, Meaning]] = []
+        current = frame.variables[place.var]
+        for step in place.steps:
+            if not isinstance(step, Key) or not isinstance(current, MapOf):
+                raise Outside("a sequence that changes in place", stmt.span)
+            key = self._expressions.value(step.key, frame)
+            holders.append((current, key))
+            current = current.get(key)
+        if isinstance(stmt, Assign):
+            new = self._stored(stmt.value, place.type, made)
+        else:
+            new = self._changed(stmt, current, made)
+        for holder, key in reversed(holders):
+            new = self._expressions.with_value(holder, key, new)
+        made.frame = frame.storing(place.var, new)
+
+    def _changed(self, stmt: Mutate, old: Meaning, made: Body) -> SetOf:
+        """A set after an in-place change."""
+        kind: Any = stmt.place.type
+        if not isinstance(kind, SetType) or not isinstance(old, SetOf):
+            raise Outside("a sequence or bag that changes in place", stmt.span)
+        if stmt.change is Change.CLEAR:
+            return SetOf(kind.element, lambda _: False)
+        if stmt.change is Change.UNITE:
+            more = self._expressions.value(stmt.args[0], made.frame)
+            assert isinstance(more, SetOf)
+            return united(old, more)
+        item = self._stored(stmt.args[0], kind.element, made)
+        if stmt.change is Change.ADD:
+            return SetOf(
+                kind.element,
+                lambda x: bits.either(old.contains(x), self._meanings.equal(x, item)),
+            )
+        if stmt.change is Change.REMOVE:
+            self._partial(made, old.contains(item), old.contains(item))
+        return SetOf(
+            kind.element,
+            lambda x: bits.both(old.contains(x), bits.negation(self._meanings.equal(x, item))),
+        )
+
+
+def _has_integers(kind: Any) -> bool:
+    """True for a type with ordered values outside records, whose fields have bounds."""
+    match kind:
+        case OptionType(inner) | SetType(inner) | MapType(_, inner):
+            return _has_integers(inner)
+    return isinstance(kind, Ordered)

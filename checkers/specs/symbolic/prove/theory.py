@@ -1,0 +1,112 @@
+"""A spec without its sizes as a transition system in first-order logic."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+
+from .....language.ir.nodes import Action, Expr, Parameter, Span, Variable
+from .. import bits
+from ..bits import Bit
+from .compare import Meanings
+from .expressions import Expressions, Frame
+from .lifting import Lifted, declared, extents
+from .logic import Logic
+from .statements import Body, LeftOut, Statements
+from .values import Meaning, Outside
+
+
+@dataclass(frozen=True, eq=False)
+class World:
+    """A symbolic state. `fits` says that each variable has a value of its type."""
+
+    variables: Mapping[str, Meaning]
+    fits: tuple[Bit, ...] = ()
+
+
+@dataclass(frozen=True, eq=False)
+class Move:
+    """An action out of a world, or the start: where `enabled`, it leads to `after`."""
+
+    name: str
+    action: Action | None
+    parameters: Mapping[str, Meaning]
+    enabled: Bit
+    after: World
+    left_out: tuple[LeftOut, ...]
+    failures: tuple[tuple[Span | None, Bit], ...]  # the condition under which an assertion fails
+    raises: Bit  # true at least where it raises another exception
+    returns: Bit  # true at least where it does not
+
+
+class Theory:
+    """The logic of one spec."""
+
+    def __init__(self, lifted: Lifted) -> None:
+        self.lifted = lifted
+        self.logic = Logic()
+        self.meanings = Meanings(self.logic, extents(lifted.ir), lifted.least)
+        for kind in declared(lifted.ir):  # it has values in every size, so its first one is there
+            least = lifted.least.get(kind.parameter, kind.low - kind.above)
+            self.logic.certain(kind.parameter, max(kind.low, least + kind.above))
+
+    def world(self, name: str = "") -> World:
+        """A state of which nothing is known."""
+        prefix = f"{name}." if name else ""
+        made = {v.name: self._any(v, prefix, v.span) for v in self.lifted.ir.variables}
+        variables = {name: value for name, (value, _) in made.items()}
+        return World(variables, tuple(fits for _, fits in made.values()))
+
+    def _any(
+        self, declared: Variable | Parameter, prefix: str, span: Span | None
+    ) -> tuple[Meaning, Bit]:
+        """Any value of a variable or parameter, and that it is one; raises `Outside`."""
+        try:
+            value = self.meanings.unknown(declared.type, f"{prefix}{declared.name}")
+            return value, self.meanings.fits(value, declared.type)
+        except Outside as outside:
+            raise Outside(f"{outside} (in {declared.name})", outside.span or span) from None
+
+    def start(self) -> Move:
+        """The initial states; raises `Outside`."""
+        statements = Statements(self.meanings, "the start", self.lifted.ir.variables)
+        made = Body(Frame({}))
+        for v in self.lifted.ir.variables:
+            made.frame = made.frame.storing(v.name, statements.initial(v.initial, v.type, made))
+        body = statements.run(self.lifted.ir.start, made)
+        return self._move("the initial states", None, {}, body, [])
+
+    def moves(self, before: World) -> Iterator[Move]:
+        """Every action out of a world; raises `Outside`."""
+        for action in self.lifted.ir.actions:
+            yield self.move(action, before)
+
+    def move(self, action: Action, before: World) -> Move:
+        """An action out of a world; raises `Outside`."""
+        made = {p.name: self._any(p, f"{action.name}.", action.span) for p in action.parameters}
+        parameters = {name: value for name, (value, _) in made.items()}
+        fits = [fits for _, fits in made.values()]
+        frame = Frame(before.variables, None, parameters)
+        statements = Statements(self.meanings, action.name, self.lifted.ir.variables)
+        body = statements.run(action.body, Body(frame))
+        return self._move(action.name, action, parameters, body, fits)
+
+    def _move(
+        self,
+        name: str,
+        action: Action | None,
+        parameters: Mapping[str, Meaning],
+        body: Body,
+        fits: list[Bit],
+    ) -> Move:
+        enabled = bits.every((*fits, *body.enabled))
+        after = World(body.frame.variables)
+        failures = tuple((span, bits.every((*fits, bad))) for span, bad in body.failures)
+        left_out, returns = tuple(body.left_out), bits.every(body.returns)
+        raises = bits.every((*fits, bits.some(body.raises)))
+        return Move(name, action, parameters, enabled, after, left_out, failures, raises, returns)
+
+    def holds(self, predicate: Expr, world: World) -> Bit:
+        """A predicate of a state; raises `Outside`."""
+        with self.logic.formula():
+            return Expressions(self.meanings).bit(predicate, Frame(world.variables))

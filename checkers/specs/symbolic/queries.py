@@ -1,0 +1,179 @@
+"""Questions to Z3: with a clock, a fixed seed, and a record of each.
+
+Z3 is asked from a thread of its own, so that the time limit and an interrupt are heard while it
+works. Where it stops without an answer, that is `UNKNOWN`, and nothing may be concluded.
+"""
+
+from __future__ import annotations
+
+import gc
+import threading
+import time
+from dataclasses import dataclass, field
+from enum import Enum
+
+import z3
+
+from ...result import Query
+from . import bits
+from .bits import Bit
+from .interrupts import at_once, hear
+
+SEED = 20240229
+_LET_GO = 0.1
+"""Seconds to wait for Z3 to stop before interrupting it again.
+
+That does it no harm: it was interrupted some thousand times in a row.
+"""
+
+
+class Answer(Enum):
+    """The solver's answer for its assertions together with the assumptions."""
+
+    SAT = "sat"
+    UNSAT = "unsat"
+    UNKNOWN = "unknown"
+
+    @property
+    def of_a_proof(self) -> str:
+        """The answer in terms of a proof, when the query asked for a counterexample."""
+        return {"sat": "failed", "unsat": "proved"}.get(self.value, self.value)
+
+
+class OutOfTime(Exception):
+    """The time limit was reached."""
+
+
+class GaveUp(Exception):
+    """Z3 gave up before the deadline. The message has its reason."""
+
+
+@dataclass
+class Clock:
+    """An engine's deadline; None for no limit."""
+
+    seconds: float | None
+    started: float = field(default_factory=time.perf_counter)
+
+    @property
+    def passed(self) -> float:
+        """Seconds since the start."""
+        return time.perf_counter() - self.started
+
+    def left(self) -> float | None:
+        """Seconds that are left; raises OutOfTime where none are, and KeyboardInterrupt."""
+        hear()
+        if self.seconds is None:
+            return None
+        if self.passed >= self.seconds:
+            raise OutOfTime
+        return self.seconds - self.passed
+
+
+class Solver:
+    """Assertions of which questions are asked, each under some assumptions.
+
+    `solver` is one of Z3's; that for finite domains where none is given.
+    """
+
+    def __init__(
+        self, clock: Clock, log: list[Query], solver: z3.Solver | None = None, seed: int = SEED
+    ) -> None:
+        self._solver = z3.SolverFor("QF_FD") if solver is None else solver
+        self._solver.set("random_seed", seed)
+        self._solver.set("ctrl_c", False)  # Python hears it, and says so
+        self._clock = clock
+        self._log = log
+        self._literals = 0
+
+    def literal(self, bit: Bit) -> z3.BoolRef:
+        """A new literal that something follows from, to be assumed in a question."""
+        self._literals += 1
+        literal = z3.Bool(f"literal {self._literals}")
+        self.add(bits.implies(literal, bit))
+        return literal
+
+    def add(self, bit: Bit) -> None:
+        """Assert something for all questions to come."""
+        if bit is not True:
+            self._solver.add(bits.term(bit))
+
+    def ask(self, purpose: str, *assumptions: z3.BoolRef, seconds: float | None = None) -> Answer:
+        """Check satisfiability of the assertions together with some literals.
+
+        `seconds` is how much work this question may take, at most; None: as long as there is time.
+        Raises OutOfTime, and KeyboardInterrupt once Z3 has let go.
+        """
+        self._clock.left()
+        begun = time.perf_counter()
+        found: list[object] = []
+        done = threading.Event()
+
+        def check() -> None:
+            try:
+                found.append(self._solver.check(*assumptions))
+            except z3.Z3Exception as error:
+                found.append(error)
+            finally:
+                done.set()
+
+        thread = threading.Thread(target=check, daemon=True)
+        answer = Answer.UNKNOWN
+        collects = gc.isenabled()
+        gc.disable()  # terms that Python frees are counted without a lock: not while Z3 works
+        try:
+            thread.start()
+            try:
+                self._wait(done, seconds)
+            finally:
+                while not done.is_set():
+                    self._solver.interrupt()  # one that comes before Z3 has begun is lost
+                    done.wait(_LET_GO)
+                thread.join()
+        finally:
+            if collects:
+                gc.enable()
+            if found and not isinstance(found[0], Exception):
+                answer = Answer(repr(found[0]))
+            took = round(time.perf_counter() - begun, 6)
+            self._log.append(Query(purpose, answer.value, took))
+        if isinstance(found[0], z3.Z3Exception) and "cancel" not in str(found[0]):
+            raise found[0]
+        if answer is Answer.UNKNOWN:
+            self._clock.left()
+        return answer
+
+    def finds(self, purpose: str, *assumptions: z3.BoolRef) -> bool:
+        """`ask`, where only a clear answer will do. Raises GaveUp too."""
+        answer = self.ask(purpose, *assumptions)
+        if answer is Answer.UNKNOWN:
+            raise GaveUp(self.why_unknown())
+        return answer is Answer.SAT
+
+    def _wait(self, done: threading.Event, seconds: float | None) -> None:
+        """Wait for an answer, until the time is up or the processor has worked for so long.
+
+        What is answered must not depend on what else the machine does. It waits for no thread: one
+        whose `join` is interrupted counts as ended, in Python 3.11, although it works on.
+        """
+        begun = time.process_time()
+        with at_once():
+            while not done.is_set():
+                try:
+                    left = self._clock.left()
+                except OutOfTime:
+                    return
+                if seconds is not None:
+                    work = begun + seconds - time.process_time()
+                    if work <= 0:
+                        return
+                    left = work if left is None else min(left, work)
+                done.wait(left)
+
+    def model(self) -> z3.ModelRef:
+        """The model of the last satisfiable query."""
+        return self._solver.model()
+
+    def why_unknown(self) -> str:
+        """The solver's reason for its last answer UNKNOWN."""
+        return str(self._solver.reason_unknown())

@@ -1,0 +1,67 @@
+"""Splits the requested properties into those that an engine can and cannot check."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+from ....language.ir.bounds import bounds
+from ....language.ir.nodes import Property, PropertyKind, SpecIR
+from ....support.errors import UsageError
+from ...result import NOT_ASKED_FOR
+
+
+@dataclass(frozen=True)
+class Selection:
+    """The `chosen` properties, and the names of those that were asked for and are `left`."""
+
+    ir: SpecIR
+    chosen: tuple[Property, ...]
+    left: tuple[str, ...]
+
+    def not_checked(self, what: str) -> Iterator[str]:
+        """List the things that were not checked. `what` describes the skipped properties."""
+        if self.left:
+            yield f"{what}: {', '.join(self.left)}"
+        here = {*self.left, *(p.name for p in self.chosen)}
+        other = [name for name in _known(self.ir) if name not in here]
+        if other:
+            yield f"{NOT_ASKED_FOR}{', '.join(other)}"
+        yield "deadlock"
+        yield from bounds(self.ir)
+        if not any(item.kind.of_runs for item in self.chosen):
+            yield "liveness: that something happens in the end"
+
+
+def select(
+    ir: SpecIR,
+    names: Sequence[str] | None,
+    named: Sequence[str],
+    kinds: Sequence[PropertyKind],
+    engine: str,
+) -> Selection:
+    """The properties of these kinds among those asked for; `names` is None for all.
+
+    Raises UsageError where one of the others is in `named`, or a name is none.
+    """
+    known = _known(ir)
+    for name in names or ():
+        if name not in known:
+            there = ", ".join(known) or "none"
+            raise UsageError(f"{ir.name} has no property {name!r} (properties: {there})")
+    wanted = known if names is None else list(names)
+    chosen = tuple(p for p in ir.properties if p.name in wanted and p.kind in kinds)
+    here = {p.name for p in chosen}
+    left = tuple(name for name in wanted if name not in here)
+    for name in named:
+        if name in left:
+            kind = next((p.kind.value for p in ir.properties if p.name == name), "refinement")
+            can = ", ".join(k.value for k in kinds)
+            raise UsageError(
+                f"--engine {engine} cannot check {name}, of the kind {kind}; it can: {can}"
+            )
+    return Selection(ir, chosen, left)
+
+
+def _known(ir: SpecIR) -> list[str]:
+    return [p.name for p in ir.properties] + [r.name for r in ir.refinements]

@@ -1,0 +1,248 @@
+"""Steps out of whatever state has all conjuncts: which action breaks one, and what shows it.
+
+The state before the step is any value of the variables' types, and need not be reachable: the
+explorer is asked. With k above 1 the step ends a run of k different states that all have the
+conjuncts.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from functools import partial
+from operator import eq
+
+import z3
+
+from ....language.base.diagnostics import SpecErrors
+from ....language.instance import Instance
+from ....language.ir.nodes import Property
+from ....language.values.core import State
+from ....language.values.labels import Trap, Trapped
+from ...result import INTERRUPTED, Query, Verdict, Violation
+from ..assertions import TRAP_KINDS, failure
+from ..confirmation import Confirmation, Run
+from . import bits
+from .bits import Bit
+from .conjuncts import Conjunct
+from .interrupts import at_once
+from .queries import Answer, Clock, OutOfTime, Solver
+from .unrolling import Unrolling
+
+REACH_STATES = 2_000_000
+REACH_SECONDS = 30.0
+"""The explorer's time budget for deciding if a state is reachable."""
+
+
+@dataclass(frozen=True)
+class Broken:
+    """A conjunct that an action does not keep, with a run that shows it (k + 1 states)."""
+
+    conjunct: Conjunct
+    action: str
+    run: Run
+
+
+class Steps:
+    """The last steps of runs of k + 1 states, of which the first k have all conjuncts."""
+
+    def __init__(
+        self,
+        formulas: Unrolling,
+        parts: Sequence[Conjunct],
+        confirmed: Confirmation,
+        clock: Clock,
+        queries: list[Query],
+        k: int = 1,
+    ) -> None:
+        self.formulas = formulas
+        self.parts = parts
+        self.confirmed = confirmed
+        self.k = k
+        self.conditions = [self._condition(part) for part in parts]
+        self._solver = solver = Solver(clock, queries)
+        for level in range(1, k + 2):
+            solver.add(formulas.state(level).fits)
+        for level in range(1, k + 1):
+            for condition in self.conditions:
+                solver.add(formulas.at(condition, level))
+        for level in range(1, k):
+            solver.add(formulas.at(formulas.transition, level))
+            for other in range(1, level + 1):
+                solver.add(formulas.differ(level + 1, other))
+        self._taken = [solver.literal(formulas.at(taken, k)) for taken in formulas.transitions]
+        self._fails = [
+            solver.literal(bits.negation(formulas.at(condition, k + 1)))
+            for condition in self.conditions
+        ]
+
+    def _condition(self, part: Conjunct) -> Bit:
+        """That a conjunct holds in `x`, and has a value."""
+        predicate = self.formulas.predicate(part.expr, steps=False)
+        return bits.every(
+            (predicate.holds, *(bits.negation(condition) for condition, _ in predicate.traps))
+        )
+
+    def _action(self, place: int) -> str:
+        return self.confirmed.instance.ir.actions[place].name
+
+    def breaks(self, action: int, part: int) -> Answer:
+        """Check if an action can break a conjunct. Both are given by index."""
+        name = self._action(action)
+        purpose = f"{name}: {self.parts[part].text}"
+        return self._solver.ask(purpose, self._taken[action], self._fails[part])
+
+    def shown(self, action: int, part: int) -> Broken:
+        """A step that shows what `breaks` has just found.
+
+        It is out of a state as near to an initial one as could be found: greedily, value by value,
+        what can be as it is at the start is.
+        """
+        solver, conjunct = self._solver, self.parts[part]
+        model = solver.model()
+        kept = [self._taken[action], self._fails[part]]
+        for likeness in self._likenesses():
+            alike = solver.literal(likeness)
+            if z3.is_true(model.eval(bits.term(likeness), model_completion=True)):
+                kept.append(alike)
+                continue
+            try:
+                answer = solver.ask(f"a simpler step: {conjunct.text}", *kept, alike)
+            except OutOfTime:
+                break
+            if answer is Answer.SAT:
+                model = solver.model()
+                kept.append(alike)
+        states = [self.formulas.read(level, model) for level in range(1, self.k + 2)]
+        return Broken(conjunct, self._action(action), self._run(states, conjunct))
+
+    def _likenesses(self) -> list[Bit]:
+        """Equalities between the parts of the first state and those of an initial state."""
+        starts = [s for s in self.confirmed.evaluator.initial_states() if not isinstance(s, Trap)]
+        if not starts:
+            return []
+        system, first = self.formulas.system, self.formulas.state(1)
+        same = system.is_state(system.known(starts[0]).variables, first)
+        return [] if isinstance(same, bool) else bits.parts(same)
+
+    def _run(self, states: Sequence[State], part: Conjunct) -> Run:
+        """The run through these states, as the reference takes it; the first is any state."""
+        confirmed = self.confirmed
+        run = Run((states[0],))
+        for state in states[1:]:
+            for item in confirmed.properties:
+                if not confirmed.holds(item.name, run.last):
+                    raise confirmed.disagreement(f"{item.name} is True in a state", run.last)
+            run = run.then(*confirmed.step_to(run.last, partial(eq, state)))
+        if self._kept(part.item.name, run.last):
+            raise confirmed.disagreement(f"{part.item.name} is False in a state", run.last)
+        return run
+
+    def _kept(self, name: str, state: State) -> bool:
+        try:
+            return self.confirmed.reference.holds(name, state)
+        except Trapped:
+            return False
+
+    def out_of_bounds(self) -> Iterator[tuple[str, State | None]]:
+        """The actions that the conjuncts do not keep inside the bounds of types, or from raising.
+
+        The constraint is among them, where it may have no value. Each comes with a state in which
+        it fails, unless the solver gave no answer.
+        """
+        constraint = self.formulas.constraint
+        endings = [
+            (self._action(number), bits.both(constraint.holds, _any(step.endings)))
+            for number, step in enumerate(self.formulas.steps)
+        ]
+        for name, failing in [*endings, ("the constraint", _any(constraint.traps))]:
+            if failing is False:
+                continue
+            literal = self._solver.literal(self.formulas.at(failing, self.k))
+            answer = self._solver.ask(f"{name}: a value outside its bound", literal)
+            if answer is Answer.SAT:
+                yield name, self.formulas.read(self.k, self._solver.model())
+            elif answer is Answer.UNKNOWN:
+                yield name, None
+
+
+def _any(traps: Sequence[tuple[Bit, Trap]]) -> Bit:
+    """That one of the traps is run into."""
+    return bits.some(condition for condition, _ in traps)
+
+
+def left_bounds(instance: Instance, clock: Clock) -> list[Violation] | None:
+    """Look for a run that leaves a declared bound. None means unknown."""
+    from ..explorer import explore
+
+    try:
+        with at_once():
+            found = explore(
+                instance,
+                workers=1,
+                properties=(),
+                max_states=REACH_STATES,
+                time_limit=_seconds(clock),
+                once=True,
+            )
+    except SpecErrors:  # too large for the explorer
+        return None
+    if found.reason == INTERRUPTED:
+        raise KeyboardInterrupt
+    violations = [violation for violation in found.violations if violation.kind in TRAP_KINDS]
+    return violations if violations or found.verdict is Verdict.HOLDS else None
+
+
+def _seconds(clock: Clock) -> float:
+    left = clock.left()
+    return REACH_SECONDS if left is None else min(left, REACH_SECONDS)
+
+
+def judged(found: Sequence[Broken], confirmed: Confirmation, clock: Clock) -> list[Violation]:
+    """Turn counterexamples to induction into results.
+
+    Out of a reachable state one is a violation, with the run that leads there. Others say only that
+    a proof fails: they are of the kind `inductive`.
+    """
+    if not found:
+        return []
+    from ..explorer.queries.reached import reached
+
+    firsts = [one.run.states[0] for one in found]
+    try:
+        limit = _seconds(clock)
+        with at_once():
+            answers = reached(confirmed.instance, firsts, max_states=REACH_STATES, time_limit=limit)
+    except (OutOfTime, SpecErrors):  # no time left, or too large for the explorer
+        return [unproved(one, confirmed, unreachable=False) for one in found]
+    return [
+        unproved(one, confirmed, unreachable=answer.unreachable)
+        if answer.run is None
+        else _violation(one, confirmed, answer.run)
+        for one, answer in zip(found, answers, strict=True)
+    ]
+
+
+def _violation(found: Broken, confirmed: Confirmation, run: Run) -> Violation:
+    """A step that breaks a property, out of a state that a run leads to."""
+    for label, state in zip(found.run.labels, found.run.states[1:], strict=True):
+        run = run.then(label, state)
+    item: Property = found.conjunct.item
+    try:
+        confirmed.reference.holds(item.name, run.last)
+    except Trapped:
+        return failure(replace(confirmed, properties=(item,)).property_trap(run)[0])
+    trace = confirmed.state(run, item, holds=False)
+    return Violation(item.name, item.kind.value, trace, trace.claim)
+
+
+def unproved(found: Broken, confirmed: Confirmation, *, unreachable: bool) -> Violation:
+    """The result for a counterexample to induction that is not known to be reachable."""
+    name = found.conjunct.item.name
+    known = "the first state is not reachable in this instance"
+    if not unreachable:
+        known = "the reachability of the first state is not known"
+    note = f"{found.action} breaks {found.conjunct.text} ({found.conjunct.place}); {known}"
+    trace = confirmed.trace(found.run, name, "inductive")
+    trace = replace(trace, meta=replace(trace.meta, note=note))
+    return Violation(name, "inductive", trace, note)

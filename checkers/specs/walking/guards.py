@@ -1,0 +1,87 @@
+"""Lists the steps that a state forbids, each with the guard that does so."""
+
+from __future__ import annotations
+
+import linecache
+import sys
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from types import FrameType
+from typing import Any
+
+from ....language.cpython.semantics import CPython
+from ....language.declare.declarations import require, within
+from ....language.ir.nodes import Action, Span
+from ....language.values.core import State
+from ....language.values.labels import Label
+from ....traces.claims.disabled import FalseGuard, drawing_guards, false_guards
+from ....traces.formatting import show_briefly, step_text
+from .walker import Walker
+
+MOST = 24
+"""Forbidden steps of one action that are explained."""
+
+
+@dataclass(frozen=True)
+class Forbidden:
+    """Steps that are not enabled; no `guards` if it is a `choose` that has nothing to choose."""
+
+    text: str
+    guards: tuple[FalseGuard, ...]
+
+
+def forbidden(walker: Walker, state: State) -> Iterator[tuple[str, list[Forbidden], int]]:
+    """Yield each action with some of its forbidden steps, and the number of the others."""
+    semantics: Any = walker.semantics
+    enabled = {(one.label.action, one.label.parameters) for one in walker.moves(state).values()}
+    for action in walker.ir.actions:
+        names = [one.name for one in action.parameters]
+        every = [
+            tuple(zip(names, row, strict=True)) for row in semantics.bindings(action.name, state)
+        ]
+        off = [Label(action.name, action.kind, one) for one in every]
+        off = [one for one in off if (one.action, one.parameters) not in enabled]
+        found = [
+            Forbidden(step_text(one), _guards(walker, action, one, state)) for one in off[:MOST]
+        ]
+        if not every:
+            found = [Forbidden(f"{action.name}(…)", _guards(walker, action, None, state))]
+        if found:
+            yield action.name, found, max(0, len(off) - MOST)
+
+
+def _guards(
+    walker: Walker, action: Action, label: Label | None, state: State
+) -> tuple[FalseGuard, ...]:
+    """The false guards of a step; without a label, those that leave the action no arguments."""
+    semantics, universe = walker.semantics, walker.instance.universe
+    if not isinstance(semantics, CPython):
+        if label is None:
+            return drawing_guards(action, walker.ir, universe)
+        return false_guards(action, label, state, walker.ir, universe, show_briefly)
+    if label is None:
+        return _raised(lambda: semantics.bindings(action.name, state))
+    return _raised(lambda: semantics.taken(state, label))
+
+
+def _raised(work: Callable[[], object]) -> tuple[FalseGuard, ...]:
+    """The lines whose guards stop some work under CPython."""
+    found: dict[FalseGuard, None] = {}
+
+    def watch(frame: FrameType, event: str, detail: Any) -> Any:
+        if frame.f_code not in (require.__code__, within.__code__):
+            return None
+        if event == "exception" and (caller := frame.f_back):
+            file, line = caller.f_code.co_filename, caller.f_lineno
+            beyond = (frame.f_locals["beyond"] or "more") if frame.f_code is within.__code__ else ""
+            text = linecache.getline(file, line).strip()
+            found[FalseGuard(text, Span(file, line, 1, line, 1), (), (), beyond)] = None
+        return watch
+
+    before = sys.gettrace()
+    sys.settrace(watch)
+    try:
+        work()
+    finally:
+        sys.settrace(before)
+    return tuple(found)

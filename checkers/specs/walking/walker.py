@@ -1,0 +1,188 @@
+"""Follows paths by the texts of their steps, which still mean the same after the spec is edited."""
+
+from __future__ import annotations
+
+import contextlib
+import time
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property, lru_cache
+
+from ....language.base.kinds import PropertyKind, TrapKind
+from ....language.evaluation.traps import ASSERTIONS
+from ....language.instance import Instance
+from ....language.values.core import State
+from ....language.values.labels import Transition, Trap, Trapped
+from ....support.errors import UsageError
+from ....traces.claims.properties import truths
+from ....traces.formatting import step_text
+from ....traces.trace import Trace, TraceMeta, TrapStep
+
+SMALL = 150
+"""States of a graph that is drawn whole."""
+DEADLOCK = "deadlock"
+SOUGHT = {
+    PropertyKind.ALWAYS: False,
+    PropertyKind.STEP: False,
+    PropertyKind.SOMETIMES: True,
+    PropertyKind.SOMETIMES_STEP: True,
+}
+"""The kinds of property that can be searched for, with the value that ends the search."""
+
+
+@dataclass(frozen=True)
+class Way:
+    """A path: the number of its first state among `Walker.starts`, and the names of its steps."""
+
+    start: int = 0
+    steps: tuple[str, ...] = ()
+
+    def then(self, *names: str) -> Way:
+        """The path with further steps."""
+        return Way(self.start, (*self.steps, *names))
+
+    def first(self, count: int) -> Way:
+        """The beginning of the path."""
+        return Way(self.start, self.steps[:count])
+
+
+class Walker:
+    """The states of an instance. Paths may also begin at `origin`. Methods raise OutOfRoom."""
+
+    def __init__(self, instance: Instance, origin: State | None = None) -> None:
+        self.instance, self.ir, self.semantics = instance, instance.ir, instance.evaluator()
+        self._initial = initial = self.semantics.initial_states()
+        states = [one for one in (origin, *initial) if not (one is None or isinstance(one, Trap))]
+        self.starts: list[State] = list(dict.fromkeys(states))
+        if not self.starts:
+            why = next((f": {one.message}" for one in initial if isinstance(one, Trap)), "")
+            raise UsageError(f"{instance.name} has no initial state{why}")
+        self.undefined: dict[str, str] = {}
+        """The properties that had no value in some state of a search, each with a reason."""
+        self.moves = lru_cache(maxsize=2048)(self._moves)
+
+    def _moves(self, state: State) -> dict[str, Transition]:
+        """The steps out of a state by name: their text, and a number where that is the same."""
+        found: dict[str, Transition] = {}
+        for one in dict.fromkeys(self.semantics.successors(state) if self.goes_on(state) else ()):
+            name = text = step_text(one.label)
+            while name in found:
+                name = f"{text} #{len(found) + 1}"
+            found[name] = one
+        return found
+
+    def goes_on(self, state: State) -> bool:
+        """False if the spec's constraint ends all runs in a state."""
+        with contextlib.suppress(Trapped):
+            return self.semantics.allowed(state)
+        return False
+
+    def follow(self, way: Way, meta: TraceMeta) -> Trace:
+        """The run along a path, as far as the spec has its steps. It claims what it violates."""
+        states, labels, trap = [self.starts[way.start % len(self.starts)]], [], None
+        for name in way.steps:
+            step = self.moves(states[-1]).get(name)
+            if step is None:
+                break
+            if isinstance(step.target, Trap):
+                trap = TrapStep(step.label, step.target)
+                break
+            states.append(step.target)
+            labels.append(step.label)
+        variables = tuple(one.name for one in self.ir.variables)
+        name, kind = next(iter(self.violated(states[-2:]).items()), ("", ""))
+        if trap is not None:
+            asserted = trap.trap.kind is TrapKind.ASSERT
+            name, kind = (ASSERTIONS, "assertion") if asserted else ("bounds", "bounds")
+        meta = replace(meta, property=name, property_kind=kind, trap=trap)
+        return Trace(variables, tuple(states), tuple(labels), meta)
+
+    def violated(self, states: Sequence[State]) -> dict[str, str]:
+        """The properties, with their kinds, that a state violates, or the step to a second one."""
+        run = Trace((), tuple(states), (), TraceMeta(""))
+        kinds = ("always", "step", "refinement") if len(states) > 1 else ("always",)
+        ir = self.ir if self.instance.compiled else replace(self.ir, refinements=())
+        found = truths(run, self.semantics, ir, self.instance.universe)
+        return {
+            one.name: one.kind for one in found if one.kind in kinds and one.values[-1] is False
+        }
+
+    def way_of(self, trace: Trace) -> tuple[Way, int | None]:
+        """The path of a trace, and the first of its steps that the spec does not take."""
+        steps = list(map(Transition, trace.labels, trace.states[1:]))
+        steps += [Transition(trap.label, trap.trap)] if (trap := trace.meta.trap) else []
+        names, lost = [], []
+        for number, (state, step) in enumerate(zip(trace.states, steps, strict=False), start=1):
+            same = (
+                name
+                for name, one in self.moves(state).items()
+                if one.label.is_told_as(step.label)
+                and (one.target == step.target or isinstance(step.target, Trap))
+            )
+            name = next(same, None)
+            names.append(name or step_text(step.label))
+            lost += [number] * (name is None)
+        return Way(self.starts.index(trace.states[0]), tuple(names)), min(lost, default=None)
+
+    def reached(self, roots: dict[State, Way]) -> Iterator[tuple[State, Way]]:
+        """Yield the states that `roots` lead to, nearest first, each with a shortest path."""
+        seen, level = set(roots), roots
+        yield from roots.items()
+        while level:
+            previous, level = level, {}
+            for state, way in previous.items():
+                for name, step in self.moves(state).items():
+                    if not isinstance(step.target, Trap) and step.target not in seen:
+                        seen.add(step.target)
+                        level[step.target] = way.then(name)
+                        yield step.target, level[step.target]
+
+    @property
+    def roots(self) -> dict[State, Way]:
+        """The first states, with their paths."""
+        return {state: Way(number) for number, state in enumerate(self.starts)}
+
+    @property
+    def initial(self) -> dict[State, Way]:
+        """The first states that the spec has. That of a failed proof may not be among them."""
+        own = set(self._initial)
+        return {state: way for state, way in self.roots.items() if state in own}
+
+    @cached_property
+    def whole(self) -> dict[State, Way] | None:
+        """All states, unless there are more than `SMALL`."""
+        found = dict(zip(range(SMALL + 1), self.reached(self.roots), strict=False))
+        return dict(found.values()) if len(found) <= SMALL else None
+
+    def shortest(self, roots: dict[State, Way], goal: str, seconds: float) -> Way | None:
+        """A shortest path to where a property has its `SOUGHT` value, or to a deadlock.
+
+        None if there is none. Raises TimeoutError with the number of states that were seen.
+        """
+        deadline = time.monotonic() + seconds
+        kind = next((one.kind for one in self.ir.properties if one.name == goal), None)
+        for count, (state, way) in enumerate(self.reached(roots)):
+            if time.monotonic() > deadline:
+                raise TimeoutError(count)
+            if kind is None:
+                if self.goes_on(state) and not (self.moves(state) or self.semantics.cut(state)):
+                    return way
+            elif kind.of_steps:
+                for name, step in self.moves(state).items():
+                    after = step.target
+                    if (
+                        not isinstance(after, Trap)
+                        and self._value(goal, state, after) is SOUGHT[kind]
+                    ):
+                        return way.then(name)
+            elif self._value(goal, state) is SOUGHT[kind]:
+                return way
+        return None
+
+    def _value(self, name: str, state: State, after: State | None = None) -> bool:
+        """The value of a property; False where it has none, as of `held[n]` without that key."""
+        try:
+            return self.semantics.holds(name, state, after)
+        except Trapped as trapped:
+            self.undefined.setdefault(name, trapped.trap.message)
+            return False

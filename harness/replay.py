@@ -1,0 +1,491 @@
+"""Replay: a trace run again, on its spec and then, step by step, on an implementation.
+
+After every step the implementation's state, projected to the spec's variables, must agree with the
+spec's. The ways a replay can end are kept apart (`Outcome`); each names the step at which it ends.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from copy import deepcopy
+from dataclasses import dataclass, field
+from dataclasses import replace as changed
+
+from ..language.ir.nodes import SpecIR
+from ..language.outline import semantics_of
+from ..language.semantics import Semantics
+from ..language.values.core import State
+from ..language.values.labels import Label, Transition, Trap
+from ..language.values.universe import Universe
+from ..traces.claims.disabled import WhyNot, why_not
+from ..traces.claims.lassos import Loop
+from ..traces.claims.lifted import Lifted
+from ..traces.claims.verification import Shown, shows, variables_read
+from ..traces.differences import Difference, state_differences, unified
+from ..traces.formatting import step_text
+from ..traces.partial_states import IGNORE, Named
+from ..traces.trace import OF_RUNS, Outcome, Trace, TraceError
+from .adapter import AnyAdapter, Control, Trusts
+from .awaiting import strict_awaiting
+from .replaying.coverage import Compared, pending_lines, shows_anything, unshown_lines
+from .replaying.fair_runs import Lap
+from .replaying.run import (
+    LONG_WAIT,
+    UNAIMED,
+    Apart,
+    Run,
+    Stopped,
+    call_limit,
+    is_passive,
+    with_strings,
+)
+from .replaying.torn_steps import crashed, steps_from
+
+SPEC = "spec"
+IMPLEMENTATION = "implementation"
+ANYWHERE = "inductive"
+"""The kind of property whose traces start in a state that need not be reachable."""
+
+ALL_AGREE = "all steps agree"
+NOTHING_SHOWN = "all steps were taken, but the adapter shows nothing to compare"
+
+PARTED = (Outcome.STATE_MISMATCH, Outcome.STEP_REFUSED, Outcome.UNEXPECTED_EFFECT, Outcome.RAISED)
+"""Outcomes of code that does something else than the spec."""
+_FOLLOWED = (Outcome.REPRODUCED, Outcome.NOT_REPRODUCED)
+"""Outcomes of code that has taken all steps."""
+
+Judge = Callable[[Named], bool | None]
+"""Checks the trace's claim on the implementation's last projected state; None if undecidable."""
+
+
+@dataclass(frozen=True)
+class ReplayResult:
+    """The result of a replay.
+
+    `step` is the index of the state reached or attempted (0: the initial state), `label` the step
+    to it, and `on` the side that ended the replay: `spec` or `implementation`. `steps` counts the
+    steps on which both agreed. `expected` comes from the trace's header. For code without the
+    trace's flaws, `allowed` means that the correct spec takes the step too, so the code is wrong.
+    `shown` has the states of an implementation that agreed to the end; `blind` explains why that
+    proves nothing (see `unproven`). With `lifted`, steps are those of that run.
+    """
+
+    outcome: Outcome
+    on: str
+    step: int
+    label: Label | None
+    reason: str
+    expected: Outcome
+    steps: int
+    differences: tuple[Difference, ...] = ()
+    why_not: WhyNot | None = None
+    control: Control | None = None
+    notes: tuple[str, ...] = ()
+    allowed: bool = False
+    shown: tuple[Named, ...] = field(default=(), repr=False, compare=False)
+    blind: str = ""
+    compared: Compared = field(default_factory=Compared, repr=False, compare=False)
+    lifted: Lifted | None = field(default=None, repr=False, compare=False)
+
+    @property
+    def as_expected(self) -> bool:
+        """True if the outcome is the one that the trace expects."""
+        return self.outcome is self.expected
+
+    @property
+    def diff(self) -> tuple[str, ...]:
+        """Unified diff of the fields, `-` the trace or spec, `+` the other side."""
+        left = SPEC if self.on == IMPLEMENTATION else "trace"
+        return unified(self.differences, left, self.on)
+
+    def along(self, trace: Trace) -> ReplayResult:
+        """The result with its steps counted in `trace`, and a lifted run among its notes."""
+        if self.lifted is None:
+            return self
+        step = self.lifted.abstract_step(self.step, trace)
+        whole = self.steps == len(self.lifted.run.labels)
+        steps = self.lifted.follows[-1] if whole else max(0, step - 1)
+        label = trace.labels[step - 1] if step else None
+        notes = (*self.notes, *self.lifted.lines(trace))
+        return changed(self, step=step, steps=steps, label=label, notes=notes, lifted=None)
+
+    def lines(self) -> tuple[str, ...]:
+        """The result as text."""
+        place = f"at step {self.step}" + (f", {step_text(self.label)}" if self.label else "")
+        told = [f"{self.outcome.words} on the {self.on} {place}: {self.reason}"]
+        told += self.diff
+        if self.why_not is not None:
+            told += self.why_not.lines()
+        return (*told, *self.notes)
+
+
+def replay(
+    trace: Trace,
+    semantics: Semantics,
+    adapter: AnyAdapter | None = None,
+    *,
+    ir: SpecIR,
+    universe: Universe,
+    flaws: tuple[str, ...] | None = None,
+    step_limit: float = 10.0,
+    judge: Judge | None = None,
+) -> ReplayResult:
+    """Replay a trace on its spec and, with an adapter, on an implementation.
+
+    `semantics`, `ir` and `universe` are those of the trace's instance. The implementation gets the
+    trace's flaws, or `flaws`. `step_limit` is in seconds, for each call of the adapter. `judge`
+    replaces the spec's judgement of the implementation's last state. Raises TraceError where the
+    trace does not belong to the spec.
+    """
+    trace.validate()
+    if trace.variables != tuple(variable.name for variable in ir.variables):
+        raise TraceError(f"the trace's variables are not those of {ir.name}")
+    ended = _Spec(trace, semantics, ir, universe).replay()
+    if ended.outcome is not Outcome.REPRODUCED or adapter is None:
+        return ended
+    if trace.meta.property_kind == ANYWHERE:
+        reason = "an implementation cannot be put into the first state, which need not be reachable"
+        told = changed(ended, on=IMPLEMENTATION, step=0, label=None, reason=reason)
+        return changed(told, outcome=Outcome.INCONCLUSIVE)
+    chosen = trace.meta.flaws if flaws is None else flaws
+    code = _Implementation(trace, ir, adapter, judge, step_limit, semantics, universe)
+    result = code.replay(chosen, LONG_WAIT)
+    if result.outcome in _FOLLOWED:
+        result = _with_notes(result, pending_lines(result.compared.pending))
+    if trace.meta.property or result.outcome is not Outcome.REPRODUCED:
+        return result
+    # This trace claims only that the states agree.
+    if not result.compared.times:
+        return changed(result, outcome=Outcome.INCONCLUSIVE, reason=NOTHING_SHOWN)
+    return _with_notes(result, unshown_lines(result.compared.never_shown(trace.variables)))
+
+
+def follow(
+    trace: Trace,
+    adapter: AnyAdapter,
+    *,
+    ir: SpecIR,
+    flaws: tuple[str, ...] | None = None,
+    step_limit: float = 10.0,
+    judge: Judge | None = None,
+) -> ReplayResult:
+    """Replay on an implementation only: for a trace that is known to be one of the spec."""
+    chosen = trace.meta.flaws if flaws is None else flaws
+    return _Implementation(trace, ir, adapter, judge, step_limit).replay(chosen, 0)
+
+
+# -- on the spec ----------------------------------------------------------------------------------
+
+
+@dataclass(frozen=True)
+class _Spec:
+    trace: Trace
+    semantics: Semantics
+    ir: SpecIR
+    universe: Universe
+
+    def replay(self) -> ReplayResult:
+        states = self.trace.states
+        if self.trace.meta.property_kind != ANYWHERE:
+            initial = list(self.semantics.initial_states())
+            if states[0] not in initial:
+                return self._not_initial(initial)
+        for index, label in enumerate(self.trace.labels, start=1):
+            taken = self.semantics.taken(states[index - 1], label)
+            targets = (one.target for one in taken if one.label.is_told_as(label))
+            if states[index] not in targets:
+                return self._diverged(index, label, taken)
+        shown = shows(self.trace, self.semantics, self.ir, self.universe)
+        return self._ended(_outcome(shown), len(self.trace.labels), shown.reason)
+
+    def _ended(self, outcome: Outcome, step: int, reason: str) -> ReplayResult:
+        label = self.trace.labels[step - 1] if step else None
+        expected = self.trace.meta.outcome
+        return ReplayResult(outcome, SPEC, step, label, reason, expected, steps=step)
+
+    def _not_initial(self, initial: list[State | Trap]) -> ReplayResult:
+        several = "an initial state" if len(initial) != 1 else "the initial state"
+        found = self._nearest(0, [one for one in initial if not isinstance(one, Trap)])
+        return ReplayResult(
+            Outcome.DIVERGED_ON_SPEC,
+            SPEC,
+            0,
+            None,
+            f"the trace's first state is not {several} of {self.ir.name}",
+            self.trace.meta.outcome,
+            steps=0,
+            differences=found,
+        )
+
+    def _diverged(self, index: int, label: Label, taken: Sequence[Transition]) -> ReplayResult:
+        same = [one.target for one in taken if one.label.is_told_as(label)]
+        traps = [one for one in same if isinstance(one, Trap)]
+        found: tuple[Difference, ...] = ()
+        reasons: WhyNot | None = None
+        if traps:
+            reason = f"the step fails: {traps[0].message}"
+        elif same:
+            reason = "the step is possible but leads to another state"
+            found = self._nearest(index, [one for one in same if not isinstance(one, Trap)])
+        else:
+            reason = "the step is not possible here"
+            reasons = why_not(label, self.trace, index - 1, self.semantics, self.ir, self.universe)
+        return ReplayResult(
+            Outcome.DIVERGED_ON_SPEC,
+            SPEC,
+            index,
+            label,
+            reason,
+            self.trace.meta.outcome,
+            steps=index - 1,
+            differences=found,
+            why_not=reasons,
+        )
+
+    def _nearest(self, index: int, candidates: list[State]) -> tuple[Difference, ...]:
+        """The differences from the candidate that has the fewest."""
+        ours = self.trace.named(index)
+        names = self.trace.variables
+        every = [state_differences(ours, dict(zip(names, one, strict=True))) for one in candidates]
+        return min(every, key=len, default=())
+
+
+def _outcome(shown: Shown) -> Outcome:
+    match shown.answer:
+        case True:
+            return Outcome.REPRODUCED
+        case False:
+            return Outcome.NOT_REPRODUCED
+        case None:
+            return Outcome.INCONCLUSIVE
+
+
+# -- on the implementation ------------------------------------------------------------------------
+
+_OF_WHAT_FOLLOWS = ("always_possible", "deadlock")
+"""Kinds of property that equal states do not settle between a flawed design and correct code."""
+
+
+@dataclass(frozen=True)
+class _Implementation:
+    trace: Trace
+    ir: SpecIR
+    adapter: AnyAdapter
+    judge: Judge | None
+    limit: float
+    semantics: Semantics | None = None
+    universe: Universe | None = None
+
+    def replay(self, flaws: tuple[str, ...], wait: float) -> ReplayResult:
+        """Replay, and give the work that is pending after the last step up to `wait` seconds."""
+        calls = Apart(call_limit(self.limit, self.adapter, self.trace.meta.processes))
+        run = Run(
+            self.adapter,
+            self.trace.variables,
+            calls,
+            self.limit,
+            texts=with_strings(self.ir),
+            processes=self.trace.meta.processes,
+        )
+        with strict_awaiting(self.adapter):
+            try:
+                result = self._finished(run, self._steps(run, flaws), wait)
+                result = changed(result, compared=run.compared)
+            finally:
+                problem = run.close()
+                calls.close()
+        if not problem:
+            return result
+        if result.outcome in _FOLLOWED:
+            outcome = Outcome.RAISED if run.has_raised else Outcome.ADAPTER_ERROR
+            return changed(result, outcome=outcome, reason=problem)
+        return _with_notes(result, (problem,))
+
+    def _finished(self, run: Run, result: ReplayResult, wait: float) -> ReplayResult:
+        last = len(self.trace.states) - 1
+        try:
+            if result.outcome in _FOLLOWED:
+                run.finish(self.trace.named(last), wait, passive=is_passive(self.ir))
+        except Stopped as stopped:
+            return self._ended(stopped.outcome, last, stopped.reason, stopped.differences)
+        return result
+
+    def _steps(self, run: Run, flaws: tuple[str, ...]) -> ReplayResult:
+        trace = self.trace
+        shown: Named = {}
+        every: list[Named] = []
+        for index in range(len(trace.states)):
+            try:
+                if index == 0:
+                    shown = run.start(trace.meta.parameters, flaws, trace.named(0))
+                else:
+                    before, after = trace.named(index - 1), trace.named(index)
+                    shown = run.step(trace.labels[index - 1], before, after)
+                    if index == len(trace.labels) and trace.meta.engine == "conform":
+                        self._tear(run, trace.states[index - 1])
+            except Stopped as stopped:
+                return self._ended(stopped.outcome, index, stopped.reason, stopped.differences)
+            every.append(deepcopy(dict(shown)))  # it may be the code that goes on changing it
+        if trace.meta.forbidden is not None:
+            return self._forbidden(run, trace.meta.forbidden)
+        return self._again(run) or changed(self._judged(run, shown, flaws), shown=tuple(every))
+
+    def _again(self, run: Run) -> ReplayResult | None:
+        """Repeat the loop of a lasso, since equal projections can hide a counter. None: agreed."""
+        trace = self.trace
+        for index in filter(trace.repeats, range(len(trace)) if trace.is_lasso else ()):
+            try:
+                run.step(trace.labels[index - 1], trace.named(index - 1), trace.named(index))
+            except Stopped as stopped:
+                reason = f"the second time around the loop: {stopped.reason}"
+                return self._ended(stopped.outcome, index, reason, stopped.differences)
+        return None
+
+    def _for_ever(self, run: Run, shown: Named, last: int) -> ReplayResult:
+        """Decide if the code, which has followed a lasso, can stay in its loop in a fair run."""
+        trace, adapter = self.trace, self.adapter
+        agree = "all steps agree" + ("" if trace.stops else ", twice around the loop")
+        if self.semantics is None or self.universe is None:
+            return self._agreed(Outcome.INCONCLUSIVE, last, "all steps agree; no way out was tried")
+        if adapter.control is Control.CLIENT_ONLY:
+            reason = f"{agree}, but the adapter does not control what happens by itself"
+            return self._agreed(Outcome.INCONCLUSIVE, last, reason)
+        evaluator = semantics_of(self.ir, self.universe)
+        trusted = adapter.trusted if isinstance(adapter, Trusts) else ()
+        try:
+            Lap(Loop(trace, evaluator, self.ir), run, evaluator, trusted).require_fair()
+        except Stopped as stopped:
+            return self._agreed(stopped.outcome, last, f"{agree}, but {stopped.reason}")
+        result = self._equal(run, shown, last)
+        if result.outcome is not Outcome.REPRODUCED:
+            return result
+        reason = f"{agree}, and the implementation has no further step that fairness demands"
+        unseen = [one for one in trace.variables if not shows_anything(shown.get(one, IGNORE))]
+        note = f"progress in what the adapter does not show would be missed: {', '.join(unseen)}"
+        return _with_notes(changed(result, reason=reason), (note,) if unseen else ())
+
+    def _tear(self, run: Run, before: State) -> None:
+        """Try crashes within the last step again: conformance may have found one of them."""
+        if (semantics := self.semantics) is not None:
+            labels = [label for label, _ in steps_from(before, semantics)]
+            run.tear(labels, lambda: map(self._named, crashed(before, semantics)))
+
+    def _named(self, state: State) -> Named:
+        return dict(zip(self.trace.variables, state, strict=True))
+
+    def _forbidden(self, run: Run, label: Label) -> ReplayResult:
+        """Check if the code still takes the forbidden step after the last state."""
+        last = len(self.trace.states) - 1
+        state, here = self.trace.states[last], self.trace.named(last)
+        steps = (
+            steps_from(state, self.semantics) if self.semantics and label.kind in UNAIMED else ()
+        )
+        targets = [self._named(target) for one, target in steps if one.kind is label.kind]
+        try:
+            run.attempt(label, here, lambda s: any(not state_differences(t, s) for t in targets))
+        except Stopped as stopped:
+            ended = self._ended(stopped.outcome, last, stopped.reason, stopped.differences)
+            return changed(ended, label=label, step=last + 1, steps=last)
+        if run.compared.halfway:
+            reason = f"all steps agree; {step_text(label)} is refused after a part of it was taken"
+            return self._agreed(Outcome.INCONCLUSIVE, last, reason)
+        reason = f"all steps agree, and nothing comes of {step_text(label)}, as in the spec"
+        return self._agreed(Outcome.REPRODUCED, last, reason)
+
+    def _judged(self, run: Run, shown: Named, flaws: tuple[str, ...]) -> ReplayResult:
+        """Check the trace's claim on the implementation, after all steps agreed."""
+        last, about = len(self.trace.states) - 1, self.trace.meta
+        if about.trap is not None:
+            reason = (
+                f"all steps agree; the next, {step_text(about.trap.label)}, has no next state in "
+                f"the spec ({about.trap.trap.message}), so there is nothing to compare with"
+            )
+            return self._agreed(Outcome.INCONCLUSIVE, last, reason)
+        if not about.property:
+            return self._agreed(Outcome.REPRODUCED, last, ALL_AGREE)
+        if about.property_kind in OF_RUNS:
+            return self._for_ever(run, shown, last)
+        try:
+            told = run.violates(about.property)
+        except Stopped as stopped:
+            return self._agreed(stopped.outcome, last, stopped.reason)
+        if told is None and self.judge is not None:
+            told = self.judge(shown)
+        if told is not None:
+            return self._told(told, last)
+        if about.property_kind in _OF_WHAT_FOLLOWS and set(flaws) != set(about.flaws):
+            reason = (
+                f"all steps agree, but {about.property} is about the steps that can follow, and "
+                "those are others with other flaws"
+            )
+            return self._agreed(Outcome.INCONCLUSIVE, last, reason)
+        return self._equal(run, shown, last)
+
+    def _told(self, told: bool, last: int) -> ReplayResult:
+        claim = f"what the trace claims of {self.trace.meta.property}"
+        if told:
+            reason = f"all steps agree, and the implementation shows {claim}"
+            return self._agreed(Outcome.REPRODUCED, last, reason)
+        reason = f"all steps agree, but the implementation does not show {claim}"
+        return self._agreed(Outcome.NOT_REPRODUCED, last, reason)
+
+    def _equal(self, run: Run, shown: Named, last: int) -> ReplayResult:
+        """Decide the claim from equal states, if the property's variables are visible."""
+        name = self.trace.meta.property
+        read = variables_read(name, self.ir) or frozenset(self.trace.variables)
+        unseen = sorted(one for one in read if not shows_anything(shown.get(one, IGNORE)))
+        hidden = ", ".join(unseen)
+        if len(unseen) == len(read):
+            reason = f"all steps agree, but the adapter shows nothing that {name} reads: {hidden}"
+            return self._agreed(Outcome.INCONCLUSIVE, last, reason)
+        reason = f"all steps agree, and {name} is judged in the last state as on the spec"
+        result = self._agreed(Outcome.REPRODUCED, last, reason)
+        parts = (part for one in read for part in run.compared.hidden.get(one, ()))
+        hidden = ", ".join([*unseen, *sorted(parts)])
+        if not hidden:
+            return result
+        note = f"{name} also reads what the adapter does not show: {hidden}"
+        return _with_notes(result, (note,))
+
+    def _agreed(self, outcome: Outcome, last: int, reason: str) -> ReplayResult:
+        return changed(self._ended(outcome, last, reason), steps=last)
+
+    def _ended(
+        self, outcome: Outcome, index: int, reason: str, found: tuple[Difference, ...] = ()
+    ) -> ReplayResult:
+        return ReplayResult(
+            outcome,
+            IMPLEMENTATION,
+            index,
+            self.trace.labels[index - 1] if index else None,
+            reason,
+            self.trace.meta.outcome,
+            steps=max(0, index - 1),
+            differences=found,
+            control=self.adapter.control,
+        )
+
+
+def unproven(trace: Trace, shown: Sequence[Named], correct: Semantics) -> str:
+    """Explain why agreement with a flawed design proves nothing about the code; else return "".
+
+    `correct` is the design without the flaw, and leaves the trace at some step. If the adapter's
+    projection there also fits `correct`, the two cannot be distinguished.
+    """
+    for index, label in enumerate(trace.labels, start=1):
+        before, here = trace.named(index - 1), shown[index]
+        taken = correct.taken(trace.states[index - 1], label)
+        told = [one.target for one in taken if one.label.is_told_as(label)]
+        targets = [one for one in told if not isinstance(one, Trap)]
+        if trace.states[index] in targets:
+            continue
+        likely = [dict(zip(trace.variables, one, strict=True)) for one in targets] or [before]
+        if all(state_differences(one, here) for one in likely):
+            return ""
+        apart = (one.field for one in state_differences(likely[0], trace.named(index)))
+        return f"the adapter does not show what {step_text(label)} changes: {', '.join(apart)}"
+    return ""
+
+
+def _with_notes(result: ReplayResult, notes: tuple[str, ...]) -> ReplayResult:
+    return changed(result, notes=(*result.notes, *notes))

@@ -1,0 +1,128 @@
+"""Records which variables were compared, since an adapter that shows nothing never diverges."""
+
+from __future__ import annotations
+
+from collections import Counter, deque
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+
+from ...language.values.core import Value
+from ...traces.differences import Difference, differences, state_differences
+from ...traces.formatting import record_fields, show
+from ...traces.partial_states import IGNORE, AnyOf, Named
+from ..awaiting.background import listed
+
+
+@dataclass
+class Compared:
+    """In how many states each variable was compared, and which parts of it were hidden in all."""
+
+    times: dict[str, int] = field(default_factory=dict)
+    hidden: dict[str, frozenset[str]] = field(default_factory=dict)
+    effects: dict[str, bool] = field(default_factory=dict)
+    """Kinds of effect, each true if some session looked at it."""
+    stepped: set[str] = field(default_factory=set)
+    """The variables that were shown after a step, and not only at the start."""
+    changed: bool = False
+    """True once a step has changed the spec's state."""
+    moved: bool = False
+    """True once a step has changed something that was shown."""
+    halfway: Counter[str] = field(default_factory=Counter)
+    """By action, the forbidden steps that were refused after a part had changed the state."""
+    pending: set[str] = field(default_factory=set)
+    """The tasks, timers and threads that were unfinished at the end of a step."""
+
+    @property
+    def idle(self) -> bool:
+        """True if code that ignores every step would have agreed, too."""
+        return self.changed and not self.moved
+
+    def never_shown(self, variables: Iterable[str]) -> list[str]:
+        """The variables, and the parts of others, that were hidden in every state."""
+        whole = [name for name in variables if name not in self.times]
+        return whole + sorted(set().union(*self.hidden.values()))
+
+    def note_step(self, before: Named, after: Named, shown: Named) -> None:
+        """Take note of a step after which the states agree."""
+        self.stepped.update(n for n in shown.keys() - self.stepped if shows_anything(shown[n]))
+        if not self.moved and before != after:
+            self.changed, self.moved = True, bool(state_differences(before, shown))
+
+    def note_effects(self, looked_at: Mapping[str, bool]) -> None:
+        """Take note of the effects of a session."""
+        for name, seen in looked_at.items():
+            self.effects[name] = seen or self.effects.get(name, False)
+
+    def differences(self, expected: Named, shown: Named) -> tuple[Difference, ...]:
+        """As `state_differences`, and takes note."""
+        found: list[Difference] = []
+        for name, value in expected.items():
+            theirs = shown.get(name, IGNORE)
+            if theirs is IGNORE:
+                continue
+            if value == theirs:
+                self._note(name, frozenset())
+                continue
+            found += differences(value, theirs, name)
+            if shows_anything(theirs):
+                self._note(name, frozenset(hidden_parts(theirs, name)))
+        return tuple(found)
+
+    def _note(self, name: str, hidden: frozenset[str]) -> None:
+        self.times[name] = self.times.get(name, 0) + 1
+        known = self.hidden.get(name)
+        if known is None or known:
+            self.hidden[name] = hidden if known is None else known & hidden
+
+    def add(self, other: Compared) -> None:
+        """Merge another record into this one."""
+        self.note_effects(other.effects)
+        self.stepped |= other.stepped
+        self.changed |= other.changed
+        self.moved |= other.moved
+        self.halfway += other.halfway
+        self.pending |= other.pending
+        for name, times in other.times.items():
+            self.times[name] = self.times.get(name, 0) + times
+            self.hidden[name] = self.hidden.get(name, other.hidden[name]) & other.hidden[name]
+
+
+def unshown_lines(hidden: Sequence[str]) -> tuple[str, ...]:
+    """The line with which every tool names hidden variables; none if there are none."""
+    return (f"never shown by the adapter: {', '.join(hidden)}",) if hidden else ()
+
+
+def pending_lines(pending: Collection[str]) -> tuple[str, ...]:
+    """The line with which every tool names unfinished work; none if there is none."""
+    return (f"still pending at the end of a step: {listed(pending)}",) if pending else ()
+
+
+def shows_anything(value: Value) -> bool:
+    """Return True if any part of a projected value is visible."""
+    if isinstance(value, AnyOf):
+        return all(map(shows_anything, value.values))
+    if isinstance(value, Mapping) and value:
+        return any(shows_anything(one) for one in value.values())
+    if fields := record_fields(value):
+        return any(shows_anything(one) for _, one in fields)
+    return value is not IGNORE
+
+
+def hidden_parts(value: Value, place: str) -> Iterator[str]:
+    """The parts of a projected value that the adapter does not see."""
+    if value is IGNORE:
+        yield place
+    elif isinstance(value, AnyOf):
+        if len(value.values) > 1:
+            yield f"{place} exactly"
+        else:
+            yield from hidden_parts(value.values[0], place)
+    elif isinstance(value, tuple | list | deque):
+        for position, one in enumerate(value):
+            yield from hidden_parts(one, f"{place}[{position}]")
+    elif isinstance(value, Mapping):
+        for key, one in value.items():
+            yield from hidden_parts(one, f"{place}[{show(key)}]")
+    else:
+        for name, one in record_fields(value):
+            yield from hidden_parts(one, f"{place}.{name}")

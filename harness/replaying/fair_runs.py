@@ -1,0 +1,185 @@
+"""Tests if a lasso that an implementation has followed is a fair run of that implementation.
+
+The spec's run is fair because some steps are disabled. Code that can take them, or has a timer that
+the spec lacks, does not stay in the loop, although every state so far has agreed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+from dataclasses import dataclass
+from functools import cached_property
+
+from ...language.cpython.semantics import CPython
+from ...language.evaluation.evaluator import Evaluator
+from ...language.ir.nodes import Fairness, Kind
+from ...language.ir.walk import state_written
+from ...language.progress import Duty, duties
+from ...language.values.core import Node
+from ...language.values.labels import Label, Trap
+from ...traces.claims.lassos import Loop, duties_of
+from ...traces.differences import state_differences
+from ...traces.formatting import step_text
+from ...traces.partial_states import Named
+from ...traces.trace import Outcome
+from ..adapter import Running
+from .run import BY_ENVIRONMENT, UNAIMED, Run, Stopped
+from .torn_steps import steps_from
+
+
+@dataclass(frozen=True)
+class Lap:
+    """One more time around a loop, trying the ways out. `trusted` steps are not tried."""
+
+    loop: Loop
+    run: Run
+    evaluator: Evaluator | CPython
+    trusted: Collection[str | Kind]
+
+    def require_fair(self) -> None:
+        """Raise Stopped if the code would leave the loop, or if that cannot be tested."""
+        trace, first = self.loop.trace, self.loop.places.start
+        owed: dict[Fairness, dict[Duty, str]] = {}
+        timers: list[str] = []
+        for at in self.loop.places:
+            for fairness in self.loop.fairness:
+                due = self._due(fairness, at, None if fairness.strong else owed.get(fairness))
+                if fairness.strong:
+                    _require_none(due)
+                owed[fairness] = due
+            if at == first or timers:
+                timers = [one for one in self._timers(at) if at == first or one in timers]
+            if not trace.stops:
+                self._step(at)
+        for due in owed.values():
+            _require_none(due)
+        if timers:
+            reason = f"the implementation has under way what the spec lacks: {', '.join(timers)}"
+            raise Stopped(Outcome.INCONCLUSIVE, reason)
+
+    def _step(self, at: int) -> None:
+        trace = self.loop.trace
+        try:
+            self.run.step(trace.labels[at], trace.named(at), trace.named(at + 1))
+        except Stopped as stopped:  # without `fork`, the attempts may be the cause
+            if stopped.outcome is Outcome.RAISED:
+                raise
+            reason = f"step {at + 1} fails the third time around: {stopped.reason}"
+            raise Stopped(Outcome.INCONCLUSIVE, reason) from None
+
+    def _due(self, fairness: Fairness, at: int, so_far: dict[Duty, str] | None) -> dict[Duty, str]:
+        """The unmet duties that the code enables in a state, each with a step of its own in words.
+
+        `so_far` limits them to those that were enabled in all earlier states of the loop.
+        """
+        met = self.loop.met(fairness)
+
+        def is_open(duty: Duty) -> bool:
+            return duty not in met and (so_far is None or duty in so_far)
+
+        enabled = duties_of(fairness, self.loop.enabled[at])
+        due = {duty: (so_far or {}).get(duty, "") for duty in enabled if is_open(duty)}
+        for label in self._candidates(fairness, at):
+            (duty,) = duties((fairness,), label)
+            if is_open(duty) and duty not in due and self._moves(label, at):
+                due[duty] = f"{step_text(label)} in state {at}"
+        return due
+
+    def _candidates(self, fairness: Fairness, at: int) -> Iterator[Label]:
+        """The steps of a fairness that the code decides on, enabled in the spec or not."""
+        state, left_out = self.loop.trace.states[at], {*BY_ENVIRONMENT, *self.trusted}
+        for action in self.loop.ir.actions:
+            if action.name not in fairness.actions or {action.name, action.kind} & left_out:
+                continue
+            names = [one.name for one in action.parameters]
+            for values in self.evaluator.bindings(action.name, state):
+                label = Label(action.name, action.kind, tuple(zip(names, values, strict=True)))
+                taken = self.evaluator.taken(state, label)
+                yield from [t.label for t in taken if not isinstance(t.target, Trap)] or [label]
+
+    def _moves(self, label: Label, at: int) -> bool:
+        """True if the code acts on a step that changes nothing in the spec."""
+        run = self.run.fork() if self.run.forks else self.run
+        text, moves = step_text(label), False
+        try:
+            here = self.loop.trace.named(at)
+            same = run.attempt(label, here, lambda shown: self._is_other(label.kind, at, shown))
+        except Stopped as stopped:
+            if stopped.outcome is Outcome.RAISED:
+                raise
+            if stopped.outcome is not Outcome.UNEXPECTED_EFFECT:
+                reason = f"{text} cannot be tried in state {at}: {stopped.reason}"
+                raise Stopped(Outcome.INCONCLUSIVE, reason) from None
+            same, moves = False, True
+        finally:
+            if run is not self.run:
+                run.close()
+        if not moves and label.action in self._invisible:
+            reason = f"the adapter does not show what {text} would change"
+            raise Stopped(Outcome.INCONCLUSIVE, reason)
+        if same or run is not self.run:
+            return moves
+        if moves and self.loop.trace.stops:
+            raise _goes_on(f"{text} in state {at}")
+        reason = f"trying {text} changed state {at}; to go on, the session needs a method `fork`"
+        raise Stopped(Outcome.INCONCLUSIVE, reason)
+
+    @cached_property
+    def _invisible(self) -> set[str]:
+        """The actions that write only variables which the adapter has never shown."""
+        unshown = set(self.run.compared.never_shown(self.loop.trace.variables))
+        written = {one.name: state_written(one.body) for one in self.loop.ir.actions}
+        return {name for name, variables in written.items() if variables and variables <= unshown}
+
+    def _is_other(self, kind: Kind, at: int, shown: Named) -> bool:
+        """True if the code has taken another step of the spec; see `UNAIMED`."""
+        trace = self.loop.trace
+        return kind in UNAIMED and any(
+            not state_differences(dict(zip(trace.variables, target, strict=True)), shown)
+            for label, target in steps_from(trace.states[at], self.evaluator)
+            if label.kind is kind
+        )
+
+    def _timers(self, at: int) -> Iterator[str]:
+        """The running timers whose expiry changes the state as no time-out of the spec does."""
+        trace = self.loop.trace
+        if Kind.TIMEOUT in self.trusted:
+            return
+        cut = [one for one in self.evaluator.cut(trace.states[at]) if one.kind is Kind.TIMEOUT]
+        for timer in self.run.running():
+            idle = not state_differences(trace.named(at), timer.shown)
+            known = (
+                idle or self._is_other(Kind.TIMEOUT, at, timer.shown) or self._is_round(at, timer)
+            )
+            if not (known or any(_is_of(timer, label) for label in cut)):
+                yield f"the timer {timer.name} of {timer.site}"
+
+    def _is_round(self, at: int, timer: Running) -> bool:
+        """True if the expiry is one time-out action of the spec, taken once for each peer."""
+        trace = self.loop.trace
+        rounds: dict[str, list[Label]] = {}
+        for label, _ in steps_from(trace.states[at], self.evaluator):
+            if label.kind is Kind.TIMEOUT and _is_of(timer, label) and not label.choices:
+                rounds.setdefault(label.action, []).append(label)
+        for labels in rounds.values():
+            state = trace.states[at]
+            for label in labels:
+                state = dict(steps_from(state, self.evaluator)).get(label, state)
+            if not state_differences(dict(zip(trace.variables, state, strict=True)), timer.shown):
+                return True
+        return False
+
+
+def _goes_on(step: str) -> Stopped:
+    """The run is none of the code's. That clears nothing: the step may not lead to the goal."""
+    return Stopped(Outcome.INCONCLUSIVE, f"the implementation, unlike the spec, goes on: {step}")
+
+
+def _require_none(due: dict[Duty, str]) -> None:
+    if due:
+        raise _goes_on(next(iter(due.values())))
+
+
+def _is_of(timer: Running, label: Label) -> bool:
+    nodes = [value.name for _, value in label.parameters if isinstance(value, Node)]
+    return not nodes or nodes[0] == timer.site

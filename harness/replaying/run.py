@@ -1,0 +1,606 @@
+"""Steps an adapter's session and compares states, turning failures into outcomes."""
+
+from __future__ import annotations
+
+import itertools
+import queue
+import threading
+import time
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from concurrent.futures import Future, wait
+from contextlib import suppress
+from copy import deepcopy
+from typing import TYPE_CHECKING, Any, Protocol, TypeVar, cast
+
+from ...language.declare.processes import ALL_ENDED, ProcessTable
+from ...language.ir.nodes import Kind, SpecIR
+from ...language.ir.types import is_string
+from ...language.ir.walk import types_of
+from ...language.values.labels import Label
+from ...support.plurals import counted
+from ...traces.differences import Difference, first_text, state_differences
+from ...traces.formatting import step_text
+from ...traces.partial_states import Named
+from ...traces.trace import Outcome, Setting
+from ..adapter import (
+    Adapter,
+    AnyAdapter,
+    Begins,
+    Control,
+    Forks,
+    HasTimers,
+    JudgesProperty,
+    ListsEffects,
+    NondeterministicStep,
+    ReportsEffects,
+    Running,
+    Session,
+    Settles,
+    StepRefused,
+    Tears,
+    foreign,
+)
+from ..awaiting import Waiter, lacks_loop, never_ran, with_loop
+from ..awaiting.background import Background, listed
+from ..exceptions import TaskRaised, told
+from .coverage import Compared
+from .torn_steps import described, is_covered
+
+if TYPE_CHECKING:
+    from .scheduled import Scheduled
+
+T = TypeVar("T")
+
+_APPLY = "apply "
+STATES_DIFFER, STILL_RUNNING = "the states differ in ", "; still running: "
+UNAIMED = Kind.DELIVER, Kind.TIMEOUT
+"""Kinds of step that may trigger another step of the same kind, because several actions share one
+timer or message. All other steps must happen exactly as labelled.
+"""
+BY_ENVIRONMENT = Kind.CRASH, Kind.RESTART, Kind.DROP, Kind.DUPLICATE, Kind.PARTITION, Kind.HEAL
+"""Kinds of step that an implementation cannot refuse."""
+ALL_EFFECTS = "all (the session has no method `effects`)"
+
+SHORT_WAIT, LONG_WAIT = 0.1, 2.0
+"""Seconds to wait for pending work; the longer time is for timers, after the last step."""
+
+_GRACE = 0.5
+"""Seconds that a coroutine has to end once it is cancelled."""
+_METHODS = "apply", "project", "close"  # what every session has
+_PAUSES = 0.0002, 0.05  # first and longest interval for polling `quiet`, in seconds
+_TURNS = 20  # iterations of the event loop that ready tasks get, however short the wait
+
+
+class Stopped(Exception):
+    """The run ends here, with this outcome."""
+
+    def __init__(
+        self,
+        outcome: Outcome,
+        reason: str,
+        differences: tuple[Difference, ...] = (),
+        *,
+        partly: bool = False,
+    ) -> None:
+        super().__init__(reason)
+        self.outcome = outcome
+        self.reason = reason
+        self.differences = differences
+        self.partly = partly
+
+
+class Calls(Protocol):
+    """An executor for the methods of a session."""
+
+    def __call__(self, what: str, function: Callable[[], T]) -> T:
+        """Return the function's result. Raises Stopped if it fails or hangs."""
+
+    def pause(self, seconds: float) -> None:
+        """Let the session's tasks run for a time. Raises Stopped if one of them hangs."""
+
+    def close(self) -> None:
+        """No more calls come."""
+
+    @property
+    def stuck(self) -> bool:
+        """True if the last call has not returned, which blocks further calls."""
+
+
+class Here:
+    """Makes calls in the current thread. This is fast, but the caller must enforce time limits.
+
+    `number` counts the calls, and `doing` describes the latest.
+    """
+
+    stuck = False
+
+    def __init__(self) -> None:
+        self.number = 0
+        self.doing = ""
+        self._waiter = Waiter()
+
+    def __call__(self, what: str, function: Callable[[], T]) -> T:
+        """Call it."""
+        self.number += 1
+        self.doing = what
+        try:
+            return cast(T, self._waiter.result(function))
+        except BaseException as error:  # noqa: BLE001 - whatever an adapter raises
+            raise _stopped(what, error) from None
+
+    def pause(self, seconds: float) -> None:
+        """Run the loop, if there is one."""
+        self("a pending task", lambda: self._waiter.pause(seconds))
+
+    def close(self) -> None:
+        """Cancel the tasks that coroutines left running."""
+        self._waiter.close()
+
+
+class Apart:
+    """Calls in a thread of their own, each with a time limit."""
+
+    def __init__(self, time_limit: float) -> None:
+        self.stuck = False
+        self._limit = time_limit
+        self._calls: queue.SimpleQueue[tuple[Callable[[], Any], Future[Any]] | None]
+        self._calls = queue.SimpleQueue()
+        self._waiter = Waiter()
+        # A daemon: an adapter that never returns must not keep the process from ending.
+        threading.Thread(target=_serve, args=(self._calls, self._waiter), daemon=True).start()
+
+    def __call__(self, what: str, function: Callable[[], T]) -> T:
+        """Have it called, and wait."""
+        future: Future[T] = Future()
+        self._calls.put((function, future))
+        self.stuck = True
+        if not wait([future], self._limit).done:
+            future.cancel()
+            self.stuck = not self._answers()
+            reason = f"{what} did not return within {counted(self._limit, 'second')}"
+            raise Stopped(Outcome.INCONCLUSIVE, reason)
+        self.stuck = False
+        error = future.exception()
+        if error is not None:
+            raise _stopped(what, error)
+        return future.result()
+
+    def pause(self, seconds: float) -> None:
+        """Have the loop run, if there is one."""
+        self("a pending task", lambda: self._waiter.pause(seconds))
+
+    def _answers(self) -> bool:
+        """Return True if calls work again. A coroutine can be cancelled; a function cannot."""
+        future: Future[None] = Future()
+        self._calls.put((_nothing, future))
+        return bool(wait([future], _GRACE).done)
+
+    def close(self) -> None:
+        """End the thread."""
+        self._calls.put(None)
+
+
+class Run:
+    """One session of an adapter. Methods raise Stopped when the run ends.
+
+    The adapter receives copies of values. `patience` is the time to wait after each step for a
+    `Settles` session to become quiet. `compared` records the variables it shows. `texts` are the
+    variables that may hold strings. `background` has the session's tasks, timers and threads;
+    `has_raised` is set once one of them has failed the run, which may be as late as `close`.
+    `processes` are those of the spec, which a session on the scheduled loop has steered.
+    """
+
+    def __init__(
+        self,
+        adapter: AnyAdapter,
+        variables: tuple[str, ...],
+        calls: Calls,
+        patience: float,
+        compared: Compared | None = None,
+        texts: frozenset[str] = frozenset(),
+        processes: Sequence[ProcessTable] = (),
+    ) -> None:
+        self._texts, self._processes = texts, processes
+        self._scheduled: Scheduled | None = None
+        # `Waiter` awaits coroutines, so asynchronous sessions need no special handling.
+        self._adapter = cast(Adapter, adapter)
+        self._variables = variables
+        self._calls = calls
+        self._patience = patience
+        self.compared = Compared() if compared is None else compared
+        self.background = Background()
+        self.has_raised = False
+        self._session: Session | None = None
+        # Protocol checks are slow, so look up the per-step methods once.
+        self._settles: Settles | None = None
+        self._reports: ReportsEffects | None = None
+        self._tears: Tears | None = None
+        self._lists: ListsEffects | None = None
+
+    def _hold(self, session: Any) -> None:
+        self._session = session
+        self._settles = _having(session, "quiet")
+        self._reports = _having(session, "effects")
+        self._tears = _having(session, "tears")
+        self._lists = _having(session, "looked_at")
+        if self._reports is None and self._lists is None:
+            self.compared.note_effects({ALL_EFFECTS: False})
+
+    def start(
+        self, parameters: Mapping[str, Setting], flaws: tuple[str, ...], initial: Named
+    ) -> Named:
+        """Make the session; its state, which is the initial one."""
+        if reason := foreign(self._adapter, self._variables):
+            raise Stopped(Outcome.ADAPTER_ERROR, reason)
+        self.background.enter()
+        own = made = self._calls("start", lambda: self._made(parameters, flaws))
+        self.background.keep()
+        needed = ("project",) if self._scheduled and self._processes else _METHODS
+        if self._scheduled is not None:
+            self._session, own = made, self._scheduled.session
+        if missing := [one for one in needed if not callable(getattr(own, one, None))]:
+            reason = f"start returned {own!r}, which has no {', '.join(missing)}"
+            raise Stopped(Outcome.ADAPTER_ERROR, reason)
+        self._hold(made)
+        begins: Begins | None = _having(made, "begin")
+        if begins is not None:
+            self._work("begin", lambda: begins.begin(dict(initial)))
+        self._settle("the start")
+        return self._compare(initial, tuple)
+
+    def _made(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> Any:
+        if self._adapter.control is not Control.SCHEDULED:
+            return with_loop(lambda: self._adapter.start(dict(parameters), flaws))
+        from .scheduled import Scheduled
+
+        self._scheduled = Scheduled(self._adapter, parameters, flaws, self._processes)
+        return self._scheduled
+
+    def step(self, label: Label, before: Named, after: Named) -> Named:
+        """Take a step of the spec; the state, which agrees with the one after it."""
+        self.take(label, before, after)
+        shown = self._compare(after, self.effects)
+        self.compared.note_step(before, after, shown)
+        return shown
+
+    def take(self, label: Label, before: Named, after: Named) -> None:
+        """Take a step without comparing the resulting state."""
+        if label.action == ALL_ENDED and before == after:  # No code stands for it.
+            return
+        session, text = self._given(), step_text(label)
+        self.background.enter()
+        self._work(_APPLY + text, lambda: session.apply(label, dict(before), dict(after)))
+        self._settle(text)
+
+    def finish(self, last: Named, seconds: float, *, passive: bool) -> None:
+        """Let pending work run on after the last step, in which the spec reached `last`.
+
+        Raises Stopped if that work raises, or changes the state though the spec is `passive`. Only
+        then is the wait long: other specs have steps for the passing of time.
+        """
+        if (scheduled := self._scheduled) is not None and not self._calls.stuck:
+            pending = listed(scheduled.pending())
+            self._calls("a pending task", scheduled.linger)
+            return self._require_same(last, pending) if passive else None
+        if self.background.is_empty or self._calls.stuck:
+            return None
+        self.background.enter()
+        self._require_sound()
+        pending = listed(self.background.pending())
+        agreed = pending and passive and not state_differences(last, self.project())
+        timers = max([0, *self.background.delays(seconds)]) if passive else 0
+        self._wait(min(seconds, timers + SHORT_WAIT), self.background.raised)
+        self.background.excuse(TimeoutError)  # of waiting for a step that is no longer driven
+        self._require_sound()
+        return self._require_same(last, pending) if agreed else None
+
+    def _require_same(self, last: Named, pending: str) -> None:
+        if found := state_differences(last, self.project()):
+            fields = ", ".join(one.field for one in found)
+            reason = f"{fields} changed after the step had ended; still pending then: {pending}"
+            raise Stopped(Outcome.UNEXPECTED_EFFECT, reason, found)
+
+    def tear(self, steps: Iterable[Label], crashed: Callable[[], Iterable[Named]]) -> int:
+        """Try crashes between the effects of the last step, and return their number.
+
+        `steps` are the spec's steps from the previous state, and `crashed` gives the states after
+        its crashes there. Raises Stopped for a crash that the spec lacks.
+        """
+        session, crashes = self._tears, [one for one in steps if one.kind is Kind.CRASH]
+        if session is None or not crashes:
+            return 0
+        tears = self._calls("tears", lambda: tuple(session.tears(crashes)))
+        for tear in tears:
+            if not is_covered(tear, crashed()):
+                raise Stopped(Outcome.UNEXPECTED_EFFECT, *described(tear))
+        return len(tears)
+
+    def attempt(self, label: Label, before: Named, is_allowed: Callable[[Named], bool]) -> bool:
+        """Try a step that the spec forbids here. Return True if nothing changed.
+
+        Raises Stopped if it leads to a state that is not allowed. A step of several events may end
+        between two of them, where the spec has no state; `Compared.halfway` counts those.
+        """
+        text, partly = step_text(label), False
+        try:
+            self.take(label, before, before)
+        except Stopped as stopped:
+            if stopped.outcome is not Outcome.STEP_REFUSED:
+                raise
+            partly = stopped.partly
+            told, anyway = f"it refuses {text}, and changes", " all the same"
+            try:
+                shown = self._shown_after(text)
+            except Stopped:
+                if not partly:
+                    raise
+                self.compared.halfway[label.action] += 1
+                return False
+        else:
+            told, anyway = f"the spec does not allow {text} here; it changes", ""
+            shown = self.project()
+        found = state_differences(before, shown)
+        if found and not is_allowed(shown):
+            if partly:
+                self.compared.halfway[label.action] += 1
+                return False
+            fields = ", ".join(one.field for one in found)
+            raise Stopped(Outcome.UNEXPECTED_EFFECT, f"{told} {fields}{anyway}", found)
+        effects = self.effects()
+        if effects:
+            reason = f"the spec does not allow {text} here; it did: {', '.join(effects)}"
+            raise Stopped(Outcome.UNEXPECTED_EFFECT, reason)
+        return not found
+
+    def _shown_after(self, refused: str) -> Named:
+        """The state after a refused step: it was shown before, and nothing may have changed."""
+        try:
+            return self.project()
+        except Stopped as stopped:
+            reason = f"it refuses {refused}, and then shows no state: {stopped.reason}"
+            raise Stopped(Outcome.UNEXPECTED_EFFECT, reason) from None
+
+    def effects(self) -> tuple[str, ...]:
+        """Return the last step's effects that the spec lacks, if the session reports them."""
+        reports = self._reports
+        if reports is None:
+            return ()
+        found = self._calls("effects", reports.effects)
+        return self._calls("effects", lambda: tuple(map(str, found)))
+
+    def project(self) -> Named:
+        """The implementation's state."""
+        shown = self._calls("project", self._given().project)
+        if not isinstance(shown, Mapping):
+            raise Stopped(Outcome.ADAPTER_ERROR, f"project returned {shown!r}, not a mapping")
+        if unknown := sorted(str(name) for name in shown if name not in self._variables):
+            raise Stopped(
+                Outcome.ADAPTER_ERROR,
+                f"project gives {', '.join(unknown)}; the spec's variables are "
+                + ", ".join(self._variables),
+            )
+        return shown
+
+    def running(self) -> tuple[Running, ...]:
+        """The timers that are running, if the session lists them."""
+        session: HasTimers | None = _having(self._session, "running_timers")
+        if session is None:
+            return ()
+        found = self._calls("running_timers", session.running_timers)
+        return self._calls("running_timers", lambda: tuple(found))
+
+    def violates(self, name: str) -> bool | None:
+        """Ask the session if a property is violated; None if it cannot decide."""
+        session = self._session
+        if not isinstance(session, JudgesProperty):
+            return None
+        return self._calls("violates", lambda: session.violates(name))
+
+    @property
+    def has_session(self) -> bool:
+        """True once `start` has made a session, even if its state is not the initial one."""
+        return self._session is not None
+
+    @property
+    def forks(self) -> bool:
+        """True if the session can be copied."""
+        return isinstance(self._session, Forks)
+
+    def fork(self) -> Run:
+        """A run that goes on by itself from here."""
+        session = self._session
+        assert isinstance(session, Forks)
+        copied = Run(
+            self._adapter, self._variables, self._calls, self._patience, self.compared, self._texts
+        )
+        copied.background.enter()
+        copied._hold(self._calls("fork", session.fork))
+        return copied
+
+    def close(self) -> str:
+        """Close the session. Return an error message, or "" on success."""
+        if self._calls.stuck:
+            return "the session did not answer and was left behind, not closed"
+        session, self._session = self._session, None
+        self.background.enter()
+        known = self.has_raised
+        try:
+            if session is not None:
+                _done("close", self._calls("close", session.close))
+            if self._lists is not None:
+                self.compared.note_effects(self._calls("looked_at", self._lists.looked_at))
+            if not known:
+                self._require_sound()
+        except Stopped as stopped:
+            return f"closing the session: {stopped.reason}"
+        finally:
+            self.background.leave()
+            with suppress(Stopped):  # cancelled tasks end now, not within the next session
+                self._wait(0, lambda: False)
+        return ""
+
+    def _given(self) -> Session:
+        assert self._session is not None, "start comes first"
+        return self._session
+
+    def _work(self, what: str, function: Callable[[], object]) -> None:
+        """Make a call that does work. If it fails, a task that has raised is the likelier cause."""
+        try:
+            _done(what, self._calls(what, function))
+        except Stopped:
+            self._require_sound()
+            raise
+
+    def _require_sound(self) -> None:
+        """Raise Stopped if a task or thread has raised, and nobody has handled it."""
+        raised = self.background.raised
+        if raised():
+            # Whoever awaits that task may not have had its turn.
+            self._wait(SHORT_WAIT, lambda: not raised())
+        if reason := raised():
+            self.has_raised = True
+            raise Stopped(Outcome.RAISED, reason)
+
+    def _wait(self, seconds: float, until: Callable[[], object]) -> bool:
+        """Run pending work until a condition holds, or nothing more can happen within the time."""
+        background, began = self.background, time.monotonic()
+        if background.is_empty or self._calls.stuck:
+            return False
+        pause, longest = _PAUSES
+        for turn in itertools.count():
+            spent = time.monotonic() - began
+            if turn < _TURNS and background.is_due(0):
+                self._calls.pause(0)
+            elif (spent < seconds and background.is_due(seconds - spent)) or (
+                (not turn or spent < min(seconds, SHORT_WAIT)) and background.may_wake()
+            ):
+                self._calls.pause(pause := min(2 * pause, longest))
+            else:
+                break
+            if until():
+                return True
+        return False
+
+    def _settle(self, what: str) -> None:
+        """End a step: wait until a `Settles` session is quiet, and look at its background."""
+        if self._settles is not None:
+            self._await_quiet(self._settles, what)
+        if self._scheduled is not None:
+            self.compared.pending.update(self._scheduled.pending())
+        if not self.background.is_empty:
+            self._require_sound()
+            self.compared.pending.update(self.background.pending())
+
+    def _await_quiet(self, session: Settles, what: str) -> None:
+        deadline = time.monotonic() + self._patience
+        pause, longest = _PAUSES
+        while not (quiet := self._calls("quiet", session.quiet)):
+            self._require_sound()
+            if time.monotonic() > deadline:
+                reason = f"not quiet within {counted(self._patience, 'second')} after {what}"
+                raise Stopped(Outcome.INCONCLUSIVE, reason + self.still_running())
+            self._calls.pause(pause)
+            pause = min(2 * pause, longest)
+        _done("quiet", quiet)
+
+    def still_running(self) -> str:
+        """An addition to a reason, if there is pending work."""
+        pending = listed(self.background.pending())
+        return f"{STILL_RUNNING}{pending}" if pending else ""
+
+    def _compare(self, expected: Named, effects: Callable[[], tuple[str, ...]]) -> Named:
+        """Return the state, which agrees. Else, see if it was only read too early."""
+        try:
+            return self._agreed(expected, self.project(), effects())
+        except Stopped as stopped:
+            running = self.still_running()
+            if stopped.outcome is not Outcome.STATE_MISMATCH or self._settles or not running:
+                raise
+            found = deepcopy(stopped.differences)  # the code may go on changing these values
+            late = self._wait(SHORT_WAIT, lambda: not state_differences(expected, self.project()))
+            self._require_sound()
+            if not late:
+                raise Stopped(stopped.outcome, stopped.reason + running, found) from None
+        advice = "await that work in `apply`, or give the session a method `quiet`"
+        reason = f"the states agreed only some time after the step{running}; {advice}"
+        raise Stopped(Outcome.INCONCLUSIVE, reason, found)
+
+    def _agreed(self, expected: Named, shown: Named, effects: tuple[str, ...] = ()) -> Named:
+        """Return the projected state. Raises Stopped on a difference or on extra effects."""
+        found = self.compared.differences(expected, shown)
+        if found:
+            _refuse_text(expected, {n: v for n, v in shown.items() if n not in self._texts})
+        if effects:
+            reason = f"beyond the spec's step it did: {', '.join(effects)}"
+            raise Stopped(Outcome.UNEXPECTED_EFFECT, reason, found)
+        if found:
+            fields = ", ".join(one.field for one in found)
+            raise Stopped(Outcome.STATE_MISMATCH, f"{STATES_DIFFER}{fields}", found)
+        return shown
+
+
+def _having(session: Any, method: str) -> Any:
+    """The session if it has a method, else None; much faster than `isinstance` of a protocol."""
+    return session if callable(getattr(session, method, None)) else None
+
+
+def _done(what: str, result: object) -> None:
+    """Raise Stopped if a method returned without running its body, as a generator does."""
+    if kind := never_ran(result):
+        raise Stopped(Outcome.ADAPTER_ERROR, f"{what} is a {kind} that is never run")
+
+
+def call_limit(seconds: float, adapter: AnyAdapter, processes: Sequence[ProcessTable]) -> float:
+    """The time for a call of a session. Steering its processes may take many runs in one."""
+    return 20 * seconds if processes and adapter.control is Control.SCHEDULED else seconds
+
+
+def is_passive(ir: SpecIR) -> bool:
+    """Return True if a spec has no step that the code could take by itself."""
+    return all(one.kind in (Kind.REQUEST, *BY_ENVIRONMENT) for one in ir.actions)
+
+
+def with_strings(ir: SpecIR) -> frozenset[str]:
+    """The variables that may hold strings."""
+    return frozenset(v.name for v in ir.variables if any(map(is_string, types_of(v.type))))
+
+
+def _refuse_text(expected: Named, shown: Named) -> None:
+    """Raise Stopped if a string stands in for a node: the two look alike in a diff."""
+    for variable, value in shown.items():
+        text = first_text(value)
+        if text is not None and first_text(expected[variable]) is None:
+            reason = (
+                f"project gives the text {text!r} in {variable}, not a value of the spec: nodes "
+                "come with the steps and with begin(initial), an enumeration has its members"
+            )
+            raise Stopped(Outcome.ADAPTER_ERROR, reason)
+
+
+def _nothing() -> None:
+    """A no-op, used to probe if calls return."""
+
+
+def _serve(
+    calls: queue.SimpleQueue[tuple[Callable[[], Any], Future[Any]] | None], waiter: Waiter
+) -> None:
+    with waiter:
+        while (call := calls.get()) is not None:
+            waiter.serve(*call)
+
+
+def _stopped(what: str, error: BaseException) -> Stopped:
+    """Translate a session's exception into an outcome."""
+    match error:
+        case StepRefused():
+            reason = str(error) or "no reason given"
+            return Stopped(Outcome.STEP_REFUSED, reason, partly=error.partly)
+        case TaskRaised():
+            return Stopped(Outcome.RAISED, str(error))
+        case NondeterministicStep():
+            return Stopped(Outcome.INCONCLUSIVE, f"not under the adapter's control: {error}")
+    # The place tells if it is the adapter's fault or the code's: one line, no traceback.
+    advice = "; only methods with `async def` run on the event loop" if lacks_loop(error) else ""
+    return Stopped(
+        Outcome.ADAPTER_ERROR, f"{what.removeprefix(_APPLY)} raised {told(error)}{advice}"
+    )

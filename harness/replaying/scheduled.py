@@ -1,0 +1,359 @@
+"""Gives a session on the scheduled loop the plain methods that a replay calls, one step at a time.
+
+The processes of a spec are steered. Each is held, and moved a little at a time until the state
+agrees. A step that changes nothing visible could end at several awaits, and only later steps tell
+at which. So if a step fails, the run starts again with other choices for the earlier ones.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import heapq
+import random
+import time
+import weakref
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from contextlib import ExitStack, suppress
+from dataclasses import dataclass, field
+from functools import partial
+from typing import Any, NamedTuple, TypeVar
+
+from ...language.declare.processes import ALL_ENDED, Move, ProcessTable, move_of
+from ...language.ir.nodes import Kind as StepKind
+from ...language.values.labels import Label
+from ...traces.differences import state_differences
+from ...traces.partial_states import Named
+from ...traces.trace import Setting
+from ..adapter import AnyAdapter, NondeterministicStep, StepRefused
+from ..exceptions import TaskRaised
+from ..scheduling.intercepting import intercepting
+from ..scheduling.loop import Loop
+from ..scheduling.schedule import Schedule, duration
+from ..scheduling.scheduler import Chooser, Kind, Over, Party, Stuck
+from ..scheduling.sessions import PATIENCE, Driver, process_name
+
+T = TypeVar("T")
+
+LATE = 2.0
+"""Virtual seconds for which pending work is watched, after a step that does not agree."""
+_MOVES = 2000  # of a process within one step
+_LONG = 16  # extra moves after which other choices come first: a process may poll for ever
+_SEARCH = 20.0  # processor seconds for other choices
+_learnt = weakref.WeakKeyDictionary[type, dict[str, int]]()
+"""For the class of an adapter, the extra moves that last worked for each action."""
+
+
+class _Taken(NamedTuple):
+    """A step of the spec. Without a label, all processes run freely and must get stuck."""
+
+    label: Label | None
+    before: Named
+    after: Named
+    move: Move | None
+
+
+@dataclass
+class _Attempt:
+    """One session on a loop of its own. `moved` has the extra moves of each step so far."""
+
+    loop: Loop = field(default_factory=lambda: Loop(Chooser(Schedule())))
+    processes: dict[Any, tuple[Party, asyncio.Task[Any]]] = field(default_factory=dict)
+    moved: list[int] = field(default_factory=list)
+    is_cut: bool = False
+    """True if a process was given up on that might still have come to agree."""
+
+    def __post_init__(self) -> None:
+        self.driver, self.loop.parks = Driver(self.loop), True
+        self._chance = random.Random(0).getstate()
+
+    def run(self, work: Callable[[], Awaitable[T]]) -> T:
+        """Run the loop until some work is done. It has a state of `random` to itself."""
+
+        async def working() -> T:
+            return await work()
+
+        loop, outer = self.loop, random.getstate()
+        random.setstate(self._chance)
+        try:
+            with loop.entered():
+                task = self.driver.spawn(working(), "the adapter")
+                with suppress(Over):
+                    loop.run_until_complete(task)
+                    loop.find_unretrieved()
+        except Stuck:
+            raise NondeterministicStep(f"it waits for ever{self.driver.pending()}") from None
+        finally:
+            self._chance = random.getstate()
+            random.setstate(outer)
+        ending, loop.scheduler.ending = loop.scheduler.ending, None
+        if ending is None:
+            return task.result()  # type: ignore[no-any-return]
+        raise (
+            TaskRaised(ending.text)
+            if ending.kind is Kind.RAISED
+            else NondeterministicStep(ending.text)
+        )
+
+    async def steer(self, step: _Taken, extra: int) -> bool:
+        """Take a step of a process, and then `extra` moves; False if the states do not agree."""
+        assert step.move is not None
+        key, driver = (step.move.process.name, step.move.arguments), self.driver
+        if key not in self.processes:
+            party = Party(process_name(step.move), held=True)
+            self.processes[key] = party, driver.spawn(driver.process(*key), party.name, party)
+            await self.loop.idle()
+        (party, task), limit = self.processes[key], self.loop.time() + PATIENCE
+        for _ in range(_MOVES):
+            agrees = not state_differences(step.after, await driver.shown())
+            if agrees and (task.done() or not step.move.ends):
+                break
+            if not await self._move(party, task, step, limit := max(limit, self._own(party))):
+                return False
+        else:
+            self.is_cut = True
+            return False
+        for _ in range(extra):
+            if not await self._move(party, task, step, limit := max(limit, self._own(party))):
+                return False
+            if state_differences(step.after, await driver.shown()):
+                return False
+        return True
+
+    def _own(self, party: Party) -> float:
+        """The time at which a long sleep of a process ends; short ones may repeat for ever."""
+        last = max(self.loop.deadlines(party), default=0)
+        return last + 1 if last > self.loop.scheduler.now + PATIENCE / 2 else 0
+
+    async def _move(
+        self, party: Party, task: asyncio.Task[Any], step: _Taken, limit: float
+    ) -> bool:
+        """Let a process do one thing: run to its next await, or have a job or a write happen."""
+        while not party.parked:
+            if event := next((e for e in self.loop.scheduler.pending if e.party is party), None):
+                event.party = None
+                break
+            before = await self.driver.shown()
+            if task.done() and not self.loop.deadlines(party):
+                return False
+            if not await self.driver.next_timer(limit):
+                return False
+            if (shown := await self.driver.shown()) != before:
+                # Time alone has done it, as when a lease runs out. That must be this very step.
+                return not state_differences(step.after, shown)
+        else:
+            self.loop.release(party, 1)
+        await self.loop.idle()
+        if task.done() and not task.cancelled() and (error := task.exception()):
+            self.loop.raised(party.name, error, handled=True)
+        return True
+
+    def crash(self, step: _Taken, tables: Sequence[ProcessTable]) -> None:
+        """Kill the processes that another's step has ended or restarted."""
+        assert step.label is not None
+        crashes, struck = (
+            step.label.kind is StepKind.CRASH,
+            [one for _, one in step.label.parameters],
+        )
+        mover = step.move and (step.move.process.name, step.move.arguments)
+        for name, arguments in [one for one in self.processes if one != mover]:
+            table = next(one for one in tables if one.name == name)
+            was, now = (table.read(one, arguments) for one in (step.before, step.after))
+            is_its = not (struck and arguments) or any(one in struck for one in arguments)
+            if was != now or (crashes and is_its and now == table.initial):
+                self.loop.faults.kill(self.processes.pop((name, arguments))[0])
+
+    async def gets_stuck(self) -> bool:
+        """Let all processes go; True if one of them waits for ever."""
+        self.let_go()
+        tasks = [task for _, task in self.processes.values()]
+        await self.driver.finished(tasks)
+        waiting = [party for party, task in self.processes.values() if not task.done()]
+        self.is_cut = any(map(self.loop.deadlines, waiting))  # one polls, and may yet go on
+        return bool(waiting) and not self.is_cut
+
+    def let_go(self) -> None:
+        """Hold no process any longer."""
+        for party, _ in self.processes.values():
+            party.held = False
+            self.loop.release(party, len(party.parked))
+
+    async def wind_up(self) -> None:
+        """Close the session, after its processes have been cancelled."""
+        self.let_go()
+        for _, task in self.processes.values():
+            task.cancel()
+        await self.loop.idle()
+        await self.driver.close()
+
+    def close(self) -> None:
+        """Close the session and the loop."""
+        try:
+            self.run(self.wind_up)
+        finally:
+            with suppress(NondeterministicStep):
+                self.run(self.loop.cancel_all)
+            self.loop.close()
+
+
+class Scheduled:
+    """A session with `Control.SCHEDULED`."""
+
+    def __init__(
+        self,
+        adapter: AnyAdapter,
+        parameters: Mapping[str, Setting],
+        flaws: tuple[str, ...],
+        processes: Sequence[ProcessTable],
+    ) -> None:
+        self._start = partial(Driver.start, adapter=adapter, parameters=parameters, flaws=flaws)
+        self._tables = processes
+        self._learnt = _learnt.setdefault(type(adapter), {})
+        self._steps: list[_Taken] = []
+        self._initial: Named = {}
+        self._first_try: tuple[int, ...] = ()
+        self._earlier: Named | None = None
+        self._contexts = ExitStack()
+        self._contexts.enter_context(intercepting())
+        self._now = _Attempt()
+        try:
+            self._now.run(partial(self._start, self._now.driver))
+        except BaseException:
+            self.close()
+            raise
+
+    @property
+    def session(self) -> Any:
+        """The adapter's own session."""
+        return self._now.driver.session
+
+    def __getattr__(self, name: str) -> Any:
+        if name not in ("effects", "looked_at") or not self._now.driver.has(name):
+            raise AttributeError(name)
+        return lambda: self._now.run(partial(self._now.driver.call, name))
+
+    def begin(self, initial: Named) -> None:
+        """See `Begins`."""
+        self._initial = initial
+        self._now.run(partial(self._now.driver.begin, initial))
+
+    def project(self) -> Named:
+        """See `Session`. After a step that failed, the state right then."""
+        earlier, self._earlier = self._earlier, None
+        return self._now.run(self._now.driver.shown) if earlier is None else earlier
+
+    def pending(self) -> list[str]:
+        """Name the tasks and threads that wait, but for the spec's processes."""
+        steered = tuple(f"{party.name} " for party, _ in self._now.processes.values())
+        return [f"task {one}" for one in self._now.loop.waiting() if not one.startswith(steered)]
+
+    def linger(self) -> None:
+        """Let pending work run on after the last step."""
+        self._now.run(partial(asyncio.sleep, LATE))
+
+    def violates(self, name: str) -> bool | None:
+        """See `JudgesProperty`. A deadlock of processes is looked for in the code itself."""
+        if self._now.driver.has("violates"):
+            return self._now.run(partial(self._now.driver.call, "violates", name))  # type: ignore[no-any-return]
+        if name != "deadlock" or not self._now.processes:
+            return None
+        return self._extended(_Taken(None, {}, {}, None))
+
+    def apply(self, label: Label, before: Named, after: Named) -> None:
+        """See `Session`. A step that does not agree is noticed by the caller."""
+        if label.action == ALL_ENDED:
+            return
+        step = _Taken(label, before, after, move_of(self._tables, label, after))
+        if self._extended(step):
+            return
+        if step.move is None:
+            self._require_final(after)
+        elif not state_differences(after, self.project()):
+            raise StepRefused(f"the process does not end{self._now.driver.pending()}")
+
+    def _require_final(self, after: Named) -> None:
+        """Raise NondeterministicStep if the states agree a little later."""
+        now, shown = self._now, self.project()
+        began, pending = now.loop.scheduler.now, now.driver.pending()
+        while now.run(partial(now.driver.next_timer, began + LATE)):
+            if not state_differences(after, self.project()):
+                late = duration(now.loop.scheduler.now - began)
+                advice = "await that work in `apply`, or give the session a method `quiet`"
+                raise NondeterministicStep(f"the states agree only {late} later{pending}; {advice}")
+        self._earlier = shown
+
+    def _take(self, step: _Taken, extra: int) -> bool:
+        now = self._now
+        now.moved.append(extra)
+        if step.label is None:
+            return now.run(now.gets_stuck)
+        now.crash(step, self._tables)
+        if step.move is not None:
+            return now.run(partial(now.steer, step, extra))
+        now.run(partial(now.driver.step, step.label, step.before, step.after))
+        shown = now.run(now.driver.shown)
+        return not isinstance(shown, Mapping) or not state_differences(step.after, shown)
+
+    def _extended(self, step: _Taken) -> bool:
+        """Take one more step, with other choices for the earlier ones if need be."""
+        self._steps.append(step)
+        if not any(one.move for one in self._steps):
+            return self._take(step, 0)
+        with suppress(StepRefused):
+            if self._take(step, self._learnt.get(step.label.action, 0) if step.label else 0):
+                return True
+        moved = self._first_try = tuple(self._now.moved)
+        first = tuple(extra * self._is_open(at) for at, extra in enumerate(moved))
+        failed = len(first) - 1 if first == moved else self._again(first)
+        return failed is None or self._searched(first, failed)
+
+    def _searched(self, first: tuple[int, ...], failed: int) -> bool:
+        """Try all other choices, those with few and late changes first."""
+        deadline = time.process_time() + _SEARCH
+        queue: list[tuple[int, int, int, tuple[int, ...]]] = []
+        changes, changed, choices, is_cut = 0, -1, first, False
+        while True:
+            # Each combination comes once: only steps after the last changed one are changed.
+            for at in range(max(changed, 0), failed + 1):
+                extra = choices[at] + 1 if at == changed else 0
+                extra += extra == first[at]
+                goes_on = at != changed or failed > at
+                if self._is_open(at) and goes_on:
+                    other = (*choices[:at], extra, *choices[at + 1 :])
+                    heapq.heappush(
+                        queue, (max(other) // _LONG, changes + (at != changed), -at, other)
+                    )
+            is_cut |= self._now.is_cut
+            if not queue and not is_cut:
+                self._again((*self._first_try[:-1], 0), refusing=True)
+                return False
+            if not queue or time.process_time() > deadline:
+                raise NondeterministicStep("the code can be steered in more ways than were tried")
+            _, changes, back, choices = heapq.heappop(queue)
+            if (found := self._again(choices)) is None:
+                steps = zip(self._steps, choices, first, strict=True)
+                self._learnt |= {s.label.action: n for s, n, old in steps if s.label and n != old}
+                return True
+            changed, failed = -back, found
+
+    def _is_open(self, at: int) -> bool:
+        """True for a step that may end at several awaits: the next one is another's."""
+        move, following = self._steps[at].move, [one.move for one in self._steps[at + 1 : at + 2]]
+        return move is not None and not any(one and one[:2] == move[:2] for one in following)
+
+    def _again(self, choices: tuple[int, ...], *, refusing: bool = False) -> int | None:
+        """Start anew with these extra moves. Return the step that fails, if one does."""
+        self._now.close()
+        now = self._now = _Attempt()
+        now.run(partial(self._start, now.driver))
+        now.run(partial(now.driver.begin, self._initial))
+        for at, (step, extra) in enumerate(zip(self._steps, choices, strict=True)):
+            with suppress(*[] if refusing else [StepRefused]):
+                if self._take(step, extra):
+                    continue
+            return at
+        return None
+
+    def close(self) -> None:
+        """See `Session`."""
+        with self._contexts:
+            self._now.close()

@@ -1,0 +1,63 @@
+"""Holds crashes between two effects of a step against the spec, whose steps are atomic."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+
+from ...language.ir.nodes import Kind
+from ...language.semantics import Semantics
+from ...language.values.core import State, Value
+from ...language.values.labels import Label, Trap
+from ...traces.differences import Difference, state_differences
+from ...traces.formatting import show
+from ...traces.partial_states import Named
+from ..adapter import Tear
+
+
+def steps_from(state: State, semantics: Semantics) -> list[tuple[Label, State]]:
+    """The steps out of a state that have a next state."""
+    steps = semantics.successors(state)
+    return [(one.label, one.target) for one in steps if not isinstance(one.target, Trap)]
+
+
+def crashed(state: State, semantics: Semantics) -> Iterator[State]:
+    """The states after at most one step and a crash, with and without a restart."""
+    for near in dict.fromkeys((state, *(target for _, target in steps_from(state, semantics)))):
+        for label, down in steps_from(near, semantics):
+            if label.kind is Kind.CRASH:
+                yield down
+                yield from (
+                    up for one, up in steps_from(down, semantics) if one.kind is Kind.RESTART
+                )
+
+
+def is_covered(tear: Tear, states: Iterable[Named]) -> bool:
+    """True if the crash is like one before or after the step, or leads to one of these states.
+
+    Only the variables that depend on the moment of the crash are compared, and the messages sent.
+    """
+    if tear.shown in tear.after or (not tear.sent and tear.shown in tear.before):
+        return True
+    whole = (*tear.before, *tear.after)
+    torn = {n: v for n, v in tear.shown.items() if any(one.get(n) != v for one in whole)}
+    return any(
+        not state_differences(state, torn) and all(_has(state, one) for one in tear.sent)
+        for state in states
+    )
+
+
+def described(tear: Tear) -> tuple[str, tuple[Difference, ...]]:
+    """A crash that the spec lacks, in words, and how it differs from one after the step."""
+    done = f"sent {', '.join(map(show, tear.sent))}" if tear.sent else "written part of the step"
+    reason = (
+        f"{tear.site} can crash when it has {done}, and before it writes {tear.unwritten}; "
+        "no crash of the spec leaves that state"
+    )
+    return reason, state_differences(tear.after[-1], tear.shown)
+
+
+def _has(value: Value, message: Value) -> bool:
+    """True if a message is anywhere in a value: a set, a bag, channels."""
+    if isinstance(value, Mapping):
+        return message in value or any(_has(one, message) for one in value.values())
+    return isinstance(value, frozenset | tuple) and message in value

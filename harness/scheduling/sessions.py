@@ -1,0 +1,129 @@
+"""A session of an adapter on the scheduled loop, driven by coroutines on that loop."""
+
+from __future__ import annotations
+
+import asyncio
+import inspect
+from collections.abc import Collection, Coroutine, Mapping
+from contextvars import copy_context
+from copy import deepcopy
+from typing import Any
+
+from ...language.declare.processes import Move
+from ...language.values.labels import Label
+from ...traces.formatting import show
+from ...traces.partial_states import Named
+from ...traces.trace import Setting
+from ..adapter import AnyAdapter, NondeterministicStep, StepRefused
+from .frames import awaiting, where
+from .loop import Loop
+from .scheduler import PARTY, Party
+
+PATIENCE = 600.0
+"""Virtual seconds after which a step counts as blocked, unless a longer timer is running."""
+
+
+class Driver:
+    """Calls the methods of one session, and knows when all that they caused has been done."""
+
+    session: Any = None
+
+    def __init__(self, loop: Loop) -> None:
+        self.loop = loop
+
+    async def start(
+        self, adapter: AnyAdapter, parameters: Mapping[str, Setting], flaws: tuple[str, ...]
+    ) -> None:
+        """Make the session."""
+        self.session = await _result(adapter.start(dict(parameters), flaws))
+
+    def has(self, method: str) -> bool:
+        """True if the session has a method."""
+        return callable(getattr(self.session, method, None))
+
+    async def call(self, method: str, *args: Any) -> Any:
+        """Call a method of the session."""
+        return await _result(getattr(self.session, method)(*args))
+
+    async def begin(self, initial: Named) -> None:
+        """Put the session into its initial state."""
+        if self.has("begin"):
+            await self.call("begin", dict(initial))
+        await self.settle()
+
+    async def close(self) -> None:
+        """Close the session. One for processes need not have the method."""
+        if self.has("close"):
+            await self.call("close")
+
+    async def shown(self) -> Named:
+        """The state, in a copy that the code cannot change."""
+        found: Named = await self.call("project")
+        return deepcopy(dict(found)) if isinstance(found, Mapping) else found
+
+    async def settle(self) -> None:
+        """Wait until the loop is idle. Time passes only while the session is not `quiet`."""
+        await self.loop.idle()
+        limit = self.loop.time() + PATIENCE
+        while self.has("quiet") and not await self.call("quiet"):
+            if not await self.next_timer(limit):
+                raise NondeterministicStep(f"the session does not become quiet{self.pending()}")
+
+    async def next_timer(self, limit: float) -> bool:
+        """Let the next timer fire and the loop become idle; False if none is due by that time."""
+        when = min(self.loop.deadlines(), default=limit)
+        if when < limit:
+            await asyncio.sleep(max(when - self.loop.time(), 1e-6))
+            await self.loop.idle()
+        return when < limit
+
+    def pending(self) -> str:
+        """An addition to a reason: the session's tasks that wait."""
+        waiting = ", ".join(self.loop.waiting())
+        return f"; still running: {waiting}" if waiting else ""
+
+    def spawn(
+        self, coroutine: Coroutine[Any, Any, Any], name: str, party: Party | None = None
+    ) -> asyncio.Task[Any]:
+        """Start a task under a name."""
+        context = copy_context()
+        context.run(PARTY.set, party)
+        task: Any = self.loop.create_task(coroutine, context=context)
+        task.label = name
+        return task  # type: ignore[no-any-return]
+
+    def process(self, name: str, arguments: tuple[Any, ...]) -> Coroutine[Any, Any, Any]:
+        """The code of an instance of a spec's process."""
+        if not self.has(name):
+            raise TypeError(f"the session needs an `async def {name}` that runs this process")
+        return self.call(name, *arguments)
+
+    async def finished(self, tasks: Collection[asyncio.Task[Any]]) -> None:
+        """Wait until tasks are done or blocked, or one has raised."""
+        await self.loop.idle()
+        if not all(one.done() for one in tasks):
+            far = max(self.loop.deadlines(), default=0) - self.loop.time()
+            seconds = max(PATIENCE, far + 1)
+            await asyncio.wait(tasks, timeout=seconds, return_when=asyncio.FIRST_EXCEPTION)
+
+    async def step(self, label: Label, before: Named, after: Named) -> Any:
+        """Take a step by itself. One that blocks is refused."""
+        task = self.spawn(self.call("apply", label, dict(before), dict(after)), label.action)
+        await self.finished([task])
+        if not task.done():
+            line = where(awaiting(task.get_coro()))
+            task.cancel()
+            await self.loop.idle()
+            raise StepRefused(f"it waits for ever ({line})")
+        result = task.result()
+        await self.settle()
+        return result
+
+
+def process_name(move: Move) -> str:
+    """The name of the task for an instance of a process."""
+    return f"{move.process.name}({', '.join(map(show, move.arguments))})"
+
+
+async def _result(found: Any) -> Any:
+    return await found if inspect.isawaitable(found) else found

@@ -1,0 +1,57 @@
+"""Crashes between two effects of one step, worked out from the log as it was after each."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any, NamedTuple
+
+from ...language.values.core import Value
+from ...runtime.storage import MemoryLog
+from ...traces.partial_states import Named
+from ..adapter import Tear
+
+
+class Wrote(NamedTuple):
+    """A site has written a record; `log` is a copy from just before."""
+
+    effect: Any
+    log: MemoryLog
+
+
+class Sent(NamedTuple):
+    """A site has sent a message that the spec has."""
+
+    image: Value
+
+
+def tears(
+    name: str,
+    done: Sequence[Wrote | Sent],
+    last: MemoryLog,
+    restarted: Callable[[MemoryLog], Named],
+) -> Iterator[Tear]:
+    """The crashes within a step that may differ from a crash before or after it.
+
+    `done` is the site's part of the step, `last` its log afterwards; `restarted` gives the state
+    after a restart from a log. A crash before the first record or message is one before the step.
+    A crash after the last record is one after the step, whose other messages never arrive.
+    """
+    writes = [(at, one) for at, one in enumerate(done) if isinstance(one, Wrote)]
+    if not writes or writes[-1][0] == 0:
+        return
+    first = writes[0][1].log
+    before, after = (tuple(map(restarted, _survivors(log))) for log in (first, last))
+    if first.durable() == last.durable() and last.unforced() > first.unforced():
+        after = (*before, *after)  # nothing was forced: a later crash may lose the whole step
+    for at, write in writes:
+        sent = tuple(one.image for one in done[:at] if isinstance(one, Sent))
+        for log in _survivors(write.log) if at else ():
+            yield Tear(name, repr(write.effect), sent, restarted(log), before, after)
+
+
+def _survivors(log: MemoryLog) -> Iterator[MemoryLog]:
+    """The log after a crash that keeps none of the unforced writes, and one that keeps all."""
+    for kept in dict.fromkeys((0, log.unforced())):
+        left = log.copy()
+        left.crash(kept=kept)
+        yield left

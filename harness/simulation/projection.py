@@ -1,0 +1,237 @@
+"""Tracks a cluster's state in the spec's variables, incrementally."""
+
+from __future__ import annotations
+
+import functools
+from collections.abc import Callable, Collection, Iterable, Mapping
+from copy import copy, deepcopy
+from typing import Any, ParamSpec, Protocol, TypeGuard, TypeVar
+
+from ...language.ir.types import BoolType, IntType, MapType, NodeType, Type
+from ...language.values.core import Value
+from ...language.values.universe import Universe
+from ...support.errors import UsageError
+from ...traces.claims.hidden_values import UNSEEN, UnseenError, seen
+from ...traces.partial_states import IGNORE
+from ..exceptions import told
+from ..sessions import Translation, Written
+from ..sessions.results import is_fixed
+from .hosted import Hosted
+
+P = ParamSpec("P")
+T = TypeVar("T")
+_PLAIN = frozenset((bool, int, str, type(None), type(IGNORE)))
+Change = tuple[str, int | None, int | None]
+"""A variable that has changed, the index of the node where (None: anywhere), and of a sequence how
+many of its first elements have not (None: nobody knows)."""
+
+
+def _asks_adapter(ask: Callable[P, T]) -> Callable[P, T]:
+    """Report an exception in the adapter's projection as a UsageError."""
+
+    @functools.wraps(ask)
+    def asked(*args: P.args, **kwargs: P.kwargs) -> T:
+        try:
+            return ask(*args, **kwargs)
+        except UsageError:
+            raise
+        except (Exception, SystemExit) as error:
+            raise UsageError(f"the adapter does not show its state: {told(error)}") from error
+
+    return asked
+
+
+class Watch(Protocol):
+    """Judges a run after each step."""
+
+    @property
+    def variables(self) -> Collection[str]:
+        """The variables of the spec that it reads."""
+
+    def begin(
+        self, now: Mapping[str, Any], before: Mapping[str, Any], universe: Universe
+    ) -> str | None:
+        """The state in which a run begins: the property that it violates, if any.
+
+        Both are kept up: `before` is the state before the last step. Values are as
+        `traces.claims.hidden_values.seen` has them, of the nodes of `universe`.
+        """
+
+    def judge(self, changes: list[Change]) -> str | None:
+        """After a step that changed these: a property that is violated now. The list is its own."""
+
+
+class Shown:
+    """The watched variables of a cluster.
+
+    `now` is the state at the last `look`, and `before` the previous one. With `Hosted.by_shares`,
+    only the sites that acted are read, and only changes are translated.
+    """
+
+    @_asks_adapter
+    def __init__(self, session: Hosted, variables: Collection[str]) -> None:
+        known = session.translation.shape.variables
+        wanted = [name for name in known if name in variables]
+        self._session = session
+        self._own: tuple[tuple[str, Callable[[Any], Any]], ...] = ()
+        self._common: tuple[str, ...] = ()
+        if session.by_shares:
+            own = set(session.share(session.sites[session.names[0]]))
+            kinds = {name: known[name].type for name in wanted}
+            self._own = tuple(
+                (variable, reader(kind.value, session.translation))
+                for variable, kind in kinds.items()
+                if variable in own and _is_map(kind)
+            )
+            self._common = tuple(name for name in wanted if name in session.common)
+        apart = {*self._common, *(name for name, _ in self._own)}
+        self._rest = tuple(name for name in wanted if name not in apart)
+        """The variables that need a projection of the whole session after every step."""
+        sites = [session.sites[name] for name in session.names if self._own]
+        self._shares = {site.name: dict(session.share(site)) for site in sites}
+        self._commons = deepcopy(session.common)  # an adapter may change them in place
+        shown = session.project()
+        if unknown := [name for name in shown if name not in known]:
+            raise UsageError(
+                f"the adapter shows {', '.join(unknown)}; the spec's variables are "
+                + ", ".join(known)
+            )
+        self.now = {name: _apart(seen(shown.get(name, IGNORE))) for name in wanted}
+        self.before = {name: _apart(value) for name, value in self.now.items()}
+        self._behind: list[Change] = []
+
+    @_asks_adapter
+    def look(self, touched: Iterable[str]) -> list[Change]:
+        """Update the state after these sites acted, and return the changes."""
+        for variable, node, kept in self._behind:
+            if node is None:
+                self.before[variable] = _apart(self.now[variable])
+            elif kept is None:
+                self.before[variable][node] = self.now[variable][node]
+            else:
+                self.before[variable][node][kept:] = self.now[variable][node][kept:]
+        changes: list[Change] = []
+        if self._own:
+            for name in touched:
+                if name in self._shares:
+                    self._look_at(name, changes)
+        if self._common:
+            common, commons = self._session.common, self._commons
+            for variable in self._common:
+                if common[variable] != commons[variable]:
+                    commons[variable] = deepcopy(common[variable])
+                    value = self._session.translation.variable(variable, common[variable])
+                    self._compare(variable, value, changes)
+        if self._rest:
+            shown = self._session.project(self._rest)
+            for variable in self._rest:
+                self._compare(variable, shown.get(variable, IGNORE), changes)
+        self._behind = list(changes)
+        return changes
+
+    def _look_at(self, name: str, changes: list[Change]) -> None:
+        """Compare a site's share with its previous one."""
+        known, share = self._shares[name], self._session.share(self._session.sites[name])
+        node = self._session.translation.nodes[name].index
+        for variable, read in self._own:
+            new, old = share[variable], known[variable]
+            if type(new) is Written:
+                if new.items is not old.items or new.revision != old.revision:
+                    image = self.now[variable][node]
+                    length, kept = len(image), _rewrite(image, new, old)
+                    if not length == kept == len(image):
+                        changes.append((variable, node, kept))
+                continue
+            if new is old or new == old:
+                if not _may_be_live(new, old):
+                    continue
+                image = read(new)
+                if not _differ(image, self.now[variable][node]):
+                    continue
+            else:
+                image = read(new)
+            self.now[variable][node] = image
+            changes.append((variable, node, None))
+        self._shares[name] = dict(share)  # it may be the core's own, such as `vars(core)`
+
+    def _compare(self, variable: str, value: Any, changes: list[Change]) -> None:
+        """Compare a variable, key by key where it is a map."""
+        new, old = seen(value), self.now[variable]
+        if isinstance(new, list) and isinstance(old, list):
+            for node, one in enumerate(new):
+                if _differ(one, old[node]):
+                    old[node] = list(one) if isinstance(one, tuple) else one
+                    changes.append((variable, node, None))
+        elif _differ(new, old):
+            self.now[variable] = new
+            changes.append((variable, None, None))
+
+
+def _is_map(kind: Type) -> TypeGuard[MapType]:
+    return isinstance(kind, MapType) and isinstance(kind.key, NodeType)
+
+
+def reader(kind: Type, translation: Translation) -> Callable[[Any], Any]:
+    """A function equivalent to `seen` of a translated value, with fast paths."""
+
+    def translated(value: Any) -> Any:
+        return seen(translation.value(kind, value))
+
+    match kind:
+        case BoolType() | IntType():
+            return lambda value: value if type(value) in (bool, int) else translated(value)
+        case MapType(NodeType(sort), BoolType() | IntType()):
+            nodes = translation.shape.universe.nodes[sort.name]
+            names = [node.name for node in nodes]
+
+            def listed(value: Any) -> Any:
+                found = [value.get(name) for name in names]
+                if len(value) != len(names):
+                    return translated(value)
+                if all(type(one) in (bool, int) or one is IGNORE for one in found):
+                    return [UNSEEN if one is IGNORE else one for one in found]
+                return translated(value)
+
+            return listed
+    return translated
+
+
+def _apart(value: Any) -> Any:
+    """Copy a value as deeply as `look` modifies it."""
+    if not isinstance(value, list):
+        return value if value is UNSEEN else copy(value)
+    return [list(one) if isinstance(one, tuple | list) else one for one in value]
+
+
+def _rewrite(image: list[Value], new: Written, old: Written) -> int:
+    """Bring the image of a sequence up to date; how many of its first elements are as before."""
+    if new.items is old.items:
+        kept = new.items.unchanged_since(old.revision)
+        image[kept:] = new.image(kept)
+        return kept
+    written = new.image()
+    pairs = enumerate(zip(image, written, strict=False))
+    kept = next((at for at, (a, b) in pairs if a != b), min(len(image), len(written)))
+    image[kept:] = written[kept:]
+    return kept
+
+
+def _may_be_live(new: Any, old: Any) -> bool:
+    """True if two equal values may share a mutable part, which could hide a change."""
+    if type(new) in _PLAIN:
+        return False
+    if new is not old and isinstance(new, dict | set | list):
+        inner = new.values() if isinstance(new, dict) else new
+        return not all(type(one) in _PLAIN or is_fixed(one) for one in inner)
+    return not is_fixed(new)
+
+
+def _differ(new: Any, old: Any) -> bool:
+    if new is UNSEEN or old is UNSEEN:
+        return new is not old
+    if isinstance(new, tuple) and isinstance(old, list):
+        return list(new) != old
+    try:
+        return bool(new != old)
+    except UnseenError:  # An entry is hidden in only one of them.
+        return True

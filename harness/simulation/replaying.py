@@ -1,0 +1,278 @@
+"""Replays and shrinks schedules."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass, replace
+from typing import Any
+
+from ...language.instance import Instance
+from ...language.values.core import Node, Value
+from ...language.values.universe import Universe
+from ...support.shrinking import fewer
+from ..adapter import Adapter
+from ..sessions import Need
+from .hosted import RAISES, Letter, host, session_of
+from .projection import Shown, Watch
+from .steps import Ask, Crash, Deliver, Restart, RunOut, Step, Tick
+from .workload import runs
+
+Resized = Callable[[Mapping[str, int]], Instance]
+"""The instance with other sizes of its node sets."""
+
+
+class Replay:
+    """A cluster that follows a given schedule and skips impossible steps.
+
+    A message that is not on its way is replaced by the last one of its class between the same two
+    sites: with less happening before, it may say something else.
+    """
+
+    def __init__(self, instance: Instance, adapter: Adapter, watch: Watch | None = None) -> None:
+        """A cluster that has just started."""
+        self.session = host(adapter, instance)
+        self.taken: list[Step] = []
+        self.letters: list[Letter] = []
+        """The messages in flight. They stay until a step delivers them."""
+        self.sent: tuple[Letter, ...] = ()
+        """The messages that the last step sent."""
+        self._watch = watch
+        self._shown = Shown(self.session, watch.variables if watch else ())
+        self.violated: str | None = None
+        if watch is not None:
+            universe = self.session.translation.shape.universe
+            self.violated = watch.begin(self._shown.now, self._shown.before, universe)
+        self._collect()
+
+    def take(self, step: Step) -> bool:
+        """Take a step; return False if it is impossible."""
+        session = self.session
+        found = self._fitting(step)
+        if found is None:
+            return False
+        session.touched.clear()
+        changes = None
+        try:
+            session.take(found)
+        except (Exception, SystemExit) as error:  # noqa: BLE001 - the user's code raises anything
+            if not session.is_refusal(found, error):
+                self.taken.append(found)
+                self.violated = RAISES
+                return True
+            if not session.touched and not (changes := self._shown.look((session.fed,))):
+                return False
+        if isinstance(found, Deliver):
+            self._arrived(found)
+        self.taken.append(found)
+        self._collect()
+        changes = changes or self._shown.look(session.touched)
+        if changes and self._watch is not None:
+            self.violated = self._watch.judge(changes)
+        return True
+
+    def _arrived(self, step: Deliver) -> None:
+        """Take a message off its way. On a link that keeps the order, older ones are lost."""
+        at = self.letters.index(Letter(step.sender, step.to, step.message))
+        if not step.again:
+            del self.letters[at]
+        if Need.ORDER in self.session.vocabulary.needs:
+            self.letters[:at] = [one for one in self.letters[:at] if one[:2] != step[:2]]
+
+    def _fitting(self, step: Step) -> Step | None:
+        """The step as it can be taken here; None if it cannot."""
+        sites = self.session.sites
+        match step:
+            case Deliver(sender, to, message):
+                if to not in sites or not sites[to].up:
+                    return None
+                if (sender, to, message) in self.letters:
+                    return step
+                between = [x for x in self.letters if x[:2] == (sender, to)]
+                alike = [x.message for x in between if type(x.message) is type(message)]
+                return step._replace(message=alike[-1]) if alike else None
+            case RunOut(site, timer):
+                return step if site in sites and timer in sites[site].timers else None
+            case Restart(site):
+                return step if site in sites and not sites[site].up else None
+            case Crash(site) | Tick(site):
+                return step if site in sites and sites[site].up else None
+            case Ask():
+                return step
+
+    def _collect(self) -> None:
+        self.sent = tuple(self.session.sent)
+        self.letters += self.sent
+        self.session.sent.clear()
+        self.session.started.clear()
+
+
+@dataclass(frozen=True)
+class Failure:
+    """A schedule after which a property is violated."""
+
+    instance: Instance
+    steps: tuple[Step, ...]
+    violated: str
+
+
+@dataclass(frozen=True)
+class Shrinking:
+    """Makes a failure smaller: fewer steps, nodes, values and faults, and the same violation.
+
+    `watch` makes a judge of one property of an instance, None for `RAISES`.
+    """
+
+    adapter: Adapter
+    resized: Resized
+    watch: Callable[[Instance, str], Watch | None]
+
+    def shrink(self, failure: Failure) -> Failure:
+        """The smallest failure that leaving out one thing after another leads to."""
+        found = self.tried(failure) or failure
+        if {Need.NO_LOSS, Need.BOUNDED_DELAY} & set(session_of(self.adapter).vocabulary.needs):
+            return found  # leaving out a delivery would break the contract
+        while True:
+            before = found
+            for one in (self._fewer_steps, self._fewer_nodes, self._fewer_faults):
+                found = one(found)
+            if _size(found) >= _size(before):
+                return found
+
+    def tried(self, failure: Failure) -> Failure | None:
+        """The failure as it happens here, up to the violation; None if that does not come."""
+        judge = self.watch(failure.instance, failure.violated)
+        replay = Replay(failure.instance, self.adapter, judge)
+        for step in failure.steps:
+            if replay.violated is not None:
+                break
+            replay.take(step)
+        if replay.violated != failure.violated:
+            return None
+        return replace(failure, steps=tuple(replay.taken))
+
+    def _fewer_steps(self, failure: Failure) -> Failure:
+        def tried(steps: tuple[Step, ...]) -> tuple[Step, ...] | None:
+            found = self.tried(replace(failure, steps=steps))
+            return None if found is None else found.steps
+
+        return replace(failure, steps=fewer(failure.steps, tried))
+
+    def _fewer_nodes(self, failure: Failure) -> Failure:
+        """Leave out a node with all that it does, or have another stand for it."""
+        nodes = failure.instance.universe.nodes
+        for sort in nodes:
+            for index in reversed(range(len(nodes[sort]))):
+                size = len(failure.instance.universe.nodes[sort]) - 1
+                if size < 1 or index > size:
+                    continue
+                smaller = self._without(failure, sort, index, size)
+                if smaller is not None:
+                    failure = smaller
+        return failure
+
+    def _without(self, failure: Failure, sort: str, index: int, size: int) -> Failure | None:
+        try:
+            instance = self.resized({**_sizes(failure.instance), sort: size})
+        except ValueError:
+            return None
+        hosted = runs(session_of(self.adapter).vocabulary, sort)
+        before, after = failure.instance.universe, instance.universe
+        renaming = _Renaming(before, after, sort, index, hosted)
+        steps = tuple(one for step in failure.steps if (one := renaming.step(step)) is not None)
+        return self.tried(Failure(instance, steps, failure.violated))
+
+    def _fewer_faults(self, failure: Failure) -> Failure:
+        """Do without copies, crashes within steps, and writes that survive them."""
+        for at, step in reversed(list(enumerate(failure.steps))):
+            for simpler in _simpler(step):
+                if at < len(failure.steps) and failure.steps[at] == step:
+                    steps = (*failure.steps[:at], *simpler, *failure.steps[at + 1 :])
+                    failure = self.tried(replace(failure, steps=steps)) or failure
+        return failure
+
+
+@dataclass(frozen=True)
+class _Renaming:
+    """Steps of a cluster that lacks one node: those behind it move up, and so do their names."""
+
+    before: Universe
+    after: Universe
+    sort: str
+    index: int
+    hosted: bool
+    """True if the node is a site. Any other node is replaced by the first of its set."""
+
+    def step(self, step: Step) -> Step | None:
+        """The step without the node; None where it is the node's own."""
+        match step:
+            case Ask(label):
+                values = [(name, self._value(value)) for name, value in label.parameters]
+                if any(value is _GONE for _, value in values):
+                    return None
+                return step._replace(label=replace(label, parameters=tuple(values)), answer=None)
+            case Deliver(sender, to):
+                one, other = self._name(sender), self._name(to)
+                if one is None or other is None:
+                    return None
+                return step._replace(sender=one, to=other)
+            case Crash(site) | Restart(site) | RunOut(site) | Tick(site):
+                name = self._name(site)
+                return None if name is None else step._replace(site=name)
+
+    def _name(self, name: str) -> str | None:
+        nodes = self.before.nodes[self.sort]
+        found = next((node for node in nodes if node.name == name), None)
+        if found is None:
+            return name
+        value = self._value(found)
+        return None if value is _GONE else str(value.name)
+
+    def _value(self, value: Value) -> Value:
+        if not isinstance(value, Node) or value.sort.name != self.sort:
+            return value
+        index = value.index - (value.index > self.index)
+        if value.index == self.index:
+            if self.hosted:
+                return _GONE
+            index = 0
+        return self.after.nodes[self.sort][index]
+
+
+_GONE: Any = object()
+
+
+def _sizes(instance: Instance) -> dict[str, int]:
+    return {name: len(nodes) for name, nodes in instance.universe.nodes.items()}
+
+
+def _size(failure: Failure) -> tuple[int, int, int]:
+    """Faults count first: a crash within a step, which specs lack, is worse than a step more."""
+    faults = sum(1 for step in failure.steps for _ in _simpler(step))
+    return faults, len(failure.steps), sum(_sizes(failure.instance).values())
+
+
+def _simpler(step: Step) -> Iterator[tuple[Step, ...]]:
+    """Replacements for a step in which less goes wrong."""
+    if isinstance(step, Crash):
+        if step.kept:
+            yield (step._replace(kept=0),)
+        return
+    if step.cut is not None:
+        whole = step._replace(cut=None)
+        yield (whole,)
+        for site in _sites(step):
+            crash = Crash(site, step.cut.kept)
+            for after in ((crash,), (crash, Restart(site))):
+                yield after
+                yield whole, *after
+        if step.cut.kept:
+            yield (step._replace(cut=step.cut._replace(kept=0)),)
+    if isinstance(step, Deliver) and step.again:
+        yield (step._replace(again=False),)
+
+
+def _sites(step: Step) -> list[str]:
+    """The sites at which a step may take place."""
+    if isinstance(step, Ask):
+        return [one.name for _, one in step.label.parameters if isinstance(one, Node)]
+    return [step.to if isinstance(step, Deliver) else step.site]

@@ -1,0 +1,135 @@
+"""Finishes the prepared transactions whose outcome the logs of stopped nodes determine."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from contextlib import ExitStack
+from dataclasses import dataclass
+from enum import Enum
+from pathlib import Path
+
+import msgspec
+
+from ..contract import ProtocolError
+from ..node.config import ConfigError
+from ..node.disk import entries_by_core
+from ..node.service import Service, built_in, find
+from ..storage import FileLog, StorageError
+from .database import Database, DatabaseError
+from .records import OWN, Identity, Name, Stage
+from .transactions import Transactions
+
+_SECONDS = 30.0
+
+
+class Outcome(Enum):
+    """The fate of a prepared transaction. After the last two it stays prepared."""
+
+    COMMIT = "commit"
+    ABORT = "abort"
+    IN_DOUBT = "in doubt"
+    CONTRADICTION = "contradiction"
+
+
+@dataclass(frozen=True)
+class Finding:
+    """A prepared transaction of the `database`-th database, counted from 1."""
+
+    database: int
+    gid: str
+    outcome: Outcome
+    reason: str
+
+
+@dataclass(frozen=True)
+class Log:
+    """The stage of each transaction in a node's log, by the part of the core."""
+
+    identity: Identity
+    stages: Mapping[str, Mapping[str, Stage]]
+
+    def stage(self, part: str, name: Name) -> Stage | None:
+        """The stage at one core."""
+        return self.stages.get(part, {}).get(str(name))
+
+
+async def resolve(
+    addresses: Sequence[str], folders: Sequence[Path], *, dry_run: bool = False
+) -> list[Finding]:
+    """Judge and finish the prepared transactions of some databases. Raises ConfigError.
+
+    The logs stay locked meanwhile, so their nodes cannot start. They are not changed: a node that
+    starts later comes to the same outcomes.
+    """
+    with ExitStack() as locks:
+        read = (_read(one, locks) for one in dict.fromkeys(one.resolve() for one in folders))
+        logs: dict[str, Log] = {}
+        for log in read:
+            if logs.setdefault(log.identity.log, log) is not log:
+                raise ConfigError(f"two folders hold the log of {log.identity.node}")
+        databases: list[Database] = []
+        found, number = [], 0
+        try:
+            for number, address in enumerate(addresses, 1):
+                databases.append(Database(address, _SECONDS, _SECONDS))
+                names = {gid: Name.of_gid(gid) for gid in await databases[-1].prepared()}
+                found += [Finding(number, g, *judge(one, logs)) for g, one in names.items() if one]
+            for one in () if dry_run else found:
+                if one.outcome in (Outcome.COMMIT, Outcome.ABORT):
+                    number = one.database
+                    await databases[number - 1].finish(
+                        one.gid, commit=one.outcome is Outcome.COMMIT
+                    )
+        except DatabaseError as error:
+            raise ConfigError(f"database {number}: {error}") from None
+        finally:
+            for database in databases:
+                await database.close()
+    return found
+
+
+def judge(name: Name, logs: Mapping[str, Log]) -> tuple[Outcome, str]:
+    """The outcome of a transaction that is still prepared somewhere, and the reason.
+
+    No node forgets a commit while it is prepared anywhere, so a missing record was never written.
+    """
+    own = [logs[one] for one in sorted(name.logs) if one in logs]
+    nodes = {log.stage(part, name): log.identity.node for log in own for part in log.stages}
+    if Stage.COMMITTED in nodes and Stage.ABORTED in nodes:
+        both = f"{nodes[Stage.COMMITTED]} has committed, and {nodes[Stage.ABORTED]} has aborted"
+        return Outcome.CONTRADICTION, both
+    if Stage.COMMITTED in nodes:
+        return Outcome.COMMIT, f"{nodes[Stage.COMMITTED]} has logged the commit"
+    if Stage.ABORTED in nodes:
+        return Outcome.ABORT, f"{nodes[Stage.ABORTED]} has logged the abort"
+    for log in own:
+        me = log.identity
+        if me.log in name.participants and log.stage("", name) is None:
+            return Outcome.ABORT, f"{me.node} has not voted"
+        if me.log == name.coordinator and log.stage(me.coordinator, name) is not Stage.PREPARED:
+            return Outcome.ABORT, f"the coordinator {me.node} has not begun to commit"
+    if missing := sorted(name.logs - logs.keys()):
+        said = [one + " (the coordinator's)" * (one == name.coordinator) for one in missing]
+        return Outcome.IN_DOUBT, f"the outcome may be in the log {' or '.join(said)}"
+    return Outcome.IN_DOUBT, "no node has decided yet: start them, and they will"
+
+
+def _read(folder: Path, locks: ExitStack) -> Log:
+    if not (folder / "log").is_file():
+        raise ConfigError(f"{folder} is not the data folder of a node")
+    try:
+        parts = entries_by_core(locks.enter_context(FileLog(folder / "log")))
+        if OWN not in parts:
+            raise ConfigError(f"{folder} is not the data folder of a commit protocol")
+        identity = msgspec.json.decode(parts.pop(OWN)[-1][1], type=Identity)
+        kind = find(identity.protocol) if identity.protocol in built_in() else Service
+        if identity.version != 1 or not issubclass(kind, Transactions):
+            raise ConfigError(f"cannot read the log of {identity.protocol} in {folder}")
+        codec, stages = kind.codec(identity.variant), dict[str, dict[str, Stage]]()
+        for part, entries in parts.items():
+            for key, entry in entries:
+                if stage := kind.stage(codec.from_entry(key, entry), identity.node, part):
+                    stages.setdefault(part, {})[key] = stage
+    except (StorageError, ProtocolError, msgspec.DecodeError) as error:
+        raise ConfigError(str(error)) from None
+    return Log(identity, stages)

@@ -1,0 +1,511 @@
+"""Adapters on the scheduled loop: steps overlap, the spec judges, and processes are steered."""
+
+import json
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
+from quorate.tests.cli.conftest import own_imports, quorate
+from quorate.tests.depth import by_depth, when_deep
+
+__all__ = ["intercepted_once", "own_imports", "quorate"]
+
+FOUND = Path(__file__).parents[5] / "shared" / "found" / "code"
+RUNS = by_depth(40, 2000)
+
+SEAT = """
+from quorate.language import Node, Nodes, Spec, invariant, request, require
+
+class Seat(Spec):
+    clients: Nodes
+    owner: Node | None = None
+
+    @request
+    def book(self, client: Node) -> bool:
+        if self.owner is None:
+            self.owner = client
+        return self.owner == client
+
+    @request
+    def leave(self, client: Node) -> None:
+        require(self.owner == client)
+        self.owner = None
+
+    @request
+    def grab(self, client: Node) -> None:
+        require(self.owner is None)
+        self.owner = client
+
+    @invariant
+    def fine(self) -> bool:
+        return self.owner is None or self.owner in self.clients
+"""
+
+CODE = """
+import asyncio
+from quorate.harness import Control, StepRefused
+
+class Right:
+    control = Control.SCHEDULED
+
+    def __init__(self):
+        self.owner, self.lock = None, asyncio.Lock()
+
+    def start(self, parameters, flaws):
+        return type(self)()
+
+    async def take(self, client):
+        if self.owner is None:
+            await asyncio.sleep(30)
+            self.owner = client
+            return True
+        return self.owner == client
+
+    async def book(self, client):
+        async with self.lock:
+            return await self.take(client)
+
+    async def grab(self, client):
+        async with self.lock:
+            if self.owner is not None:
+                raise StepRefused("taken")
+            await self.take(client)
+
+    async def leave(self, client):
+        self.owner = None
+
+    async def apply(self, label, before, after):
+        return await getattr(self, label.action)(dict(label.parameters)["client"])
+
+    def project(self):
+        return {"owner": self.owner}
+
+    def close(self): ...
+
+class BothAreToldYes(Right):
+    async def book(self, client):
+        return await self.take(client) if self.owner is None else await super().book(client)
+
+class NobodyIsRefused(Right):
+    async def grab(self, client):
+        if self.owner is not None:
+            raise StepRefused("taken")
+        async with self.lock:
+            await self.take(client)
+
+class WrongAnswer(Right):
+    async def book(self, client):
+        return await super().book(client) or True
+
+class KeepsTheLock(Right):
+    async def book(self, client):
+        if self.lock.locked():
+            await asyncio.Event().wait()
+        return await super().book(client)
+
+class Raises(Right):
+    async def book(self, client):
+        assert not self.lock.locked(), "busy"
+        return await super().book(client)
+
+class TaskDies(Right):
+    async def leave(self, client):
+        self.owner, self.task = None, asyncio.create_task(self.audit())
+
+    async def audit(self):
+        raise KeyError("row")
+
+class LateWrite(Right):
+    async def leave(self, client):
+        self.owner = None
+        asyncio.get_running_loop().call_later(1, setattr, self, "owner", client)
+
+class Queued(Right):
+    async def leave(self, client):
+        self.timer = asyncio.get_running_loop().call_later(0.5, self.left)
+
+    def left(self):
+        self.owner = self.timer = None
+
+class Quiet(Queued):
+    timer = None
+
+    def quiet(self):
+        return self.timer is None
+"""
+
+COUNTER = """
+from quorate.language import Node, Nodes, Spec, flaw, invariant, point, process
+
+class Counter(Spec):
+    workers: Nodes
+    blind: bool = flaw("the write does not compare")
+    count: int = 0
+    done: set[Node] = set()
+
+    @process
+    async def worker(self, me: Node) -> None:
+        while True:
+            await point("read")
+            seen = self.count
+            await point("write")
+            if self.blind or self.count == seen:
+                self.count = seen + 1
+                self.done.add(me)
+                return
+
+    @invariant
+    def none_lost(self) -> bool:
+        return self.count == len(self.done)
+"""
+
+WORKERS = """
+import asyncio, contextlib
+from quorate.harness import Control
+
+class Right:
+    control = Control.SCHEDULED
+
+    def __init__(self):
+        self.count, self.done = 0, set()
+
+    def start(self, parameters, flaws):
+        return type(self)()
+
+    def put(self, me, seen, expected):
+        if expected in (None, self.count):
+            self.count = seen + 1
+            self.done.add(me)
+
+    async def write(self, me, seen):
+        await asyncio.to_thread(self.put, me, seen, seen)
+
+    async def worker(self, me):
+        while me not in self.done:
+            await asyncio.sleep(0)
+            await self.write(me, await asyncio.to_thread(lambda: self.count))
+
+    def project(self):
+        return {"count": self.count, "done": self.done}
+
+    def close(self): ...
+
+class Blind(Right):
+    async def write(self, me, seen):
+        await asyncio.to_thread(self.put, me, seen, None)
+
+class Patient(Right):
+    async def write(self, me, seen):
+        await asyncio.sleep(3600)
+        await super().write(me, seen)
+
+class Retries(Right):
+    async def attempt(self, me, seen):
+        await super().write(me, seen)
+        raise ConnectionError
+
+    async def write(self, me, seen):
+        with contextlib.suppress(ConnectionError):
+            await asyncio.create_task(self.attempt(me, seen))
+
+class NeverEnds(Right):
+    async def worker(self, me):
+        await super().worker(me)
+        await asyncio.Event().wait()
+
+class OneCallDown(Right):
+    async def write(self, me, seen):
+        if await asyncio.to_thread(lambda: self.count) == seen:
+            await asyncio.sleep(0.01)
+            await asyncio.to_thread(self.put, me, seen, None)
+"""
+
+
+@pytest.fixture
+def conform(quorate):
+    for name, text in {"seat": SEAT, "seats": CODE, "counter": COUNTER, "workers": WORKERS}.items():
+        Path(f"{name}.py").write_text(text)
+
+    def run(name, spec="seat.py", code="seats.py", size="clients=2", runs=RUNS):
+        options = "--set", size, "--schedules", runs, "--json", "-"
+        return quorate("conform", spec, "--against", f"{code}:{name}", *options)
+
+    return run
+
+
+@pytest.mark.parametrize("name", ["Right", "Quiet"])
+def test_right_code_conforms_though_it_sleeps_and_relies_on_a_guard(conform, name):
+    found = conform(name).json
+    assert (found["verdict"], found["steps_overlapped"]) == ("conforms", True)
+    assert found["overlaps"]["cases"] > 10
+    assert found["overlaps"]["schedules"] == RUNS
+
+
+@pytest.mark.parametrize(
+    ("name", "reason"),
+    [
+        ("BothAreToldYes", "book(client1) → True and book(client2) → True overlap, and no order"),
+        ("NobodyIsRefused", "grab(client2) overlap, and no order of them explains what the code"),
+        ("WrongAnswer", "→ True"),
+        ("KeepsTheLock", "book(client2) is refused or blocked"),
+        ("Raises", "client2 raised AssertionError: busy (seats.py:"),
+        ("TaskDies", "TaskDies.audit#1 raised KeyError: 'row' (seats.py:"),
+        ("LateWrite", "owner changed after "),
+    ],
+)
+def test_wrong_code_diverges_and_its_trace_shows_it_again(conform, quorate, name, reason):
+    ran = conform(name, runs=by_depth(60, 400))
+    group = ran.json["groups"][0]
+    assert (ran.status, reason in group["reason"]) == (1, True), group["reason"]
+    again = quorate("replay", group["trace"], "--against", f"seats.py:{name}")
+    assert (again.status, reason in " ".join(again.out.split())) == (1, True), again.out
+    assert quorate("replay", group["trace"], "--against", "seats.py:Right").status == 0
+
+
+@pytest.mark.parametrize(("name", "status"), [("Right", 0), ("NobodyIsRefused", 1)])
+def test_an_order_that_leaves_the_bounds_is_not_judged(conform, name, status):
+    guard, more = "require(self.owner is None)", "within(self.grabs < 1, 'more'); self.grabs += 1"
+    counted = SEAT.replace(guard, f"{guard}; {more}")
+    counted += "    grabs: Annotated[int, between(0, 1)] = 0\n"
+    imports = "from typing import Annotated\nfrom quorate.language import between, within"
+    Path("bounded.py").write_text(imports + counted)
+    assert conform(name, "bounded.py").status == status
+
+
+TALLY = """
+import asyncio
+from typing import Annotated
+from quorate.language import *
+from quorate.harness import Control
+
+class Tally(Spec):
+    top: int
+    n: Annotated[int, between(0, "top")] = 0
+    begun: bool = False
+
+    @request
+    def begin(self) -> None:
+        require(not self.begun)
+        first = choose({0, 9})
+        within(first == 0, "a head start")
+        self.n, self.begun = first, True
+
+    @request
+    def add(self) -> None:
+        require(self.begun)
+        within(self.n < self.top, "more")
+        self.n += 1
+
+class Racy:
+    control, n, begun = Control.SCHEDULED, 0, False
+    def start(self, parameters, flaws): return Racy()
+    def project(self): return {"n": self.n, "begun": self.begun}
+    def close(self): pass
+
+    async def apply(self, label, before, after):
+        if label.action == "add":
+            n = self.n
+            await asyncio.sleep(0.01)
+            self.n = n + 1
+        self.begun = True
+"""
+
+
+@pytest.mark.parametrize(("top", "verdict"), [(1, "inconclusive"), (2, "diverged")])
+def test_a_bound_does_not_let_a_race_conform(conform, top, verdict):
+    Path("tally.py").write_text(TALLY)
+    found = conform("Racy", "tally.py", "tally.py", f"top={top}", runs=20).json
+    assert found["verdict"] == verdict
+    assert ("add and add" in str(found["reasons"])) is (top == 1)
+
+
+SERVERS = """
+import asyncio
+from quorate.language import *
+from quorate.harness import Control
+
+class Quota(Spec):
+    servers: Nodes
+    used: Map[Node, int] = each(0)
+
+    @request
+    def admit(self, server: Node) -> None:
+        self.used[server] = min(1, self.used[server] + 1)
+
+class OneAtATime:
+    control = Control.SCHEDULED
+
+    def start(self, parameters, flaws):
+        return type(self)()
+
+    def begin(self, initial):
+        self.used, self.lock = dict(initial["used"]), asyncio.Lock()
+
+    async def apply(self, label, before, after):
+        if not self.used[server := dict(label.parameters)["server"]]:
+            await asyncio.sleep(1)
+            self.used[server] += 1
+
+    def project(self):
+        return {"used": self.used}
+
+    def close(self): ...
+
+class Racy(OneAtATime):
+    concurrent = True
+
+class Locked(Racy):
+    async def apply(self, *step):
+        async with self.lock:
+            await super().apply(*step)
+"""
+
+
+@pytest.mark.parametrize(("name", "status"), [("OneAtATime", 0), ("Racy", 1), ("Locked", 0)])
+def test_steps_of_one_node_overlap_if_it_is_concurrent(conform, name, status):
+    Path("servers.py").write_text(SERVERS)
+    ran = conform(name, "servers.py:Quota", "servers.py", "servers=1", 10)
+    assert (ran.status, ran.json["overlaps"]["same_node"]) == (status, name != "OneAtATime")
+
+
+def test_a_state_that_agrees_only_later_is_not_judged(conform):
+    ran = conform("Queued")
+    assert ran.status == 3
+    assert "agree only 500 ms later" in ran.json["groups"][0]["reason"]
+
+
+def test_a_damaged_overlap_is_refused(conform, quorate):
+    path = Path(conform("BothAreToldYes").json["groups"][0]["trace"])
+    whole = json.loads(path.read_text())
+    for key, value in {"start": 9, "lanes": [[]], "schedule": {"format": 1}}.items():
+        meta = {**whole["#meta"], "overlap": {**whole["#meta"]["overlap"], key: value}}
+        path.write_text(json.dumps({**whole, "#meta": meta}))
+        assert quorate("replay", path, "--against", "seats.py:Right").status == 2
+
+
+@pytest.mark.parametrize(("name", "status"), [("Right", 1), ("Blind", 0), ("OneCallDown", 0)])
+def test_a_counterexample_with_processes_is_steered(conform, quorate, name, status):
+    assert quorate("check", "counter.py", "--set", "workers=2", "--flaw", "blind").status == 1
+    ran = quorate("replay", "quorate-traces", "--against", f"workers.py:{name}")
+    assert ran.status == status
+    assert ("does not have this mistake" if status else "has this mistake") in ran.out
+
+
+@pytest.mark.parametrize(
+    ("name", "reason"),
+    [
+        ("Right", None),
+        ("Patient", None),
+        ("Retries", None),
+        ("NeverEnds", "the process does not end"),
+        ("Blind", "no run of the spec"),
+        ("OneCallDown", "processes end with count=1"),
+    ],
+)
+def test_processes_must_do_all_that_the_spec_does_and_no_more(conform, name, reason):
+    ran = conform(name, "counter.py", "workers.py", "workers=2")
+    assert ran.status == (reason is not None), ran.out
+    assert ran.json["never_shown"] == []
+    assert reason is None or reason in ran.json["groups"][0]["reason"]
+
+
+@pytest.mark.skipif(not FOUND.is_dir(), reason="the shared inputs are missing")
+@pytest.mark.parametrize("patch", [*when_deep(None, "race.patch"), "race-inside-store.patch"])
+def test_both_races_of_the_job_service(quorate, patch):
+    shutil.copytree(FOUND / "jobs", ".", dirs_exist_ok=True, copy_function=shutil.copyfile)
+    adapter = Path("specs/claims_adapter.py")
+    adapter.write_text(adapter.read_text().replace("IN_PROCESS", "SCHEDULED"))
+    if patch:
+        subprocess.run(["git", "apply", patch], check=True)
+    options = "--set", "workers=2", "--schedules", RUNS, "--against", f"{adapter}:Adapter"
+    ran = quorate("conform", "specs/claims.py", *options)
+    assert ran.status == bool(patch)
+    assert not patch or ("overlap, and no order" in ran.out and "worker.py:32" in ran.out)
+
+
+def test_ci_and_the_report_show_a_race_with_the_line_of_the_code(conform, quorate):
+    manifest = """
+        model = { name = "seat", spec = "seat:Seat", title = "A seat" }
+        instances = [{ name = "two", parameters = { clients = 2 } }]
+        implementations = [{ name = "seats", adapter = "seats:BothAreToldYes" }]
+    """
+    Path("manifest.toml").write_text(manifest)
+    Path("../pyproject.toml").write_text('[tool.quorate]\nmanifests = ["here"]')
+    ran = quorate("ci", "--workers", 1, "--sarif", "found.sarif")
+    assert (ran.status, "has a race: book(" in ran.out) == (1, True), ran.out
+    (result,) = json.loads(Path("found.sarif").read_text())["runs"][0]["results"]
+    assert "seats.py" in json.dumps(result["locations"])
+    ran = quorate("report", "--workers", 1, "--trials", 1)
+    assert ran.status < 2, ran.err
+    page = Path("quorate-report.html").read_text()
+    assert "has a race: book(" in page
+    assert "await asyncio.sleep(30)\n" in page
+
+
+TWO_LOCKS = """
+import asyncio
+from quorate.language import Spec, point, process
+from quorate.harness import Control
+
+class TwoLocks(Spec):
+    a: bool = False
+    b: bool = False
+
+    @process
+    async def one(self) -> None:
+        await point("a", until=lambda: not self.a)
+        self.a = True
+        await point("b", until=lambda: not self.b)
+        self.a = False
+
+    @process
+    async def other(self) -> None:
+        await point("b", until=lambda: not self.b)
+        self.b = True
+        await point("a", until=lambda: not self.a)
+        self.b = False
+
+class Crossed:
+    control = Control.SCHEDULED
+
+    def start(self, parameters, flaws):
+        return type(self)()
+
+    def begin(self, initial):
+        self.a, self.b, self.beat = asyncio.Lock(), asyncio.Lock(), asyncio.create_task(self.tick())
+
+    async def tick(self):
+        while True:
+            await asyncio.sleep(60)
+
+    async def both(self, first, second):
+        async with first:
+            await asyncio.sleep(0)
+            async with second:
+                pass
+
+    async def one(self):
+        await self.both(self.a, self.b)
+
+    async def other(self):
+        await self.both(self.b, self.a)
+
+    def project(self):
+        return {"a": self.a.locked(), "b": self.b.locked()}
+
+class BacksOff(Crossed):
+    async def other(self):
+        async with self.b:
+            await asyncio.sleep(0)
+"""
+
+
+@pytest.mark.parametrize(("name", "status"), [("Crossed", 0), ("BacksOff", 1)])
+def test_a_deadlock_is_looked_for_in_the_code_beside_a_heartbeat(quorate, name, status):
+    Path("locks.py").write_text(TWO_LOCKS)
+    assert quorate("check", "locks.py:TwoLocks", "--property", "deadlock").status == 1
+    ran = quorate("replay", "quorate-traces", "--against", f"locks.py:{name}")
+    assert ran.status == status, ran.out

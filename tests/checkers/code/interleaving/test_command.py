@@ -1,0 +1,139 @@
+"""`quorate interleave`, its files, and the marker for pytest."""
+
+import json
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from quorate.tests.cli.conftest import own_imports, quorate
+from quorate.tests.depth import by_depth
+
+__all__ = ["own_imports", "quorate"]
+
+HERE = Path(__file__).parent
+PROGRAMS = HERE / "programs.py"
+
+
+def test_a_failure_is_shown_saved_and_repeated(quorate):
+    ran = quorate("interleave", f"{PROGRAMS}:sold_twice")
+    assert ran.status == 1
+    assert "_sell#2 " in ran.out
+    assert 'if await asyncio.to_thread(shop.get, "left"):' in ran.out
+    again = quorate(*ran.out.rpartition("again: quorate ")[2].split())
+    assert again.status == 1
+    assert again.out.partition("\nagain")[0] == ran.out.partition("\n\nfound in run")[0]
+
+
+def test_a_schedule_of_version_1_repeats(quorate):
+    kept = "--schedule", HERE / "version-1.schedule.json", "--json", "-"
+    assert "sold twice" in quorate("interleave", f"{PROGRAMS}:sold_twice", *kept).json["reason"]
+    assert quorate("interleave", f"{PROGRAMS}:sold_once", *kept).status == 3
+
+
+def test_nothing_found_is_inconclusive_and_counted(quorate):
+    ran = quorate("interleave", f"{PROGRAMS}:sold_once", "--schedules", 30, "--json", "-")
+    assert (ran.status, ran.json["verdict"], ran.json["schedules"]) == (3, "nothing found", 30)
+    assert 3 < ran.json["different_schedules"] < 30
+
+
+@pytest.mark.parametrize(
+    ("words", "message"),
+    [
+        ([PROGRAMS], "is not FILE.py:FUNCTION"),
+        ([f"{PROGRAMS}:Client"], "is not an `async def`"),
+        ([f"{PROGRAMS}:_shop"], "must run without arguments"),
+        ([f"{PROGRAMS}:sold_once", "--with", "-r x"], "--with takes NAME==VERSION"),
+        ([f"{PROGRAMS}:sold_once", "--schedule", PROGRAMS], "is not a saved schedule"),
+    ],
+)
+def test_wrong_input_gets_one_message(quorate, words, message):
+    ran = quorate("interleave", *words)
+    assert (ran.status, message in ran.err) == (2, True), ran.err
+
+
+@pytest.mark.parametrize(
+    "change",
+    [{"seed": -1}, {"decisions": [{"at": 1, "kind": "late"}]}, {"decisions": 5}, {"more": 1}],
+)
+def test_a_damaged_schedule_is_refused(quorate, change):
+    whole = json.loads((HERE / "version-1.schedule.json").read_text())
+    Path("s.json").write_text(json.dumps({**whole, "schedule": {**whole["schedule"], **change}}))
+    assert quorate("interleave", f"{PROGRAMS}:sold_once", "--schedule", "s.json").status == 2
+
+
+def test_the_order_of_a_set_of_strings_repeats_in_a_new_process(tmp_path):
+    (tmp_path / "p.py").write_text(
+        "async def f():\n    assert not {*'abcdefghijkl'}, {*'abcdefghijkl'}"
+    )
+    command = [sys.executable, "-c", "from quorate.cli.main import main; main()", "interleave"]
+
+    def reason(*words, seed):
+        options = {"cwd": tmp_path, "env": {**os.environ, "PYTHONHASHSEED": seed}, "text": True}
+        words = [*command, "p.py:f", "--json", "-", *words]
+        return json.loads(subprocess.run(words, stdout=subprocess.PIPE, **options).stdout)["reason"]
+
+    assert reason(seed="") == reason("--schedule", "quorate-traces/p.f.schedule.json", seed="5")
+
+
+TESTS = """
+import pytest
+from quorate.tests.checkers.code.interleaving import programs
+
+@pytest.mark.interleave
+async def test_racy():
+    await programs.sold_twice()
+
+@pytest.mark.interleave(schedules=20)
+@pytest.mark.parametrize("name", ["a"])
+async def test_fixed(name, tmp_path):
+    (tmp_path / name).touch(exist_ok=False)
+    await programs.sold_once()
+
+@pytest.mark.interleave(schedule="quorate-traces/test_it.py.test_racy.schedule.json")
+async def test_again():
+    await programs.sold_twice()
+
+@pytest.mark.interleave
+async def test_skips():
+    pytest.skip("not here")
+
+@pytest.mark.interleave(faults=["crash=typo"], schedules=3)
+async def test_strikes_nothing(): ...
+
+@pytest.mark.interleave(speed=3)
+async def test_misused(): ...
+"""
+
+
+def test_the_marker(tmp_path):
+    (tmp_path / "test_it.py").write_text(TESTS)
+    command = [sys.executable, "-m", "pytest", "-q", "-p", "no:xdist", "-p", "no:hypothesispytest"]
+    out = subprocess.run(command, cwd=tmp_path, stdout=subprocess.PIPE, text=True).stdout
+    assert "4 failed, 1 passed, 1 skipped" in out, out
+    assert out.count("\nfailed: test_") == 2
+    assert "the marker interleave takes only" in out
+
+
+PUBLIC = [
+    ("with_redis.py:own_answers", "redis==4.5.1", "redis==4.5.5"),
+    ("with_aiohttp.py:all_served", "aiohttp==3.10.10", "aiohttp==3.10.11"),
+    ("with_aiorwlock.py:all_served", "aiorwlock==1.2.0", "aiorwlock==1.5.1"),
+    ("with_httpcore.py:all_served", "httpcore[asyncio]==1.0.9", None),
+]
+
+
+@pytest.mark.parametrize(
+    ("program", "racy", "repaired"), by_depth([(*PUBLIC[2][:2], None)], PUBLIC)
+)
+def test_a_public_race(program, racy, repaired, tmp_path):
+    command = [sys.executable, "-c", "from quorate.cli.main import main; main()", "interleave"]
+    command += [HERE / "libraries" / program, "--time-limit=100"]
+    for release, status in ((racy, 1), (repaired, 3))[: 1 + bool(repaired)]:
+        words = [*command, "--with", release, f"--schedules={by_depth(50, 1000)}"]
+        ran = subprocess.run(words, cwd=tmp_path, capture_output=True, text=True)
+        if "pip install" in ran.stderr:
+            pytest.skip(f"{release} cannot be installed")
+        assert ran.returncode == status, ran.stdout

@@ -1,0 +1,48 @@
+"""Short runs with chosen faults. Their deadline is far, so a slow machine only waits."""
+
+from __future__ import annotations
+
+import json
+import time
+from pathlib import Path
+from tempfile import mkdtemp
+
+from quorate.checkers.code.stress.run import Outcome, Setup, run
+from quorate.checkers.code.stress.schedule import Fault
+from quorate.cli.catalog.targets import find_target, with_settings
+
+NODES = "n1", "n2", "n3"
+
+
+def crash(node: str, at: float, lasts: float = 0.2, *, torn: bool = False) -> Fault:
+    return Fault(round(at * 100), "crash", at, lasts, (node,), torn=torn)
+
+
+def isolate(node: str, at: float, lasts: float) -> Fault:
+    links = [(a, b) for a in NODES for b in NODES if (a == node) != (b == node)]
+    return Fault(round(at * 100), "partition", at, lasts, (node,), tuple(links))
+
+
+def strike(name, faults, seconds, *settings, maelstrom=None, workload=None, flaws=()) -> Outcome:
+    target = with_settings(find_target(name, maelstrom, workload), settings, flaws)
+    setup = Setup(target, 0, time.monotonic() + 600)
+    for longer in (0, 2, 8, 30):
+        found = run(setup, faults, Path(mkdtemp(dir=".")), seconds + longer)
+        if found.violated or not found.nothing:
+            return found
+    raise AssertionError(found.nothing)
+
+
+def troubles(found: Outcome) -> list:
+    return [*["violated"] * found.violated, *found.exits, *found.notes]
+
+
+def events(outcome: Outcome) -> list[dict]:
+    return [json.loads(line) for line in outcome.history.read_text().splitlines()]
+
+
+def wait_for(condition):
+    deadline = time.monotonic() + 120
+    while not condition():
+        assert time.monotonic() < deadline
+        time.sleep(0.1)

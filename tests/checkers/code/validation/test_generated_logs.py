@@ -1,0 +1,60 @@
+"""Logs of generated specs are judged as by the twin, and never wrongly where a limit is low."""
+
+from __future__ import annotations
+
+from collections import Counter
+from random import Random
+
+import pytest
+
+from quorate.checkers.code.validation import Limits, Verdict, read_log, search, validate
+from quorate.harness import LogMap
+from quorate.language.instance import Instance
+from quorate.tests.checkers.code.validation.brute import Twin, initial, lines, random_log, scattered
+from quorate.tests.generated.ir.specs import random_spec
+
+FAR = Limits(states=100_000, unlogged=1000, window=100)
+NEAR = Limits(states=3, unlogged=2, window=100)
+
+
+def test_generated_specs(monkeypatch: pytest.MonkeyPatch) -> None:
+    met: Counter[Verdict] = Counter()
+    for seed in range(60):
+        random, instance = Random(seed), Instance.from_ir(random_spec(seed))
+        actions = [action.name for action in instance.ir.actions]
+        unlogged = random.sample(actions, random.randrange(min(2, len(actions))))
+        twin, log_map = Twin(instance, frozenset(unlogged)), LogMap(unlogged=tuple(unlogged))
+        log = random_log(twin, random, 6) if initial(instance) else []
+        if not log:
+            continue
+        passed, states = twin.passed(log)
+        right = Verdict.VALID if passed == len(log) else Verdict.INVALID
+        events = read_log(lines(instance, log), "log", instance, log_map)
+        for abreast in (100, 1):
+            monkeypatch.setattr(search, "ABREAST", abreast)
+            found = validate(instance, events, log_map, limits=FAR)
+            assert (found.verdict, found.passed) == (right, passed), (seed, found)
+            assert set(found.states) <= states
+        met[right] += 1
+        found = validate(instance, events, log_map, limits=NEAR)
+        assert found.verdict in (right, Verdict.INCONCLUSIVE), (seed, found)
+    assert min(met[Verdict.VALID], met[Verdict.INVALID]) >= 5
+
+
+def test_orders_of_events_of_generated_specs(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Independence of events is derived from the spec."""
+    met: Counter[Verdict] = Counter()
+    for seed in (13, 29, 84, *range(100, 130)):
+        random, instance = Random(seed), Instance.from_ir(random_spec(seed))
+        twin = Twin(instance, frozenset())
+        log = scattered(random_log(twin, random, 6), random) if initial(instance) else []
+        if not log:
+            continue
+        right = Verdict.VALID if twin.any_order(log) else Verdict.INVALID
+        log_map = LogMap(unlogged=())
+        events = read_log(lines(instance, log), "log", instance, log_map)
+        for abreast in (100, 1):
+            monkeypatch.setattr(search, "ABREAST", abreast)
+            assert validate(instance, events, log_map, limits=FAR).verdict is right, seed
+        met[right] += 1
+    assert min(met[Verdict.VALID], met[Verdict.INVALID]) >= 3

@@ -1,0 +1,84 @@
+"""Makes small searches take the ways of large ones, and gives them instances to do it on."""
+
+import dataclasses
+import functools
+import math
+
+from quorate.checkers.specs.explorer import explore
+from quorate.checkers.specs.explorer.bfs import search
+from quorate.checkers.specs.explorer.store import local, runs, sorting, stored, table, tree
+from quorate.cli.catalog import registry
+from quorate.cli.catalog.settings import settle
+from quorate.cli.running.instances import build
+from quorate.language.instance import Instance
+from quorate.language.ir.text.parser import parse_ir
+from quorate.language.ir.text.printer import print_ir
+from quorate.tests.checkers.specs.explorer.bfs import test_search
+from quorate.tests.depth import by_depth, sample
+
+_PADDING = "\n  (variable padding (map (int 0 40) (int 0 3)) (each :(map (int 0 40) (int 0 3)) 1))"
+
+
+instance = functools.cache(test_search.instance)  # traces of two equal instances are not equal
+
+
+def squeeze(monkeypatch, *, most=64, disk=True):
+    """Pack, reshape, flush, merge and spill after a few states. The table holds `most` keys."""
+    begin, spill = table.Table.__init__, runs.Runs.spill
+    monkeypatch.setattr(table.Table, "__init__", lambda self, crew, _: begin(self, crew, most))
+    if disk:
+        monkeypatch.setattr(runs.Runs, "spill", lambda self, _: spill(self, 0))
+    for module, name, value in (
+        (local, "_LEAST", 4),
+        (local, "_AGAIN", 2),
+        (local, "_SHARED", 2),
+        (local, "ALONE", 0.0),
+        (table, "FIRST", 4),
+        (tree, "FIRST", 2),
+        (tree, "_STAGED", 16),
+        (sorting, "_ALONE", 4),
+        (stored, "_SEGMENT", max(5, most // 3)),
+        (runs, "MOST_RUNS", 6),
+        (search, "_QUANTUM", 8),
+    ):
+        monkeypatch.setattr(module, name, value)
+
+
+def facts(result):
+    """A result without what depends on the clock, the machine and the store."""
+    return dataclasses.replace(result, seconds=0.0, peak_memory_bytes=0, engine_bytes=0)
+
+
+def widened(ir):
+    """The instance of a spec with a variable more, which makes its states wide."""
+    head, mark, rest = print_ir(ir).partition("\n  (variable")
+    return Instance.from_ir(parse_ir(head + _PADDING + mark + rest))
+
+
+def fast_instances(count):
+    """Names of fast instances: a sample of the small ones of all models, or all in a deep run."""
+    states, steps = by_depth((3000, 9), (math.inf, math.inf))
+    every = [
+        f"{name}/{entry.name}"
+        for name, manifest in sorted(registry.manifests().items())
+        for entry in manifest.instances
+        if entry.fast and ((entry.distinct or states) < states or (entry.length or steps) < steps)
+    ]
+    return sample(every, count)
+
+
+@functools.cache
+def checker(name):
+    """`explore` for an instance of `fast_instances`, with its settings."""
+    model, entry = name.split("/")
+    settings = settle(registry.find(model), instance=entry)
+    instance = build(registry.find(model), settings.parameters, settings.flaws)
+    return functools.partial(
+        explore,
+        instance,
+        properties=settings.properties,
+        symmetry=settings.symmetry,
+        deadlock=settings.deadlock,
+        witness_traces=True,
+        workers=1,
+    )

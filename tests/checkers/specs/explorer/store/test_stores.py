@@ -1,0 +1,221 @@
+"""Trees, sorted runs and the disk against the reference search, and against the plain table."""
+
+import errno
+import os
+from typing import Annotated
+
+import pytest
+
+from quorate.checkers.result import PropertyVerdict, Verdict
+from quorate.checkers.specs.explorer import check, explore
+from quorate.checkers.specs.explorer.bfs import search
+from quorate.checkers.specs.explorer.crew import memory
+from quorate.checkers.specs.explorer.queries.visited import visited
+from quorate.checkers.specs.explorer.store import local, sorting, stored
+from quorate.checkers.specs.explorer.store.space import StoreError
+from quorate.language import Spec, action, always_possible, between, instantiate, invariant, require
+from quorate.language.instance import Instance
+from quorate.tests.checkers.specs.explorer.bfs.test_search import counts, instance
+from quorate.tests.checkers.specs.explorer.bfs.test_search_generated import MOST, compare
+from quorate.tests.checkers.specs.explorer.store.small import (
+    checker,
+    facts,
+    fast_instances,
+    squeeze,
+    widened,
+)
+from quorate.tests.depth import by_depth
+from quorate.tests.generated.ir.specs import random_spec
+from quorate.tests.reference_search import reference_search
+
+
+def two_phase(rms):
+    return 6**rms + 4**rms + 2**rms
+
+
+@pytest.mark.parametrize("seed", range(by_depth(12, 400)))
+def test_generated_specs(seed, monkeypatch):
+    ir = random_spec(seed)
+    subject = widened(ir) if seed % 2 else Instance.from_ir(ir)
+    found = reference_search(subject.evaluator(), ir.properties, max_states=MOST)
+    plain = explore(subject, max_depth=30, max_states=20_000)
+    squeeze(monkeypatch, most=16)
+    result = explore(subject, max_depth=30, max_states=20_000, workers=1 + seed % 3)
+    if found.complete:
+        compare(subject, found, result)
+    if plain.distinct_states < 20_000:
+        assert facts(result) == facts(plain)
+
+
+@pytest.mark.parametrize("name", fast_instances(4))
+def test_built_in_instances(name, monkeypatch):
+    plain = checker(name)()
+    squeeze(monkeypatch, most=max(64, plain.distinct_states // 20))
+    assert facts(checker(name)(workers=2)) == facts(plain)
+
+
+def test_the_stored_states_are_those_of_the_reference(monkeypatch):
+    subject = checker("zab/two-servers").args[0]
+    expected = reference_search(subject.evaluator(), []).states
+    squeeze(monkeypatch)
+    shapes, reshape = [], stored.Stored.reshape
+    monkeypatch.setattr(
+        stored.Stored, "reshape", lambda *given: shapes.append(reshape(*given)) or 0
+    )
+    states = visited(subject).states
+    assert shapes
+    assert sorted(expected.values()) == [expected[state] for state in states]
+    assert len(set(states)) == len(expected)
+
+
+@pytest.mark.parametrize("wide", [False, True])
+def test_a_tenth_of_the_memory_is_kept(wide):
+    little = explore(
+        instance(8, wide=wide), properties=["consistent"], max_memory=3 << 19, workers=1
+    )
+    assert (little.verdict, little.distinct_states) == (Verdict.HOLDS, two_phase(8))
+    assert little.disk_bytes > little.distinct_states
+    assert little.engine_bytes < 1.1 * (3 << 19)
+
+
+def test_a_large_search_is_packed_and_takes_all_cores(monkeypatch):
+    monkeypatch.setattr(memory, "usable_cores", lambda: 3)
+    assert explore(instance(3), properties=[]).workers == 1
+    monkeypatch.setattr(local, "ALONE", 0.0)
+    result = explore(instance(8), properties=[])
+    assert (result.workers, result.distinct_states) == (3, two_phase(8))
+    assert result.engine_bytes < 10 * result.distinct_states
+
+
+@pytest.mark.parametrize("workers", [1, 3])
+@pytest.mark.parametrize("most", [1, 7, 100, 287, 288])
+def test_a_limit_of_states_is_exact(most, workers, monkeypatch):
+    squeeze(monkeypatch, most=16)
+    result = explore(instance(), properties=[], max_states=most, workers=workers)
+    assert (result.distinct_states, sum(result.levels)) == (most, most)
+    assert result.verdict is (Verdict.HOLDS if most == 288 else Verdict.INCONCLUSIVE)
+
+
+class Grid(Spec):
+    """Every step can be taken back, so most successors are on an earlier level."""
+
+    x: Annotated[int, between(0, 40)] = 0
+    y: Annotated[int, between(0, 40)] = 0
+
+    @action
+    def move(self, dx: Annotated[int, between(-40, 1)], along_x: bool) -> None:
+        require(0 <= (self.x if along_x else self.y) + dx <= 40)
+        self.x += dx if along_x else 0
+        self.y += 0 if along_x else dx
+
+    @invariant
+    def inside(self) -> bool:
+        return self.x + self.y <= 80
+
+    @always_possible()
+    def home(self) -> bool:
+        return self.x == 0
+
+
+def test_states_of_all_earlier_levels_are_known_after_merges(monkeypatch):
+    squeeze(monkeypatch, most=200)
+    result = explore(instantiate(Grid), workers=2)
+    assert (result.verdict, result.distinct_states, result.depth) == (Verdict.HOLDS, 41 * 41, 81)
+
+
+def test_a_graph_that_will_not_fit_is_announced(monkeypatch, caplog):
+    monkeypatch.setattr(check, "_GRAPH", 1 << 24)
+    squeeze(monkeypatch, most=200)
+    alone = explore(instantiate(Grid), properties=["home"], max_memory=1 << 30)
+    assert alone.reason == "the memory limit was reached at 1.0 GiB"
+    assert alone.distinct_states < 200
+    assert explore(instantiate(Grid), max_memory=1 << 30).distinct_states == 41 * 41
+    assert "home will stay undecided" in caplog.text
+
+
+class Endless(Spec):
+    x: int = 0
+    y: int = 0
+
+    @action
+    def up(self, first: bool) -> None:
+        self.x += first
+        self.y += not first
+
+
+def test_a_search_that_keeps_growing_does_not_fill_the_disk(monkeypatch):
+    monkeypatch.setattr(check, "_ENDLESS", 1)
+    result = explore(instantiate(Endless), max_memory=4 << 20)
+    assert result.reason.startswith("the search does not seem to end")
+    assert result.growing == ("x", "y")
+    meant = explore(instantiate(Endless), max_memory=4 << 20, max_states=result.distinct_states + 5)
+    assert meant.distinct_states == result.distinct_states + 5
+
+
+def test_a_full_disk_ends_the_search_by_name(monkeypatch, tmp_path):
+    squeeze(monkeypatch)
+    left, write = iter(range(12)), os.pwrite
+
+    def filling(*given):
+        if next(left, None) is None:
+            raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
+        return write(*given)
+
+    monkeypatch.setenv("TMPDIR", str(tmp_path))
+    monkeypatch.setattr(os, "pwrite", filling)
+    result = explore(instance(4), properties=["consistent"])
+    assert result.reason == f"the disk of {tmp_path} failed: No space left on device"
+    assert result.properties == {"consistent": PropertyVerdict.INCONCLUSIVE}
+    assert not list(tmp_path.iterdir())
+
+
+def test_a_new_shape_that_finds_no_room_is_given_up(monkeypatch):
+    plain = checker("zab/two-servers")()
+    squeeze(monkeypatch)
+    recode, calls = stored.Stored._recode, []
+
+    def failing(*given):
+        recode(*given)
+        calls.append(given)
+        if len(calls) % 3 == 1:
+            raise StoreError
+
+    monkeypatch.setattr(stored.Stored, "_recode", failing)
+    assert counts(checker("zab/two-servers")()) == counts(plain)
+    assert len(calls) > 1
+
+
+def test_many_cores_do_not_use_up_a_small_budget(monkeypatch):
+    monkeypatch.setattr(memory, "usable_cores", lambda: 64)
+    monkeypatch.setattr(local, "ALONE", 0.0)
+    result = explore(instance(7), properties=[], max_memory=16 << 20)
+    assert (result.workers, result.distinct_states) == (2, two_phase(7))
+
+
+@pytest.mark.parametrize("workers", [1, 2])
+def test_a_search_that_becomes_thin_goes_back_to_the_table(workers, monkeypatch, tmp_path):
+    subject, unpack, depths = instantiate(Grid), stored.Stored.unpack, []
+    plain = explore(subject)
+    explore(subject, checkpoint=tmp_path, max_depth=60)
+    monkeypatch.setattr(local, "DEEP", 64)
+    monkeypatch.setattr(stored.Stored, "unpack", lambda s: depths.append(len(s.sizes)) or unpack(s))
+    assert facts(explore(subject, resume=tmp_path, workers=workers)) == facts(plain)
+    assert facts(explore(subject, resume=tmp_path, workers=workers)) == facts(plain)
+    assert depths == [65, 81]
+
+
+def test_a_save_that_runs_out_of_memory_stops_no_worker(monkeypatch, tmp_path, caplog):
+    def failing(*_):
+        raise MemoryError
+
+    monkeypatch.setattr(sorting.Sorter, "pack", failing)
+    monkeypatch.setattr(search, "MOST_LEVELS", 1)
+    result = explore(
+        instance(), properties=[], checkpoint=tmp_path, checkpoint_every=1e-9, workers=2
+    )
+    assert (result.distinct_states, "not saved: out of memory" in caplog.text) == (288, True)
+
+
+def test_a_tree_that_does_not_fit_is_named():
+    result = checker("zab/three-epochs")(properties=[], max_memory=1 << 20)
+    assert result.reason.endswith("at 1 MiB: the parts that states share cannot go to disk")

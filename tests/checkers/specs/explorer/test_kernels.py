@@ -1,0 +1,95 @@
+"""The bitcode of the kernels that the package carries is that of its sources, and is used."""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+import sys
+import zlib
+from pathlib import Path
+
+import pytest
+
+from quorate.checkers.specs.explorer.jit import bitcode as carried
+from quorate.checkers.specs.explorer.jit import kernel_code
+from quorate.tests.depth import sample
+
+WIDTHS = carried.FAMILIES
+
+
+def test_it_is_there_for_the_sources_as_they_are() -> None:
+    wanted = {carried.path_of(width) for width in WIDTHS}
+    found = set((Path(carried.__file__).parents[1] / "kernels").glob("*.bc"))
+    assert found == wanted, "a kernel was changed: make kernels"
+
+
+@pytest.mark.parametrize("width", sample(WIDTHS, 1))
+def test_it_is_what_the_sources_give(width: str) -> None:
+    if carried.made_with(width) != carried.versions():
+        pytest.skip(f"made with {carried.made_with(width)}, and these are {carried.versions()}")
+    assert carried.made(width) == carried.carried(width), f"{width} differs: make kernels"
+
+
+def test_it_is_made_with_the_pinned_versions() -> None:
+    pins = Path(carried.__file__).parents[4].joinpath("constraints.txt").read_text()
+    for width in WIDTHS:
+        known = carried.made_with(width)
+        assert isinstance(known, dict)
+        assert f"numba=={known['numba']}\n" in pins, "a version was renewed: make kernels"
+
+
+def test_a_check_does_without_numba(tmp_path: Path) -> None:
+    code = """
+import sys
+from quorate.checkers.specs.explorer import explore
+from quorate.language.instance import Instance
+from quorate.tests.two_phase_commit_ir import two_phase_commit
+print(explore(Instance.from_ir(two_phase_commit(3)), properties=["consistent"]).distinct_states)
+print(sorted({"numba", "numpy", "hypothesis", "z3", "networkx"} & set(sys.modules)))
+"""
+    environment = {**os.environ, "QUORATE_CACHE": str(tmp_path)}
+    said = subprocess.check_output([sys.executable, "-c", code], env=environment, text=True)
+    assert said == "288\n[]\n"
+
+
+def damaged(path: Path, how: str) -> None:
+    whole = path.read_bytes()
+    head, _, packed = whole.partition(b"\n")
+    match how:
+        case "missing":
+            path.unlink()
+        case "short":
+            path.write_bytes(whole[: len(whole) // 2])
+        case "not LLVM's":
+            path.write_bytes(head + b"\n" + zlib.compress(zlib.decompress(packed)[:1000]))
+        case "of a later LLVM":
+            facts = json.loads(head.removeprefix(b"quorate kernels "))
+            facts["llvm"][0] += 1
+            path.write_bytes(b"quorate kernels " + json.dumps(facts).encode() + b"\n" + packed)
+
+
+@pytest.mark.parametrize("how", ["missing", "short", "not LLVM's", "of a later LLVM"])
+def test_where_it_does_not_fit_the_sources_are_compiled_once(
+    how: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
+    bitcode = carried.carried("narrow")
+    assert bitcode is not None
+    copy = tmp_path / "narrow.bc"
+    copy.write_bytes(carried.path_of("narrow").read_bytes())
+    damaged(copy, how)
+    made: list[str] = []
+
+    def compiled(width: str) -> bytes:
+        made.append(width)
+        return bitcode
+
+    monkeypatch.setenv("QUORATE_CACHE", str(tmp_path / "cache"))
+    monkeypatch.setattr(carried, "path_of", lambda width: copy)
+    monkeypatch.setattr(carried, "made", compiled)
+    monkeypatch.setattr(kernel_code, "_ready", {})
+    assert kernel_code._bitcode("narrow") == bitcode
+    assert kernel_code._bitcode("narrow") == bitcode
+    assert made == ["narrow"]
+    assert len(caplog.messages) == 1
+    assert set(kernel_code.load_kernels(wide=False)) == set(kernel_code.NAMES)

@@ -1,0 +1,65 @@
+"""Random runs of a spec find what is there to be found, and say how far they came."""
+
+from __future__ import annotations
+
+import pytest
+
+from quorate.checkers.code.simulation import walk
+from quorate.checkers.result import PropertyVerdict, Verdict
+from quorate.checkers.specs.stateful import long_runs
+from quorate.cli.catalog.registry import find
+from quorate.cli.running.instances import build
+from quorate.language import Spec, action, instantiate, witness
+
+LARGE = {"servers": 5, "values": 2, "max_term": 4, "max_log": 4, "max_messages": 10}
+
+
+def test_a_flaw_of_an_instance_too_large_to_exhaust_is_found() -> None:
+    instance = build(find("raft"), LARGE, ("vote_not_persisted",))
+    result = walk(instance, properties=["ElectionSafety", "OneVotePerTerm"], time_limit=60)
+    assert result.verdict is Verdict.VIOLATED
+    (found,) = result.violations
+    assert found.trace is not None
+    assert [label.action for label in found.trace.labels][-1] == "restart_node"
+    assert len(found.trace) <= 5
+
+
+def test_what_was_not_found_is_not_proved() -> None:
+    instance = build(find("raft"), LARGE, ())
+    result = walk(instance, max_depth=300, time_limit=2)
+    assert result.verdict is Verdict.INCONCLUSIVE
+    assert "nothing found in" in result.reason
+    assert result.events is not None
+    assert result.events == sum(result.coverage.values()) > 0
+    assert result.properties["ElectionSafety"] is PropertyVerdict.INCONCLUSIVE
+    assert result.properties["two-leaders"] is PropertyVerdict.REACHED
+    assert "electable" in result.not_checked
+
+
+def test_the_same_seed_walks_the_same_way(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(long_runs, "AGAIN", 0)
+    instance = build(find("raft"), LARGE, ("no_uptodate_check",))
+    first, second = (walk(instance, seed=5, time_limit=60).coverage for _ in range(2))
+    assert first == second
+
+
+class Switch(Spec):
+    on: bool = False
+
+    @action
+    def press(self) -> None:
+        self.on = True
+
+    @witness
+    def lit(self) -> bool:
+        return self.on
+
+    @witness
+    def warm(self) -> bool:
+        return self.on
+
+
+def test_witnesses_of_the_same_state_are_all_reached() -> None:
+    result = walk(instantiate(Switch, {}), max_depth=7)
+    assert (result.verdict, result.witnesses) == (Verdict.HOLDS, {"lit": 2, "warm": 2})
+    assert (result.engine, result.events, result.reach) == ("simulate", 7, None)

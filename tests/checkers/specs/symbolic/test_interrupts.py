@@ -1,0 +1,36 @@
+"""An interrupt is heard between the functions of Z3, never inside of one."""
+
+from __future__ import annotations
+
+import signal
+
+import pytest
+
+from quorate.checkers.specs.symbolic.interrupts import at_once, hear, held
+from quorate.checkers.specs.symbolic.queries import Clock
+
+
+def test_an_interrupt_waits_until_the_clock_is_looked_at() -> None:
+    clock = Clock(None)
+    with held():
+        signal.raise_signal(signal.SIGINT)
+        with pytest.raises(KeyboardInterrupt):
+            clock.left()
+        clock.left()  # it came once, and is heard once
+
+
+def test_an_interrupt_is_heard_at_once_where_nothing_is_cut_short() -> None:
+    with held():
+        with pytest.raises(KeyboardInterrupt), at_once():
+            signal.raise_signal(signal.SIGINT)
+        signal.raise_signal(signal.SIGINT)
+        with pytest.raises(KeyboardInterrupt), at_once():
+            pytest.fail("it came before")
+
+
+def test_outside_an_interrupt_is_what_it_always_was() -> None:
+    before = signal.getsignal(signal.SIGINT)
+    with held(), held():
+        assert signal.getsignal(signal.SIGINT) is not before
+    assert signal.getsignal(signal.SIGINT) is before
+    hear()

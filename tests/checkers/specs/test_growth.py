@@ -1,0 +1,40 @@
+"""Variables that keep growing are named, each with a condition that Python can evaluate."""
+
+from dataclasses import dataclass
+from types import SimpleNamespace
+
+import pytest
+
+from quorate.checkers.specs.growth import growing
+
+
+@dataclass(frozen=True)
+class Ping:
+    urgent: bool
+    seq: int
+
+
+@pytest.mark.parametrize(
+    ("make", "limit"),
+    [
+        (lambda n: n, "self.v < 3"),
+        (lambda n: -n, "abs(self.v) < 3"),
+        (lambda n: "a" * n, "len(self.v) < 3"),
+        (lambda n: list(range(n)), "len(self.v) < 3"),
+        (lambda n: {"a": [0] * n}, "all(len(x) < 3 for x in self.v.values())"),
+        (lambda n: {n: True}, "all(x < 3 for x in self.v)"),
+        (lambda n: ("a", n), "self.v[1] < 3"),
+        (lambda n: [{Ping(True, n)}], "all(y.seq < 3 for x in self.v for y in x)"),
+        (lambda n: SimpleNamespace(term=n), "self.v.term < 3"),
+    ],
+)
+def test_the_limit_admits_small_values_only(make, limit):
+    found = growing([[{"v": make(n), "rests": min(n, 4)}] for n in (2, 4, 6)])
+    assert found["v"] == limit
+    assert "rests" not in found
+    admits = [eval(limit, {"self": SimpleNamespace(v=make(n))}) for n in (2, 3)]
+    assert admits == [True, False]
+
+
+def test_a_field_is_named_beside_its_variable():
+    assert set(growing([[{"last": Ping(True, n)}] for n in (1, 2, 3)])) == {"last", "Ping.seq"}

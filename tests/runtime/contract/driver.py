@@ -1,0 +1,270 @@
+"""A driver that knows no protocol, and small systems that hold every built-in core."""
+
+from dataclasses import dataclass, field
+from itertools import count
+from random import Random
+
+from quorate.implementations import batch, gfs, locks, multi_paxos, paxos, raft, sharding, zab
+from quorate.implementations import three_phase_commit as three
+from quorate.implementations import two_phase_commit as two
+from quorate.implementations.batch import messages as jobs
+from quorate.implementations.counters import gossip, shared
+from quorate.implementations.leader_election import bully, heartbeats, ring
+from quorate.implementations.locks import distributed, service
+from quorate.implementations.sharding import chord_peer
+from quorate.implementations.three_phase_commit import quorum, quorum_messages
+from quorate.runtime import contract as c
+from quorate.runtime import storage
+
+ABC = ("a", "b", "c")
+
+
+class Driver:
+    """Runs cores on one clock. Every message is encoded, and every record goes through a log."""
+
+    def __init__(self, system, logs=()):
+        self.system, self.now, self.random = system, 0, Random(1)
+        self.logs = {name: storage.MemoryLog() for name in system.sites} | dict(logs)
+        self.cores, self.journals, self.timers = {}, {}, {}
+        self.mail, self.answers, self.ids = [], {}, count()
+        self.cut, self.others = set(), []
+        """The sites whose messages are lost, and the effects that no driver needs to know."""
+        for name in system.sites:
+            self.start(name)
+
+    def open(self, name):
+        kind, nodes, options = self.system.sites[name]
+        self.journals[name] = kind.interface.journal(self.logs[name])
+        setup = c.Setup(name, nodes, options, now=self.now, nonce=self.random.getrandbits(63))
+        return kind.open(setup, self.journals[name].load())
+
+    def start(self, name):
+        self.logs[name].crash()
+        self.timers = {key: due for key, due in self.timers.items() if key[0] != name}
+        self.cores[name] = self.open(name)
+        self.carry_out(name, self.cores[name].handle(c.Start()))
+
+    def feed(self, name, event):
+        for one in (c.Clock(self.now), event):
+            self.carry_out(name, self.cores[name].handle(one))
+
+    def carry_out(self, name, effects):
+        core, later = self.cores[name], []
+        for effect in self.journals[name].write(effects):
+            if isinstance(effect, c.Send):
+                self.mail.append((name, effect.to, core.interface.codec.encode(effect.message)))
+            elif isinstance(effect, c.SetTimer):
+                due = self.now + self.random.randint(*core.duration(effect))
+                self.timers[name, effect.timer] = due
+            elif isinstance(effect, c.CancelTimer):
+                self.timers.pop((name, effect.timer), None)
+            elif isinstance(effect, c.Reply | c.Refusal):
+                assert effect.id not in self.answers
+                self.answers[effect.id] = effect
+            elif isinstance(effect, c.Continue):
+                later.append(effect.event)
+            elif type(effect) in self.system.application:
+                later.append(self.system.application[type(effect)](effect))
+            else:
+                self.others.append(effect)
+        for event in later:
+            self.feed(name, event)
+
+    def run(self, milliseconds, until=lambda: False):
+        end = self.now + milliseconds
+        while not until():
+            if self.mail:
+                sender, to, data = self.mail.pop(0)
+                if not {sender, to} & self.cut:
+                    self.feed(to, c.Received(sender, self.cores[to].interface.codec.decode(data)))
+                continue
+            due = min(self.timers, key=self.timers.get, default=None)
+            if due is None or self.timers[due] > end:
+                self.now = end
+                return
+            self.now = self.timers.pop(due)
+            self.feed(due[0], c.TimedOut(due[1]))
+
+    def call(self, name, request):
+        """The result of a request, which is repeated wherever and whenever a refusal says."""
+        for _ in range(20):
+            self.feed(name, c.Call(number := next(self.ids), request))
+            self.run(20_000, until=lambda: number in self.answers)
+            answer = self.answers[number]
+            if isinstance(answer, c.Reply):
+                return answer.result
+            assert answer.reason in (c.Reason.NOT_LEADER, c.Reason.BUSY), answer
+            name = answer.leader or name
+            self.run(100)
+        raise AssertionError(answer)
+
+
+@dataclass
+class System:
+    """Cores by name, and calls with their results. Those of `after` follow a restart."""
+
+    sites: dict
+    calls: list = field(default_factory=list)
+    after: list = field(default_factory=list)
+    reports: dict = field(default_factory=dict)
+    """Parts of the cores' reports at the end."""
+    application: dict = field(default_factory=dict)
+    """The events with which the application answers effects."""
+    forgetful: tuple = ()
+    """Sites that are not restarted, since they store nothing and would need new calls."""
+
+
+def each(kind, names=ABC, nodes=ABC, **options):
+    return dict.fromkeys(names, (kind, nodes, options))
+
+
+ANY = object()
+COMMAND, NEXT = (multi_paxos.Command("k", number, "x") for number in (1, 2))
+JOB = {"stages": [{"partitions": 2}]}
+RING = sharding.Ring.of(ABC, copies=2, virtual_nodes=2)
+SMALL = {"lease": 400, "drift": 100}
+RUN = {jobs.Run: lambda run: jobs.Finished(run.attempt)}
+FILE = gfs.Read("r", "f", 0, 0, 9)
+
+SYSTEMS = {
+    "raft": System(
+        each(raft.Raft, reads="read_index", membership="single"),
+        [("a", raft.ClientRequest(b"\xff"), raft.Apply(2, raft.Command(b"\xff")))],
+        [
+            ("a", raft.ReadRequest(7), raft.ReadReady(7)),
+            ("a", raft.RemoveServer("c"), raft.Configuration(("a", "b"), (), ("c",))),
+        ],
+    ),
+    "multi-paxos": System(
+        each(multi_paxos.Replica),
+        [("a", multi_paxos.Submit(COMMAND), multi_paxos.Execute(1, COMMAND))],
+        [
+            ("b", multi_paxos.Submit(NEXT), multi_paxos.Execute(2, NEXT)),
+            ("b", multi_paxos.Submit(COMMAND), multi_paxos.Repeated(COMMAND)),
+        ],
+    ),
+    "zab": System(
+        each(zab.Server),
+        [("a", zab.Broadcast("x"), zab.Deliver(zab.Transaction(zab.Zxid(1, 1), "x")))],
+        [("a", zab.Broadcast("y"), zab.Deliver(zab.Transaction(zab.Zxid(2, 1), "y")))],
+    ),
+    "zab-replica": System(
+        each(zab.Replica, "a", ("a",)),
+        [("a", zab.Elected("a"), None), ("a", zab.Broadcast("x"), ANY)],
+        reports={"a": {"epoch": 1}},
+    ),
+    "zab-election": System(
+        each(zab.Election, "a", ("a",)), [("a", zab.Look(0, zab.Zxid(0, 0)), zab.Elected("a"))]
+    ),
+    "paxos": System(
+        each(paxos.Acceptor, learners=["l"])
+        | each(paxos.Proposer, "p")
+        | each(paxos.Learner, "l", inform=["p"]),
+        [("p", paxos.Propose("i", "x"), paxos.Learned("i", "x"))],
+        [("l", paxos.Ask("i"), paxos.Learned("i", "x"))],
+    ),
+    "two-phase-commit": System(
+        each(two.Participant, "ab") | each(two.Coordinator, "c") | each(two.BackupCoordinator, "d"),
+        [("c", two.Request("t", ("a", "b")), two.Decided("t", two.Decision.COMMIT))],
+        [("d", two.TakeOver("t", ("a", "b")), two.Decided("t", two.Decision.COMMIT))],
+        application={two.VoteRequested: lambda one: two.CastVote(one.transaction, two.Vote.YES)},
+    ),
+    "three-phase-commit": System(
+        each(three.Participant, "ab") | each(three.Coordinator, "c"),
+        [("c", three.Begin("t", ("a", "b")), three.Notify("t", three.Decision.COMMIT))],
+        reports={"a": {"transactions": 1}},
+        application={three.AskVote: lambda one: three.VoteCast(one.transaction, True)},
+    ),
+    "quorum-commit": System(
+        each(quorum.QuorumSite),
+        [("a", quorum_messages.QuorumBegin("t", ABC), three.Notify("t", three.Decision.ABORT))],
+        reports={"a": {"transactions": 1}},
+        application={three.AskVote: lambda one: three.VoteCast(one.transaction, False)},
+    ),
+    "chubby": System(
+        each(locks.Replica, **SMALL)
+        | each(locks.Client, "k", **SMALL)
+        | each(locks.FileServer, "f"),
+        [
+            ("k", locks.Connect(1), locks.Status.SAFE),
+            ("k", locks.Lock("x"), locks.Acquired("x", 1)),
+        ],
+        [("k", locks.Put("x", "f", "data"), locks.Written("x", 1, 1, True))],
+        reports={"k": {"held": {"x": 1}}, "a": {"held": 1}},
+        forgetful=("k",),
+    ),
+    "chubby-master": System(
+        each(locks.Master, "m", **SMALL) | each(locks.Client, "k", ("m",), **SMALL),
+        *(
+            [("k", locks.Connect(nonce), ANY), ("k", locks.Lock("x"), locks.Acquired("x", nonce))]
+            for nonce in (1, 2)
+        ),
+    ),
+    "lock-service": System(
+        each(service.Service, "s") | each(service.Holder, "ab", ("s",)),
+        [("a", locks.Lock("lock"), locks.Acquired("lock", 1))],
+        [("b", locks.Lock("lock"), locks.Acquired("lock", 2))],
+    ),
+    "distributed-lock": System(
+        each(distributed.Host),
+        [("a", distributed.Grant("b", 1), None)],
+        reports={"b": {"held": True}},
+    ),
+    "store": System(
+        each(sharding.StoreNode) | each(sharding.Directory, ["directory"], arcs=8),
+        [
+            ("directory", sharding.Publish(RING), None),
+            ("a", sharding.Write("1", "k", "v"), sharding.Done("1", "v")),
+        ],
+        [(name, sharding.Read(name, "k"), sharding.Done(name, "v")) for name in ABC],
+    ),
+    "shard": System(
+        each(sharding.Shard),
+        [("a", sharding.Put("k", "v"), sharding.Written("k")), ("a", sharding.Give("b"), None)],
+        [("b", sharding.Get("k"), "v")],
+    ),
+    "chord": System(
+        each(chord_peer.Peer, "123", ids=8, length=1),
+        [
+            *((name, chord_peer.Found(frozenset({1, 2})), chord_peer.Joined()) for name in "12"),
+            ("3", chord_peer.Join(1), chord_peer.Joined()),
+        ],
+        reports={"2": {"successors": [3]}},
+        forgetful=tuple("123"),
+    ),
+    "gfs": System(
+        each(gfs.Chunkserver, **SMALL)
+        | each(gfs.Master, ["master"], **SMALL)
+        | each(gfs.Backup, ["backup"], **SMALL)
+        | each(gfs.Client, "k", **SMALL),
+        [("k", gfs.Append("w", "f", b"\0\xff"), gfs.Appended("w", 0, 0))],
+        [("k", FILE, gfs.WasRead("r", b"\0\xff"))],
+    ),
+    "gossip": System(
+        each(gossip.Replica),
+        [("a", gossip.Add(2), 2)],
+        [("b", gossip.Add(-5), -3)],
+        {"c": {"value": -3}},
+    ),
+    "shared-counter": System(
+        each(shared.Server, "s") | each(shared.Client, "ab", ("s",)),
+        [("a", shared.Add(2), shared.Written("a", 1, 2))],
+        [("b", shared.Add(3), shared.Written("b", 1, 5))],
+    ),
+    "ring": System(each(ring.Process), reports={"a": {"leader": "c"}}),
+    "bully": System(each(bully.Elector), reports={"a": {"leader": "c", "members": [*ABC]}}),
+    "heartbeats": System(each(heartbeats.Monitored), reports={"a": {"leader": "c"}}),
+    "scheduler": System(
+        each(batch.Scheduler, ["master"], **JOB) | each(batch.Executor, "w"),
+        [("master", jobs.Joined("w"), None)],
+        reports={"master": {"done": True}},
+        application=RUN,
+    ),
+    "batch": System(
+        each(batch.Master, ["master"], **JOB) | each(batch.Worker, "w"),
+        [("master", jobs.Assign(batch.Task(0, 0), "w"), None)],
+        reports={"master": {"completed": 1}},
+        application=RUN,
+        forgetful=("master",),
+    ),
+}

@@ -1,0 +1,85 @@
+"""A core that is asked for flaws becomes its flawed subclass."""
+
+import copy
+import pickle
+from dataclasses import dataclass
+
+import pytest
+
+from quorate.implementations.two_phase_commit import Flaw, Options
+from quorate.runtime.contract import Flawed, LocalError, hand_over
+
+
+class Tally:
+    def __init__(self, flaws=()):
+        hand_over(self, flaws)
+        self.needed = self.quorum()
+
+    def quorum(self):
+        return 3
+
+
+class FlawedTally(Tally, Flawed, of=Tally):
+    def quorum(self):
+        return 2 if self.has("half") else super().quorum()
+
+
+class Weighted(Tally):
+    __slots__ = ("weight",)
+
+    def __init__(self, weight, *flaws):
+        self.weight = weight
+        super().__init__(flaws)
+
+    def quorum(self):
+        return self.weight * super().quorum()
+
+
+class Layer(Weighted):
+    pass
+
+
+class FlawedLayer(Layer, Flawed, of=Layer):
+    def quorum(self):
+        return super().quorum() - self.has("short")
+
+
+def test_a_core_without_flaws_is_untouched():
+    assert (type(Tally()), vars(Tally())) == (Tally, {"needed": 3})
+
+
+@pytest.mark.parametrize(
+    "clone", [copy.copy, copy.deepcopy, lambda x: pickle.loads(pickle.dumps(x))]
+)
+@pytest.mark.parametrize(
+    ("kind", "arguments", "quorum"),
+    [
+        (Tally, [["half"]], 2),
+        (Tally, [["other"]], 3),
+        (FlawedTally, [["half"]], 2),
+        (Weighted, [10], 30),
+        (Weighted, [10, "half"], 20),
+        (Layer, [10, "half", "short"], 19),
+    ],
+)
+def test_flaws_apply_to_subclasses_and_survive_copying(kind, arguments, quorum, clone):
+    core = kind(*arguments)
+    copied = clone(core)
+    assert isinstance(core, kind)
+    assert type(copied) is type(core)
+    assert core.quorum() == copied.quorum() == copied.needed == quorum
+
+
+def test_flaws_are_never_ignored():
+    with pytest.raises(LocalError, match="object has no flawed variant"):
+        hand_over(object(), ["half"])
+
+
+def test_flawed_options_consist_of_their_fields():
+    @dataclass(frozen=True, slots=True)
+    class Slotted(Options):
+        pass
+
+    flaw = next(iter(Flaw))
+    options = Options(flaws=frozenset({flaw}))
+    assert Flawed.has(copy.copy(Slotted(**vars(options))), flaw)

@@ -1,0 +1,251 @@
+"""Two-phase and three-phase commit on a real PostgreSQL server with two databases."""
+
+import asyncio
+import json
+import os
+import re
+import shutil
+import subprocess
+import tempfile
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager, suppress
+from pathlib import Path
+
+import psycopg
+import pytest
+
+from quorate.checkers.code.stress.processes import Tree
+from quorate.integrations.postgres import stress
+from quorate.runtime.node.cluster import LocalCluster, free_ports
+from quorate.runtime.postgres.database import Database, Statement
+from quorate.tests.cli.conftest import quorate
+from quorate.tests.cli.goldens import assert_golden
+from quorate.tests.depth import when_deep
+from quorate.tests.runtime.node.nodes import eventually, health
+
+__all__ = ["quorate"]
+
+pytestmark = pytest.mark.skipif(not stress.programs(), reason="PostgreSQL is not installed")
+
+# PREPARE TRANSACTION runs a deferred trigger: it fails for 13, and waits while lock 1 is held.
+SCHEMA = """
+    CREATE TABLE t (x int PRIMARY KEY);
+    CREATE FUNCTION gate() RETURNS trigger LANGUAGE plpgsql AS
+        'BEGIN PERFORM pg_advisory_xact_lock_shared(1), 1 / (NEW.x - 13); RETURN NULL; END';
+    CREATE CONSTRAINT TRIGGER gate AFTER INSERT ON t INITIALLY DEFERRED
+        FOR EACH ROW EXECUTE FUNCTION gate()
+"""
+PATIENT = ["--timeout=600", "--set=request_seconds=120", "--set=lock_seconds=120"]
+
+
+class Server:
+    def __init__(self, port):
+        self.port = port
+
+    def address(self, name):
+        return f"{stress.address(self.port)} dbname={name}"
+
+    def connect(self, name="postgres"):
+        return psycopg.connect(self.address(name), autocommit=True)
+
+    def run(self, name, text):
+        with self.connect(name) as link:
+            cursor = link.execute(text)
+            return [row[0] for row in cursor] if cursor.description else None
+
+    def answers(self):
+        with suppress(psycopg.OperationalError):
+            return self.run("postgres", "SELECT 1")
+
+    def prepared(self):
+        return self.run("postgres", "SELECT database::text FROM pg_prepared_xacts ORDER BY 1")
+
+    def having(self, number):
+        return [one for one in ("n1", "n2") if self.run(one, f"SELECT 1 FROM t WHERE x = {number}")]
+
+
+@pytest.fixture(scope="module")
+def running():
+    with tempfile.TemporaryDirectory() as folder:  # Another user cannot enter pytest's.
+        server = Server(free_ports(1)[0])
+        command = stress.server(Path(folder), server.port)
+        for path in (folder, f"{folder}/password") if os.getuid() == 0 else ():
+            shutil.chown(path, "postgres")
+        quiet = subprocess.DEVNULL
+        tree = Tree(command, output=quiet, errors=quiet, folder=Path(folder), user="postgres")
+        try:
+            eventually(server.answers)
+            for name in ("n1", "n2"):
+                server.run("postgres", f"CREATE DATABASE {name}")
+                server.run(name, SCHEMA)
+            yield server
+        finally:
+            tree.kill()
+            tree.keeper.wait()
+
+
+@pytest.fixture
+def server(running):
+    for name in ("n1", "n2"):
+        running.run(name, "DELETE FROM t")
+    return running
+
+
+@contextmanager
+def nodes_of(protocol, server, folder, *options):
+    """n1 and n2 have the databases. n3 has none. No timer expires."""
+    cluster = LocalCluster(
+        protocol, dict.fromkeys(("n1", "n2", "n3")), folder, [*PATIENT, *options]
+    )
+    for node in cluster.nodes[:2]:
+        node.arguments.append(f"--set=database={server.address('{node}')}")
+    with cluster:
+        for node in cluster.nodes:
+            eventually(lambda node=node: is_connected(node))
+        yield cluster.nodes
+
+
+def is_connected(node):
+    found = health(node)
+    return found.get("ready") and all(found["peers"].values())
+
+
+def insert(node, first, second=None):
+    statements = {
+        name: [{"sql": "INSERT INTO t VALUES ($1) RETURNING x", "parameters": [number]}]
+        for name, number in (("n1", first), ("n2", second or first))
+    }
+    return node.request("POST", "/transactions", {"statements": statements}, timeout=100)
+
+
+@contextmanager
+def held_up(server, nodes, number):
+    """A transaction for which n1 has voted, while the PREPARE of n2 waits for the block to end."""
+    with ThreadPoolExecutor() as pool, server.connect("n2") as gate:
+        gate.execute("SELECT pg_advisory_lock(1)")
+        answer = pool.submit(insert, nodes[2], number)
+        eventually(lambda: health(nodes[0]).get("undecided"))
+        eventually(lambda: server.run("n2", "SELECT 1 FROM pg_locks WHERE NOT granted"))
+        yield answer
+
+
+def kill(*nodes):
+    for node in nodes:
+        node.process.kill()
+        node.process.wait()
+
+
+def resolve(quorate, server, nodes, *more):
+    words = [word for name in ("n1", "n2") for word in ("--database", server.address(name))]
+    words += [word for node in nodes for word in ("--data", node.data)]
+    ran = quorate("resolve", *words, *more, "--json", "-")
+    return ran.status, ran.out and [one["outcome"] for one in json.loads(ran.out)["transactions"]]
+
+
+def check_requests(server, nodes):
+    status, said = insert(nodes[2], 1)
+    assert (status, said["results"]["n2"]) == (200, [{"count": 1, "rows": [[1]]}])
+    assert server.having(1) == ["n1", "n2"]
+    assert "duplicate key" in insert(nodes[2], 2, 1)[1]["error"]
+    assert insert(nodes[2], 3, 13)[0] == insert(nodes[0], 13, 3)[0] == 409
+    wrong = {
+        "COMMIT": 400,
+        "/* */ END": 400,
+        "INSERT INTO t VALUES (4); COMMIT": 409,
+        "SELECT generate_series(1, 20000)": 409,
+    }
+    for text, status in wrong.items():
+        body = {"statements": {"n1": [{"sql": text}]}}
+        assert nodes[0].request("POST", "/transactions", body)[0] == status
+    missed = [{"sql": "DELETE FROM t WHERE x = 7", "count": 1}]
+    for name, status in (("n1", 409), ("n3", 409), ("n4", 400)):
+        assert (
+            nodes[0].request("POST", "/transactions", {"statements": {name: missed}})[0] == status
+        )
+    assert nodes[0].request("POST", "/peer/pending")[0] == 403
+    assert server.run("n1", "SELECT x FROM t") == server.run("n2", "SELECT x FROM t") == [1]
+    assert not server.prepared()
+
+
+def crash(server, nodes, quorate):
+    """Leave 6 committed but for n1's database, and 5 prepared in both and undecided."""
+    with held_up(server, nodes, 6) as answer:
+        server.run("postgres", "ALTER DATABASE n1 ALLOW_CONNECTIONS false")
+        cut = "SELECT pg_terminate_backend(pid, 9000) FROM pg_stat_activity WHERE datname = 'n1'"
+        server.run("postgres", cut)
+    assert answer.result()[0] == 200
+    server.run("postgres", "ALTER DATABASE n1 ALLOW_CONNECTIONS true")
+    with held_up(server, nodes, 5):
+        kill(nodes[2])
+    eventually(lambda: health(nodes[1]).get("undecided"))
+    assert resolve(quorate, server, nodes)[0] == 2  # The logs of running nodes may change.
+    kill(*nodes)
+    assert resolve(quorate, server, []) == (3, ["in doubt"] * 3)
+    assert server.having(6) == ["n2"]
+    assert resolve(quorate, server, nodes[1:2]) == (3, ["commit", "in doubt", "in doubt"])
+    assert server.having(6) == ["n1", "n2"]
+    assert resolve(quorate, server, nodes[:2]) == (3, ["in doubt"] * 2)
+    assert resolve(quorate, server, nodes[2:], "--dry-run") == (0, ["abort"] * 2)
+    assert server.prepared() == ["n1", "n2"]
+
+
+def restart(nodes):
+    for node in nodes:
+        node.arguments.append("--timeout=0.2")
+        node.start()
+
+
+def forget_all(nodes):
+    eventually(lambda: all(health(one).get("remembered") == 0 for one in nodes))
+
+
+@pytest.mark.parametrize(
+    ("protocol", "setting", "needed"),
+    [
+        ("three-phase-commit", "quorum=true", 2),
+        *when_deep(
+            ("three-phase-commit", "quorum=false", 3),
+            *(("two-phase-commit", f"presumption={x}", 3) for x in ("nothing", "abort", "commit")),
+        ),
+    ],
+)
+def test_resolve_and_restarts_finish_a_crash(
+    server, quorate, tmp_path, protocol, setting, needed, request
+):
+    with nodes_of(protocol, server, tmp_path, f"--set={setting}") as nodes:
+        check_requests(server, nodes)
+        crash(server, nodes, quorate)
+        words = "--database", server.address("n1"), "--data", nodes[2].data
+        ran = quorate("resolve", *words)
+        assert (ran.status, server.prepared()) == (0, ["n2"])
+        told = re.sub(r"(database \d+  ).*(\n  \w+: ).*", r"\1NAME\2REASON", ran.out)
+        assert_golden(request, "resolve", told)
+        restart(nodes[:needed])
+        eventually(lambda: not server.prepared())
+        restart(nodes[needed:])
+        forget_all(nodes)
+    assert server.having(5) == []
+
+
+def test_a_client_leaves_nothing_in_the_session(server):
+    changes = (
+        "SELECT pg_advisory_lock(7), set_config('search_path', 'x', false), "
+        "set_config('lock_timeout', '0', false), set_config('role', 'pg_monitor', false)"
+    )
+    state = (
+        "SELECT pg_backend_pid(), current_user, current_setting('search_path'), "
+        "current_setting('lock_timeout'), count(*) FROM pg_locks WHERE locktype = 'advisory'"
+    )
+
+    async def states():
+        database, seen = Database(server.address("n1"), 60, 60), []
+        for text in (state, changes, state):
+            connection, results = await database.work([Statement(text)])
+            await database.prepare(connection, "own")
+            await database.finish("own", commit=True)
+            seen.append(results)
+        await database.close()
+        return seen
+
+    before, _, after = asyncio.run(states())
+    assert after == before

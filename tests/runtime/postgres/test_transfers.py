@@ -1,0 +1,27 @@
+"""A fault run of transfers in which every process is killed."""
+
+import time
+
+import pytest
+
+from quorate.checkers.code.stress.run import Setup, run
+from quorate.checkers.code.stress.schedule import Fault
+from quorate.cli.catalog.targets import find_target, with_settings
+from quorate.integrations.postgres.stress import programs
+from quorate.tests.depth import when_deep
+
+
+@pytest.mark.skipif(not programs(), reason="PostgreSQL is not installed")
+@pytest.mark.parametrize("protocol", ["two-phase-commit", *when_deep("three-phase-commit")])
+def test_transfers_keep_their_sum(protocol, tmp_path):
+    patient = ["nodes=2", "patience=60", "request_seconds=5", "timeout=6"]
+    target = with_settings(find_target(protocol, None, None), patient, ())
+    kills = [
+        Fault(1, "outage", 1.0, 0.1, ("n1", "db2")),
+        Fault(2, "outage", 4.0, 0.1, ("n2", "db1")),
+    ]
+    found = run(Setup(target, 0, time.monotonic() + 300), kills, tmp_path, 4.5)
+    assert (found.complaints, found.lost, found.exits) == ([], [], [])
+    assert len(found.struck) == 2
+    assert found.outcomes["transfer", "ok"]
+    assert found.nothing or found.validated.verdict == "valid"

@@ -1,0 +1,114 @@
+"""Tasks on a cluster end as they do in local processes, and survive the loss of a worker."""
+
+import itertools
+import os
+import signal
+import subprocess
+import time
+from contextlib import ExitStack, chdir, closing
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from quorate.support.processes import Overdue, Pool, ProcessDied
+from quorate.support.ray.connection import joined
+from quorate.support.ray.pool import RETRIES, pool_on
+from quorate.tests.depth import when_deep
+from quorate.tests.support.ray.isolated import another_node, on_two_nodes, private_folder, until
+
+
+def act(task):
+    if task == "raise":
+        raise KeyError(task)
+    if task == "exit":
+        os.write(2, b"last words\n")
+        os._exit(7)
+    if task == "hang":
+        signal.pause()
+    return task
+
+
+@on_two_nodes
+def test_results_and_failures_are_those_of_a_local_pool():
+    def ends(pool):
+        limit = {"hang": 0.1}
+        pool = replace(pool, ordered=True, capture=True, time_limit=lambda t: limit.get(t, 600))
+        run = pool.run(act, ["a/b", "raise", "exit", "hang", Path("/c")])
+        return [(e.value, repr(e.error), getattr(e.error, "last_line", "")) for e in run]
+
+    with joined("local") as cluster, pool_on(cluster, []) as pool:
+        found = ends(pool)
+        assert found == ends(Pool(2))
+        assert found[2] == (None, "ProcessDied('exit status 7')", "last words")
+        late = replace(pool, deadline=time.monotonic() + 0.2).run(act, ["hang"] * 4)
+        assert [type(one.error) for one in late] == [Overdue] * 4
+
+
+def wait_in(task):
+    folder = Path(os.fsdecode(task))
+    (folder / str(os.getpid())).touch()
+    until((folder / "go").exists)
+    return os.getpid()
+
+
+@pytest.mark.parametrize("lost_nodes", [0, *when_deep(1)])
+@on_two_nodes
+def test_all_cores_work_and_endless_tasks_go_on(tmp_path, lost_nodes):
+    def lose_the_node():
+        if len(list(tmp_path.iterdir())) == 3 + lost_nodes:
+            node.close()
+            (tmp_path / "go").touch()
+
+    with joined("local") as cluster, ExitStack() as node:
+        for _ in range(lost_nodes):
+            node.enter_context(another_node())
+        with pool_on(cluster, []) as pool:
+            pool = replace(pool, reuse=True, ordered=True, on_wait=lose_the_node)
+            with closing(pool.run(wait_in, itertools.repeat(bytes(tmp_path)))) as endless:
+                processes = {one.result() for one in itertools.islice(endless, 50)}
+    assert len(processes) < 25  # they are used again
+
+
+def lose(task):
+    """Kill Ray's worker or only this process, the first so many times."""
+    file, whom, times = task
+    with open(file, "ab") as attempts:
+        attempts.write(b".")
+    if os.path.getsize(file) <= times:
+        os.kill(os.getppid() if whom == "worker" else os.getpid(), signal.SIGKILL)
+        signal.pause()
+    return os.path.getsize(file)
+
+
+@on_two_nodes
+def test_the_task_of_a_lost_worker_is_done_again_but_not_for_ever(tmp_path):
+    cases = [("worker", 1), ("process", 1), ("process", 99)]
+    tasks = [(bytes(tmp_path / str(number)), *case) for number, case in enumerate(cases)]
+    with joined("local") as cluster, pool_on(cluster, []) as pool:
+        worker, process, hopeless = replace(pool, ordered=True).run(lose, tasks)
+    assert (worker.result(), process.result()) == (2, 2)
+    assert isinstance(hopeless.error, ProcessDied)
+    assert "SIGKILL" in str(hopeless.error)
+    assert (tmp_path / "2").stat().st_size == 1 + RETRIES
+
+
+def listed(folder):
+    names = sorted(str(one.relative_to(folder)) for one in folder.rglob("*") if one.is_file())
+    return names, f"in {Path.cwd()}/", os.getcwdb()
+
+
+@on_two_nodes
+def test_sources_and_tracked_files_travel_and_are_removed_afterwards():
+    folder = private_folder()
+    wanted = ["a.py", "deep/manifest.toml", "tracked.json"]
+    for name in (*wanted, "untracked.key", ".hidden/b.py", "env/pyvenv.cfg", "env/c.py"):
+        (folder / name).parent.mkdir(exist_ok=True)
+        (folder / name).touch()
+    for command in (["init", "-q"], ["add", "tracked.json"]):
+        subprocess.run(["git", *command], cwd=folder, check=True)
+    with joined("local") as cluster, chdir(folder), pool_on(cluster, [folder]) as pool:
+        ((names, told, mirror),) = (one.result() for one in pool.run(listed, [folder]))
+        assert os.path.exists(mirror)
+    assert (names, told) == (wanted, f"in {folder}/")
+    until(lambda: not os.path.exists(mirror))

@@ -1,0 +1,91 @@
+"""The explorer's actors on two Ray nodes. The tests of its `store/` have the many cases."""
+
+import json
+import os
+import signal
+
+import pytest
+from typer.testing import CliRunner
+
+from quorate.checkers.specs.explorer.distributed import team
+from quorate.cli.commands import app
+from quorate.support.ray.connection import joined
+from quorate.tests.checkers.specs.explorer.store.small import checker, facts, fast_instances
+from quorate.tests.depth import when_deep
+from quorate.tests.support.ray.isolated import on_two_nodes, private_folder
+
+SPEC = """
+from quorate.language import Spec, action, invariant, require
+
+class Jugs(Spec):
+    poured: list[int] = []
+
+    @action
+    def pour(self, large: bool) -> None:
+        require(len(self.poured) < 7)
+        self.poured.append(5 if large else 3)
+
+    @invariant
+    def not_23(self) -> bool:
+        return sum(self.poured) != 23
+"""
+
+
+def _instances(names, actors, *, killed):
+    """Compare with one machine. All searches share one team, since actors are slow to start."""
+    exchange, made = team.Actors.exchange, team.Actors
+    with joined("local") as cluster:
+        shared, rounds = made(cluster, actors), []
+
+        def killing(self, *, expand):
+            rounds.append(expand)
+            if killed and len(rounds) == 3:
+                (pid,) = self._get([self.handles[-1].__ray_call__.remote(lambda _: os.getpid())])
+                os.kill(pid, signal.SIGKILL)
+            return exchange(self, expand=expand)
+
+        shared.exchange = lambda *, expand: killing(shared, expand=expand)
+        shared.close = lambda: None
+        team.Actors = lambda *_: shared
+        try:
+            for name in names:
+                rounds.clear()
+                before = list(shared.handles)
+                divided = checker(name)(cluster="local", workers=None)
+                assert facts(divided) == facts(checker(name)()), name
+                assert not killed or len(rounds) < 3 or shared.handles[-1] is not before[-1]
+            assert len({place.node_id for place in shared._places}) == min(2, actors)
+        finally:
+            team.Actors = made
+            made.close(shared)
+
+
+@on_two_nodes
+def _compare(names, actors, killed):
+    _instances(names, actors, killed=killed)
+
+
+@pytest.mark.parametrize("actors", [1, *when_deep(2, 4)])
+def test_fast_instances(actors):
+    names = fast_instances(1)
+    for start in range(0, len(names), 25):
+        _compare(names=names[start : start + 25], actors=actors, killed=False)
+
+
+def test_an_actor_is_killed_on_the_way():
+    _compare(names=["zab/two-servers", *when_deep(*fast_instances(1)[::10])], actors=2, killed=True)
+
+
+@on_two_nodes
+def test_a_spec_that_only_the_driver_can_see():
+    folder = private_folder()
+    (folder / "jugs.py").write_text(SPEC)
+    words = ["check", str(folder / "jugs.py"), "--json", "-", "--trace-dir", str(folder)]
+    alone, divided = (
+        CliRunner().invoke(app, words + more) for more in ([], ["--cluster", "local"])
+    )
+    assert (alone.exit_code, divided.exit_code) == (1, 1)
+    alone, divided = json.loads(alone.stdout), json.loads(divided.stdout)
+    assert divided["exchanged_bytes"] > 0
+    for key in ("distinct_states", "generated_states", "levels", "violations"):
+        assert divided[key] == alone[key]

@@ -1,0 +1,152 @@
+"""Workers: results, failures, time limits, Ctrl-C and the death of the parent."""
+
+from __future__ import annotations
+
+import fcntl
+import itertools
+import multiprocessing
+import os
+import signal
+import subprocess
+import sys
+import time
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+
+from quorate.support.processes import Overdue, Pool, ProcessDied, apart, shared
+
+BUSY = """
+import fcntl, os, time
+
+def busy(*_):
+    with open(f"new-{os.getpid()}", "w") as file:
+        fcntl.flock(file, fcntl.LOCK_EX)
+        os.rename(file.name, f"of-{os.getpid()}")
+        while True:
+            time.sleep(0.01)
+"""
+
+WAYS = {
+    "workers": "list(Pool(2).run(busy, [1, 2]))",
+    "nested workers": "list(Pool().run(lambda _: list(Pool(2).run(busy, [1, 2])), [1]))",
+    "a module": """
+import subprocess
+from quorate.checkers import lifeline
+subprocess.run(lifeline.command("busy"), pass_fds=lifeline.passed())
+""",
+    "an errand": """
+from quorate.checkers.specs.explorer.jit.background import Errand
+Errand("busy:busy", b"").answer()
+""",
+}
+
+
+def until(so: Callable[[], bool], seconds: float = 60.0) -> bool:
+    """Wait until something is so; False where it takes too long."""
+    end = time.monotonic() + seconds
+    while not so():
+        if time.monotonic() > end:
+            return False
+        time.sleep(0.02)
+    return True
+
+
+def ended(file: Path) -> bool:
+    """Return True if the process that locked the file has ended."""
+    with open(file) as other:
+        try:
+            fcntl.flock(other, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            return False
+    return True
+
+
+@pytest.mark.parametrize("ctrl_c", [False, True])
+@pytest.mark.parametrize("way", WAYS)
+def test_no_child_outlives_its_parent(tmp_path: Path, way: str, ctrl_c: bool) -> None:
+    (tmp_path / "busy.py").write_text(BUSY + "\nif __name__ == '__main__':\n    busy()\n")
+    code = f"from busy import busy\nfrom quorate.support.processes import Pool\n{WAYS[way]}"
+    words = [sys.executable, "-c", code]
+    expected = 2 if "workers" in way else 1
+    with subprocess.Popen(words, cwd=tmp_path, start_new_session=True) as parent:
+        try:
+            assert until(lambda: len(list(tmp_path.glob("of-*"))) == expected)
+            if ctrl_c:
+                os.killpg(parent.pid, signal.SIGINT)
+                assert parent.wait(60) == -signal.SIGINT
+        finally:
+            parent.kill()
+    assert until(lambda: all(map(ended, tmp_path.glob("of-*"))))
+
+
+@pytest.mark.parametrize(("reuse", "processes"), [(False, 6), (True, 2)])
+def test_ordered_results_of_endless_tasks(tmp_path: Path, reuse: bool, processes: int) -> None:
+    def work(number: int) -> int:
+        (tmp_path / str(number)).touch()
+        assert number or until((tmp_path / "3").exists)  # the first task is overtaken
+        return os.getpid()
+
+    run = Pool(2, ordered=True, reuse=reuse).run(work, itertools.count())
+    pids = {one.task: one.result() for one in itertools.islice(run, 6)}
+    run.close()
+    assert list(pids) == list(range(6))
+    assert len(set(pids.values())) == processes
+    assert not multiprocessing.active_children()
+
+
+@pytest.mark.parametrize("reuse", [False, True])
+def test_a_failure_affects_one_task(reuse: bool, capfd: pytest.CaptureFixture[str]) -> None:
+    tasks = {
+        "print('one\\ntwo'), os._exit(7)": "ProcessDied('exit status 7')",
+        "signal.raise_signal(signal.SIGTERM)": "ProcessDied('signal SIGTERM')",
+        "signal.raise_signal(signal.SIGINT)": "None",
+        "{}[1]": "KeyError(1)",
+        "exec('class Local(Exception): pass\\nraise Local(1)', {})": "RuntimeError('Local: 1')",
+        "signal.pause()": "Overdue()",
+        "6 * 7": "None",
+    }
+    pool = Pool(2, True, reuse, capture=True, time_limit=lambda task: 0 if "pause" in task else 60)
+    found = list(pool.run(lambda task: eval(task, globals()), tasks))
+    assert {one.task: repr(one.error) for one in found} == tasks
+    assert isinstance(found[0].error, ProcessDied)
+    assert (found[0].error.last_line, capfd.readouterr().out) == ("two", "")
+    assert found[-1].result() == 42
+
+
+def test_a_death_is_noticed_though_a_grandchild_holds_the_pipe(tmp_path: Path) -> None:
+    def work(_: int) -> None:
+        if not os.fork():
+            until((tmp_path / "noticed").exists)
+        os._exit(3)
+
+    (one,) = Pool(time_limit=lambda _: 20).run(work, [0])
+    (tmp_path / "noticed").touch()
+    assert isinstance(one.error, ProcessDied)
+
+
+def test_the_deadline_ends_running_and_waiting_tasks() -> None:
+    found = Pool(deadline=time.monotonic() + 0.05).run(time.sleep, [60, 0, 0])
+    assert [type(one.error) for one in found] == [Overdue] * 3
+
+
+def test_workers_can_finish_after_an_interrupt(tmp_path: Path) -> None:
+    stop = tmp_path / "stop"
+    pool = Pool(2, on_wait=lambda: signal.raise_signal(signal.SIGINT), on_interrupt=stop.touch)
+    assert [one.result() for one in pool.run(until, [stop.exists] * 2)] == [True, True]
+
+
+def test_programs_started_by_a_worker_react_to_ctrl_c() -> None:
+    words = [sys.executable, "-c", "import signal; signal.raise_signal(signal.SIGINT)"]
+    (one,) = Pool().run(subprocess.call, [words])
+    assert one.result() == -signal.SIGINT
+
+
+def test_shared_raises_a_failure_and_apart_returns_it() -> None:
+    found = shared(lambda number: 6 // (2 - number), 3, workers=2)
+    assert [next(found), next(found)] == [3, 6]
+    with pytest.raises(ZeroDivisionError):
+        next(found)
+    each = {index: str(one) for index, one in apart(lambda n: n or os._exit(7), [5, 0], 2)}
+    assert each == {0: "5", 1: "its process ended (exit status 7)"}

@@ -1,0 +1,112 @@
+"""Updates the table of mutation scores in `benchmarks/mutation.md`.
+
+`python -m quorate.tools.mutation_table FILE...` reads the output of `quorate mutate --json
+FILE` and replaces the matching rows. Survivors are matched against the current reasons.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+import sys
+from collections.abc import Iterable, Iterator, Mapping
+from pathlib import Path
+from typing import Any
+
+from ..checkers.code.mutation.testing import TESTS
+from ..checkers.specs.mutation.judging import Judged
+from ..checkers.specs.mutation.sites import MutationSite
+from ..cli.catalog.registry import find, manifests
+from ..cli.catalog.survivors import reasons, score
+from ..cli.judging.code_mutation import together
+from ..cli.terminal.status import Status, outcome, quit_with
+from ..support.errors import UsageError
+from ..support.installation import ROOT
+
+DOCUMENT = ROOT / "benchmarks" / "mutation.md"
+
+_COLUMNS = (
+    "judged",
+    "mistakes",
+    "noticed by properties, witnesses, bounds or runs",
+    "by counts alone",
+    "by tests alone",
+    "survive for a reason",
+    "survive",
+)
+_ROW = re.compile(r"^\| `(.+?)` \|.*$", re.MULTILINE)
+_AGAINST = " --against "
+_COUNTS = ("count of distinct states", "count of generated states", "depth")
+
+
+def rows(text: str) -> dict[str, str]:
+    """Parse the rows of the table, keyed by their first cell."""
+    return {match[1]: match[0] for match in _ROW.finditer(text)}
+
+
+def row(result: Mapping[str, Any]) -> tuple[str, str]:
+    """Return the key and the row for a result. Raises UsageError if it was interrupted."""
+    if result.get("interrupted"):
+        raise UsageError(f"the run for {result['model']} was interrupted and is incomplete")
+    model, against = find(result["model"]), result["against"]
+    judged = [Judged(**{**one, "place": MutationSite(**one["place"])}) for one in result["mutants"]]
+    found = score(judged, reasons(model, against), whole=True)
+    counted = sum(set(one.noticed) <= set(_COUNTS) for one in found.noticed)
+    tested = sum(one.noticed[0].startswith(TESTS) for one in found.noticed)
+    figures = (
+        found.mistakes,
+        len(found.noticed) - counted - tested,
+        counted,
+        tested,
+        len(found.explained),
+        len(found.left),
+    )
+    name = _called(model.name, against)
+    return name, _line([f"`{name}`", *map(str, figures)])
+
+
+def renewed(text: str, results: Iterable[Mapping[str, Any]]) -> str:
+    """The document with the rows of these results."""
+    head = text[: text.index(_line(_COLUMNS))]
+    found = rows(text) | dict(map(row, results))
+    table = [head + _line(_COLUMNS), _line(["---"] * len(_COLUMNS)), *_ordered(found), ""]
+    left = [f"`{name}`" for name in _missing(found)]
+    if left:
+        table += [f"Not in the table: {', '.join(left)}.", ""]
+    return "\n".join(table)
+
+
+def _missing(found: Mapping[str, str]) -> Iterator[str]:
+    """The specs without a row, and the implementations: one row is for all specs of a core."""
+    codes = (name.split(_AGAINST) for name in found if _AGAINST in name)
+    judged = {called for model, name in codes for _, called in together(find(model), name)}
+    every = manifests().values()
+    yield from (manifest.name for manifest in every if manifest.name not in found)
+    names = dict.fromkeys(entry.name for manifest in every for entry in manifest.implementations)
+    yield from (f"{_AGAINST}{name}".strip() for name in names if name not in judged)
+
+
+def _called(model: str, against: str | None) -> str:
+    return model if against is None else f"{model}{_AGAINST}{against}"
+
+
+def _ordered(found: Mapping[str, str]) -> Iterator[str]:
+    """Specs first, then implementations."""
+    for name in sorted(found, key=lambda one: (_AGAINST in one, one)):
+        yield found[name]
+
+
+def _line(cells: Iterable[str]) -> str:
+    return "| " + " | ".join(cells) + " |"
+
+
+def write(files: Iterable[str]) -> Status:
+    """Write the table."""
+    results = [json.loads(Path(file).read_text(encoding="utf-8")) for file in files]
+    DOCUMENT.write_text(renewed(DOCUMENT.read_text(encoding="utf-8"), results), encoding="utf-8")
+    sys.stdout.write(f"{DOCUMENT}\n")
+    return Status.HOLDS
+
+
+if __name__ == "__main__":
+    quit_with(outcome(lambda: write(sys.argv[1:])))

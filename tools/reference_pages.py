@@ -1,0 +1,157 @@
+"""`python -m quorate.tools.reference_pages` writes the docstrings into `docs/reference/`.
+
+A page asks for names with `<!-- reference: MODULE NAME... -->`, and for the keys of a manifest's
+table with `<!-- keys: MODULE CLASS -->`. The text from there to `<!-- end -->` is replaced.
+A reference without names has all that the module exports. `NAME:a,b` shows only these members of a
+class, and `NAME:` none.
+"""
+
+from __future__ import annotations
+
+import ast
+import dataclasses
+import importlib
+import inspect
+import itertools
+import json
+import re
+import sys
+import textwrap
+from collections.abc import Iterator
+from types import ModuleType
+from typing import Any
+
+from .. import moved
+from ..cli.catalog.schema import descriptions
+from ..support.installation import ROOT
+
+PAGES = sorted(ROOT.glob("docs/reference/*.md"))
+REGION = re.compile(r"(<!-- (reference|keys): ([^>]*?) -->\n)(.*?)(<!-- end -->)", re.DOTALL)
+
+_TOML_TYPES = {"str": "string", "int": "integer", "bool": "boolean", "tuple": "list"}
+
+
+def renewed(text: str) -> str:
+    """The page with its generated regions as the source has them now."""
+
+    def region(match: re.Match[str]) -> str:
+        path, *names = match[3].split()
+        module = importlib.import_module(path)
+        if match[2] == "keys":
+            blocks = ["\n".join(_keys(getattr(module, *names)))]
+        else:
+            blocks = [f"In `{path}`:"]
+            names = names or [n for n in module.__all__ if n not in moved.NAMES.get(path, ())]
+            blocks += [block for name in names for block in _entry(module, name)]
+        return "\n\n".join([match[1].rstrip(), *filter(None, blocks), match[5]])
+
+    return REGION.sub(region, text)
+
+
+def _entry(module: ModuleType, asked: str) -> Iterator[str]:
+    """The paragraphs about one name."""
+    name, selected, members = asked.partition(":")
+    thing = getattr(module, name)
+    yield f"### `{name}`"
+    if inspect.isfunction(thing):
+        node = _definition(thing)
+        assert isinstance(node, ast.FunctionDef)
+        if node.name == name:  # the decorators share one function, whose signature says nothing
+            yield f"`{_signature(node)}`"
+        yield inspect.getdoc(thing) or ""
+    elif isinstance(thing, type) and thing.__module__.startswith("quorate."):
+        node = _definition(thing)
+        assert isinstance(node, ast.ClassDef)
+        if node.bases and not selected:
+            yield f"`class {name}({', '.join(map(ast.unparse, node.bases))})`"
+        yield ast.get_docstring(node) or ""
+        yield "\n".join(
+            item for one, item in _members(thing, node) if not selected or one in members.split(",")
+        )
+    else:
+        yield from _constant(module, name)
+
+
+def _definition(thing: Any) -> ast.stmt:
+    return ast.parse(textwrap.dedent(inspect.getsource(thing))).body[0]
+
+
+def _signature(node: ast.FunctionDef) -> str:
+    arguments = re.sub(r"^(self|cls)(, |$)", "", ast.unparse(node.args))
+    returns = ast.unparse(node.returns) if node.returns else "None"
+    return f"{node.name}({arguments})" + ("" if returns == "None" else f" -> {returns}")
+
+
+def _members(owner: type, node: ast.ClassDef) -> Iterator[tuple[str, str]]:
+    """The public attributes and methods that the class itself defines, each with its list item."""
+    lines = inspect.getsource(owner).splitlines()
+    for member, text in _documented(node.body):
+        if isinstance(member, ast.FunctionDef):
+            marks = "".join(f"@{ast.unparse(one)} " for one in member.decorator_list)
+            name, shown = member.name, marks + _signature(member)
+        else:
+            name, shown = _target(member), ast.unparse(member)
+            shown = re.sub(r" = (_\w+|(dataclasses\.)?field\(.*\))$", " = ...", shown)
+            text = text or _comment(lines, member)
+        if name == "__init__" or not name.startswith("_"):
+            yield name, f"- `{shown}`" + (f": {text}" if text else "")
+
+
+def _documented(body: list[ast.stmt]) -> Iterator[tuple[ast.stmt, str]]:
+    """The functions and assignments of a body, each with its docstring in one line."""
+    for node, after in itertools.zip_longest(body, body[1:]):
+        if isinstance(node, ast.FunctionDef):
+            yield node, " ".join((ast.get_docstring(node) or "").split())
+        elif isinstance(node, ast.Assign | ast.AnnAssign):
+            match after:
+                case ast.Expr(ast.Constant(str(text))):
+                    yield node, " ".join(text.split())
+                case _:
+                    yield node, ""
+
+
+def _target(node: ast.stmt) -> str:
+    if isinstance(node, ast.Assign):
+        return ast.unparse(node.targets[0])
+    return ast.unparse(node.target) if isinstance(node, ast.AnnAssign) else ""
+
+
+def _comment(lines: list[str], node: ast.stmt) -> str:
+    """The comment at the end of a declaration's line, or on the line above."""
+    above, own = lines[node.lineno - 2 : node.lineno]
+    return own.partition("  # ")[2] or "".join(re.findall(r"^ *# (.*)", above))
+
+
+def _constant(module: ModuleType, name: str) -> Iterator[str]:
+    """The assignment and docstring of a constant or alias, from the module that defines it."""
+    thing, package = getattr(module, name), ".".join(module.__name__.split(".")[:2])
+    for path, source in sorted(sys.modules.items()):
+        if path.startswith(package) and vars(source).get(name) is thing:
+            for node, text in _documented(ast.parse(inspect.getsource(source)).body):
+                if _target(node) == name:
+                    yield text or f"`{ast.unparse(node)}`"
+                    return
+    raise LookupError(f"{module.__name__}.{name} has no definition to show")
+
+
+def _keys(entry: Any) -> Iterator[str]:
+    """The table of a manifest's entry: a row for each field of its dataclass."""
+    texts = descriptions(entry)
+    yield "| key | type | default | meaning |"
+    yield "| --- | --- | --- | --- |"
+    for field in dataclasses.fields(entry):
+        if field.name not in texts:
+            raise LookupError(f"{entry.__name__}.{field.name} has no docstring")
+        kind = _TOML_TYPES.get(re.split(r"\W", str(field.type))[0], "table")
+        yield f"| `{field.name}` | {kind} | {_default(field)} | {texts[field.name]} |"
+
+
+def _default(field: dataclasses.Field[Any]) -> str:
+    if field.default is dataclasses.MISSING:
+        return "required" if field.default_factory is dataclasses.MISSING else ""
+    return "" if field.default in (None, "", ()) else f"`{json.dumps(field.default)}`"
+
+
+if __name__ == "__main__":
+    for page in PAGES:
+        page.write_text(renewed(page.read_text(encoding="utf-8")), encoding="utf-8")

@@ -1,0 +1,175 @@
+"""Compares a state of the spec with an implementation's, field by field."""
+
+from __future__ import annotations
+
+from collections import OrderedDict, deque
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+from ..language.cpython.views import ObjectView, as_viewed
+from ..language.values.core import FrozenBag, Value
+from ..language.values.frozen_dicts import OrderedItems
+from ..language.values.mutable_records import original
+from ..language.values.tuples import is_row
+from .formatting import FEW, record_fields, record_name, show, sorted_values
+from .partial_states import IGNORE, AnyOf, Named
+
+
+@dataclass(frozen=True)
+class Difference:
+    """A field in which two states differ, with the lines unique to each side.
+
+    `field` is a path such as `log[rm1].ballot`. If `elements` is set, the lines are elements of a
+    set or bag instead of the whole value.
+    """
+
+    field: str
+    left: tuple[str, ...]
+    right: tuple[str, ...]
+    elements: bool = False
+
+
+def differences(left: Value, right: Value, field: str) -> Iterator[Difference]:
+    """Yield the differences between `left` and `right`. Only `right` may contain sentinels."""
+    if right is IGNORE or left == right or left == as_viewed(right):
+        return
+    match left, right:
+        case _, AnyOf(values):
+            if not any(next(differences(left, one, field), None) is None for one in values):
+                several = " or ".join(show(one) for one in values)
+                yield Difference(field, (show(left),), (several,))
+        case FrozenBag(), Mapping():
+            yield from _bags(left, right, field)
+        case OrderedItems(), OrderedItems() | OrderedDict() if list(left) != list(right):
+            shared = [key for key in left if key in right], [key for key in right if key in left]
+            by_key = len(left) > FEW and shared[0] == shared[1] and [*_keys(left, right, field)]
+            yield from by_key or [Difference(field, (show(left),), (show(OrderedItems.of(right)),))]
+        case Mapping(), Mapping():
+            yield from _keys(left, {as_viewed(key): right[key] for key in right}, field)
+        case frozenset(), frozenset() | set():
+            right = set(map(as_viewed, right))
+            ours, theirs = _apart(sorted_values(left - right), sorted_values(right - left))
+            if ours or theirs:
+                yield Difference(field, ours, theirs, elements=True)
+        case tuple(), tuple() | list() | deque() if len(left) == len(right) and not record_fields(
+            right
+        ):
+            for position, (one, other) in enumerate(zip(left, right, strict=True)):
+                yield from differences(one, other, f"{field}[{position}]")
+        case tuple(), tuple() | list() | deque() if len(left) > FEW and not (
+            is_row(left) or record_fields(right)
+        ):
+            yield from _spliced(left, tuple(right), field)
+        case _ if record_fields(left) and original(type(left)) is original(type(right)):
+            yield from _records(left, right, field)
+        case ObjectView(), _ if record_name(left) == record_name(right):
+            for name, value in record_fields(left):
+                yield from differences(value, getattr(right, name, IGNORE), f"{field}.{name}")
+        case _:
+            if left != right:
+                yield Difference(field, *_apart([left], [right]))
+
+
+def state_differences(left: Named, right: Named) -> tuple[Difference, ...]:
+    """The fields in which two states differ; a variable that `right` leaves out is not compared."""
+    return tuple(
+        found
+        for name, value in left.items()
+        for found in differences(value, right.get(name, IGNORE), name)
+    )
+
+
+def first_text(value: object) -> str | None:
+    """Find the first string in a projected value."""
+    return next((one for one in _parts(value) if isinstance(one, str)), None)
+
+
+def hides_anything(value: object) -> bool:
+    """True if a projected value is, or has, a sentinel."""
+    return any(one is IGNORE or isinstance(one, AnyOf) for one in _parts(value))
+
+
+def _parts(value: object) -> Iterator[object]:
+    yield value
+    inner: Iterable[object] = ()
+    match value:
+        case str():
+            return
+        case AnyOf(values):
+            inner = values
+        case Mapping():
+            inner = (*value.keys(), *value.values())
+        case tuple() | list() | deque() | frozenset() | set():
+            inner = value
+        case _:
+            inner = (one for _, one in record_fields(value))
+    for one in inner:
+        yield from _parts(one)
+
+
+def unified(found: Sequence[Difference], left: str, right: str) -> tuple[str, ...]:
+    """The differences as a unified diff, a hunk for each field; empty where there are none."""
+    if not found:
+        return ()
+    lines = [f"--- {left}", f"+++ {right}"]
+    for one in found:
+        lines.append(f"@@ {one.field} @@")
+        lines += [f"- {text}" for text in one.left]
+        lines += [f"+ {text}" for text in one.right]
+    return tuple(lines)
+
+
+def _keys(left: Mapping[Value, Value], right: Named, field: str) -> Iterator[Difference]:
+    for key in sorted_values(left):
+        inner = f"{field}[{show(key)}]"
+        if key in right:
+            yield from differences(left[key], right[key], inner)
+        else:
+            yield Difference(inner, (show(left[key]),), ())
+    for key in sorted_values(one for one in right if one not in left):
+        if right[key] is not IGNORE:
+            yield Difference(f"{field}[{show(key)}]", (), (show(right[key]),))
+
+
+def _spliced(left: Sequence[Value], right: Sequence[Value], field: str) -> Iterator[Difference]:
+    """The elements of two long sequences that lie between their common start and end."""
+    start = _common(left, right)
+    end = _common(left[start:][::-1], right[start:][::-1])
+    ours, theirs = left[start : len(left) - end], right[start : len(right) - end]
+    if not (start or end):
+        yield Difference(field, *_apart([left], [right]))
+        return
+    yield from (Difference(f"{field}[{at}]", (show(v),), ()) for at, v in enumerate(ours, start))
+    yield from (Difference(f"{field}[{at}]", (), (show(v),)) for at, v in enumerate(theirs, start))
+
+
+def _common(left: Sequence[Value], right: Sequence[Value]) -> int:
+    """The length of the common start."""
+    pairs = enumerate(zip(left, right, strict=False))
+    apart = (at for at, (one, other) in pairs if one != other and any(differences(one, other, "")))
+    return next(apart, min(len(left), len(right)))
+
+
+def _records(left: Value, right: Value, field: str) -> Iterator[Difference]:
+    if record_name(left) != record_name(right):
+        yield Difference(field, (show(left),), (show(right),))
+        return
+    theirs = dict(record_fields(right))
+    for name, value in record_fields(left):
+        yield from differences(value, theirs.get(name, IGNORE), f"{field}.{name}")
+
+
+def _bags(left: Mapping[Value, int], right: Named, field: str) -> Iterator[Difference]:
+    changed = [one for one in {*left, *right} if left.get(one, 0) != right.get(one, 0)]
+    ours = tuple(f"{left[one]} x {show(one)}" for one in sorted_values(changed) if one in left)
+    theirs = tuple(f"{right[one]} x {show(one)}" for one in sorted_values(changed) if one in right)
+    if changed:
+        yield Difference(field, ours, theirs, elements=True)
+
+
+def _apart(left: list[Value], right: list[Value]) -> tuple[tuple[str, ...], tuple[str, ...]]:
+    """Two lists of values as text; by their Python form where they would look the same."""
+    ours, theirs = tuple(map(show, left)), tuple(map(show, right))
+    if set(ours) & set(theirs):
+        return tuple(map(repr, left)), tuple(map(repr, right))
+    return ours, theirs

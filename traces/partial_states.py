@@ -1,0 +1,39 @@
+"""States that an adapter sees only in part."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+
+from ..language.values.core import Value
+
+Named = Mapping[str, Value]
+"""A state as variable -> value."""
+
+
+class _Ignore:
+    """The type of `IGNORE`."""
+
+    def __repr__(self) -> str:
+        return "IGNORE"
+
+    def __reduce__(self) -> str:
+        return "IGNORE"  # stays a singleton when pickled or copied
+
+
+IGNORE = _Ignore()
+"""Stands for a value that the adapter cannot see: a variable, a map's value or a record's field."""
+
+
+@dataclass(frozen=True)
+class AnyOf:
+    """Stands for a value that the adapter knows only to be one of these."""
+
+    values: tuple[Value, ...]
+
+
+def any_of(*values: Value) -> AnyOf:
+    """The sentinel for a value known only to be one of `values`."""
+    if not values:
+        raise ValueError("any_of needs at least one value")
+    return AnyOf(values)

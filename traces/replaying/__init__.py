@@ -1,1 +1,0 @@
-"""The parts of a replay on an implementation. Start reading at `traces/replay.py`."""
