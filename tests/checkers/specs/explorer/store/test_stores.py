@@ -7,9 +7,10 @@ from typing import Annotated
 import pytest
 
 from quorate.checkers.result import PropertyVerdict, Verdict
-from quorate.checkers.specs.explorer import check, explore
+from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.explorer.bfs import search
 from quorate.checkers.specs.explorer.crew import memory
+from quorate.checkers.specs.explorer.judging import growth
 from quorate.checkers.specs.explorer.queries.visited import visited
 from quorate.checkers.specs.explorer.store import local, sorting, stored
 from quorate.checkers.specs.explorer.store.space import StoreError
@@ -124,7 +125,7 @@ def test_states_of_all_earlier_levels_are_known_after_merges(monkeypatch):
 
 
 def test_a_graph_that_will_not_fit_is_announced(monkeypatch, caplog):
-    monkeypatch.setattr(check, "_GRAPH", 1 << 24)
+    monkeypatch.setattr(growth, "_GRAPH", 1 << 24)
     squeeze(monkeypatch, most=200)
     alone = explore(instantiate(Grid), properties=["home"], max_memory=1 << 30)
     assert alone.reason == "the memory limit was reached at 1.0 GiB"
@@ -144,7 +145,7 @@ class Endless(Spec):
 
 
 def test_a_search_that_keeps_growing_does_not_fill_the_disk(monkeypatch):
-    monkeypatch.setattr(check, "_ENDLESS", 1)
+    monkeypatch.setattr(growth, "_ENDLESS", 1)
     result = explore(instantiate(Endless), max_memory=4 << 20)
     assert result.reason.startswith("the search does not seem to end")
     assert result.growing == ("x", "y")

@@ -1,0 +1,110 @@
+"""Watches a search for variables that keep growing and for a graph that will not fit."""
+
+from __future__ import annotations
+
+import contextlib
+import logging
+import math
+import sys
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from .....language.ir.capacity import OutOfRoom, has_built_strings, is_open
+from .....language.ir.nodes import PropertyKind
+from .....support.memory import free_memory
+from ..bfs.search import Progress, Reason, Search
+from ..compiled import Compiled
+
+if TYPE_CHECKING:
+    pass
+
+LOOK_AFTER = 3.0
+"""Seconds of a search before it first looks for values that keep growing."""
+
+_LONG_RUN = 16
+"""Levels of a search that runs out of capacity, from which on it looks for growth."""
+
+_ENDLESS = 1 << 24
+"""States before which a search never ends for variables that keep growing."""
+
+_GRAPH = 16
+"""Bytes that the graph for claims of progress takes for each state beside its words, at least."""
+
+_NUMPY = 112 << 20
+"""Bytes that the import of NumPy maps, with one thread."""
+
+
+class GrowthMonitor:
+    """Measures the variables without bounds, and ends a search that cannot succeed.
+
+    `growing` has a limit for each variable that keeps growing; `proposed` has, after a complete
+    search, the bounds that all states keep. With `measures` False both stay empty. `may_be_huge`
+    says that the user expects more states than memory holds.
+    """
+
+    def __init__(
+        self, compiled: Compiled, search: Search, *, measures: bool, may_be_huge: bool
+    ) -> None:
+        self.compiled = compiled
+        self.search = search
+        self.growing: dict[str, str] = {}
+        self.proposed: dict[str, str] = {}
+        self._measures = measures
+        self._next_look = LOOK_AFTER
+        functions = search.functions
+        each, budget = 8 * functions.words, search.budget
+        self._endless_from = math.inf if may_be_huge else max(_ENDLESS, budget // (each + 16))
+        self._graph_up_to = budget // (each + _GRAPH) if functions.conditions else math.inf
+
+    def reason_to_stop(self, states: int) -> Reason | None:
+        """A reason not to go on with more states than memory would hold uncompressed."""
+        if states > self._graph_up_to:
+            self._graph_up_to = math.inf
+            kinds = [(one.name, one.kind) for one in self.compiled.properties]
+            lost = [n for n, kind in kinds if kind.of_runs or kind is PropertyKind.ALWAYS_POSSIBLE]
+            goals = self.search.goals
+            if len(lost) == len(kinds) and not goals.refinements and not goals.deadlock:
+                return Reason.MEMORY
+            logging.getLogger("quorate").warning(
+                "warning: %s will stay undecided: that needs all states in the memory of one "
+                "machine. Check a smaller instance for it; this search goes on for the others",
+                ", ".join(lost),
+            )
+        if states > self._endless_from:
+            self._endless_from *= 2
+            self.measure(complete=False)
+            return Reason.ENDLESS if self.growing else None
+        return None
+
+    def with_growth(self, figures: Progress) -> Progress:
+        """A report of progress with the growing variables, measured at doubling intervals."""
+        if figures.seconds > self._next_look and not figures.stage:
+            self._next_look = 2 * figures.seconds
+            self.measure(complete=False)
+        return replace(figures, growing=tuple(sorted(self.growing)), growth_limits=self.growing)
+
+    def out_of_capacity(self, short: OutOfRoom) -> None:
+        """Tell of a long search that has to begin anew, and measure a deep one."""
+        if self.search.figures.seconds > LOOK_AFTER:
+            told = "%s: the search has to begin anew with more room, which a bound would avoid"
+            logging.getLogger("quorate").info(told, short)
+        if self.search.figures.depth > _LONG_RUN:  # this may be the last attempt
+            self.measure(complete=False)
+
+    def measure(self, *, complete: bool) -> None:
+        """Look at the values of the variables without bounds."""
+        instance = self.compiled.instance
+        types = [one.type for one in instance.ir.variables]
+        unbounded = any(map(is_open, types)) or (
+            not complete and any(map(has_built_strings, types))
+        )
+        if not self._measures or instance.shape is None or not unbounded:
+            return
+        if "numpy" not in sys.modules and free_memory() < _NUMPY:
+            return  # advice is not worth the verdict
+        from ..extremes import proposed, still_growing  # needs NumPy, which is slow to import
+
+        with contextlib.suppress(MemoryError):
+            self.growing = {} if complete else still_growing(self.compiled, self.search)
+            if complete and not self.search.figures.skipped:
+                self.proposed = proposed(self.compiled, self.search)

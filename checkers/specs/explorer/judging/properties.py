@@ -1,0 +1,134 @@
+"""Decides the properties of a check once its search has ended."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from .....language.ir.nodes import Property, PropertyKind
+from .....traces.trace import Trace
+from ....result import (
+    PropertyVerdict,
+    Violation,
+)
+from ... import assertions
+from ..bfs.paths import path_to
+from ..bfs.search import Reason, Search, SearchHit
+from ..compiled import Compiled
+from ..evidence import Witness
+from ..symmetry import require_held, require_symmetry
+from .verdicts import PropertyVerdicts
+from .violations import ViolationReporter, require_set_capacity
+
+if TYPE_CHECKING:
+    pass
+
+
+def claims_progress(compiled: Compiled) -> bool:
+    """True if a liveness property is among those checked."""
+    return any(item.kind.of_runs for item in compiled.properties)
+
+
+class PropertyJudge:
+    """Fills `verdicts` from the findings and the stored states of a search."""
+
+    def __init__(
+        self, compiled: Compiled, search: Search, witness: Witness, *, witness_traces: bool
+    ) -> None:
+        self.compiled = compiled
+        self.search = search
+        self.witness = witness
+        self.verdicts = PropertyVerdicts()
+        self._with_witness_traces = witness_traces
+        self._reporter = ViolationReporter(compiled, search, witness, self.verdicts)
+
+    def judge(self, reason: Reason) -> None:
+        """Give each property its verdict. Raises SpecErrors, OutOfRoom, Doubt, StoreError."""
+        require_set_capacity(self.compiled, self.search)
+        require_held(self.compiled, self.search)
+        if reason not in (Reason.INTERRUPTED, Reason.STORE) and not self.search.findings:
+            require_symmetry(self.compiled, self.search.space)
+        for finding in self.search.findings:
+            self._reporter.report(finding)
+        self.decide(reason)
+        if reason is Reason.COMPLETE and self.search.figures.generated:
+            self._decide_on_graph()
+
+    def decide(self, reason: Reason) -> None:
+        """Verdicts of the properties that no finding decided."""
+        verdicts = self.verdicts
+        complete = reason is Reason.COMPLETE and self.search.figures.generated > 0
+        whole = complete and not self.search.figures.cut
+        for item in self.compiled.properties:
+            if item.name in verdicts.properties:
+                continue
+            match item.kind:
+                case PropertyKind.SOMETIMES | PropertyKind.SOMETIMES_STEP:
+                    self._decide_witness(item, whole)
+                case PropertyKind.ALWAYS | PropertyKind.STEP:
+                    verdicts.holds_if(item.name, complete)
+                case _:
+                    verdicts.properties[item.name] = PropertyVerdict.INCONCLUSIVE
+        for refinement in self.compiled.refinements:
+            if refinement.name not in verdicts.properties:
+                verdicts.holds_if(refinement.name, complete)
+        ir = self.compiled.instance.ir
+        verdicts.properties |= assertions.answers(ir, verdicts.violations, complete=complete)
+        if self.search.goals.deadlock and "deadlock" not in verdicts.properties:
+            verdicts.holds_if("deadlock", complete)
+
+    def _decide_witness(self, item: Property, whole: bool) -> None:
+        name, verdicts = item.name, self.verdicts
+        native, search = self.compiled.native, self.search
+        if item.kind.of_steps:
+            finding = search.step_witnesses.get(native.step_names.index(name))
+        else:
+            finding = search.witnesses.get(native.predicate_names.index(name))
+        if finding is not None:
+            verdicts.properties[name] = PropertyVerdict.REACHED
+            verdicts.witness_lengths[name] = finding.level
+            if self._with_witness_traces:
+                verdicts.witness_traces[name] = self._witness_trace(item, finding)
+        elif whole:
+            verdicts.properties[name] = PropertyVerdict.UNREACHED
+            where = "step" if item.kind.of_steps else "state"
+            message = f"no reachable {where} is a witness of {name}"
+            verdicts.violations.append(Violation(name, "sometimes", None, message))
+        else:
+            verdicts.properties[name] = PropertyVerdict.INCONCLUSIVE
+            if search.figures.cut:
+                verdicts.open.append(f"{name}: states outside the constraint were not expanded")
+
+    def _witness_trace(self, item: Property, finding: SearchHit) -> Trace:
+        """A shortest run to a witness."""
+        if item.kind.of_steps:
+            path = path_to(self.search.space, finding.before, finding.level - 1)
+            return self.witness.step(path, finding.after, item, holds=True)
+        return self.witness.state(
+            path_to(self.search.space, finding.after, finding.level), item, holds=True
+        )
+
+    def _decide_on_graph(self) -> None:
+        """Decide always-possible properties and claims of progress."""
+        if not self.search.functions.conditions and not claims_progress(self.compiled):
+            return
+        from ..cycles.stored import ValuelessError  # other checks do not pay for the import
+        from ..cycles.verdicts import answers
+
+        verdicts = self.verdicts
+        try:
+            for answer in answers(self.compiled, self.search, self.witness):
+                name = answer.name
+                verdicts.holds_if(name, not answer.open)
+                verdicts.open += [f"{name}: {answer.open}"] if answer.open else []
+                verdicts.remarks += [f"{name}: {answer.remark}"] if answer.remark else []
+                if answer.fair_run is not None:
+                    verdicts.fair_runs[name] = answer.fair_run
+                if answer.violation is not None:
+                    verdicts.properties[name] = PropertyVerdict.VIOLATED
+                    verdicts.add(answer.violation)
+        except ValuelessError as error:
+            self.search.findings.append(error.hit)
+            require_set_capacity(self.compiled, self.search)
+            require_held(self.compiled, self.search)
+            self._reporter.confirm(error.hit)
+            self.decide(Reason.FOUND)

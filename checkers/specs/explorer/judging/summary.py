@@ -1,0 +1,190 @@
+"""Builds the result of a check: its verdict, its figures, and what it did not cover."""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import TYPE_CHECKING
+
+from .....language.evaluation.evaluator import Evaluator
+from .....language.evaluation.traps import ASSERTIONS
+from .....language.ir.bounds import bounds_of
+from .....support.memory import peak_memory, size
+from .....support.plurals import counted
+from ....result import (
+    BEYOND_CONSTRAINT,
+    EVERY_STATE,
+    INTERRUPTED,
+    NO_START,
+    NOT_ASKED_FOR,
+    NOTHING_CLAIMED,
+    CheckResult,
+    Verdict,
+)
+from ...strings import untried_strings
+from ..bfs.search import Reason, Search
+from ..compiled import Compiled, names_of
+from .growth import GrowthMonitor
+from .properties import claims_progress
+from .verdicts import PropertyVerdicts
+
+if TYPE_CHECKING:
+    from ..store.checkpoint import Checkpoint
+
+ENGINE = "explore"
+
+_REASONS = {
+    Reason.MAX_STATES: "the limit of {states} was reached",
+    Reason.MAX_DEPTH: "the limit of depth {max_depth} was reached",
+    Reason.TIME_LIMIT: "the limit of {seconds} was reached",
+    Reason.MEMORY: "the memory limit was reached at {memory}",
+    Reason.STORE: "{failure}",
+    Reason.ENDLESS: "the search does not seem to end; --max-states lets it go on",
+    Reason.INTERRUPTED: INTERRUPTED,
+}
+
+
+def result_of(
+    compiled: Compiled,
+    search: Search,
+    reason: Reason,
+    verdicts: PropertyVerdicts,
+    growth: GrowthMonitor,
+    checkpoint: Checkpoint | None,
+    unskipped: str,
+) -> CheckResult:
+    """The result of a search that ended for `reason`. See `CheckResult` for `unskipped`."""
+    verdict, why = _verdict(search, reason, verdicts)
+    left_out = _left_out(compiled, search)
+    figures = search.figures
+    growing = growth.growing if verdict is Verdict.INCONCLUSIVE else {}
+    actions = [action.name for action in compiled.native.spec.actions]
+    order = [
+        *names_of(compiled.properties, compiled.refinements),
+        ASSERTIONS,
+        "deadlock",
+    ]
+    return CheckResult(
+        engine=ENGINE,
+        verdict=verdict,
+        reason=why,
+        distinct_states=figures.distinct,
+        generated_states=figures.generated,
+        depth=figures.depth,
+        levels=tuple(figures.levels),
+        seconds=figures.seconds,
+        peak_memory_bytes=peak_memory(),
+        engine_bytes=figures.engine_bytes,
+        properties={n: verdicts.properties[n] for n in order if n in verdicts.properties},
+        violations=tuple(verdicts.violations),
+        coverage=dict(zip(actions, figures.coverage, strict=False)),  # room for one at least
+        not_checked=_not_checked(compiled, search, left_out),
+        skipped_steps=figures.skipped,
+        unskipped=unskipped,
+        witnesses=verdicts.witness_lengths,
+        witness_traces=verdicts.witness_traces,
+        unreduced=unreduced(compiled),
+        covered=_covered(compiled, search, reason, verdicts),
+        assumptions=tuple(verdicts.remarks),
+        fair_runs=verdicts.fair_runs,
+        left_out=left_out,
+        proposed_bounds=growth.proposed,
+        growing=tuple(sorted(growing)),
+        growth_limits=growing,
+        workers=search.space.workers(),
+        disk_bytes=search.space.on_disk(),
+        exchanged_bytes=search.space.exchanged(),
+        resumable=_resumable(checkpoint, verdict),
+        cut_short=reason not in (Reason.COMPLETE, Reason.FOUND),
+    )
+
+
+def unreduced(compiled: Compiled) -> tuple[str, ...]:
+    """The reasons why symmetry reduction leaves some nodes as they are."""
+    reduction = compiled.reduction
+    return () if reduction is None else reduction.notes()
+
+
+def _resumable(checkpoint: Checkpoint | None, verdict: Verdict) -> str:
+    is_open = verdict is Verdict.INCONCLUSIVE and checkpoint and checkpoint.levels
+    return str(checkpoint.folder) if checkpoint and is_open else ""
+
+
+def _verdict(search: Search, reason: Reason, verdicts: PropertyVerdicts) -> tuple[Verdict, str]:
+    bounds = [v.message for v in verdicts.violations if v.kind == "bounds"]
+    if bounds:
+        return Verdict.ERROR, "; ".join(bounds)
+    if verdicts.violations:
+        return Verdict.VIOLATED, ""
+    if reason is not Reason.COMPLETE:
+        limits = search.limits
+        return Verdict.INCONCLUSIVE, _REASONS[reason].format(
+            states=counted(limits.max_states or 0, "state"),
+            max_depth=limits.max_depth,
+            seconds=counted(limits.seconds or 0, "second"),
+            memory=": ".join(filter(None, (size(search.budget), search.failure))),
+            failure=search.failure,
+        )
+    if not search.figures.generated:
+        return Verdict.INCONCLUSIVE, NO_START
+    if any(why.endswith(f": {INTERRUPTED}") for why in verdicts.open):
+        return Verdict.INCONCLUSIVE, INTERRUPTED
+    if verdicts.open:
+        return Verdict.INCONCLUSIVE, "; ".join(verdicts.open)
+    return Verdict.HOLDS, ""
+
+
+def _covered(compiled: Compiled, search: Search, reason: Reason, verdicts: PropertyVerdicts) -> str:
+    """The states that the answer is about."""
+    figures = search.figures
+    if reason is not Reason.COMPLETE:
+        return counted(figures.distinct, "state was visited", "states were visited")
+    covered = EVERY_STATE
+    if figures.skipped:
+        inside = "" if compiled.instance.ir.constraint is None else " inside the constraint"
+        covered = f"enough states were checked to find any violation{inside}"
+    elif figures.cut and figures.distinct:
+        covered = "every state inside the constraint was checked; the constraint cut the search"
+    elif figures.cut:
+        covered = "the initial states were checked; all are outside the constraint"
+    if verdicts.properties:
+        return covered
+    visited = covered.replace("checked", "visited")
+    return f"{NOTHING_CLAIMED}: no property was judged ({visited})"
+
+
+def _left_out(compiled: Compiled, search: Search) -> dict[str, int]:
+    """The bounds of the model that were felt, and how many steps each left out."""
+    # There is room for one counter at least, also without any action.
+    found = zip(compiled.native.bounds, search.figures.left_out, strict=False)
+    left = Counter({beyond: steps for beyond, steps in found if steps})
+    instance = compiled.instance
+    if any(bounds_of(instance.ir.start)):
+        # Compiled code counts nothing at the start, where there are few ways to go.
+        evaluator = Evaluator(instance.ir, instance.universe)
+        evaluator.initial_states()
+        left += evaluator.left_out
+    return dict(left)
+
+
+def _not_checked(compiled: Compiled, search: Search, left_out: dict[str, int]) -> tuple[str, ...]:
+    notes = []
+    ir = compiled.instance.ir
+    asked = names_of(compiled.properties, compiled.refinements)
+    left = [name for name in names_of(ir.properties, ir.refinements) if name not in asked]
+    if left:
+        notes.append(f"{NOT_ASKED_FOR}{', '.join(left)}")
+    if not search.goals.deadlock:
+        notes.append("deadlock")
+    skipped = search.figures.skipped
+    if search.figures.cut or (skipped and ir.constraint is not None):
+        notes.append(BEYOND_CONSTRAINT)
+    for beyond, steps in left_out.items():
+        told = counted(steps, "step was left out", "steps were left out")
+        notes.append(f"{beyond}: {'at least ' if skipped else ''}{told}")
+    if skipped:
+        unmet = (one for one in compiled.native.bounds if one not in left_out)
+        notes += [f"{beyond}: steps may be left out in skipped states" for beyond in unmet]
+    notes += untried_strings(compiled.instance)
+    if not claims_progress(compiled):
+        notes.append("liveness: that something happens in the end")
+    return tuple(notes)

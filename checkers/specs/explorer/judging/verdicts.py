@@ -1,0 +1,37 @@
+"""The verdicts of a check, as they become known."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from .....traces.trace import Trace
+from ....result import PropertyVerdict, Violation
+
+
+@dataclass
+class PropertyVerdicts:
+    """The verdict of each property that has one, with its evidence."""
+
+    properties: dict[str, PropertyVerdict] = field(default_factory=dict)
+    violations: list[Violation] = field(default_factory=list)
+    witness_lengths: dict[str, int] = field(default_factory=dict)
+    witness_traces: dict[str, Trace] = field(default_factory=dict)
+    open: list[str] = field(default_factory=list)  # why not everything was decided
+    remarks: list[str] = field(default_factory=list)
+    fair_runs: dict[str, bool] = field(default_factory=dict)
+
+    def violated(self, name: str, kind: str, trace: Trace) -> None:
+        """Record that a trace violates a property."""
+        self.properties[name] = PropertyVerdict.VIOLATED
+        self.add(Violation(name, kind, trace, trace.claim))
+
+    def add(self, violation: Violation) -> None:
+        """Two findings may show the same in renamed states: that is one violation."""
+        known = {(one.property, one.message) for one in self.violations}
+        if (violation.property, violation.message) not in known:
+            self.violations.append(violation)
+
+    def holds_if(self, name: str, complete: bool) -> None:
+        """Record that no violation was found, which decides only if the search was complete."""
+        verdict = PropertyVerdict.HOLDS if complete else PropertyVerdict.INCONCLUSIVE
+        self.properties[name] = verdict

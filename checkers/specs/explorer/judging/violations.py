@@ -1,0 +1,134 @@
+"""Turns the findings of a search into violations, each with a confirmed trace."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from .....language.base.diagnostics import Code, Diagnostic, SpecErrors
+from .....language.ir.capacity import OutOfRoom, Strings
+from .....language.ir.nodes import PropertyKind
+from .....language.ir.walk import parts_of
+from ....errors import InternalDisagreement
+from ... import assertions
+from ..bfs.paths import path_to
+from ..bfs.search import TRAPS, Found, Search, SearchHit
+from ..compiled import Compiled
+from ..crew.workers import Words
+from ..evidence import Witness
+from ..lowering.context import NO_ROOM
+from .verdicts import PropertyVerdicts
+
+if TYPE_CHECKING:
+    pass
+
+
+def require_set_capacity(compiled: Compiled, search: Search) -> None:
+    """Raise SpecErrors where a local set was too large for compiled code."""
+    for finding in search.findings:
+        if finding.kind not in TRAPS:
+            continue
+        trap = compiled.native.traps[finding.number - 1]
+        if trap.message == NO_ROOM:
+            spans = (getattr(node, "span", None) for node in parts_of(compiled.instance.ir))
+            place = next((span for span in spans if span and span.line == trap.line), None)
+            advice = "build it in one comprehension, or of elements with tighter bounds"
+            raise SpecErrors([Diagnostic(Code.SIZE, f"a set has {NO_ROOM}", place, advice)])
+
+
+class ViolationReporter:
+    """Adds findings to `verdicts` as violations."""
+
+    def __init__(
+        self, compiled: Compiled, search: Search, witness: Witness, verdicts: PropertyVerdicts
+    ) -> None:
+        self.compiled = compiled
+        self.search = search
+        self.witness = witness
+        self.verdicts = verdicts
+
+    def report(self, finding: SearchHit) -> None:
+        """Turn a finding into a violation with its trace.
+
+        An invariant `all(...)` may come to an element for which it is false, and in the renamed
+        state first to one for which it has no value: then what the trace shows is reported.
+        """
+        found = [finding]
+        if self.compiled.symmetric:
+            found += self._renamed(finding)
+        for number, one in enumerate(found, 1):
+            try:
+                self.confirm(one)
+                return
+            except InternalDisagreement:
+                if number == len(found):
+                    raise
+
+    def _renamed(self, finding: SearchHit) -> Iterator[SearchHit]:
+        """The forms that an invariant's failure may take in a renamed state."""
+        compiled = self.compiled
+        invariants = {
+            Found.STATE_TRAP: (Found.PREDICATE, compiled.mask(PropertyKind.ALWAYS)),
+            Found.STEP_TRAP: (Found.STEP, compiled.mask(PropertyKind.STEP)),
+        }
+        for trap, (false, mask) in invariants.items():
+            if finding.kind is false:
+                yield replace(finding, kind=trap)
+            elif finding.kind is trap:
+                numbers = (n for n in range(mask.bit_length()) if mask >> n & 1)
+                yield from (replace(finding, kind=false, number=n) for n in numbers)
+
+    def confirm(self, finding: SearchHit) -> None:
+        """Report a finding as it is. Raises InternalDisagreement where its trace shows another."""
+        compiled, witness = self.compiled, self.witness
+        match finding.kind:
+            case Found.PREDICATE:
+                item = compiled.predicate(finding.number)
+                path = self._path(finding.after, finding.level)
+                trace = witness.state(path, item, holds=False)
+                self.verdicts.violated(item.name, "always", trace)
+            case Found.STEP:
+                item = compiled.step(finding.number)
+                path = self._path(finding.before, finding.level - 1)
+                trace = witness.step(path, finding.after, item, holds=False)
+                self.verdicts.violated(item.name, "step", trace)
+            case Found.REFINEMENT:
+                name = compiled.refinements[finding.number].name
+                path = self._path(finding.before, finding.level - 1)
+                trace = witness.refinement(path, finding.after, name)
+                self.verdicts.violated(name, "refinement", trace)
+            case Found.INITIAL_REFINEMENT:
+                name = compiled.refinements[finding.number].name
+                trace = witness.start(finding.before, name)
+                self.verdicts.violated(name, "refinement", trace)
+            case Found.DEADLOCK:
+                trace = witness.deadlock(self._path(finding.before, finding.level))
+                self.verdicts.violated("deadlock", "deadlock", trace)
+            case _:
+                self._trapped(finding)
+
+    def _trapped(self, finding: SearchHit) -> None:
+        """A value outside its bound, or an expression without a value."""
+        if finding.kind is Found.INITIAL_TRAP:
+            trap = self.compiled.native.traps[finding.number - 1]
+            self.verdicts.add(assertions.start_failure(self.compiled.instance, trap))
+            return
+        if finding.kind is Found.TRAP:
+            instance = self.compiled.instance
+            if instance.provisional:  # OutOfRoom needs no trace, which is slow
+                try:
+                    instance.evaluator().successors(self.compiled.unpack(finding.before))
+                except OutOfRoom as short:
+                    if short.room.key is not Strings.JOINED:  # Otherwise CPython names the string.
+                        raise
+            trace, trap = self.witness.trap(self._path(finding.before, finding.level))
+            self.verdicts.add(assertions.failure(trace))
+            return
+        level = finding.level - int(finding.kind is Found.STEP_TRAP)
+        path = self._path(finding.before, level)
+        self.verdicts.add(assertions.failure(self.witness.property_trap(path)[0]))
+
+    def _path(self, state: Words, level: int) -> list[Words]:
+        """A shortest run of representatives to a state."""
+        return path_to(self.search.space, state, level)
