@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from ...checkers.code.histories.models import MODELS
 from ...checkers.code.histories.specs import SpecModel
 from ...support.errors import UsageError
-from ..terminal.suggest import unknown
+from ...support.suggestions import unknown
 from .layers import select
 from .registry import find
 from .settings import values

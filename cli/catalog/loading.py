@@ -23,8 +23,8 @@ from ...language.ir.nodes import Span
 from ...support.errors import UsageError
 from ...support.files import read_python
 from ...support.installation import ROOT
+from ...support.suggestions import unknown
 from ..terminal.outputs import stdout_is_ours
-from ..terminal.suggest import unknown
 
 PROJECT = "pyproject.toml"
 

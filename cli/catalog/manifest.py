@@ -18,9 +18,9 @@ from typing import Any
 from ...language.declare.flaws import MANIFEST as MANIFEST
 from ...support.errors import FileError, UsageError
 from ...support.files import LARGEST_WRITTEN, read_text
+from ...support.suggestions import unknown
 from ...support.toml import toml_table
 from ...traces.trace import Outcome, Setting
-from ..terminal.suggest import unknown
 from .built_in import adapter_of, is_built_in
 
 T = typing.TypeVar("T")

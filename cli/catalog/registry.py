@@ -36,9 +36,9 @@ from ...language.settable import with_parameters
 from ...language.spec import Spec
 from ...support.errors import UsageError
 from ...support.installation import ROOT
+from ...support.suggestions import unknown
 from ...traces.trace import Setting
 from ..terminal.status import say
-from ..terminal.suggest import unknown
 from . import loading
 from .built_in import CODE_PACKAGES, is_built_in, manifests_in
 from .manifest import (

@@ -12,9 +12,9 @@ from typing import Any
 from ...language.declare.temporal import refined_claims
 from ...language.evaluation.traps import ASSERTIONS
 from ...support.errors import UsageError
+from ...support.suggestions import brief, has_it, unknown
 from ...traces.trace import Setting
 from ...traces.trace import stored as stored  # has always been found here, too
-from ..terminal.suggest import brief, has_it, unknown
 from .bounds import Bounds, bounds_of
 from .manifest import DEADLOCK, InstanceEntry
 from .registry import Model, Parameter, owners

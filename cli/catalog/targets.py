@@ -20,7 +20,7 @@ from ...checkers.code.stress.target import (
 )
 from ...support.errors import UsageError
 from ...support.installation import ROOT
-from ..terminal.suggest import unknown
+from ...support.suggestions import unknown
 from .built_in import CODE_PACKAGES
 from .loading import is_file, load_module, member, split
 

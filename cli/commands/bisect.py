@@ -11,6 +11,7 @@ from typing import Annotated, Any
 from ...checkers.result import INTERRUPTED
 from ...harness.replay import SPEC
 from ...support.errors import UsageError
+from ...support.suggestions import unknown
 from ...traces.formatting import step_text
 from ...traces.trace import Outcome
 from ..catalog.packages import versions
@@ -20,7 +21,6 @@ from ..terminal.outputs import JsonOutput
 from ..terminal.progress import Progress
 from ..terminal.screen import show, verdict
 from ..terminal.status import Status, guarded, say
-from ..terminal.suggest import unknown
 
 _UNDECIDED = (Outcome.ADAPTER_ERROR, Outcome.INCONCLUSIVE, Outcome.RAISED)
 _VERDICTS = {

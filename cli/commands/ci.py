@@ -24,6 +24,7 @@ from ...reports.sarif import sarif
 from ...support.errors import UsageError
 from ...support.plurals import counted
 from ...support.processes import Pool
+from ...support.suggestions import brief
 from ...traces.display.diagram import sketch
 from ...traces.display.render import trace_lines
 from ..catalog.configuration import Configuration, changed, manifests_of, read_configuration
@@ -49,7 +50,6 @@ from ..terminal.progress import Progress
 from ..terminal.screen import Part as Piece
 from ..terminal.screen import more, show, to_copy, verdict, window
 from ..terminal.status import Status, gravest, guarded, say, unread
-from ..terminal.suggest import brief
 
 STATUS_OF = {
     Standing.EXPECTED: Status.HOLDS,

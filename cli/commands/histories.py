@@ -18,6 +18,7 @@ from ...checkers.code.histories.models import MODELS, Model
 from ...checkers.result import Verdict
 from ...support.errors import UsageError
 from ...support.plurals import counted
+from ...support.suggestions import unknown
 from ...traces.display.fitting import Line
 from ..terminal.detail import is_verbose
 from ..terminal.options import (
@@ -33,7 +34,6 @@ from ..terminal.options import (
 from ..terminal.outputs import JsonOutput, Output, stdout_is_ours
 from ..terminal.screen import more, show, verdict, window
 from ..terminal.status import Status, gravest, guarded, say
-from ..terminal.suggest import unknown
 
 EPILOG = (
     "Exit status: 0 linearizable, 1 not, 2 wrong input, 3 not decided. "

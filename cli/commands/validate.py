@@ -25,6 +25,7 @@ from ...harness.log_map import LogMap
 from ...language.instance import Instance
 from ...support.errors import UsageError
 from ...support.plurals import counted
+from ...support.suggestions import unknown
 from ...traces.claims.lassos import unjudged
 from ...traces.display.fitting import Line
 from ...traces.trace import Setting
@@ -47,7 +48,6 @@ from ..terminal.options import (
 from ..terminal.outputs import JsonOutput, stdout_is_ours
 from ..terminal.screen import heading, more, show, verdict
 from ..terminal.status import Status, guarded, say
-from ..terminal.suggest import unknown
 
 STATES = 3
 """Maximum number of possible states to print."""

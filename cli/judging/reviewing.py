@@ -13,13 +13,13 @@ from ...language.schema.shape import shape_of
 from ...language.settable import with_parameters
 from ...support.errors import UsageError
 from ...support.installation import ROOT
+from ...support.suggestions import unknown
 from ...traces.trace import Setting
 from ..catalog.manifest import DEADLOCK, InstanceEntry
 from ..catalog.registry import Model, extended, inherited_files
 from ..catalog.settings import Settings, full, settle, values
 from ..catalog.survivors import is_explained
 from ..running.instances import runnable
-from ..terminal.suggest import unknown
 from .locations import place_of
 
 

@@ -15,12 +15,12 @@ from ...language.retries import growing
 from ...language.values.labels import Trap
 from ...support.errors import UsageError
 from ...support.processes import apart
+from ...support.suggestions import unknown
 from ...traces.formatting import step_text
 from ...traces.trace import Trace, TraceError
 from ..catalog.manifest import Manifest, RunEntry
 from ..catalog.registry import Model, from_manifest
 from ..running.instances import build
-from ..terminal.suggest import unknown
 
 
 def follow(model: Model, entry: RunEntry) -> tuple[Trace, Instance]:

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 from ...language.ir.bounds import bounds
 from ...support.errors import UsageError
+from ...support.suggestions import unknown
 from ...traces.formatting import step_text
 from ...traces.trace import Setting
 from ..catalog.named_code import replay_command
@@ -20,7 +21,6 @@ from ..catalog.settings import Settings, instance_options, numbers, stored
 from ..terminal.outputs import DEFAULT_TRACE_DIR, stdout_is_ours
 from ..terminal.progress import Progress
 from ..terminal.status import Status
-from ..terminal.suggest import unknown
 from .instances import build, implementation, under_python
 from .opinions import trusted
 from .results import sign

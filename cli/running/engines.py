@@ -13,6 +13,7 @@ from ...checkers.result import PYTHON, CheckResult
 from ...language.instance import Instance
 from ...language.ir.nodes import PropertyKind
 from ...support.errors import UsageError
+from ...support.suggestions import unknown
 from ..catalog.manifest import DEADLOCK
 from ..catalog.registry import Model
 from ..catalog.settings import Settings
@@ -20,7 +21,6 @@ from ..terminal.outputs import stdout_is_ours
 from ..terminal.progress import Progress
 from ..terminal.stages import doing
 from ..terminal.status import say
-from ..terminal.suggest import unknown
 from .advice import Advice
 from .instances import build, implementation
 

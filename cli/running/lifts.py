@@ -12,6 +12,7 @@ from ...harness.replay import replay
 from ...language.instance import Instance
 from ...language.retries import with_room
 from ...support.errors import UsageError
+from ...support.suggestions import unknown
 from ...traces.claims.lifted import Lifted
 from ...traces.trace import Outcome, Setting, Trace, TraceMeta, stored
 from ..catalog.loading import is_file
@@ -19,7 +20,6 @@ from ..catalog.manifest import LiftEntry, ManifestError
 from ..catalog.registry import Model, find
 from ..catalog.settings import values
 from ..terminal.stages import doing
-from ..terminal.suggest import unknown
 from .instances import CORRECT, build, without_flaws
 
 

@@ -26,12 +26,12 @@ from ...language.ir.capacity import LimitError
 from ...language.spec import Spec
 from ...reports.measures import Measurement, Point
 from ...support.errors import UsageError
+from ...support.suggestions import brief, unknown
 from ..catalog.manifest import RATE_TABLES, MeasureEntry
 from ..catalog.registry import Model, manifests
 from ..catalog.settings import Settings, assignments, settle
 from ..terminal.outputs import stdout_is_ours
 from ..terminal.stages import doing
-from ..terminal.suggest import brief, unknown
 from .opinions import trusted
 
 if TYPE_CHECKING:  # it needs SciPy

@@ -12,8 +12,8 @@ from typing import Annotated, Any
 
 import typer
 
+from ...support.suggestions import brief
 from .detail import Detail, detailed
-from .suggest import brief
 
 
 def int_option(

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from quorate.cli.catalog import registry, settings
-from quorate.cli.terminal import suggest
+from quorate.support import suggestions
 from quorate.support.errors import UsageError
 from quorate.tests.cli.specs import MANIFEST, write
 
@@ -159,11 +159,11 @@ def test_who_else_has_what_is_not_known_is_said() -> None:
 
 
 def test_of_many_that_have_it_some_are_named() -> None:
-    assert suggest.has_it([]) == ""
-    assert suggest.has_it(["a"]) == "a has it"
-    assert suggest.has_it(["a", "b", "c"]) == "a, b and c have it"
-    assert suggest.has_it(["a", "b", "c", "d", "e"]) == "a, b, c, d and 1 other have it"
-    assert suggest.has_it(list("abcdef")) == "a, b, c, d and 2 others have it"
+    assert suggestions.has_it([]) == ""
+    assert suggestions.has_it(["a"]) == "a has it"
+    assert suggestions.has_it(["a", "b", "c"]) == "a, b and c have it"
+    assert suggestions.has_it(["a", "b", "c", "d", "e"]) == "a, b, c, d and 1 other have it"
+    assert suggestions.has_it(list("abcdef")) == "a, b, c, d and 2 others have it"
 
 
 def test_setting_an_inherited_variable_advises_a_parameter():

@@ -6,7 +6,7 @@ import difflib
 import textwrap
 from collections.abc import Iterable, Sequence
 
-from ...support.errors import UsageError
+from .errors import UsageError
 
 _WIDTH = 80  # columns
 _NAMED = 4  # models named in a hint
