@@ -14,8 +14,8 @@ import time
 from collections.abc import Sequence
 
 from ..checkers.code.conformance import Agreement, conform
-from ..checkers.code.conformance.moves import single
-from ..checkers.code.conformance.planning import Tree, least, plan
+from ..checkers.code.conformance.moves import edge_coverage
+from ..checkers.code.conformance.planning import ShortestPathTree, least_steps, plan_walks
 from ..checkers.specs.explorer.queries.graph import graph_of
 from ..cli.catalog.registry import find
 from ..cli.running.instances import build
@@ -37,10 +37,10 @@ def measured(model_name: str, entry: str, against: str, seconds: float, workers:
     started = time.perf_counter()
     graph = graph_of(instance)
     rate = graph.edges / (time.perf_counter() - started)
-    moves = single(graph)
+    moves = edge_coverage(graph)
     every = moves.edge >= 0
-    runs = plan(Tree.of(moves, every, moves.initial), every)
-    longer = sum(map(len, runs)) / least(moves)
+    runs = plan_walks(ShortestPathTree.of(moves, every, moves.initial), every)
+    longer = sum(map(len, runs)) / least_steps(moves)
     found = conform(instance, model.adapter(against), time_limit=seconds, workers=workers)
     print(
         f"{model_name:<24} {graph.edges:>9,} edges {rate:>9,.0f}/s  "

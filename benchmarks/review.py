@@ -14,7 +14,7 @@ from collections import Counter
 from collections.abc import Sequence
 from pathlib import Path
 
-from ..checkers.specs.review.result import Kind, Worth
+from ..checkers.specs.review.result import ClaimStrength, FindingKind
 from ..cli.catalog.registry import manifests
 
 
@@ -35,9 +35,11 @@ def main(models: Sequence[str]) -> int:
         print(f"{name:<30} status {ran.returncode} {seconds:3.0f} s  {_told(own)}")
         for one in review["findings"]:
             kinds[one["kind"]] += 1
-            if one["kind"] not in (Kind.ACCEPTED, Kind.BLIND):
+            if one["kind"] not in (FindingKind.ACCEPTED, FindingKind.BLIND):
                 print("   ", one["kind"], one["subject"], one["text"], *one["instances"])
-        known = {one["claim"] for one in review["ratings"] if one["worth"] != Worth.UNDECIDED}
+        known = {
+            one["claim"] for one in review["ratings"] if one["worth"] != ClaimStrength.UNDECIDED
+        }
         for claim in sorted({one["claim"] for one in review["ratings"]} - known):
             print("    unknown", claim)
         sys.stdout.flush()

@@ -189,7 +189,7 @@ def interleaved(
     Raises NotAsExpected if it fails or cannot be scheduled, and saves a failure in the folder.
     """
     from ..checkers.code.interleaving import interleave
-    from ..checkers.code.interleaving.result import INTERRUPTED, Saved
+    from ..checkers.code.interleaving.result import INTERRUPTED, SavedSchedule
 
     allowed = "time_limit", "schedules", "seed", "faults", "max_delay", "workers"
     if unnamed or options.keys() - allowed:
@@ -208,7 +208,7 @@ def interleaved(
             shutil.rmtree(own, ignore_errors=True)
 
     program.__qualname__ = function.__name__
-    found = interleave(program, saved=Saved.read(schedule) if schedule else None, **options)
+    found = interleave(program, saved=SavedSchedule.read(schedule) if schedule else None, **options)
     if found.ending is not None and found.ending.signature.startswith("Skipped "):
         return found.reason.partition("Skipped: ")[2] or found.reason
     if INTERRUPTED in found.hindrances:

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
 
-from ..checkers.specs.review.result import Review
+from ..checkers.specs.review.result import ReviewResult
 from .counterexample import Counterexample
 from .implementations import Implementation
 from .judged import Claim, Judged, Standing
@@ -144,7 +144,7 @@ class Protocol:
     premises: tuple[Premise, ...] = ()
     glossary: Glossary = Glossary()
     measurements: tuple[Measurement, ...] = ()
-    review: Review | None = None
+    review: ReviewResult | None = None
     helpers: Mapping[str, str] = field(default_factory=dict)
 
     @property

@@ -7,17 +7,17 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from decimal import Decimal
 
-from ..checkers.specs.measure.dependencies import Whole
-from ..checkers.specs.measure.figures import CONFIDENCE, Cause, Figure, Measured
+from ..checkers.specs.measure.dependencies import TopLevelComponent
+from ..checkers.specs.measure.figures import CONFIDENCE, IntervalCause, MeasureResult, MetricValue
 from ..checkers.specs.measure.units import YEAR, duration_text
 from .charts import Chart, curve
 
 _DIGITS = 7
 _WIDTH = 40
 _CAUSES = {
-    Cause.SCHEDULES: "depending on the schedule",
-    Cause.BOUND: "depending on what lies beyond a bound",
-    Cause.SAMPLING: f"with {CONFIDENCE:.0%} confidence",
+    IntervalCause.SCHEDULES: "depending on the schedule",
+    IntervalCause.BOUND: "depending on what lies beyond a bound",
+    IntervalCause.SAMPLING: f"with {CONFIDENCE:.0%} confidence",
 }
 _Format = Callable[[float, int], str]
 
@@ -37,20 +37,22 @@ def _nines(down: float, digits: int) -> str:
     return f"{abs(math.log10(down)):.2f}" if down > 0 else "∞"
 
 
-def text_of(figure: Figure, shown: _Format = _number, *, falling: bool = False) -> str:
+def text_of(figure: MetricValue, shown: _Format = _number, *, falling: bool = False) -> str:
     """A figure with the digits that both its ends agree on, or a range."""
-    if figure.cause is Cause.ROUNDING:
+    if figure.cause is IntervalCause.ROUNDING:
         for digits in range(_DIGITS, 0, -1):
             # The ends may straddle a rounding step: half a unit of the last digit is allowed.
             if figure.high - figure.low <= figure.high * 10.0**-digits / 2:
                 return shown((figure.low + figure.high) / 2, digits)
-    digits = 3 if figure.cause is Cause.SAMPLING else 6
+    digits = 3 if figure.cause is IntervalCause.SAMPLING else 6
     ends = [shown(one, digits) for one in (figure.low, figure.high)][:: -1 if falling else 1]
     span = " to ".join(ends)
     return span if figure.estimate is None else f"{shown(figure.estimate, digits)} ({span})"
 
 
-def _share_rows(what: str, down: Figure, up: Figure | None = None) -> Iterator[tuple[str, str]]:
+def _share_rows(
+    what: str, down: MetricValue, up: MetricValue | None = None
+) -> Iterator[tuple[str, str]]:
     share = text_of(down, _percent_up, falling=True)
     if up is not None and up.high < 0.5:
         share = text_of(up, lambda value, digits: f"{_number(100 * value, digits)} %")
@@ -60,11 +62,11 @@ def _share_rows(what: str, down: Figure, up: Figure | None = None) -> Iterator[t
     yield "  downtime a year", text_of(down.scaled(YEAR), duration_text)
 
 
-def _with_cause(text: str, figure: Figure) -> str:
+def _with_cause(text: str, figure: MetricValue) -> str:
     return f"{text}, {_CAUSES[figure.cause]}" if figure.cause in _CAUSES else text
 
 
-def title_of(found: Measured, name: str) -> tuple[str, _Format]:
+def title_of(found: MeasureResult, name: str) -> tuple[str, _Format]:
     """The words for a figure, and its format."""
     asked = found.question
     by = duration_text(asked.by or 0, 6)
@@ -87,7 +89,7 @@ def title_of(found: Measured, name: str) -> tuple[str, _Format]:
     return titles[name], duration_text if name.endswith("_mean") else _number
 
 
-def rows_of(found: Measured) -> list[tuple[str, str]]:
+def rows_of(found: MeasureResult) -> list[tuple[str, str]]:
     """A title and a text for each figure."""
     figures, rows = dict(found.figures), list[tuple[str, str]]()
     if "downtime_per_year" in figures:
@@ -107,7 +109,7 @@ def rows_of(found: Measured) -> list[tuple[str, str]]:
     return rows
 
 
-def method_text(found: Measured) -> str:
+def method_text(found: MeasureResult) -> str:
     """The way in which figures were found."""
     if found.steps is not None:
         return f"simulated for {found.steps:,} steps"
@@ -118,7 +120,7 @@ def method_text(found: Measured) -> str:
 
 
 def dependency_rows(
-    wholes: Sequence[Whole], order: Sequence[Sequence[str]]
+    wholes: Sequence[TopLevelComponent], order: Sequence[Sequence[str]]
 ) -> list[tuple[str, str]]:
     """A title and a text for each fact about the dependencies."""
     rows: list[tuple[str, str]] = []
@@ -160,7 +162,7 @@ class Point:
     """A measurement, with the value of what is swept; "" without a sweep."""
 
     value: str
-    found: Measured
+    found: MeasureResult
 
 
 @dataclass(frozen=True)
@@ -171,7 +173,7 @@ class Measurement:
     setting: str
     points: tuple[Point, ...] = ()
     swept: str = ""
-    wholes: tuple[Whole, ...] = ()
+    wholes: tuple[TopLevelComponent, ...] = ()
     start_order: tuple[tuple[str, ...], ...] = ()
     rates: tuple[tuple[str, str], ...] = ()
     problem: str = ""

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from ..checkers.specs.review.result import Kind
+from ..checkers.specs.review.result import FindingKind
 from ..harness.judgement import Mark
 from ..support.plurals import counted
 from ..traces.differences import Difference
@@ -20,9 +20,9 @@ WRONG, OPEN, KNOWN = "wrong", "open", "known"
 """A problem is new, or it is not decided if there is one, or the manifest lists it."""
 
 _EMPTY = {
-    Kind.TYPES: "it is true whatever the design does",
-    Kind.PREMISE: "the situation that it is about never arises",
-    Kind.UNTESTED: "none of the mistakes that were put into the design breaks it",
+    FindingKind.TYPES: "it is true whatever the design does",
+    FindingKind.PREMISE: "the situation that it is about never arises",
+    FindingKind.UNTESTED: "none of the mistakes that were put into the design breaks it",
 }
 
 

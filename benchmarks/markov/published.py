@@ -6,7 +6,7 @@ import time
 from pathlib import Path
 from typing import NamedTuple
 
-from ...checkers.specs.measure.figures import Measured
+from ...checkers.specs.measure.figures import MeasureResult
 from ...cli.catalog.manifest import MeasureEntry
 from ...cli.catalog.registry import from_class
 from ...cli.catalog.settings import settle
@@ -26,7 +26,7 @@ class Case(NamedTuple):
     within: float
     states: int
 
-    def measured(self) -> Measured:
+    def measured(self) -> MeasureResult:
         """Our answer."""
         model, rates = from_class(self.spec), f"{self.spec.__name__.lower()}.toml"
         settings = settle(model, set_=[self.setting])

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 Engine = TypeVar("Engine", bound="Callable[..., CheckResult]")
 
 
-def roomy(name: str) -> Callable[[Engine], Engine]:
+def retries_with_capacity(name: str) -> Callable[[Engine], Engine]:
     """Decorate the entry point of an engine, whose first parameter is the instance."""
 
     def decorate(engine: Engine) -> Engine:

@@ -29,7 +29,7 @@ Matches = Callable[[State], bool]
 
 
 @dataclass(frozen=True)
-class Run:
+class ReferenceRun:
     """A run of the reference: the states, and the labels of the steps between them."""
 
     states: tuple[State, ...]
@@ -40,13 +40,13 @@ class Run:
         """The state it ends in."""
         return self.states[-1]
 
-    def then(self, label: Label, state: State) -> Run:
+    def then(self, label: Label, state: State) -> ReferenceRun:
         """The run with one more step."""
-        return Run((*self.states, state), (*self.labels, label))
+        return ReferenceRun((*self.states, state), (*self.labels, label))
 
 
 @dataclass(frozen=True)
-class Confirmation:
+class TraceConfirmer:
     """Turns an engine's findings into confirmed traces."""
 
     instance: Instance
@@ -63,11 +63,11 @@ class Confirmation:
 
     # -- runs --------------------------------------------------------------------------------------
 
-    def run(self, states: Sequence[State]) -> Run:
+    def run(self, states: Sequence[State]) -> ReferenceRun:
         """The run through these states, of which the first is initial."""
         return self.follow([partial(eq, state) for state in states])
 
-    def follow(self, wanted: Sequence[Matches]) -> Run:
+    def follow(self, wanted: Sequence[Matches]) -> ReferenceRun:
         """Find the first run from an initial state whose states match the predicates in order."""
         starts = [s for s in self.reference.initial_states() if not isinstance(s, Trap)]
         first = next((state for state in starts if wanted[0](state)), None)
@@ -80,7 +80,7 @@ class Confirmation:
             label, state = self.step_to(states[-1], matches)
             states.append(state)
             labels.append(label)
-        return Run(tuple(states), tuple(labels))
+        return ReferenceRun(tuple(states), tuple(labels))
 
     def step_to(self, state: State, matches: Matches) -> tuple[Label, State]:
         """Find the first step to a matching state.
@@ -111,13 +111,13 @@ class Confirmation:
 
     # -- traces ------------------------------------------------------------------------------------
 
-    def state(self, run: Run, item: Property, *, holds: bool) -> Trace:
+    def state(self, run: ReferenceRun, item: Property, *, holds: bool) -> Trace:
         """A run to a state in which a predicate fails, or holds."""
         if self.holds(item.name, run.last) is not holds:
             raise self.disagreement(f"{item.name} is {holds} in a state", run.last)
         return self.trace(run, item.name, item.kind.value)
 
-    def step(self, run: Run, item: Property, *, holds: bool) -> Trace:
+    def step(self, run: ReferenceRun, item: Property, *, holds: bool) -> Trace:
         """A run on whose last step a predicate fails, or holds."""
         if self.holds(item.name, run.states[-2], run.last) is not holds:
             raise self.disagreement(f"{item.name} is {holds} on a step", run.states[-2])
@@ -132,7 +132,7 @@ class Confirmation:
             raise self.disagreement(trace.claim, trace.states[-1])
         return trace
 
-    def lasso(self, run: Run, loop: int, item: Property) -> Violation:
+    def lasso(self, run: ReferenceRun, loop: int, item: Property) -> Violation:
         """Confirm that a run which ends in `states[loop]` again refutes a claim of progress."""
         trace = replace(self.trace(run, item.name, item.kind.value), loop=loop)
         if run.states[0] not in self.reference.initial_states():
@@ -146,7 +146,7 @@ class Confirmation:
         trace = replace(trace, meta=replace(trace.meta, note=found.note))
         return Violation(item.name, item.kind.value, trace, f"{trace.claim}: {found.reason}")
 
-    def trap(self, run: Run) -> tuple[Trace, Trap]:
+    def trap(self, run: ReferenceRun) -> tuple[Trace, Trap]:
         """Confirm a run that ends in a state where an action traps."""
         for step in self.reference.successors(run.last):
             if isinstance(step.target, Trap):
@@ -156,7 +156,7 @@ class Confirmation:
                 return self.trace(run, "bounds", "bounds", ending), step.target
         raise self.disagreement("a step leaves a bound", run.last)
 
-    def property_trap(self, run: Run) -> tuple[Trace, Trap, str]:
+    def property_trap(self, run: ReferenceRun) -> tuple[Trace, Trap, str]:
         """Confirm that a property traps in a run's last state or on a step from it, and name it."""
         found = self._valueless(run.last, None)
         if found is None:
@@ -184,7 +184,7 @@ class Confirmation:
         universe = self.instance.universe
         return valueless(self.reference, universe, self.properties, self.refinements, state, after)
 
-    def trace(self, run: Run, name: str, kind: str, trap: TrapStep | None = None) -> Trace:
+    def trace(self, run: ReferenceRun, name: str, kind: str, trap: TrapStep | None = None) -> Trace:
         """The run as a trace about a property."""
         instance = self.instance
         meta = TraceMeta(

@@ -9,12 +9,12 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from ...checkers.code.stress.loopback import require_text
+from ...checkers.code.stress.loopback import require_loopback_text
 from ...checkers.code.stress.maelstrom import maelstrom_target
 from ...checkers.code.stress.target import (
     MOST_CLIENTS,
     MOST_NODES,
-    Target,
+    StressTarget,
     read_target,
     workload_named,
 )
@@ -42,7 +42,7 @@ def _load(folder: Path, name: str) -> Any:
     return member(load_module(str(folder / place) if is_file(place) else place), wanted, "name")
 
 
-def find_target(name: str | None, maelstrom: str | None, workload: str | None) -> Target:
+def find_target(name: str | None, maelstrom: str | None, workload: str | None) -> StressTarget:
     """A built-in target, a file or a Maelstrom node. Raises UsageError, SpecErrors."""
     if (name is None) == (maelstrom is None):
         names = ", ".join(built_in_targets())
@@ -58,7 +58,9 @@ def find_target(name: str | None, maelstrom: str | None, workload: str | None) -
     return replace(target, workload=chosen) if workload else target
 
 
-def with_settings(target: Target, settings: Sequence[str], flaws: Sequence[str]) -> Target:
+def with_settings(
+    target: StressTarget, settings: Sequence[str], flaws: Sequence[str]
+) -> StressTarget:
     """Apply `--set` and `--flaw`. Raises UsageError."""
     commands = [one.command for one in target.groups]
     text = " ".join(word for one in commands if not callable(one) for word in one)
@@ -70,7 +72,7 @@ def with_settings(target: Target, settings: Sequence[str], flaws: Sequence[str])
         elif name in (*_NUMBERS, *_REALS):
             target = replace(target, **{name: _number(name, value)})
         elif name in values or "{setting}" in text:
-            require_text(value, f"--set {name}")
+            require_loopback_text(value, f"--set {name}")
             values[name] = value
         else:
             raise unknown("setting", name, [*_NUMBERS, *_REALS, *values])

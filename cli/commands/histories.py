@@ -14,7 +14,7 @@ from ...checkers.code.histories import Judgement
 from ...checkers.code.histories.check import judge_history, model_of
 from ...checkers.code.histories.history import ORDERS
 from ...checkers.code.histories.limits import Budget
-from ...checkers.code.histories.models import MODELS, Model
+from ...checkers.code.histories.models import MODELS, SequentialModel
 from ...checkers.result import Verdict
 from ...support.errors import UsageError
 from ...support.plurals import counted
@@ -159,7 +159,7 @@ def _model(
     set_: list[str] | None,
     flaws: list[str] | None,
     unlogged: list[str] | None,
-) -> Model:
+) -> SequentialModel:
     if name in MODELS:
         if instance or set_ or flaws or unlogged:
             raise UsageError(f"--instance, --set, --flaw and --unlogged are for specs, not {name}")

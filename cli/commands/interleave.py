@@ -14,7 +14,7 @@ from typing import Annotated, Any
 import typer
 
 from ...checkers.code.interleaving import Interleaving, interleave
-from ...checkers.code.interleaving.result import Saved
+from ...checkers.code.interleaving.result import SavedSchedule
 from ...checkers.code.interleaving.running import Program
 from ...checkers.code.interleaving.search import TIME_LIMIT
 from ...support.errors import UsageError
@@ -67,7 +67,7 @@ def command(
     require_trace_dir(trace_dir)
     if schedule is not None and (fault or max_delay or schedules or seed):
         raise UsageError("--schedule repeats a run: it takes no option of the search")
-    saved = None if schedule is None else Saved.read(schedule)
+    saved = None if schedule is None else SavedSchedule.read(schedule)
     _with_hash_seed(saved.hash_seed if saved else os.environ.get("PYTHONHASHSEED", ""), seed)
     sys.path[:0] = map(_release, with_ or ())
     function = _program(program)

@@ -43,8 +43,8 @@ from ..terminal.screen import heading, more, show, verdict
 from ..terminal.status import Status, guarded
 
 if TYPE_CHECKING:  # it needs SciPy
-    from ...checkers.specs.measure.chain import Chain
-    from ...checkers.specs.measure.figures import Question
+    from ...checkers.specs.measure.chain import MarkovChain
+    from ...checkers.specs.measure.figures import MeasureQuery
 
 EPILOG = (
     "METHOD is a method of the spec that returns a bool, or 'not METHOD'. Without a question, "
@@ -174,7 +174,7 @@ class _Exporter:
         self._output, self._drn = Output(str(path), "--export"), path.suffix == ".drn"
         self.written = False
 
-    def __call__(self, chain: Chain, question: Question) -> None:
-        from ...checkers.specs.measure.export import exported
+    def __call__(self, chain: MarkovChain, question: MeasureQuery) -> None:
+        from ...checkers.specs.measure.export import export_chain
 
-        self.written = self._output.write_text(exported(chain, question, drn=self._drn))
+        self.written = self._output.write_text(export_chain(chain, question, drn=self._drn))

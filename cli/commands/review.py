@@ -6,7 +6,7 @@ import dataclasses
 from collections.abc import Iterator
 from typing import Annotated, Any
 
-from ...checkers.specs.review.result import Finding, Kind, Review, Worth
+from ...checkers.specs.review.result import ClaimStrength, FindingKind, ReviewFinding, ReviewResult
 from ...traces.display.fitting import Line
 from ..catalog.registry import find
 from ..judging.reviewing import subject_of
@@ -34,7 +34,7 @@ _SHOWN = 3
 
 
 def _on_interrupt(model: str, json: str | None, **_: Any) -> None:
-    JsonOutput(json).write(dataclasses.asdict(Review(model, interrupted=True)))
+    JsonOutput(json).write(dataclasses.asdict(ReviewResult(model, interrupted=True)))
 
 
 @guarded(interrupted=_on_interrupt, doing="reviewing")
@@ -71,22 +71,22 @@ def command(
     return _status(result)
 
 
-def _status(result: Review) -> Status:
-    if any(one.kind.is_empty or one.kind is Kind.VIOLATED for one in result.findings):
+def _status(result: ReviewResult) -> Status:
+    if any(one.kind.is_empty or one.kind is FindingKind.VIOLATED for one in result.findings):
         return Status.VIOLATED
     return Status.INCONCLUSIVE if result.interrupted or result.unknown else Status.HOLDS
 
 
-def _lines(result: Review, *, verbose: bool) -> Iterator[Line]:
+def _lines(result: ReviewResult, *, verbose: bool) -> Iterator[Line]:
     yield verdict(result.summary, _status(result))
     yield f"{result.model}: {result.tally}"
     for kind, findings in result.by_kind.items():
         yield heading(kind.heading)
         yield from _listed([_told(one) for one in findings], every=verbose or kind.is_empty)
         yield f"  → {kind.advice}"
-    if verbose and result.claims(Worth.TESTED):
+    if verbose and result.claims(ClaimStrength.TESTED):
         yield heading("Claims that can fail")
-        tested = (one for one in result.ratings if one.worth is Worth.TESTED)
+        tested = (one for one in result.ratings if one.worth is ClaimStrength.TESTED)
         yield from _listed([f"{r.claim} in {r.instance}: by {r.why}" for r in tested], every=True)
     if result.unfinished:
         yield heading("Not finished")
@@ -94,7 +94,7 @@ def _lines(result: Review, *, verbose: bool) -> Iterator[Line]:
         yield "  → Raise --time-limit, or choose an --instance."
 
 
-def _told(finding: Finding) -> str:
+def _told(finding: ReviewFinding) -> str:
     return (f"{finding.file}:{finding.line}: " if finding.file else "") + finding.sentence
 
 

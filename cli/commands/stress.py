@@ -13,9 +13,9 @@ from typing import Annotated, Any
 import typer
 
 from ...checkers.code.stress import summary
-from ...checkers.code.stress.run import Outcome, Setup
-from ...checkers.code.stress.search import Found, search
-from ...checkers.code.stress.target import Target
+from ...checkers.code.stress.run import StressRunResult, StressSettings
+from ...checkers.code.stress.search import StressSearchResult, search
+from ...checkers.code.stress.target import StressTarget
 from ...checkers.code.stress.workloads import WORKLOADS
 from ...reports.timeline import page, timeline
 from ...support.errors import UsageError
@@ -92,7 +92,9 @@ def command(
         chosen = with_settings(find_target(target, maelstrom, workload), set_ or (), flaw or ())
         chosen = chosen if faults is None else chosen.with_faults(faults_named(faults))
         numbers, folder = _numbers(only), _new_folder(trace_dir, [chosen.name, *(flaw or ())], seed)
-        setup = Setup(chosen, seed, deadline, max_memory, lambda x: stages.shown(x, read=False))
+        setup = StressSettings(
+            chosen, seed, deadline, max_memory, lambda x: stages.shown(x, read=False)
+        )
         found = search(setup, folder, numbers)
     given = {"--maelstrom": maelstrom, "--workload": workload, "--faults": faults}
     words = ["quorate", "stress", *([target] if target else []), "--seed", str(seed)]
@@ -142,7 +144,7 @@ def _new_folder(parent: Path | None, names: list[str], seed: int) -> Path:
     return folder
 
 
-def _page(found: Found, target: Target, title: str) -> str:
+def _page(found: StressSearchResult, target: StressTarget, title: str) -> str:
     runs = {"the fewest faults": found.shrunk, "the whole run": found.first}
     return page(
         [
@@ -158,7 +160,9 @@ def _page(found: Found, target: Target, title: str) -> str:
     )
 
 
-def _lines(found: Found, target: Target, title: str, where: dict[str, str]) -> Iterator[Line]:
+def _lines(
+    found: StressSearchResult, target: StressTarget, title: str, where: dict[str, str]
+) -> Iterator[Line]:
     first, least = found.first, found.shrunk or found.first
     status = Status.VIOLATED if first.violated else Status.INCONCLUSIVE
     yield verdict(summary.headline(first), status)
@@ -183,7 +187,7 @@ def _lines(found: Found, target: Target, title: str, where: dict[str, str]) -> I
     yield from more("the memory and disk of each node") if first.usage else ()
 
 
-def _faults(found: Found) -> Iterator[str]:
+def _faults(found: StressSearchResult) -> Iterator[str]:
     size, runs = len(found.faults), counted(found.runs, "run")
     if not size:
         yield "\nit needs no fault"
@@ -196,7 +200,7 @@ def _faults(found: Found) -> Iterator[str]:
         yield f"  {one.number:>3}  {one}{lasts}"
 
 
-def _violation(outcome: Outcome) -> Iterator[str]:
+def _violation(outcome: StressRunResult) -> Iterator[str]:
     yield ""
     yield from (f"  {text}" for text in outcome.complaints)
     if outcome.judgement is not None and outcome.judgement.conflict:

@@ -12,10 +12,10 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from ...checkers.code.interleaving.table import Row, table_lines
+from ...checkers.code.interleaving.timeline import TimelineRow, table_lines
 from ...checkers.errors import SpecProblem
 from ...checkers.result import PYTHON
-from ...checkers.specs.review.result import Review
+from ...checkers.specs.review.result import ReviewResult
 from ...harness.judgement import of_correct, reading, same_end
 from ...harness.replaying.coverage import unshown_lines
 from ...language import Spec
@@ -116,7 +116,7 @@ def protocol_of(manifest: Manifest, judged: Sequence[Judged], effort: Effort) ->
     )
 
 
-def _review(model: Model, cases: Iterable[Case], seconds: float) -> Review | None:
+def _review(model: Model, cases: Iterable[Case], seconds: float) -> ReviewResult | None:
     """Review the instances that hold as they should, unless only CPython may run them."""
     held = (one for one in cases if one.holds and not one.flaws and not one.is_proof)
     names = [one.judged.instance for one in held if one.judged.document["engine"] != PYTHON]
@@ -281,7 +281,7 @@ def _conformed(judged: Judged) -> Conformed:
     trace = judged.counterexamples.get(name)
     shown = None if trace is None else _shown(trace, name)
     if shown and (race := document.get("overlaps")) and race["table"]:
-        table = table_lines([Row(**one) for one in race["table"]], _WIDE)
+        table = table_lines([TimelineRow(**one) for one in race["table"]], _WIDE)
         lanes = (replace(one, notes=(*race["decisions"], *table)) for one in shown.lanes)
         shown = replace(shown, lanes=tuple(lanes))
     return Conformed(

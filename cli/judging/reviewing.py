@@ -7,7 +7,13 @@ import sys
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 
-from ...checkers.specs.review.subject import TOGETHER, Case, Option, Parameters, Subject
+from ...checkers.specs.review.inputs import (
+    TOGETHER,
+    Parameters,
+    ReviewedInstance,
+    ReviewedModel,
+    ReviewedParameter,
+)
 from ...language.declare.members import DeclarationError, DeclarationErrors
 from ...language.schema.shape import shape_of
 from ...language.settable import with_parameters
@@ -25,7 +31,7 @@ from .locations import place_of
 
 def subject_of(
     model: Model, *, instances: Sequence[str] = (), set_: Sequence[str] = (), slow: bool = False
-) -> Subject:
+) -> ReviewedModel:
     """The named instances, or else all that hold without flaws. Raises UsageError.
 
     Parameters in `set_` change the named instances, or else the first.
@@ -43,7 +49,7 @@ def subject_of(
     environment = frozenset(map(str, (ROOT / "models" / "environment").glob("*.py")))
     inherited = inherited_files(model)
     bases = [one for manifest in extended(model) for one in manifest.instances]
-    return Subject(
+    return ReviewedModel(
         name=model.name,
         build=partial(runnable, model),
         allows=partial(_allows, model),
@@ -72,7 +78,7 @@ def _allows(model: Model, parameters: Parameters) -> bool:
     return True
 
 
-def _case(model: Model, settings: Settings) -> Case:
+def _case(model: Model, settings: Settings) -> ReviewedInstance:
     entry = settings.entry
     if entry is not None and entry.expected != "holds":
         raise UsageError(f"{model.name} {entry.name} is expected to fail: review one that holds")
@@ -84,7 +90,7 @@ def _case(model: Model, settings: Settings) -> Case:
     accepted = {key: str(why) for key, why in entry.empty.items()} if entry else {}
     for key in accepted.keys() - {*claims, DEADLOCK}:
         raise unknown(f"claim of {name} in `empty`", key, claims)
-    return Case(
+    return ReviewedInstance(
         name=f"{name} {given}".strip() or "the defaults",
         parameters=parameters,
         claims=(*claims, *([DEADLOCK] if settings.deadlock else [])),
@@ -108,7 +114,7 @@ def _broken(model: Model, entries: Iterable[InstanceEntry]) -> dict[str, frozens
 
 def _options(
     model: Model, inherited: frozenset[str], environment: frozenset[str]
-) -> Iterator[Option]:
+) -> Iterator[ReviewedParameter]:
     def declaring(name: str, files: frozenset[str]) -> frozenset[str]:
         return frozenset(
             base.__name__
@@ -123,4 +129,4 @@ def _options(
         if isinstance(one.kind, tuple):
             choices = tuple(member.name for member in one.type)
         bases, assumed = declaring(name, inherited), bool(declaring(name, environment))
-        yield Option(name, default, choices, bases, assumed)
+        yield ReviewedParameter(name, default, choices, bases, assumed)

@@ -7,7 +7,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from ...checkers.errors import InternalDisagreement
-from ...checkers.specs.confirmation import Confirmation
+from ...checkers.specs.confirmation import TraceConfirmer
 from ...language.base.diagnostics import SpecErrors
 from ...language.instance import Instance
 from ...language.ir.capacity import LimitError
@@ -38,7 +38,7 @@ def _scripted(instance: Instance, model: Model, entry: RunEntry) -> tuple[Trace,
         raise TraceError(f"{entry.name}: violates: {unknown('property', entry.violates, known)}")
     if item.kind.of_runs:
         raise TraceError(f"{entry.name}: only a lasso violates {item.name}; use [[instances]]")
-    confirmation = Confirmation(instance, "by hand", (item,))
+    confirmation = TraceConfirmer(instance, "by hand", (item,))
     run = confirmation.follow([lambda _: True])
     for text in entry.steps:
         steps = {step_text(one.label): one for one in confirmation.steps(run.last)}

@@ -28,7 +28,7 @@ from .saving import file_name, save
 
 if TYPE_CHECKING:
     from ...checkers.code.conformance import Conformance, Group
-    from ...checkers.code.conformance.result import Overlaps
+    from ...checkers.code.conformance.result import OverlapCoverage
     from ...language.instance import Instance
 
 ENGINE = "conform"
@@ -241,7 +241,7 @@ def document(report: ConformanceReport) -> dict[str, Any]:
     }
 
 
-def _overlaps(overlaps: Overlaps) -> dict[str, Any]:
+def _overlaps(overlaps: OverlapCoverage) -> dict[str, Any]:
     about = {"cases": overlaps.cases, "left_out": overlaps.left_out}
     return {**about, "same_node": overlaps.same_node, **overlaps.search.document()}
 

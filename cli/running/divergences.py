@@ -28,7 +28,7 @@ from .present import title
 
 if TYPE_CHECKING:
     from ...checkers.code.conformance import Conformance, Group
-    from ...checkers.code.conformance.result import Overlaps
+    from ...checkers.code.conformance.result import OverlapCoverage
 
 _COVERED = {"edges": "transitions", "actions": "actions", "paths": "pairs of transitions"}
 
@@ -195,7 +195,7 @@ def _coverage(result: Conformance) -> str:
     return f"{told}, between {states}; {result.graph_seconds + result.seconds:.1f} s"
 
 
-def _overlapped(overlaps: Overlaps | None) -> Iterator[str]:
+def _overlapped(overlaps: OverlapCoverage | None) -> Iterator[str]:
     """Say how far races were looked for."""
     if overlaps is None or not overlaps.cases:
         yield NO_OVERLAP

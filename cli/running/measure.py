@@ -14,9 +14,15 @@ from typing import TYPE_CHECKING, Any
 
 from ...checkers.errors import SpecProblem
 from ...checkers.specs.measure import units
-from ...checkers.specs.measure.dependencies import Dependencies
-from ...checkers.specs.measure.figures import Figure, Measured, Question, method_of, property_of
-from ...checkers.specs.measure.rates import Rates, Rule, rate_rule
+from ...checkers.specs.measure.dependencies import DependencyGraph
+from ...checkers.specs.measure.figures import (
+    MeasureQuery,
+    MeasureResult,
+    MetricValue,
+    method_of,
+    property_of,
+)
+from ...checkers.specs.measure.rates import RateRule, RateTables, rate_rule
 from ...checkers.specs.measure.tables import Entry
 from ...language import witness
 from ...language.base.diagnostics import SpecErrors
@@ -35,7 +41,7 @@ from ..terminal.stages import doing
 from .opinions import trusted
 
 if TYPE_CHECKING:  # it needs SciPy
-    from ...checkers.specs.measure.chain import Chain
+    from ...checkers.specs.measure.chain import MarkovChain
 
 _MOST_POINTS, _POINTS = 100, 7
 
@@ -48,18 +54,18 @@ class Limits:
     max_states: int | None = None
     time_limit: float | None = None
     seed: int = 0
-    export: Callable[[Chain, Question], None] | None = None
+    export: Callable[[MarkovChain, MeasureQuery], None] | None = None
 
 
-def read_rates(path: Path) -> tuple[Rates, Dependencies | None]:
+def read_rates(path: Path) -> tuple[RateTables, DependencyGraph | None]:
     """The tables of a file of rates, or of a manifest. Raises FileError."""
     whole = Entry.read(path)
     for entry in whole.table().values():
         if isinstance(entry.value, str):
             raise entry.error("this belongs in a table: write the line [rates] above it")
     tables = whole.table(None if "model" in whole.value else RATE_TABLES)
-    needs = Dependencies(tables["dependencies"]) if "dependencies" in tables else None
-    return Rates.of(whole.file, tables), needs
+    needs = DependencyGraph(tables["dependencies"]) if "dependencies" in tables else None
+    return RateTables.of(whole.file, tables), needs
 
 
 def rates_of(model: Model, entry: MeasureEntry) -> Path:
@@ -86,7 +92,7 @@ def _conditions(model: Model) -> dict[str, Callable[..., Any]]:
     return {name: one for name, one in found.items() if fits(one)}
 
 
-def _as_properties(model: Model, question: Question) -> Model:
+def _as_properties(model: Model, question: MeasureQuery) -> Model:
     """The model with the measured methods as its only properties from outside."""
     known, outside = _conditions(model), {}
     for name in question.methods:
@@ -100,13 +106,15 @@ def _as_properties(model: Model, question: Question) -> Model:
     return replace(model, outside=outside)
 
 
-def _question(model: Model, entry: MeasureEntry, rates: Rates) -> tuple[Question, Rates]:
+def _question(
+    model: Model, entry: MeasureEntry, rates: RateTables
+) -> tuple[MeasureQuery, RateTables]:
     """The question, and the rates with a counter for the action of `--per`."""
     if entry.by and not entry.reach:
         raise UsageError("--by needs --reach METHOD")
     with _option("--by").blamed():
         by = units.duration(entry.by) if entry.by else None
-    question = Question(entry.share, entry.recovery, entry.reach, by, entry.per)
+    question = MeasureQuery(entry.share, entry.recovery, entry.reach, by, entry.per)
     question, per = replace(question, sensitivity=entry.sensitivity), entry.per
     if per and not rates.counters.keys() - {per}:
         raise UsageError(f"--per needs a counter: in {rates.file}, [counters.messages] deliver = 1")
@@ -116,7 +124,7 @@ def _question(model: Model, entry: MeasureEntry, rates: Rates) -> tuple[Question
         return replace(question, per_condition=True), rates
     subject = per.partition("(")[0]
     if mark_of(getattr(model.spec, subject, None)) or subject in (one.value for one in Kind):
-        counter = (Rule.of(Entry(1, "--per", (per,), {}), 1.0),)
+        counter = (RateRule.of(Entry(1, "--per", (per,), {}), 1.0),)
         return question, replace(rates, counters={**rates.counters, per: counter})
     with _option("--per").blamed():
         advice = f"give a counter ({', '.join(rates.counters)}), an action, a method or a duration"
@@ -154,8 +162,8 @@ def _sweep(text: str, model: Model) -> tuple[str, list[str], bool]:
 
 
 def _cases(
-    sweep: str, model: Model, settings: Settings, rates: Rates
-) -> tuple[str, list[tuple[str, Settings, Rates]]]:
+    sweep: str, model: Model, settings: Settings, rates: RateTables
+) -> tuple[str, list[tuple[str, Settings, RateTables]]]:
     """The name of what is swept, and each of its values with the settings and rates for it."""
     if not sweep:
         return "", [("", settings, rates)]
@@ -174,15 +182,17 @@ def _cases(
 
 
 def _measured(
-    model: Model, settings: Settings, rates: Rates, question: Question, limits: Limits
-) -> Measured:
+    model: Model, settings: Settings, rates: RateTables, question: MeasureQuery, limits: Limits
+) -> MeasureResult:
     if importlib.util.find_spec("scipy") is None:
         raise UsageError("measuring needs SciPy: pip install 'quorate-protocol-checker[measure]'")
-    from ...checkers.specs.measure.engine import Options, measure
+    from ...checkers.specs.measure.engine import MeasureOptions, measure
 
     export = limits.export
     on_chain = (lambda chain: export(chain, question)) if export else None
-    options = Options(limits.symmetry, limits.max_states, limits.time_limit, limits.seed, on_chain)
+    options = MeasureOptions(
+        limits.symmetry, limits.max_states, limits.time_limit, limits.seed, on_chain
+    )
     with stdout_is_ours():
         instance, remarks = trusted(_as_properties(model, question), settings)
         with doing("building and solving the chain"):
@@ -231,7 +241,9 @@ def require_no_variation(entry: MeasureEntry) -> None:
         raise UsageError(f"{option} needs a model and a question: it does not vary [dependencies]")
 
 
-def of_dependencies(needs: Dependencies, file: str, measured: Figure | None = None) -> Measurement:
+def of_dependencies(
+    needs: DependencyGraph, file: str, measured: MetricValue | None = None
+) -> Measurement:
     """The answers about a graph of dependencies. Raises FileError."""
     order = tuple(map(tuple, needs.start_order()))
     return Measurement("", file, wholes=tuple(needs.wholes(measured)), start_order=order)
@@ -249,7 +261,7 @@ def for_report(model: Model, entry: MeasureEntry) -> Measurement:
     return replace(found, name=entry.name)
 
 
-def _values(figures: Mapping[str, Figure]) -> dict[str, Any]:
+def _values(figures: Mapping[str, MetricValue]) -> dict[str, Any]:
     found: dict[str, Any] = {name: one.value for name, one in figures.items()}
     if "unavailability" in found:
         found["nines"] = (
@@ -259,7 +271,7 @@ def _values(figures: Mapping[str, Figure]) -> dict[str, Any]:
     return found | {"intervals": ends}
 
 
-def _answers(found: Measured) -> dict[str, Any]:
+def _answers(found: MeasureResult) -> dict[str, Any]:
     method = "simulated" if found.steps is not None else "computed"
     about = {"method": method, "states": found.states, "transitions": found.transitions}
     about |= {"steps": found.steps, "symmetry": found.symmetric, "share": None}

@@ -162,7 +162,7 @@ def _run(loaded: Loaded, against: str | None) -> ReplayResult:
 
 def _overlapped(loaded: Loaded, adapter: Adapter, flaws: tuple[str, ...]) -> ReplayResult:
     """Run steps that overlapped under their saved schedule, if the spec still has the trace."""
-    from ...checkers.code.conformance.overlap.running import Overlapping
+    from ...checkers.code.conformance.overlap.running import OverlapTester
 
     ended = _run(loaded, None)
     if ended.outcome is not Outcome.REPRODUCED:
@@ -170,7 +170,7 @@ def _overlapped(loaded: Loaded, adapter: Adapter, flaws: tuple[str, ...]) -> Rep
     if adapter.control is not Control.SCHEDULED:
         raise UsageError(f"{loaded.path}: its steps overlap, which needs `Control.SCHEDULED`")
     try:
-        found, group = Overlapping(loaded.instance, adapter, flaws).repeated(loaded.trace)
+        found, group = OverlapTester(loaded.instance, adapter, flaws).repeated(loaded.trace)
     except ValueError as error:
         raise TraceError(f"{loaded.path}: #meta, overlap, schedule: {error}") from None
     ended = replace(ended, on=IMPLEMENTATION, control=adapter.control, notes=found.notes)

@@ -10,9 +10,9 @@ from pathlib import Path
 
 from ...support.errors import UsageError
 from ...support.processes import Pool
-from ...support.ray.connection import joined
+from ...support.ray.connection import connect
+from ...support.ray.file_transfer import is_quorate_file
 from ...support.ray.pool import pool_on
-from ...support.ray.shipment import is_ours
 from ..catalog.loading import project_root
 from ..catalog.manifest import Manifest
 from ..catalog.registry import Model
@@ -50,7 +50,7 @@ def pool_for_manifests(manifests: Sequence[Manifest], cluster: str | None) -> It
     if cluster is None:
         yield None
         return
-    own = [one.path for one in manifests if not is_ours(Path(os.path.abspath(one.path)))]
+    own = [one.path for one in manifests if not is_quorate_file(Path(os.path.abspath(one.path)))]
     # A manifest may name modules of the current folder.
     with _pool(cluster, [*own, Path("_")] if own else []) as pool:
         yield pool
@@ -60,7 +60,7 @@ def pool_for_manifests(manifests: Sequence[Manifest], cluster: str | None) -> It
 def _pool(address: str, files: Iterable[Path]) -> Iterator[Pool]:
     with contextlib.ExitStack() as stack:
         with doing("joining the cluster"):
-            cluster = stack.enter_context(joined(address))
+            cluster = stack.enter_context(connect(address))
             pool = stack.enter_context(pool_on(cluster, list(dict.fromkeys(_projects(files)))))
         yield pool
 
@@ -73,7 +73,7 @@ def _projects(files: Iterable[Path]) -> Iterator[Path]:
             if (
                 "site-packages" in folder.parts
                 or folder.is_relative_to(standard)
-                or is_ours(folder)
+                or is_quorate_file(folder)
             ):
                 continue
             while (folder / "__init__.py").exists() and folder != folder.parent:

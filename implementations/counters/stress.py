@@ -6,10 +6,10 @@ from collections.abc import Iterator, Sequence
 from random import Random
 
 from ...checkers.code.stress import Call, Calls, Operation
-from ...checkers.code.stress.workloads import Counter
+from ...checkers.code.stress.workloads import CounterWorkload
 
 
-class Increments(Counter):
+class Increments(CounterWorkload):
     """Additions of 1, as in the spec. Each returns the new value."""
 
     def calls(self, client: int, random: Random) -> Calls:

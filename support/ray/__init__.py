@@ -1,1 +1,1 @@
-"""Runs work on a Ray cluster. Needs the extra `cluster`; start at `connection.joined`."""
+"""Runs work on a Ray cluster. Needs the extra `cluster`; start at `connection.connect`."""

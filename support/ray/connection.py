@@ -41,7 +41,7 @@ _DRIVER = {
 
 
 @dataclass(frozen=True)
-class Machine:
+class RayNode:
     """A living Ray node with what it offers to tasks. A head may have no cores."""
 
     node_id: str
@@ -59,7 +59,7 @@ class Machine:
 
 
 @dataclass(frozen=True)
-class Cluster:
+class RayConnection:
     """An open connection. While it lasts, the functions of `ray` use this cluster."""
 
     address: str
@@ -67,12 +67,12 @@ class Cluster:
     is_own: bool = False
     """True if this process has started it, so that the workers see our files."""
 
-    def machines(self) -> list[Machine]:
+    def machines(self) -> list[RayNode]:
         """The living nodes, ordered by id."""
         import ray
 
         return [
-            Machine(
+            RayNode(
                 node["NodeID"],
                 int(node["Resources"].get("CPU", 0)),
                 int(node["Resources"].get("memory", 0)),
@@ -83,15 +83,15 @@ class Cluster:
         ]
 
 
-_open: list[Cluster] = []
+_open: list[RayConnection] = []
 
 
 @contextlib.contextmanager
-def joined(address: str) -> Iterator[Cluster]:
+def connect(address: str) -> Iterator[RayConnection]:
     """Connect to `local`, `auto` or `host:port`. Raises UsageError.
 
     `local` starts Ray and stops it. `auto` is the cluster that this machine belongs to. Inside
-    another `joined`, the open connection is used whatever the address.
+    another `connect`, the open connection is used whatever the address.
     """
     require_address(address)
     if _open:
@@ -107,7 +107,7 @@ def joined(address: str) -> Iterator[Cluster]:
         stack.enter_context(_as_library())
         try:
             with _silenced():
-                cluster = Cluster(_reached(head), is_own=address == LOCAL)
+                cluster = RayConnection(_reached(head), is_own=address == LOCAL)
                 stack.enter_context(watching(cluster.address))
                 stack.callback(_leave)
                 _enter(cluster.address)
@@ -137,7 +137,7 @@ def require_address(address: str) -> None:
         raise UsageError("--cluster needs Ray: pip install 'quorate-protocol-checker[cluster]'")
 
 
-def require_quorate(machines: list[Machine]) -> None:
+def require_quorate(machines: list[RayNode]) -> None:
     """Raise UsageError unless every machine that has cores has the same Quorate as this one."""
     import ray
 

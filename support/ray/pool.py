@@ -22,8 +22,8 @@ from .. import lifeline
 from ..errors import UsageError
 from ..processes import Assistant, Finished, Overdue, Pool, ProcessDied, Result, Task
 from . import local
-from .connection import Cluster, gist
-from .shipment import Mirror, Origin, packed, received, sent
+from .connection import RayConnection, gist
+from .file_transfer import DriverFolders, WorkerFolders, packed, received, sent
 
 RETRIES = 3
 """Times that a task is done again after its worker was lost."""
@@ -36,7 +36,7 @@ _OWN_SETTINGS = ("QUORATE_CACHE", local.HOME)
 
 
 @contextlib.contextmanager
-def pool_on(cluster: Cluster, folders: Sequence[Path]) -> Iterator[Pool]:
+def pool_on(cluster: RayConnection, folders: Sequence[Path]) -> Iterator[Pool]:
     """Give a pool whose workers have the sources in these folders, and in PYTHONPATH.
 
     Work, tasks and results must be picklable. Raises UsageError.
@@ -49,8 +49,8 @@ def pool_on(cluster: Cluster, folders: Sequence[Path]) -> Iterator[Pool]:
     paths = os.environ.get("PYTHONPATH", "").split(os.pathsep) if folders else []
     searched = [Path(os.path.abspath(one)) for one in paths if one and os.path.isdir(one)]
     folders = list(dict.fromkeys((*folders, *searched)))
-    site = _Site(
-        Origin(os.getcwd(), tuple(map(str, folders))),
+    site = _DriverEnvironment(
+        DriverFolders(os.getcwd(), tuple(map(str, folders))),
         None if cluster.is_own else ray.put(packed(folders)),
         tuple(map(str, searched)),
         {k: v for k, v in os.environ.items() if k.startswith("QUORATE_")},
@@ -74,31 +74,31 @@ def pool_on(cluster: Cluster, folders: Sequence[Path]) -> Iterator[Pool]:
 
 
 @dataclass(frozen=True)
-class _Site:
+class _DriverEnvironment:
     """The surroundings of the driver, which a worker reproduces."""
 
-    origin: Origin
+    origin: DriverFolders
     files: Any
     """Ray's reference to the packed files; None if the workers see the originals."""
     searched: tuple[str, ...]
     settings: Mapping[str, str]
     name: str = field(default_factory=lambda: f"quorate-{uuid.uuid4().hex}")
 
-    def mirror(self) -> Mirror | None:
+    def mirror(self) -> WorkerFolders | None:
         """The copy on this machine. It lies among Ray's files, in case nobody removes it."""
         from ray._private import worker
 
         if self.files is None:
             return None
         session = os.path.realpath(worker._global_node.get_session_dir_path())
-        return Mirror(self.origin, os.path.join(session, self.name))
+        return WorkerFolders(self.origin, os.path.join(session, self.name))
 
 
 @dataclass(frozen=True)
-class _Job:
+class _SharedTaskInput:
     """The part of a run that all its tasks share."""
 
-    site: _Site
+    site: _DriverEnvironment
     work: bytes
     pool: Pool
     name: str = field(default_factory=lambda: uuid.uuid4().hex)
@@ -108,7 +108,7 @@ class _Job:
 
 
 @dataclass
-class _Submitted:
+class _SubmittedTask:
     """A task that Ray has. It takes the place of a worker in `Pool.run`."""
 
     reference: Any
@@ -126,14 +126,16 @@ class _Submitted:
 class _RayPool(Pool):
     """`workers` counts the submitted tasks. `on_interrupt` is not supported."""
 
-    site: _Site = field(kw_only=True)
+    site: _DriverEnvironment = field(kw_only=True)
 
     def run(
         self, work: Callable[[Task], Result], tasks: Iterable[Task]
     ) -> Generator[Finished[Task, Result]]:
         there = Pool(reuse=self.reuse, capture=True, prepare=self.prepare)
-        job = _Job(self.site, sent(work), there)
-        attempt = _remote(_attempt, num_cpus=1, max_retries=RETRIES, retry_exceptions=(_Killed,))
+        job = _SharedTaskInput(self.site, sent(work), there)
+        attempt = _remote(
+            _attempt, num_cpus=1, max_retries=RETRIES, retry_exceptions=(_WorkerKilled,)
+        )
         return super().run(
             lambda task: attempt.remote(job, sent(task), self.time_limit(task)), tasks
         )
@@ -142,7 +144,7 @@ class _RayPool(Pool):
         self, workers: list[Any], work: Callable[[Any], Any], number: int, task: Any
     ) -> None:
         with lifeline.blocked(lifeline.INTERRUPTS):
-            workers.append(_Submitted(work(task), number, task))
+            workers.append(_SubmittedTask(work(task), number, task))
 
     def _collect(self, workers: list[Any]) -> Iterator[Finished[Any, Any]]:
         import ray
@@ -176,7 +178,7 @@ def _remote(function: Callable[..., Any], **options: Any) -> Any:
 # In Ray's workers
 
 
-class _Killed(Exception):
+class _WorkerKilled(Exception):
     """Something outside ended the work, as happens when a machine shuts down. Ray retries it."""
 
 
@@ -184,7 +186,9 @@ _assistant: dict[str, Assistant] = {}
 """The process that works on the latest job, by the job's name."""
 
 
-def _attempt(job: _Job, task: bytes, seconds: float) -> tuple[bytes, Mirror | None]:
+def _attempt(
+    job: _SharedTaskInput, task: bytes, seconds: float
+) -> tuple[bytes, WorkerFolders | None]:
     """Run a task. Return its pickled value and error, and the mirror that its paths are in."""
     import ray
 
@@ -193,20 +197,20 @@ def _attempt(job: _Job, task: bytes, seconds: float) -> tuple[bytes, Mirror | No
         _dismiss()
         if mirror is not None:
             mirror.unpack(lambda: ray.get(job.site.files))
-        _assistant[job.name] = Assistant(job.pool, _Work(job, mirror))
+        _assistant[job.name] = Assistant(job.pool, _ForkedTask(job, mirror))
     ended = _assistant[job.name].do(task, seconds)
     if isinstance(ended.error, ProcessDied) and str(ended.error) in _KILLED:
-        raise _Killed(str(ended.error))
+        raise _WorkerKilled(str(ended.error))
     answer = ended.value or sent((None, ended.error))
     return answer, mirror
 
 
 @dataclass(frozen=True)
-class _Work:
+class _ForkedTask:
     """Runs in the forked process."""
 
-    job: _Job
-    mirror: Mirror | None
+    job: _SharedTaskInput
+    mirror: WorkerFolders | None
 
     def _load(self, data: bytes) -> Any:
         return received(data) if self.mirror is None else self.mirror.inward(data)
@@ -231,7 +235,7 @@ def _dismiss() -> None:
         _assistant.popitem()[1].close()
 
 
-def _tidy(site: _Site) -> None:
+def _tidy(site: _DriverEnvironment) -> None:
     _dismiss()
     if (mirror := site.mirror()) is not None:
         shutil.rmtree(mirror.top, ignore_errors=True)

@@ -7,7 +7,7 @@ from functools import cache
 import pytest
 
 from quorate.checkers.errors import InternalDisagreement
-from quorate.checkers.specs.confirmation import Confirmation, Run
+from quorate.checkers.specs.confirmation import ReferenceRun, TraceConfirmer
 from quorate.harness.adapter import Control
 from quorate.harness.replay import replay
 from quorate.language import instantiate
@@ -69,11 +69,11 @@ def test_the_reference_judges(switch, claim, steps, answer, told):
 def test_an_engine_s_wrong_lasso_is_an_internal_error():
     spec = courier()
     trace, (arrives, surely, *_) = lasso(spec, "arrives", AROUND), spec.ir.properties
-    confirm, run = Confirmation(spec, "test", ()).lasso, Run(trace.states, trace.labels)
+    confirm, run = TraceConfirmer(spec, "test", ()).lasso, ReferenceRun(trace.states, trace.labels)
     assert confirm(run, 1, arrives).trace.loop == 1
     for wrong, told in [
         ((run, 1, surely), "not fair"),
-        ((Run(run.states[1:], run.labels[1:]), 0, arrives), "starts"),
+        ((ReferenceRun(run.states[1:], run.labels[1:]), 0, arrives), "starts"),
         ((replace(run, labels=run.labels[:1] * 3), 1, arrives), "is a step"),
     ]:
         with pytest.raises(InternalDisagreement, match=told):

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from ....harness.adapter import Adapter
 from ....language.instance import Instance
 from ....support.errors import UsageError
-from .engine import Options, run
+from .engine import ConformanceOptions, run
 from .result import Agreement, Conformance, Cover, Divergence, Group
 
 __all__ = ["Agreement", "Conformance", "Cover", "Divergence", "Group", "conform"]
@@ -53,5 +53,7 @@ def conform(
             raise UsageError(f"{name} is {limit}; it has to be above 0")
     chosen = instance.flaws if flaws is None else flaws
     limits = max_states, time_limit, step_limit
-    options = Options(cover, chosen, beyond, roomy, workers, *limits, progress, schedules, seed)
+    options = ConformanceOptions(
+        cover, chosen, beyond, roomy, workers, *limits, progress, schedules, seed
+    )
     return run(instance, adapter, options)

@@ -18,17 +18,17 @@ from ....traces.differences import Difference, state_differences
 from ....traces.formatting import step_text
 from ....traces.partial_states import Named
 from ....traces.trace import Outcome, Setting
-from .graph import Ground
+from .graph import SpecGraph
 from .moves import Mask
 
 
 @dataclass(frozen=True)
-class Walk:
+class PlannedWalk:
     """A planned run: its start and its moves.
 
     `tries` lists the move counts after which forbidden steps are also tried: all of
-    `Ground.others`, or those with the indices `asked`. With `waits`, work that is pending after the
-    last move gets time to run.
+    `SpecGraph.others`, or those with the indices `asked`. With `waits`, work that is pending after
+    the last move gets time to run.
     """
 
     start: int
@@ -39,14 +39,15 @@ class Walk:
 
 
 @dataclass(frozen=True)
-class Failure:
+class WalkFailure:
     """The failure of a walk after `taken` moves.
 
-    It happened at the next move or at the forbidden step `Ground.others[beyond]`; with neither, at
-    the start. A `late` one came of work that was still pending when the walk ended with that move.
+    It happened at the next move or at the forbidden step `SpecGraph.others[beyond]`; with neither,
+    at the start. A `late` one came of work that was still pending when the walk ended with that
+    move.
     """
 
-    walk: Walk
+    walk: PlannedWalk
     taken: int
     outcome: Outcome
     reason: str
@@ -55,7 +56,9 @@ class Failure:
     late: bool = False
 
     @classmethod
-    def of(cls, walk: Walk, taken: int, stopped: Stopped, beyond: int | None = None) -> Failure:
+    def of(
+        cls, walk: PlannedWalk, taken: int, stopped: Stopped, beyond: int | None = None
+    ) -> WalkFailure:
         """The failure of a run that was stopped."""
         return cls(walk, taken, stopped.outcome, stopped.reason, stopped.differences, beyond)
 
@@ -68,7 +71,7 @@ class Failure:
 
 
 @dataclass
-class Driven:
+class WalkResults:
     """Accumulated results of walks: agreeing moves, failing moves and compared variables.
 
     `tried` has the states in which forbidden steps were tried. `refused` counts, per action, those
@@ -77,7 +80,7 @@ class Driven:
 
     covered: Mask
     failing: Mask
-    failures: list[Failure] = field(default_factory=list)
+    failures: list[WalkFailure] = field(default_factory=list)
     tried: set[int] = field(default_factory=set)
     steps: int = 0
     sessions: int = 0
@@ -87,7 +90,7 @@ class Driven:
     excused: Counter[str] = field(default_factory=Counter)
     compared: Compared = field(default_factory=Compared)
 
-    def add(self, other: Driven) -> None:
+    def add(self, other: WalkResults) -> None:
         """Merge the results of other walks, which may include the same failures."""
         known = {failure.move for failure in self.failures if failure.move is not None}
         self.failures += [one for one in other.failures if one.move not in known]
@@ -104,15 +107,15 @@ class Driven:
 
 
 @dataclass
-class Drive:
+class WalkDriver:
     """Drives walks, one after another, in one thread. A walk ends before a move that has failed."""
 
-    ground: Ground
+    spec: SpecGraph
     adapter: Adapter
     parameters: Mapping[str, Setting]
     flaws: tuple[str, ...]
     patience: float
-    done: Driven
+    done: WalkResults
     calls: Here = field(default_factory=Here)
     spare: float = 0.0
     """Seconds left to wait for work that is pending at the end of a walk."""
@@ -121,13 +124,13 @@ class Drive:
 
     def __post_init__(self) -> None:
         """Nothing is under way."""
-        self._under_way: tuple[Walk, int, int | None] = Walk(0, ()), 0, None
+        self._under_way: tuple[PlannedWalk, int, int | None] = PlannedWalk(0, ()), 0, None
         self._run: Run | None = None
         self._unclosed = False
-        self._processes = self.ground.graph.instance.processes
-        self._passive = is_passive(self.ground.graph.instance.ir)
+        self._processes = self.spec.graph.instance.processes
+        self._passive = is_passive(self.spec.graph.instance.ir)
 
-    def __call__(self, walks: Iterable[Walk]) -> None:
+    def __call__(self, walks: Iterable[PlannedWalk]) -> None:
         """Drive them all."""
         for walk in walks:
             if self.given_up:
@@ -135,32 +138,32 @@ class Drive:
             if not walk.moves or self._worth(walk):
                 self._drive(walk)
 
-    def stuck(self) -> Failure:
+    def stuck(self) -> WalkFailure:
         """The failure of a drive whose current call does not return."""
         walk, taken, beyond = self._under_way
         if self._run is not None and (raised := self._run.background.raised()):
-            return Failure(walk, taken, Outcome.RAISED, raised, beyond=beyond)
+            return WalkFailure(walk, taken, Outcome.RAISED, raised, beyond=beyond)
         reason = f"{self.calls.doing} did not return within {counted(self.patience, 'second')}"
         reason += "" if self._run is None else self._run.still_running()
-        return Failure(walk, taken, Outcome.INCONCLUSIVE, reason, beyond=beyond)
+        return WalkFailure(walk, taken, Outcome.INCONCLUSIVE, reason, beyond=beyond)
 
-    def _worth(self, walk: Walk) -> bool:
+    def _worth(self, walk: PlannedWalk) -> bool:
         """Return True if the walk covers something new before its first failing move."""
         moves = np.asarray(walk.moves)
         failing = np.flatnonzero(self.done.failing[moves])
         good = len(moves) if not len(failing) else int(failing[0])
         return not self.done.covered[moves[:good]].all() or any(t <= good for t in walk.tries)
 
-    def _drive(self, walk: Walk) -> None:
-        moves, done = self.ground.moves, self.done
+    def _drive(self, walk: PlannedWalk) -> None:
+        moves, done = self.spec.moves, self.done
         self._under_way = walk, 0, None
         try:
             run = self._started(walk.start)
         except Stopped as stopped:
-            done.failures.append(Failure.of(Walk(walk.start, ()), 0, stopped))
+            done.failures.append(WalkFailure.of(PlannedWalk(walk.start, ()), 0, stopped))
             done.failing[moves.first[walk.start] : moves.first[walk.start + 1]] = True
             return
-        before = self.ground.at(walk.start)
+        before = self.spec.at(walk.start)
         reached, forks = 0, run.forks
         if forks:
             self._try_others(walk, 0, run)
@@ -168,15 +171,15 @@ class Drive:
             if self.given_up or done.failing[move]:
                 break
             self._under_way, self._run = (walk, taken, None), run
-            after = self.ground.at(int(moves.target[move]))
+            after = self.spec.at(int(moves.target[move]))
             done.steps += 1
             try:
-                run.step(self.ground.label(move), before, after)
+                run.step(self.spec.label(move), before, after)
                 if not done.covered[move]:
                     done.tears += self._tear(run, int(moves.state[moves.source[move]]))
             except Stopped as stopped:
                 done.failing[move] = True
-                done.failures.append(Failure.of(walk, taken, stopped))
+                done.failures.append(WalkFailure.of(walk, taken, stopped))
                 break
             done.covered[move] = True
             before, reached = after, taken + 1
@@ -189,23 +192,23 @@ class Drive:
         for taken in () if forks else range(reached + 1):
             self._try_others(walk, taken, None)
 
-    def _finish(self, run: Run, walk: Walk, last: Named) -> None:
+    def _finish(self, run: Run, walk: PlannedWalk, last: Named) -> None:
         """Let pending work run on after a walk. A failure counts as one of its last move."""
         began, taken = time.monotonic(), max(0, len(walk.moves) - 1)
         self._under_way, self._run = (walk, taken, None), run
         try:
             run.finish(last, self.spare if walk.waits else 0, passive=self._passive)
         except Stopped as stopped:
-            self.done.failures.append(replace(Failure.of(walk, taken, stopped), late=True))
+            self.done.failures.append(replace(WalkFailure.of(walk, taken, stopped), late=True))
             self.done.failing[list(walk.moves[taken:])] = True
         # A long wait counts as a second or more: what never ends is not waited for again and again.
         spent = time.monotonic() - began
         self.spare = max(0, self.spare - (spent if spent < SHORT_WAIT else max(spent, 1)))
 
     def _tear(self, run: Run, state: int) -> int:
-        return run.tear(self.ground.labels(state), lambda: self.ground.crashed(state))
+        return run.tear(self.spec.labels(state), lambda: self.spec.crashed(state))
 
-    def _close(self, run: Run, walk: Walk) -> None:
+    def _close(self, run: Run, walk: PlannedWalk) -> None:
         """Close a session. The first failure to close is recorded as an adapter error.
 
         A task or thread that raises meanwhile counts against the last step.
@@ -214,39 +217,39 @@ class Drive:
         if run.has_raised and not known:
             walk, taken, beyond = self._under_way
             self.done.failures.append(
-                Failure(walk, taken, Outcome.RAISED, problem, beyond=beyond, late=True)
+                WalkFailure(walk, taken, Outcome.RAISED, problem, beyond=beyond, late=True)
             )
         elif problem and not self.given_up and not self._unclosed:
             self._unclosed = True
             stopped = Stopped(Outcome.ADAPTER_ERROR, problem)
-            self.done.failures.append(Failure.of(walk, len(walk.moves), stopped))
+            self.done.failures.append(WalkFailure.of(walk, len(walk.moves), stopped))
 
     def _started(self, position: int) -> Run:
         """Start a new session. Copying one would hide state that sessions share by mistake."""
         compared = self.done.compared
         run = Run(
             self.adapter,
-            self.ground.names,
+            self.spec.names,
             self.calls,
             self.patience,
             compared,
-            self.ground.texts,
+            self.spec.texts,
             self._processes,
         )
         self._run = run
         try:
-            run.start(self.parameters, self.flaws, self.ground.at(position))
+            run.start(self.parameters, self.flaws, self.spec.at(position))
         except Stopped:
             run.close()
             raise
         self.done.sessions += 1
         return run
 
-    def _try_others(self, walk: Walk, taken: int, run: Run | None) -> None:
+    def _try_others(self, walk: PlannedWalk, taken: int, run: Run | None) -> None:
         """Try the forbidden steps, each on a copy of a session, or else on a new one."""
         if taken not in walk.tries:
             return
-        state = self.ground.state_after(walk.start, walk.moves, taken)
+        state = self.spec.state_after(walk.start, walk.moves, taken)
         self.done.tried.add(state)
         for number in self._forbidden(walk, state):
             self.done.attempts += 1
@@ -256,26 +259,26 @@ class Drive:
                 if run is None:
                     self._repeat(trial, walk, taken)
                 self._attempt(trial, number, state)
-                trial.finish(self.ground.state(state), 0, passive=False)
+                trial.finish(self.spec.state(state), 0, passive=False)
             except Stopped as stopped:
-                self.done.failures.append(Failure.of(walk, taken, stopped, number))
+                self.done.failures.append(WalkFailure.of(walk, taken, stopped, number))
             finally:
                 if trial is not None:
-                    self._close(trial, Walk(walk.start, walk.moves[:taken]))
+                    self._close(trial, PlannedWalk(walk.start, walk.moves[:taken]))
 
-    def _forbidden(self, walk: Walk, state: int) -> Iterator[int]:
+    def _forbidden(self, walk: PlannedWalk, state: int) -> Iterator[int]:
         """Yield the indices of the steps to try in a state."""
-        allowed = set(self.ground.labels(state))
-        for number, label in enumerate(self.ground.others):
+        allowed = set(self.spec.labels(state))
+        for number, label in enumerate(self.spec.others):
             left_out = walk.asked is not None and number not in walk.asked
             if not (left_out or label in allowed or self.given_up):
                 yield number
 
-    def _repeat(self, run: Run, walk: Walk, taken: int) -> None:
+    def _repeat(self, run: Run, walk: PlannedWalk, taken: int) -> None:
         """Take the first moves of a walk in a new session. They have agreed once before."""
-        before = self.ground.at(walk.start)
+        before = self.spec.at(walk.start)
         for move in walk.moves[:taken]:
-            label, after = self.ground.label(move), self.ground.at(self.ground.moves.target[move])
+            label, after = self.spec.label(move), self.spec.at(self.spec.moves.target[move])
             self.done.steps += 1
             try:
                 run.step(label, before, after)
@@ -286,7 +289,7 @@ class Drive:
 
     def _attempt(self, run: Run, number: int, state: int) -> None:
         """Try a forbidden step. Raises Stopped if the implementation takes it."""
-        label, before = self.ground.others[number], self.ground.state(state)
+        label, before = self.spec.others[number], self.spec.state(state)
         if run.attempt(label, before, lambda shown: self._is_allowed(state, label, shown)):
             self.done.refused[label.action] += 1
 
@@ -296,9 +299,9 @@ class Drive:
         def is_among(states: Iterable[Named]) -> bool:
             return any(not state_differences(one, shown) for one in states)
 
-        if is_among(self.ground.like(state, label)):
+        if is_among(self.spec.like(state, label)):
             return True
-        if is_among(self.ground.beyond_bounds(state, label)):
+        if is_among(self.spec.beyond_bounds(state, label)):
             self.done.excused[step_text(label)] += 1
             return True
         return False

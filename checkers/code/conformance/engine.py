@@ -22,27 +22,27 @@ from ...result import BEYOND_CONSTRAINT
 from ...specs.explorer.bfs.search import Reason
 from ...specs.explorer.queries.graph import Graph, graph_of
 from ...specs.opinion.graph import python_graph
-from .driving import Drive, Driven, Failure, Walk
-from .findings import Findings
-from .graph import Ground
-from .moves import Mask, pairs, single
-from .planning import Tree, least, plan
+from .driving import PlannedWalk, WalkDriver, WalkFailure, WalkResults
+from .findings import DivergenceCollector
+from .graph import SpecGraph
+from .moves import Mask, edge_coverage, pairs
+from .planning import ShortestPathTree, least_steps, plan_walks
 from .result import Agreement, Conformance, Cover
-from .timeouts import Ended, watched
-from .workers import Wire, together
+from .timeouts import StopReason, run_with_timeouts
+from .workers import WorkerChannel, together
 
 _STUCK = 3  # hanging calls after which the check gives up
 _FEW = 50  # moves that are not worth a process
 
 
 @dataclass(frozen=True)
-class Options:
+class ConformanceOptions:
     """The options documented at `conform`."""
 
     cover: Cover
     flaws: tuple[str, ...]
     beyond: bool
-    roomy: Instance | None
+    larger: Instance | None
     workers: int
     max_states: int | None
     time_limit: float | None
@@ -52,33 +52,36 @@ class Options:
     seed: int = 0
 
 
-def run(instance: Instance, adapter: Adapter, options: Options) -> Conformance:
+def run(instance: Instance, adapter: Adapter, options: ConformanceOptions) -> Conformance:
     """See `conform`."""
     started = time.perf_counter()
     options.progress("exploring")
     explored = graph_of if instance.compiled else python_graph
     graph = explored(instance, max_states=options.max_states, time_limit=options.time_limit)
-    engine = _Engine(graph, adapter, options, started)
+    engine = _ConformanceEngine(graph, adapter, options, started)
     with strict_awaiting(adapter):
         engine.drive()
         result = engine.result()
         scheduled = adapter.control is Control.SCHEDULED and instance.spec is not None
         undecided = instance.processes and result.agreement is Agreement.INCONCLUSIVE
         is_open = undecided or not result.divergences
-        if not (scheduled and is_open) or engine.ended in (Ended.INTERRUPTED, Ended.STUCK):
+        if not (scheduled and is_open) or engine.ended in (
+            StopReason.INTERRUPTED,
+            StopReason.STUCK,
+        ):
             return result
         return _with_overlaps(result, engine)
 
 
-def _with_overlaps(result: Conformance, engine: _Engine) -> Conformance:
+def _with_overlaps(result: Conformance, engine: _ConformanceEngine) -> Conformance:
     """Let steps overlap. A search that was hindered makes the result inconclusive."""
-    from .overlap.running import SCHEDULES, SECONDS, Overlapping
+    from .overlap.running import SCHEDULES, SECONDS, OverlapTester
 
     options, left = engine.options, 1e9
     if options.time_limit is not None:
         left = max(1, options.time_limit - (time.perf_counter() - engine.started))
-    overlaps, group = Overlapping(engine.graph.instance, engine.adapter, options.flaws).searched(
-        engine.ground,
+    overlaps, group = OverlapTester(engine.graph.instance, engine.adapter, options.flaws).searched(
+        engine.spec,
         options.schedules or SCHEDULES,
         left if options.schedules else min(left, SECONDS),
         seed=options.seed,
@@ -100,26 +103,28 @@ def _with_overlaps(result: Conformance, engine: _Engine) -> Conformance:
 
 
 @dataclass
-class _Engine:
+class _ConformanceEngine:
     graph: Graph
     adapter: Adapter
-    options: Options
+    options: ConformanceOptions
     started: float
-    ended: Ended = Ended.DONE
+    ended: StopReason = StopReason.DONE
     explored: float = field(default_factory=time.perf_counter)
 
     def __post_init__(self) -> None:
         """Nothing is driven yet."""
-        moves = pairs(self.graph) if self.options.cover is Cover.PATHS else single(self.graph)
+        moves = (
+            pairs(self.graph) if self.options.cover is Cover.PATHS else edge_coverage(self.graph)
+        )
         self.moves = moves
-        self.ground = Ground(
+        self.spec = SpecGraph(
             self.graph,
             moves,
             beyond=self.options.beyond,
             trusted=self.adapter.trusted if isinstance(self.adapter, Trusts) else (),
-            roomy=self.options.roomy,
+            larger=self.options.larger,
         )
-        self.done = Driven(np.zeros(moves.number, bool), np.zeros(moves.number, bool))
+        self.done = WalkResults(np.zeros(moves.number, bool), np.zeros(moves.number, bool))
         self.parameters = stored(self.graph.instance.parameters)
 
     # -- driving -----------------------------------------------------------------------------------
@@ -130,33 +135,35 @@ class _Engine:
         starts = self.moves.initial
         # The plan may skip an initial state that has no successor or is one of several.
         alone = len(starts) == 1 and self.moves.first[starts[0]] < self.moves.first[starts[0] + 1]
-        walks: Iterator[Walk] = iter([] if alone else [Walk(one, ()) for one in starts.tolist()])
+        walks: Iterator[PlannedWalk] = iter(
+            [] if alone else [PlannedWalk(one, ()) for one in starts.tolist()]
+        )
         wanted, planned = self._planned()
         walks = chain(walks, planned)
-        while self.ended is Ended.DONE:
+        while self.ended is StopReason.DONE:
             for ended in self._round(walks, wanted):
-                stuck += ended is Ended.STUCK
-                if ended in (Ended.LATE, Ended.INTERRUPTED):
+                stuck += ended is StopReason.STUCK
+                if ended in (StopReason.LATE, StopReason.INTERRUPTED):
                     self.ended = ended
             if stuck >= _STUCK:
-                self.ended = Ended.STUCK
-            if self.ended is Ended.DONE:
+                self.ended = StopReason.STUCK
+            if self.ended is StopReason.DONE:
                 wanted, walks = self._planned()
                 if not wanted:
                     break
 
-    def _planned(self) -> tuple[int, Iterator[Walk]]:
+    def _planned(self) -> tuple[int, Iterator[PlannedWalk]]:
         """Return the number of reachable moves left, and walks that cover them."""
         usable = ~self.done.failing
-        tree = Tree.of(self.moves, usable, self.moves.initial)
+        tree = ShortestPathTree.of(self.moves, usable, self.moves.initial)
         wanted = self._wanted(usable & tree.reached()[self.moves.source])
-        runs = plan(tree, wanted)
+        runs = plan_walks(tree, wanted)
         if self.graph.instance.processes and self.adapter.control is Control.SCHEDULED:
             # Steering goes back over a whole run when a step fails, so runs are kept short.
             moves = np.flatnonzero(wanted).tolist()
-            runs = ([*tree.way(int(self.moves.source[one])), one] for one in moves)
-        walks = (Walk(int(self.moves.source[run[0]]), run) for run in runs)
-        return int(wanted.sum()), self._with_tries(walks) if self.ground.others else walks
+            runs = ([*tree.path(int(self.moves.source[one])), one] for one in moves)
+        walks = (PlannedWalk(int(self.moves.source[run[0]]), run) for run in runs)
+        return int(wanted.sum()), self._with_tries(walks) if self.spec.others else walks
 
     def _wanted(self, possible: Mask) -> Mask:
         """The moves that are still to be driven, of those that are possible."""
@@ -170,26 +177,26 @@ class _Engine:
         wanted[left[firsts]] = True
         return wanted
 
-    def _with_tries(self, walks: Iterable[Walk]) -> Iterator[Walk]:
+    def _with_tries(self, walks: Iterable[PlannedWalk]) -> Iterator[PlannedWalk]:
         """Schedule the forbidden steps for the first visit of each state."""
         tried = set(self.done.tried)
         for walk in walks:
             tries = []
             for taken in range(len(walk.moves) + 1):
-                state = self.ground.state_after(walk.start, walk.moves, taken)
+                state = self.spec.state_after(walk.start, walk.moves, taken)
                 if state not in tried and state < self.graph.expanded:
                     tried.add(state)
                     tries.append(taken)
             yield replace(walk, tries=frozenset(tries))
 
-    def _round(self, walks: Iterator[Walk], wanted: int) -> list[Ended]:
+    def _round(self, walks: Iterator[PlannedWalk], wanted: int) -> list[StopReason]:
         """Drive walks, in parallel if there are enough of them."""
         workers = min(self.options.workers, 1 + wanted // _FEW)
         if workers == 1:
             answers = [self._driven(walks, self._tell)]
         else:
 
-            def job(wire: Wire) -> tuple[Driven, Ended]:
+            def job(wire: WorkerChannel) -> tuple[WalkResults, StopReason]:
                 # Each process has the plan, and takes its part of it.
                 return self._driven(islice(walks, wire.number, None, workers), wire.tell)
 
@@ -199,8 +206,11 @@ class _Engine:
         return [ended for _, ended in answers]
 
     def _driven(
-        self, walks: Iterable[Walk], tell: Callable[[int], None], done: Driven | None = None
-    ) -> tuple[Driven, Ended]:
+        self,
+        walks: Iterable[PlannedWalk],
+        tell: Callable[[int], None],
+        done: WalkResults | None = None,
+    ) -> tuple[WalkResults, StopReason]:
         """Drive walks in this process, reporting the step count to `tell`.
 
         Earlier results are taken into account. If `done` is given, it replaces them and there is no
@@ -208,16 +218,16 @@ class _Engine:
         """
         limit, patience = self.options.time_limit, self.options.step_limit
         deadline = None if limit is None or done is not None else self.started + limit
-        done = done or Driven(self.done.covered.copy(), self.done.failing.copy())
+        done = done or WalkResults(self.done.covered.copy(), self.done.failing.copy())
         flaws = self.options.flaws
-        drive = Drive(
-            self.ground, self.adapter, self.parameters, flaws, patience, done, spare=LONG_WAIT
+        drive = WalkDriver(
+            self.spec, self.adapter, self.parameters, flaws, patience, done, spare=LONG_WAIT
         )
 
         def give_up() -> None:
             drive.given_up = True
 
-        ended = watched(
+        ended = run_with_timeouts(
             lambda: drive(walks),
             drive.calls,
             call_limit=call_limit(patience, self.adapter, self.graph.instance.processes),
@@ -225,7 +235,7 @@ class _Engine:
             tick=lambda: tell(done.steps),
             give_up=give_up,
         )
-        if ended is Ended.STUCK:
+        if ended is StopReason.STUCK:
             failure = drive.stuck()
             done.failures.append(failure)
             if failure.move is not None:
@@ -240,9 +250,9 @@ class _Engine:
             f"{self.moves.number:,} transitions, {steps:,} steps, {rate:,.0f}/s, {seconds:.0f} s"
         )
 
-    def _again(self, walk: Walk) -> Sequence[Failure]:
+    def _again(self, walk: PlannedWalk) -> Sequence[WalkFailure]:
         """Repeat a walk in a new session, ignoring earlier results, and return its failures."""
-        nothing = Driven(np.zeros(self.moves.number, bool), np.zeros(self.moves.number, bool))
+        nothing = WalkResults(np.zeros(self.moves.number, bool), np.zeros(self.moves.number, bool))
         return self._driven([walk], lambda _: None, nothing)[0].failures
 
     # -- the result --------------------------------------------------------------------------------
@@ -261,8 +271,8 @@ class _Engine:
         if self.options.cover is Cover.ACTIONS:
             wanted, covered = sum(map(bool, there)), sum(map(bool, taken))
         own = graph.instance.process_variables - done.compared.times.keys()
-        shown = [name for name in self.ground.names if name not in own]
-        findings = Findings(self.ground, self.parameters, self._again, done.steps)
+        shown = [name for name in self.spec.names if name not in own]
+        findings = DivergenceCollector(self.spec, self.parameters, self._again, done.steps)
         return Conformance(
             cover=self.options.cover,
             control=self.adapter.control,
@@ -274,13 +284,13 @@ class _Engine:
             actions={n: (d, t) for n, d, t in zip(names, taken, there, strict=False)},
             steps=done.steps,
             sessions=done.sessions,
-            least=None if self.options.cover is Cover.ACTIONS else least(self.moves),
+            least=None if self.options.cover is Cover.ACTIONS else least_steps(self.moves),
             graph_seconds=self.explored - self.started,
             seconds=seconds,
             divergences=tuple(map(findings.divergence, done.failures)),
             groups=findings.groups(done.failures),
             attempts=done.attempts,
-            refused={one.action: done.refused[one.action] for one in self.ground.others},
+            refused={one.action: done.refused[one.action] for one in self.spec.others},
             bounded=done.excused.total(),
             excused=done.excused,
             compared={name: done.compared.times.get(name, 0) for name in shown},
@@ -298,8 +308,8 @@ class _Engine:
         """Return the variables that properties read; all of them if there are no properties."""
         ir = self.graph.instance.ir
         names = [item.name for item in ir.properties]
-        read = [variables_read(name, ir) or frozenset(self.ground.names) for name in names]
-        return set().union(*read) or set(self.ground.names)
+        read = [variables_read(name, ir) or frozenset(self.spec.names) for name in names]
+        return set().union(*read) or set(self.spec.names)
 
     def _reasons(self) -> Iterable[str]:
         options = self.options
@@ -318,9 +328,9 @@ class _Engine:
             case Reason.MEMORY:
                 yield "the memory limit was reached while exploring"
         match self.ended:
-            case Ended.LATE if self.graph.reason is not Reason.TIME_LIMIT:
+            case StopReason.LATE if self.graph.reason is not Reason.TIME_LIMIT:
                 yield f"the limit of {counted(options.time_limit or 0, 'second')} was reached"
-            case Ended.INTERRUPTED:
+            case StopReason.INTERRUPTED:
                 yield "interrupted"
-            case Ended.STUCK:
+            case StopReason.STUCK:
                 yield f"{_STUCK} calls of the adapter did not return"

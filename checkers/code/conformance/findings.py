@@ -11,13 +11,13 @@ import numpy as np
 from ....language.values.labels import Label
 from ....support.shrinking import fewer
 from ....traces.trace import Outcome, Setting, Trace, TraceMeta
-from .driving import Failure, Walk
-from .graph import Ground
-from .planning import Tree
+from .driving import PlannedWalk, WalkFailure
+from .graph import SpecGraph
+from .planning import ShortestPathTree
 from .result import Divergence, Group
 
 
-class _Key(NamedTuple):
+class _DivergenceKey(NamedTuple):
     """The key by which divergences are grouped."""
 
     action: str
@@ -28,40 +28,40 @@ class _Key(NamedTuple):
 
 
 @dataclass
-class Findings:
+class DivergenceCollector:
     """Turns failures into divergences. `again` repeats a walk in a new session.
 
     `budget` is the total number of steps to spend on finding shorter runs.
     """
 
-    ground: Ground
+    spec: SpecGraph
     parameters: Mapping[str, Setting]
-    again: Callable[[Walk], Sequence[Failure]]
+    again: Callable[[PlannedWalk], Sequence[WalkFailure]]
     budget: int
 
-    def divergence(self, failure: Failure) -> Divergence:
+    def divergence(self, failure: WalkFailure) -> Divergence:
         """Describe a failure by the state in which it occurred."""
-        ground, walk = self.ground, failure.walk
-        label = None if failure.move is None else ground.label(failure.move)
+        spec, walk = self.spec, failure.walk
+        label = None if failure.move is None else spec.label(failure.move)
         return Divergence(
-            ground.graph.state(ground.state_after(walk.start, walk.moves, failure.taken)),
-            label if failure.beyond is None else ground.others[failure.beyond],
+            spec.graph.state(spec.state_after(walk.start, walk.moves, failure.taken)),
+            label if failure.beyond is None else spec.others[failure.beyond],
             failure.outcome,
             failure.reason,
             failure.differences,
             failure.beyond is not None,
         )
 
-    def groups(self, failures: Sequence[Failure]) -> tuple[Group, ...]:
+    def groups(self, failures: Sequence[WalkFailure]) -> tuple[Group, ...]:
         """Group failures by action, outcome and variables, with a short example for each."""
         if not failures:
             return ()
-        moves = self.ground.moves
-        tree = Tree.of(moves, np.ones(moves.number, bool), moves.initial)
+        moves = self.spec.moves
+        tree = ShortestPathTree.of(moves, np.ones(moves.number, bool), moves.initial)
         far = np.zeros(moves.positions, np.int64)
         for distance, level in enumerate(tree.levels):
             far[level] = distance
-        found: dict[_Key, list[Failure]] = {}
+        found: dict[_DivergenceKey, list[WalkFailure]] = {}
         for failure in failures:
             found.setdefault(self._key(failure), []).append(failure)
         groups = []
@@ -71,44 +71,46 @@ class Findings:
             groups.append(Group(self.divergence(shown), len(alike), self._trace(shown)))
         return tuple(sorted(groups, key=lambda group: (group.first.is_untried, len(group.trace))))
 
-    def _position(self, failure: Failure) -> int:
-        return self.ground.position_after(failure.walk.start, failure.walk.moves, failure.taken)
+    def _position(self, failure: WalkFailure) -> int:
+        return self.spec.position_after(failure.walk.start, failure.walk.moves, failure.taken)
 
-    def _key(self, failure: Failure) -> _Key:
+    def _key(self, failure: WalkFailure) -> _DivergenceKey:
         about = self.divergence(failure)
         action = "" if about.label is None else about.label.action
-        return _Key(action, about.outcome, about.fields, about.beyond, failure.late)
+        return _DivergenceKey(action, about.outcome, about.fields, about.beyond, failure.late)
 
-    def _shortened(self, failure: Failure, key: _Key, tree: Tree) -> Failure:
+    def _shortened(
+        self, failure: WalkFailure, key: _DivergenceKey, tree: ShortestPathTree
+    ) -> WalkFailure:
         """Try to reproduce a failure on a shortest path.
 
         Hidden state may make the failure depend on the path. In that case, delete steps from the
         original path instead.
         """
         position = self._position(failure)
-        way = tree.way(position)
-        if len(way) >= failure.taken or failure.outcome is Outcome.INCONCLUSIVE:
+        path = tree.path(position)
+        if len(path) >= failure.taken or failure.outcome is Outcome.INCONCLUSIVE:
             return failure
-        start = int(self.ground.moves.source[way[0]]) if way else position
+        start = int(self.spec.moves.source[path[0]]) if path else position
         last = () if failure.move is None else (failure.move,)
-        return self._fails(start, (*way, *last), key) or self._lighter(failure, key)
+        return self._fails(start, (*path, *last), key) or self._lighter(failure, key)
 
-    def _fails(self, start: int, moves: Sequence[int], key: _Key) -> Failure | None:
+    def _fails(self, start: int, moves: Sequence[int], key: _DivergenceKey) -> WalkFailure | None:
         """Return the matching failure of these moves, if any. A forbidden step is tried last."""
         self.budget -= len(moves)
         tries = frozenset((len(moves),) if key.beyond else ())
-        found = self.again(Walk(start, moves, tries, waits=key.late))
+        found = self.again(PlannedWalk(start, moves, tries, waits=key.late))
         return next((one for one in found if self._key(one) == key), None)
 
-    def _lighter(self, failure: Failure, key: _Key) -> Failure:
+    def _lighter(self, failure: WalkFailure, key: _DivergenceKey) -> WalkFailure:
         """Delete steps for as long as the failure remains."""
         start, found = failure.walk.start, failure
-        label = self.ground.label
+        label = self.spec.label
         last = () if failure.move is None else (label(failure.move),)
 
         def tried(labels: tuple[Label, ...]) -> tuple[Label, ...] | None:
             nonlocal found
-            moves = self.ground.moves_of(start, (*labels, *last))
+            moves = self.spec.moves_of(start, (*labels, *last))
             shorter = None if self.budget < len(moves) else self._fails(start, moves, key)
             if shorter is None:
                 return None
@@ -118,11 +120,11 @@ class Findings:
         fewer(tuple(map(label, failure.walk.moves[: failure.taken])), tried)
         return found
 
-    def _trace(self, failure: Failure) -> Trace:
+    def _trace(self, failure: WalkFailure) -> Trace:
         """The run to a failure, with the step that fails if it is one of the spec."""
-        ground, instance, walk = self.ground, self.ground.graph.instance, failure.walk
+        spec, instance, walk = self.spec, self.spec.graph.instance, failure.walk
         taken = failure.taken + (failure.move is not None)
-        states = [ground.state_after(walk.start, walk.moves, after) for after in range(taken + 1)]
+        states = [spec.state_after(walk.start, walk.moves, after) for after in range(taken + 1)]
         meta = TraceMeta(
             model=instance.name,
             parameters=self.parameters,
@@ -130,11 +132,11 @@ class Findings:
             engine="conform",
             processes=instance.processes,
             note=failure.reason,
-            forbidden=None if failure.beyond is None else ground.others[failure.beyond],
+            forbidden=None if failure.beyond is None else spec.others[failure.beyond],
         )
         return Trace(
-            ground.names,
-            tuple(map(ground.graph.state, states)),
-            tuple(map(ground.label, walk.moves[:taken])),
+            spec.names,
+            tuple(map(spec.graph.state, states)),
+            tuple(map(spec.label, walk.moves[:taken])),
             meta,
         )

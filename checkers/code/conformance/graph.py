@@ -17,28 +17,28 @@ from ....language.values.labels import Label, Trap, Trapped
 from ....traces.claims.disabled import FalseGuard, false_guards
 from ....traces.partial_states import Named
 from ...specs.explorer.queries.graph import Graph
-from .moves import Moves
+from .moves import CoverageGraph
 
 _KEPT = 1 << 16  # states, and labels of states, that are kept in memory
 
 
-class Ground:
+class SpecGraph:
     """The graph and moves that all drivers share.
 
     With `beyond`, `others` has every step of the graph except the environment's and the `trusted`
-    ones. `roomy` is the instance with larger bounds, if known.
+    ones. `larger` is the instance with larger bounds, if known.
     """
 
     def __init__(
         self,
         graph: Graph,
-        moves: Moves,
+        moves: CoverageGraph,
         *,
         beyond: bool,
         trusted: Collection[str | Kind] = (),
-        roomy: Instance | None = None,
+        larger: Instance | None = None,
     ) -> None:
-        self._roomy = None if roomy is None else Growing(roomy, graph.instance)
+        self._larger = None if larger is None else Growing(larger, graph.instance)
         self.graph = graph
         self.moves = moves
         self.names = tuple(variable.name for variable in graph.instance.ir.variables)
@@ -80,8 +80,8 @@ class Ground:
         Bounds keep the graph finite and do not apply to implementations. The step must still
         preserve the invariants: a number that they depend on is not a mere bound.
         """
-        if self._roomy is not None:
-            for taken in self._roomy(lambda roomy: roomy.taken(self.graph.state(state), label)):
+        if self._larger is not None:
+            for taken in self._larger(lambda larger: larger.taken(self.graph.state(state), label)):
                 if not isinstance(taken.target, Trap) and self._own(
                     partial(self._keeps, state, taken.target)
                 ):

@@ -19,7 +19,7 @@ Mask = NDArray[np.bool_]
 
 
 @dataclass(frozen=True)
-class Moves:
+class CoverageGraph:
     """1. The moves out of position `p` are those from `first[p]` up to `first[p + 1]`.
     2. A position is in the state `state[p]`; a move leads to `target[m]` along `edge[m]`.
     3. Runs begin at the `initial` positions.
@@ -47,20 +47,20 @@ class Moves:
         return np.repeat(np.arange(self.positions), np.diff(self.first))
 
 
-def single(graph: Graph) -> Moves:
+def edge_coverage(graph: Graph) -> CoverageGraph:
     """Positions are states, moves are edges."""
     states, edges = np.arange(graph.states), np.arange(graph.edges)
-    return Moves(graph.first, graph.target, states, edges, graph.initial)
+    return CoverageGraph(graph.first, graph.target, states, edges, graph.initial)
 
 
-def pairs(graph: Graph) -> Moves:
+def pairs(graph: Graph) -> CoverageGraph:
     """Positions are initial states, and edges; a move adds an edge to another."""
     starts = len(graph.initial)
     state = np.concatenate([graph.initial, graph.target])
     edge = out_of(graph.first, state)
     degrees = graph.first[state + 1] - graph.first[state]
     first = np.concatenate([[0], np.cumsum(degrees)])
-    return Moves(first, edge + starts, state, edge, np.arange(starts))
+    return CoverageGraph(first, edge + starts, state, edge, np.arange(starts))
 
 
 def out_of(first: Numbers, sources: Numbers) -> Numbers:

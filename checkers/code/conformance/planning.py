@@ -2,7 +2,7 @@
 
 A position must be entered as often as it is left. Each missing entry repeats the shortest path to
 it; these demands are propagated up a shortest-path tree, deepest first. The balanced graph splits
-into runs and cycles, and cycles are spliced into runs. `least` gives a lower bound.
+into runs and cycles, and cycles are spliced into runs. `least_steps` gives a lower bound.
 """
 
 from __future__ import annotations
@@ -13,24 +13,24 @@ from dataclasses import dataclass
 import numpy as np
 
 from ...specs.explorer.bfs.expansion import Numbers
-from .moves import Mask, Moves, out_of
+from .moves import CoverageGraph, Mask, out_of
 
 _LONG = 100  # moves of a run, at most, unless the way to its first new one is long
 _MANY = 500_000  # steps that are not planned before the first is driven
 
 
 @dataclass(frozen=True)
-class Tree:
+class ShortestPathTree:
     """A shortest-path tree. `came` is the last move to each position, or -1; `levels` groups the
     positions by distance.
     """
 
-    moves: Moves
+    moves: CoverageGraph
     came: Numbers
     levels: tuple[Numbers, ...]
 
     @classmethod
-    def of(cls, moves: Moves, usable: Mask, starts: Numbers) -> Tree:
+    def of(cls, moves: CoverageGraph, usable: Mask, starts: Numbers) -> ShortestPathTree:
         """Build the tree over the usable moves."""
         came = np.full(moves.positions, -1)
         seen = np.zeros(moves.positions, bool)
@@ -52,16 +52,16 @@ class Tree:
         found[np.concatenate([np.zeros(0, np.int64), *self.levels])] = True
         return found
 
-    def way(self, position: int) -> list[int]:
+    def path(self, position: int) -> list[int]:
         """Return the moves of the path to a position."""
-        way = []
+        path = []
         while (move := int(self.came[position])) >= 0:
-            way.append(move)
+            path.append(move)
             position = int(self.moves.source[move])
-        return way[::-1]
+        return path[::-1]
 
 
-def plan(tree: Tree, wanted: Mask) -> Iterator[list[int]]:
+def plan_walks(tree: ShortestPathTree, wanted: Mask) -> Iterator[list[int]]:
     """Yield runs, as lists of moves, that cover the wanted moves, connected by tree moves.
 
     The tree must reach all wanted moves from the initial positions. Runs are generated lazily,
@@ -76,26 +76,26 @@ def plan(tree: Tree, wanted: Mask) -> Iterator[list[int]]:
         np.add.at(lacking, moves.source[entering], lacking[short])
         lacking[short] = 0
     starts = [(int(p), int(lacking[p])) for p in moves.initial if lacking[p] > 0]
-    for run in _Walks(moves, times, tree).runs(starts):
+    for run in _WalkAssembler(moves, times, tree).runs(starts):
         yield from _parts(tree, run)
 
 
-def _parts(tree: Tree, run: list[int]) -> Iterator[list[int]]:
+def _parts(tree: ShortestPathTree, run: list[int]) -> Iterator[list[int]]:
     """Split a long run; each part starts with the path to the end of the previous one.
 
     Short runs can be distributed and lose less when a session fails. A part is longer than the path
     to it, so most steps are new.
     """
-    start, way = 0, list[int]()
+    start, path = 0, list[int]()
     while start < len(run):
-        end = start + max(_LONG, 2 * len(way))
-        yield way + run[start:end]
+        end = start + max(_LONG, 2 * len(path))
+        yield path + run[start:end]
         if end < len(run):
-            way = tree.way(int(tree.moves.source[run[end]]))
+            path = tree.path(int(tree.moves.source[run[end]]))
         start = end
 
 
-def least(moves: Moves) -> int:
+def least_steps(moves: CoverageGraph) -> int:
     """Return a lower bound on the steps needed to cover all moves.
 
     Each move is a step. A position that is left more often than it is entered has to be entered
@@ -104,22 +104,22 @@ def least(moves: Moves) -> int:
     every = np.ones(moves.number, bool)
     lacking = _lacking(moves, every.astype(np.int64))
     starts = np.union1d(moves.initial, np.flatnonzero(lacking < 0))
-    levels = Tree.of(moves, every, starts).levels
+    levels = ShortestPathTree.of(moves, every, starts).levels
     again = sum(int(np.maximum(lacking[one], 0).sum()) * far for far, one in enumerate(levels))
     return moves.number + again
 
 
-def _lacking(moves: Moves, times: Numbers) -> Numbers:
+def _lacking(moves: CoverageGraph, times: Numbers) -> Numbers:
     """Return out-degree minus in-degree for each position."""
     left = np.bincount(moves.source, times, moves.positions)
     entered = np.bincount(moves.target, times, moves.positions)
     return (left - entered).astype(np.int64)
 
 
-class _Walks:
+class _WalkAssembler:
     """Assembles runs from a multiset of moves."""
 
-    def __init__(self, moves: Moves, times: Numbers, tree: Tree) -> None:
+    def __init__(self, moves: CoverageGraph, times: Numbers, tree: ShortestPathTree) -> None:
         self._tree = tree
         self._sources = np.unique(moves.source[times > 0])
         self._at_once = times.sum() <= _MANY
@@ -138,7 +138,7 @@ class _Walks:
         yield from (run for _, run in open_ones)
         for position in self._sources.tolist():
             if self._more(position):
-                yield self._tree.way(position) + self._with_circles(position, [])
+                yield self._tree.path(position) + self._with_circles(position, [])
 
     def _more(self, position: int) -> bool:
         """Advance to the next unused move out of a position; return False if there is none."""

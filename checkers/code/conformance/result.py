@@ -92,7 +92,7 @@ class Group:
 
 
 @dataclass(frozen=True)
-class Overlaps:
+class OverlapCoverage:
     """The search through schedules of overlapping steps, in a sample of `cases`.
 
     `left_out` counts the cases that the code fails even one step at a time, because one step
@@ -162,7 +162,7 @@ class Conformance:
     halfway: Mapping[str, int] = field(default_factory=dict)
     not_checked: tuple[str, ...] = ()
     pending: tuple[str, ...] = ()
-    overlaps: Overlaps | None = None
+    overlaps: OverlapCoverage | None = None
 
     @property
     def never_shown(self) -> tuple[str, ...]:

@@ -15,7 +15,7 @@ from ....language.base.stack import on_large_stack
 _EVERY = 0.1  # polling interval in seconds
 
 
-class Ended(Enum):
+class StopReason(Enum):
     """The reason work ended: completion, the deadline, an interrupt or a call that hangs."""
 
     DONE = "done"
@@ -24,7 +24,7 @@ class Ended(Enum):
     STUCK = "stuck"
 
 
-def watched(
+def run_with_timeouts(
     work: Callable[[], None],
     calls: Here,
     *,
@@ -32,7 +32,7 @@ def watched(
     deadline: float | None,
     tick: Callable[[], None],
     give_up: Callable[[], None],
-) -> Ended:
+) -> StopReason:
     """Run work that makes adapter calls, and call `tick` regularly.
 
     `deadline` is a `time.perf_counter()` value. `give_up` asks the work to stop early; it then has
@@ -42,7 +42,7 @@ def watched(
     # A daemon: a call that never returns must not keep the process from ending.
     threading.Thread(target=_done, args=(work, calls, future), daemon=True).start()
     number, since = -1, time.perf_counter()
-    ended = Ended.DONE
+    ended = StopReason.DONE
     while True:
         try:
             if wait([future], _EVERY).done:
@@ -50,16 +50,16 @@ def watched(
                 return ended
             tick()
         except KeyboardInterrupt:
-            ended = Ended.INTERRUPTED
+            ended = StopReason.INTERRUPTED
             give_up()
         now = time.perf_counter()
         if calls.number != number:
             number, since = calls.number, now
         elif now - since > call_limit:
             give_up()
-            return Ended.STUCK if ended is Ended.DONE else ended
-        if ended is Ended.DONE and deadline is not None and now > deadline:
-            ended = Ended.LATE
+            return StopReason.STUCK if ended is StopReason.DONE else ended
+        if ended is StopReason.DONE and deadline is not None and now > deadline:
+            ended = StopReason.LATE
             give_up()
 
 

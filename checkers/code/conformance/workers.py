@@ -14,7 +14,7 @@ T = TypeVar("T")
 
 
 @dataclass(frozen=True)
-class Wire:
+class WorkerChannel:
     """A worker's number, and the memory it shares with its parent."""
 
     number: int
@@ -28,7 +28,9 @@ class Wire:
             raise KeyboardInterrupt
 
 
-def together(job: Callable[[Wire], T], workers: int, tick: Callable[[int], None]) -> list[T]:
+def together(
+    job: Callable[[WorkerChannel], T], workers: int, tick: Callable[[int], None]
+) -> list[T]:
     """Run a job in each of several workers, and return the results or raise the first error.
 
     `tick` is called regularly with the sum of their progress.
@@ -39,8 +41,8 @@ def together(job: Callable[[Wire], T], workers: int, tick: Callable[[int], None]
         stopped.value = 1
 
     pool = Pool(workers, on_wait=lambda: tick(sum(progress)), on_interrupt=stop)
-    wires = [Wire(number, stopped, progress) for number in range(workers)]
-    results: dict[int, Finished[Wire, T]] = {}
+    wires = [WorkerChannel(number, stopped, progress) for number in range(workers)]
+    results: dict[int, Finished[WorkerChannel, T]] = {}
     for one in pool.run(job, wires):
         results[one.number] = one
         if one.error is not None:

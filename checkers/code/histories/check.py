@@ -13,11 +13,11 @@ from typing import Any
 
 from ....support.errors import UsageError
 from ...result import Verdict
-from .deciding import Judge, Prefix, Refutation
-from .explaining import Explanation
+from .deciding import FailingPrefixSearch, Linearizer, NoLinearization
+from .explaining import ViolationExplainer
 from .history import NEVER, History, Operation, before
 from .limits import Budget, Tired, Undecided
-from .models import MODELS, Model, WrongOperation
+from .models import MODELS, BadOperation, SequentialModel
 from .reading import read_history
 from .recorder import Recorder
 from .result import Judgement
@@ -32,7 +32,7 @@ _PREFIX_EFFORT = 50_000_000
 
 def check_history(
     history: History | Recorder | str | PathLike[str] | Iterable[Mapping[str, Any]],
-    model: str | type | Model,
+    model: str | type | SequentialModel,
     *,
     sequential: bool = False,
     initial: Any = None,
@@ -64,13 +64,13 @@ def check_history(
     )
 
 
-def model_of(model: str | type | Model, initial: Any = None) -> Model:
+def model_of(model: str | type | SequentialModel, initial: Any = None) -> SequentialModel:
     """The model for a name or a spec class. Raises UsageError, SpecErrors."""
     if isinstance(model, type):
         from .specs import SpecModel  # the language takes long to load
 
         model = SpecModel(model)
-    if not isinstance(model, Model):
+    if not isinstance(model, SequentialModel):
         if model not in MODELS:
             raise UsageError(
                 f"unknown model {model!r} (allowed: {', '.join(MODELS)}, a spec class)"
@@ -81,7 +81,7 @@ def model_of(model: str | type | Model, initial: Any = None) -> Model:
 
 def judge_history(
     source: History | str | PathLike[str] | Iterable[Mapping[str, Any]],
-    model: Model,
+    model: SequentialModel,
     budget: Budget,
     *,
     sequential: bool = False,
@@ -106,14 +106,14 @@ def judge_history(
         except Undecided as stop:
             found = replace(found, reason=f"{stop} while reading")
         else:
-            found = _Check(found, model, budget).run(independent=independent)
+            found = _HistoryCheck(found, model, budget).run(independent=independent)
     return replace(found, configurations=budget.configurations, seconds=time.perf_counter() - began)
 
 
-class _Check:
+class _HistoryCheck:
     """One check. `found` is true at any time, and improves."""
 
-    def __init__(self, found: Judgement, model: Model, budget: Budget) -> None:
+    def __init__(self, found: Judgement, model: SequentialModel, budget: Budget) -> None:
         self.found, self._model, self._budget = found, model, budget
         self._operations: Part = found.history.operations
 
@@ -121,7 +121,9 @@ class _Check:
         try:
             self._admit(independent)
             parts = self._model.parts(self._operations)
-            judge = Judge(self._model if parts is not None else self._model.whole(), self._budget)
+            judge = Linearizer(
+                self._model if parts is not None else self._model.whole(), self._budget
+            )
             every = [self._operations] if parts is None else list(parts.values())
             (self._sequential if self.found.sequential else self._linear)(judge, every)
         except Undecided as stop:
@@ -146,11 +148,13 @@ class _Check:
                     if independent:
                         _unpair(one)
                     admit(one)
-                except WrongOperation as error:
+                except BadOperation as error:
                     at = one.end if error.answer and one.end != NEVER else one.call
                     raise history.error(history.lines[at], str(error)) from None
 
-    def _first_refuted(self, judge: Judge, parts: Sequence[Part]) -> tuple[Part, Refutation] | None:
+    def _first_refuted(
+        self, judge: Linearizer, parts: Sequence[Part]
+    ) -> tuple[Part, NoLinearization] | None:
         """Decide the parts, with more effort in each round. Raises Undecided."""
         reached = {at: part[0].call for at, part in enumerate(parts) if part}
         waiting, effort, stopped = list(reached), _FIRST_EFFORT, None
@@ -181,7 +185,7 @@ class _Check:
             raise stopped
         return None
 
-    def _linear(self, judge: Judge, parts: Sequence[Part]) -> None:
+    def _linear(self, judge: Linearizer, parts: Sequence[Part]) -> None:
         try:
             first = self._first_refuted(judge, parts)
         except Undecided as stop:
@@ -191,7 +195,7 @@ class _Check:
             self._note(verdict=Verdict.HOLDS, right=len(self.found.history.lines))
             return
         self._note(verdict=Verdict.VIOLATED)
-        prefix, part = Prefix(judge, *first), first[0]
+        prefix, part = FailingPrefixSearch(judge, *first), first[0]
         try:
             with self._budget.effort(_PREFIX_EFFORT + 3 * self._budget.steps):
                 while True:
@@ -201,7 +205,7 @@ class _Check:
                     parts = [one for one in cut if one]
                     if (first := self._first_refuted(judge, parts)) is None:
                         break
-                    prefix, part = Prefix(judge, *first), first[0]
+                    prefix, part = FailingPrefixSearch(judge, *first), first[0]
             self._note(right=prefix.right)
         except Undecided as stop:
             alone = len(parts) == 1 and parts[0] is part
@@ -214,7 +218,7 @@ class _Check:
         failed = [one for one in part if one.outcome == "fail" and one.end < position]
         return sorted([*before(part, position, self._budget), *failed], key=attrgetter("call"))
 
-    def _sequential(self, judge: Judge, parts: Sequence[Part]) -> None:
+    def _sequential(self, judge: Linearizer, parts: Sequence[Part]) -> None:
         """Sequential consistency of each object is necessary, but not enough for the whole."""
         if not _overlaps_itself(self._operations):
             with suppress(Undecided), self._budget.effort(_PREFIX_EFFORT):
@@ -231,8 +235,8 @@ class _Check:
         if first:
             self._explain(judge, first[1], first[0])
 
-    def _explain(self, judge: Judge, refuted: Refutation, part: Part) -> None:
-        told = Explanation(judge, refuted, part)
+    def _explain(self, judge: Linearizer, refuted: NoLinearization, part: Part) -> None:
+        told = ViolationExplainer(judge, refuted, part)
         try:
             told.work()
         finally:
@@ -260,6 +264,6 @@ def _unpair(one: Operation) -> None:
     for value in (one.value, one.result) if one.answered != NEVER else (one.value,):
         if type(value) is not tuple or len(value) != 2 or value[0] != one.value[0]:
             problem = f"with --independent, a value is [key, value], not {shown(value)}"
-            raise WrongOperation(problem, answer=value is not one.value)
+            raise BadOperation(problem, answer=value is not one.value)
     one.key, one.value = one.value
     one.result = one.result and one.result[1]

@@ -6,31 +6,31 @@ from bisect import bisect_left
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from .distinct import Conflict, unwritten
 from .history import NEVER, Operation, before
 from .limits import Budget, Undecided
-from .models import Model
-from .search import Search
+from .models import SequentialModel
+from .search import LinearizationSearch
+from .unique_writes import OrderConflict, unwritten
 
 
 @dataclass(frozen=True)
-class Refutation:
+class NoLinearization:
     """Operations without an order, none of them failed, and what has shown it."""
 
     operations: Sequence[Operation]
-    conflict: Conflict | None = None
-    search: Search | None = None
+    conflict: OrderConflict | None = None
+    search: LinearizationSearch | None = None
 
 
 @dataclass(frozen=True)
-class Judge:
+class Linearizer:
     """A model with the limits, and the kind of order that is asked for."""
 
-    model: Model
+    model: SequentialModel
     budget: Budget
     sequential: bool = False
 
-    def refute(self, operations: Sequence[Operation]) -> Refutation | None:
+    def refute(self, operations: Sequence[Operation]) -> NoLinearization | None:
         """None if the operations have an order. Raises Undecided."""
         model, budget = self.model, self.budget
         cells = model.cells(operations, budget)
@@ -38,25 +38,27 @@ class Judge:
         if conflict is None and cells and not self.sequential:
             conflict = unwritten(operations, cells, model.cell_initial, budget)
         if conflict is not None:
-            return Refutation(operations, conflict) if conflict.operations else None
-        search = Search(model, operations, cells, budget, sequential=self.sequential)
+            return NoLinearization(operations, conflict) if conflict.operations else None
+        search = LinearizationSearch(model, operations, cells, budget, sequential=self.sequential)
         if search.run():
             return None
         if model.failure:
             stop = Undecided(model.failure)
             stop.reached = 0 if self.sequential else search.reached
             raise stop
-        return Refutation(operations, search=search)
+        return NoLinearization(operations, search=search)
 
 
-class Prefix:
+class FailingPrefixSearch:
     """Narrows down the first event after which some operations are not linearizable.
 
     The operations that are under way at that event count as open, even if they fail later. So a
     search of the whole tells only where to begin.
     """
 
-    def __init__(self, judge: Judge, operations: Sequence[Operation], refuted: Refutation) -> None:
+    def __init__(
+        self, judge: Linearizer, operations: Sequence[Operation], refuted: NoLinearization
+    ) -> None:
         self._judge, self._operations, self.refuted = judge, operations, refuted
         self._ends = sorted(one.end for one in operations if one.outcome in ("ok", "fail"))
         last = max(one.answered for one in refuted.operations if one.answered != NEVER)
@@ -96,7 +98,7 @@ class Prefix:
         assert conflict is not None
         few = conflict.operations
         if conflict.closed and 2 * len(few) < len(self._operations):
-            inner = Prefix(self._judge, few, Refutation(few, conflict))
+            inner = FailingPrefixSearch(self._judge, few, NoLinearization(few, conflict))
             inner.narrow()
             return bisect_left(self._ends, inner.wrong) - 1
         return (

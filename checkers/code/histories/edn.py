@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator
 from functools import lru_cache
 from typing import Any
 
-from .values import FALSE, TRUE, Atom, frozen
+from .values import FALSE, TRUE, SpecialValue, frozen
 
 _WORD = r'[^\s,;"()\[\]{}\\]'
 _REST_OF_TEXT = re.compile(r'(?:[^"\\]++|\\.)*+"', re.DOTALL)
@@ -19,12 +19,12 @@ _SIMPLE = r'([\w:+\-.]++|"[^"\\]*+"|\[[\w:+\-. ]*+\])'
 _INTEGER = re.compile(r"[+-]?[0-9]{1,4000}N?")
 _FLOAT = re.compile(r"[+-]?[0-9]+(\.[0-9]*)?([eE][+-]?[0-9]+)?M?")
 _CLOSERS = {"(": ")", "[": "]", "{": "}", "#{": "}"}
-_CONSTANTS = {"nil": None, "true": TRUE, "false": FALSE, "##NaN": Atom.NAN}
+_CONSTANTS = {"nil": None, "true": TRUE, "false": FALSE, "##NaN": SpecialValue.NAN}
 _DEEPEST = 100
 _DISCARD = object()
 
 
-class LineError(ValueError):
+class BadLineError(ValueError):
     """A line that cannot be read. It is `cut` if the file ends in the middle of its event."""
 
     def __init__(self, line: int, message: str, *, cut: bool = False) -> None:
@@ -46,7 +46,7 @@ def _atom(token: str) -> Any:
     return _CONSTANTS.get(token, token)
 
 
-class _Simple(dict[str, Any]):
+class _EdnAtomCache(dict[str, Any]):
     """The values of texts that match `_SIMPLE`. Most of them come again and again."""
 
     def __missing__(self, text: str) -> Any:
@@ -67,7 +67,7 @@ def _shape(keys: tuple[Any, ...]) -> re.Pattern[str] | None:
     return re.compile(r" ?\{" + ",? ".join(f":{one} {_SIMPLE}" for one in keys) + r"\}\s*")
 
 
-class _Parser:
+class _EdnParser:
     """The collections that are open, innermost last: bracket, line and items."""
 
     def __init__(self) -> None:
@@ -117,7 +117,7 @@ def _is_unfinished(token: str) -> bool:
 
 def first_value(text: str) -> Any:
     """The value that a text begins with. Raises ValueError."""
-    parser = _Parser()
+    parser = _EdnParser()
     values = parser.open[0][2]
     for token in _TOKEN.finditer(text):
         if _is_unfinished(token[0]):
@@ -130,7 +130,7 @@ def first_value(text: str) -> Any:
 
 def events(lines: Iterable[str]) -> Iterator[tuple[int, Any]]:
     """The forms of a file, or of lists around them, each with its first line. Raises LineError."""
-    parser, simple = _Parser(), _Simple().__getitem__
+    parser, simple = _EdnParser(), _EdnAtomCache().__getitem__
     stack, text = parser.open, list[str]()  # `text` is a string that goes on in the next line
     level = 1  # of the stack between two events
     shape, keys, begun, latest, number = None, (), 0, 0, 0
@@ -156,7 +156,7 @@ def events(lines: Iterable[str]) -> Iterator[tuple[int, Any]]:
                 parser.take(token, number)
             except ValueError as error:
                 inside = f", in the event that begins in line {begun}" if begun < number else ""
-                raise LineError(number, f"not EDN: {error}{inside}") from None
+                raise BadLineError(number, f"not EDN: {error}{inside}") from None
             if len(stack) < level:
                 level, stack[0][2][:] = 1, ()
             elif len(stack) == level and (items := stack[-1][2]) and items[-1] is not _DISCARD:
@@ -167,6 +167,8 @@ def events(lines: Iterable[str]) -> Iterator[tuple[int, Any]]:
                 yield begun, event
     if len(stack) > level or text:
         # If further events follow, a bracket is missing: leaving it out would lose them all.
-        raise LineError(begun, "this event does not end", cut=latest <= begun)
+        raise BadLineError(begun, "this event does not end", cut=latest <= begun)
     if level > 1:
-        raise LineError(number, f"the {stack[1][0]} of line {stack[1][1]} is not closed", cut=True)
+        raise BadLineError(
+            number, f"the {stack[1][0]} of line {stack[1][1]} is not closed", cut=True
+        )

@@ -14,12 +14,12 @@ from operator import attrgetter
 from typing import Any
 
 from ....support.shrinking import fewer
-from .deciding import Judge, Refutation
+from .deciding import Linearizer, NoLinearization
 from .history import ASKING, NEVER, Operation
 from .kernel import ADD, ANY, IS, SET
 from .limits import Tired
-from .models import NOTHING, SWAPS, Counter, Lock
-from .search import Search
+from .models import NOTHING, SWAPS, CounterModel, LockModel
+from .search import LinearizationSearch
 from .values import FALSE, named, shown
 
 _EFFORT = 20_000_000
@@ -30,10 +30,12 @@ _LONG = 100
 Some = tuple[Operation, ...]
 
 
-class Explanation:
+class ViolationExplainer:
     """Improves step by step, so that a limit leaves something true."""
 
-    def __init__(self, judge: Judge, refuted: Refutation, everything: Sequence[Operation]) -> None:
+    def __init__(
+        self, judge: Linearizer, refuted: NoLinearization, everything: Sequence[Operation]
+    ) -> None:
         self._judge, self._refuted, self._everything = judge, refuted, everything
         self._base = refuted.conflict.operations if refuted.conflict else refuted.operations
         self._near = self._base
@@ -60,10 +62,12 @@ class Explanation:
             with suppress(Tired), budget.effort(_EFFORT // 4):
                 self._add_alternatives(last)
 
-    def _search(self, operations: Sequence[Operation], *, asking: bool) -> Search:
+    def _search(self, operations: Sequence[Operation], *, asking: bool) -> LinearizationSearch:
         model, budget = self._judge.model, self._judge.budget
         cells = None if asking else model.cells(operations, budget)
-        return Search(model, operations, cells, budget, sequential=self._judge.sequential)
+        return LinearizationSearch(
+            model, operations, cells, budget, sequential=self._judge.sequential
+        )
 
     def _forget_the_past(self) -> None:
         """Shrink a long history within its end: all before a write that has happened is void.
@@ -87,9 +91,11 @@ class Explanation:
                 one for one in window if write.answered < one.call and one.answered != NEVER
             )
             cells = [(blind if one is write else cell_of)[one] for one in window]
-            search = Search(judge.model, window, cells, judge.budget)
+            search = LinearizationSearch(judge.model, window, cells, judge.budget)
 
-            def tried(some: Some, search: Search = search, write: Operation = write) -> Some | None:
+            def tried(
+                some: Some, search: LinearizationSearch = search, write: Operation = write
+            ) -> Some | None:
                 if search.run((write, *some)):
                     return None
                 self.core = write, *some
@@ -137,7 +143,7 @@ class Explanation:
         self, readers: Sequence[Operation], among: Sequence[Operation]
     ) -> dict[Any, Operation]:
         """The latest write of each value that was observed: answered, else open, else failed."""
-        if isinstance(self._judge.model, Counter):  # An amount that equals a count is chance.
+        if isinstance(self._judge.model, CounterModel):  # An amount that equals a count is chance.
             return {}
         wanted = {value: one for one in readers for value in _observed(one)}
         found: dict[Any, Operation] = {}
@@ -192,7 +198,7 @@ class Explanation:
             seen = [one.result for one in near if one.f == last.f and one is not last]
             answers = [*answers, *seen] if whole else [*seen[:2], *answers, *seen]
         # A failed compare-and-set or acquire is no news, and the state says more.
-        told = last.f in SWAPS or isinstance(model, Lock)
+        told = last.f in SWAPS or isinstance(model, LockModel)
         tries = [
             x for x in dict.fromkeys(answers) if x is not NOTHING and not (told and x is FALSE)
         ]

@@ -10,12 +10,12 @@ from typing import Any, ClassVar
 
 from ....support.errors import UsageError
 from ....support.memory import without_collector
-from . import distinct, queues
-from .distinct import Cell as Cell
-from .distinct import Conflict
+from . import queues, unique_writes
 from .history import NEVER, Operation
 from .kernel import ADD, ANY, APPEND, IS, IS_NOT, KEEP, SET
 from .limits import Budget
+from .unique_writes import Cell as Cell
+from .unique_writes import OrderConflict
 from .values import FALSE, TRUE, frozen, named, shown, truth
 
 Outcome = tuple[Any, Any]
@@ -30,7 +30,7 @@ SWAPS = ("cas", "compare-and-set", "compare_and_set")
 _IDLE = ANY, None, KEEP, None
 
 
-class WrongOperation(ValueError):
+class BadOperation(ValueError):
     """An operation that a model does not have. `answer` is True if its answer is to blame."""
 
     def __init__(self, message: str, *, answer: bool = False) -> None:
@@ -38,7 +38,7 @@ class WrongOperation(ValueError):
         self.answer = answer
 
 
-class Model:
+class SequentialModel:
     """An object that takes one operation at a time. Each key of a history is an object of its own.
 
     `outcomes` and `fits` are its meaning. `cells` and `quickly` are shortcuts that mean the same.
@@ -66,9 +66,7 @@ class Model:
         """Raise WrongOperation unless this is an operation of the model."""
         if one.f not in self.names:
             allowed = ", ".join(self.names)
-            raise WrongOperation(
-                f"{self.name} has no operation {named(one.f)} (allowed: {allowed})"
-            )
+            raise BadOperation(f"{self.name} has no operation {named(one.f)} (allowed: {allowed})")
 
     def outcomes(self, state: Any, one: Operation) -> Iterable[Outcome]:
         """The ways in which an operation may take effect."""
@@ -105,9 +103,9 @@ class Model:
             found[one.key].append(one)
         return found
 
-    def whole(self) -> Model:
+    def whole(self) -> SequentialModel:
         """The model of all keys together."""
-        return _AllKeys(self)
+        return _MultiKeyModel(self)
 
     def cells(self, operations: Sequence[Operation], budget: Budget) -> list[Cell] | None:
         """The operations as the kernel can take them by itself, from `cell_initial`; or None."""
@@ -115,11 +113,11 @@ class Model:
 
     def quickly(
         self, operations: Sequence[Operation], cells: Sequence[Cell] | None, budget: Budget
-    ) -> Conflict | None:
+    ) -> OrderConflict | None:
         """The verdict of an algorithm for this model alone; None if there is none."""
         return None
 
-    def starting(self, value: Any) -> Model:
+    def starting(self, value: Any) -> SequentialModel:
         """The model with another initial value. Raises UsageError."""
         raise UsageError(f"{self.name} takes no initial value: only registers and counters do")
 
@@ -127,17 +125,17 @@ class Model:
 def _require_taken(one: Operation) -> None:
     if one.result is FALSE and one.value is not FALSE:
         problem = f"{named(one.f)} is answered false: if it did not happen, its type is fail"
-        raise WrongOperation(problem, answer=True)
+        raise BadOperation(problem, answer=True)
 
 
 def _require_plain_failure(one: Operation) -> None:
     """Some stores answer 0 for a failure and others for a success, so a guess could be wrong."""
     if one.result == 0 != one.value:
         problem = f"{named(one.f)} is answered 0: write false if it failed, and true if it did not"
-        raise WrongOperation(problem, answer=True)
+        raise BadOperation(problem, answer=True)
 
 
-class Register(Model):
+class RegisterModel(SequentialModel):
     """One value. A compare-and-set that is answered `false` has found another than it expected."""
 
     copies = True
@@ -147,7 +145,7 @@ class Register(Model):
     def __init__(self, name: str, names: Sequence[str]) -> None:
         self.name, self.names = name, names
 
-    def starting(self, value: Any) -> Model:
+    def starting(self, value: Any) -> SequentialModel:
         """The model with another initial value."""
         other = copy.copy(self)
         other.initial = other.cell_initial = frozen(value)
@@ -159,14 +157,14 @@ class Register(Model):
             super().admit(one)
         if one.f in _READS:
             if type(one.value) is tuple and len(one.value) == 2 and one.value[1] is None:
-                raise WrongOperation("a read is given [key, null]: --independent reads such pairs")
+                raise BadOperation("a read is given [key, null]: --independent reads such pairs")
             if one.value is not None and one.key is None and self._unwritten:
                 advice = "give the key under `key`, or wrap the client with keyed=True"
-                raise WrongOperation(f"{one} has a value and no key: {advice}")
+                raise BadOperation(f"{one} has a value and no key: {advice}")
         elif one.f not in SWAPS:
             _require_taken(one)
         elif type(one.value) is not tuple or len(one.value) != 2:
-            raise WrongOperation(f"the value of {one.f} is [old, new], not {shown(one.value)}")
+            raise BadOperation(f"the value of {one.f} is [old, new], not {shown(one.value)}")
         else:
             _require_plain_failure(one)
 
@@ -202,12 +200,16 @@ class Register(Model):
 
     def quickly(
         self, operations: Sequence[Operation], cells: Sequence[Cell] | None, budget: Budget
-    ) -> Conflict | None:
+    ) -> OrderConflict | None:
         """The verdict, if the written values are distinct."""
-        return None if cells is None else distinct.register(operations, cells, self.initial, budget)
+        return (
+            None
+            if cells is None
+            else unique_writes.register(operations, cells, self.initial, budget)
+        )
 
 
-class KeyValue(Register):
+class KeyValueModel(RegisterModel):
     """A register for each key, with append and transactions. A missing key is null, "" or []."""
 
     _unwritten = ("", ())
@@ -225,9 +227,9 @@ class KeyValue(Register):
                 for step in steps
             ):
                 problem = f"a txn is {form}, not {shown(steps)}"
-                raise WrongOperation(problem, answer=steps is not one.value)
+                raise BadOperation(problem, answer=steps is not one.value)
             if [step[:2] for step in steps] != [step[:2] for step in one.value]:
-                raise WrongOperation("the answer to a txn has the steps of its call", answer=True)
+                raise BadOperation("the answer to a txn has the steps of its call", answer=True)
         return None
 
     def outcomes(self, state: Any, one: Operation) -> Iterable[Outcome]:
@@ -267,10 +269,10 @@ class KeyValue(Register):
         return found
 
 
-class _AllKeys(Model):
+class _MultiKeyModel(SequentialModel):
     """A state is the set of keys, with their states, that are not as they were at the start."""
 
-    def __init__(self, each: Model) -> None:
+    def __init__(self, each: SequentialModel) -> None:
         self._each, self.name, self.initial = each, each.name, frozenset()
 
     @property
@@ -279,7 +281,7 @@ class _AllKeys(Model):
 
     def outcomes(self, state: Any, one: Operation) -> Iterator[Outcome]:
         each, states = self._each, dict(state)
-        if one.f == "txn" and isinstance(each, KeyValue):
+        if one.f == "txn" and isinstance(each, KeyValueModel):
             results = []
             for step in self._steps(one, one.value):
                 ((result, states[step.key]),) = each.outcomes(
@@ -298,7 +300,7 @@ class _AllKeys(Model):
         return [Operation(one.process, f, key, value, 0, result=value) for f, key, value in steps]
 
     def fits(self, one: Operation, result: Any) -> bool:
-        if one.f == "txn" and isinstance(self._each, KeyValue):
+        if one.f == "txn" and isinstance(self._each, KeyValueModel):
             pairs = zip(self._steps(one, one.result), result, strict=True)
             return all(self._each.fits(step, got[2]) for step, got in pairs if step.f in _READS)
         return self._each.fits(one, result)
@@ -317,7 +319,7 @@ class _AllKeys(Model):
         return f"{{{', '.join(found[:8])}{', …' if found[8:] else ''}}}"
 
 
-class Members(Model):
+class SetModel(SequentialModel):
     """A set. An add or remove that is answered `true` or `false` says if it has changed the set."""
 
     name, names, initial = "set", ("add", "remove", "contains", "read"), frozenset[Any]()
@@ -327,12 +329,10 @@ class Members(Model):
         """Also check the shape of the answer."""
         super().admit(one)
         if one.f == "read" and not isinstance(one.result, tuple | frozenset | None):
-            raise WrongOperation(
-                f"read answers a list or set, not {shown(one.result)}", answer=True
-            )
+            raise BadOperation(f"read answers a list or set, not {shown(one.result)}", answer=True)
         if one.f == "contains" and one.answered != NEVER and one.result not in (TRUE, FALSE):
             problem = f"contains answers true or false, not {shown(one.result)}"
-            raise WrongOperation(problem, answer=True)
+            raise BadOperation(problem, answer=True)
 
     def _tells(self, one: Operation) -> bool:
         return one.result in (TRUE, FALSE) and (one.f == "contains" or one.result != one.value)
@@ -382,13 +382,13 @@ class Members(Model):
 
     def quickly(
         self, operations: Sequence[Operation], cells: Sequence[Cell] | None, budget: Budget
-    ) -> Conflict | None:
+    ) -> OrderConflict | None:
         """The verdict, if distinct elements are only added and read."""
         plain = all(one.f in ("add", "read") and not self._tells(one) for one in operations)
-        return distinct.growing_set(operations, budget) if plain else None
+        return unique_writes.growing_set(operations, budget) if plain else None
 
 
-class Queue(Model):
+class QueueModel(SequentialModel):
     """First in, first out. A dequeue answers null if the queue is empty."""
 
     name, names, initial, copies = "queue", ("enqueue", "dequeue"), (), True
@@ -399,7 +399,7 @@ class Queue(Model):
         if one.f == "enqueue":
             _require_taken(one)
             if one.value is None:
-                raise WrongOperation("enqueue needs a value: null stands for an empty queue")
+                raise BadOperation("enqueue needs a value: null stands for an empty queue")
 
     def outcomes(self, state: Any, one: Operation) -> Iterable[Outcome]:
         """Exactly one."""
@@ -413,25 +413,25 @@ class Queue(Model):
 
     def quickly(
         self, operations: Sequence[Operation], cells: Sequence[Cell] | None, budget: Budget
-    ) -> Conflict | None:
+    ) -> OrderConflict | None:
         """Always a verdict, though it takes a search of its own if items repeat."""
-        if (conflict := distinct.queue(operations, budget)) is not None:
+        if (conflict := unique_writes.queue(operations, budget)) is not None:
             return conflict
         items = [
             (ANY, None, SET, one.value) if one.f == "enqueue" else (IS, one.result, KEEP, None)
             for one in budget.each(operations)
         ]
-        conflict = distinct.unwritten(operations, items, None, budget)
-        return conflict or Conflict(() if queues.has_order(operations, budget) else operations)
+        conflict = unique_writes.unwritten(operations, items, None, budget)
+        return conflict or OrderConflict(() if queues.has_order(operations, budget) else operations)
 
 
-class Counter(Model):
+class CounterModel(SequentialModel):
     """A whole number. Without a value, 1 is added."""
 
     name, names = "counter", ("add", "read", "add-and-get", "get-and-add")
     initial = cell_initial = 0
 
-    def starting(self, value: Any) -> Model:
+    def starting(self, value: Any) -> SequentialModel:
         """The model with another initial value."""
         if type(value) is not int:
             raise UsageError(f"a counter starts as a whole number, not as {shown(value)}")
@@ -443,15 +443,15 @@ class Counter(Model):
         """Also check that the values are whole numbers."""
         super().admit(one)
         if one.f != "read" and not isinstance(one.value, int | None):
-            raise WrongOperation(f"{one.f} takes a whole number, not {shown(one.value)}")
+            raise BadOperation(f"{one.f} takes a whole number, not {shown(one.value)}")
         if one.f == "add":
             _require_taken(one)
             if isinstance(one.result, int) and one.result != self._amount(one):
                 problem = "add answers its own value or null: add-and-get answers the new count"
-                raise WrongOperation(problem, answer=True)
+                raise BadOperation(problem, answer=True)
         elif one.answered != NEVER and not isinstance(one.result, int):
             problem = f"{one.f} answers a whole number, not {shown(one.result)}"
-            raise WrongOperation(problem, answer=True)
+            raise BadOperation(problem, answer=True)
 
     def _amount(self, one: Operation) -> int:
         return 0 if one.f == "read" else 1 if one.value is None else int(one.value)
@@ -478,7 +478,7 @@ class Counter(Model):
         return found
 
 
-class Lock(Model):
+class LockModel(SequentialModel):
     """A lock that anyone may release. An acquire that is answered `false` has found it held."""
 
     name, names = "lock", ("acquire", "release")
@@ -516,15 +516,15 @@ class Lock(Model):
 
 
 _PLAIN = ("read", "write", "get", "put")
-MODELS: Mapping[str, Model] = {
+MODELS: Mapping[str, SequentialModel] = {
     one.name: one
     for one in (
-        Register("register", _PLAIN),
-        Register("cas-register", (*_PLAIN, *SWAPS)),
-        KeyValue("key-value", (*_PLAIN, "append", *SWAPS, "delete", "txn")),
-        Members(),
-        Queue(),
-        Counter(),
-        Lock(),
+        RegisterModel("register", _PLAIN),
+        RegisterModel("cas-register", (*_PLAIN, *SWAPS)),
+        KeyValueModel("key-value", (*_PLAIN, "append", *SWAPS, "delete", "txn")),
+        SetModel(),
+        QueueModel(),
+        CounterModel(),
+        LockModel(),
     )
 }

@@ -24,7 +24,7 @@ _SIGNATURES = {"advance": "wwwwwwwwwb", "descend": "wibiii"}
 """The arguments of each function: words, bytes or an integer."""
 
 
-class Kernel(NamedTuple):
+class LinearizabilityKernel(NamedTuple):
     """The functions, which take addresses in place of arrays. `code` keeps them alive."""
 
     advance: Callable[..., int]
@@ -38,7 +38,7 @@ def carried() -> Path:
 
 
 @cache
-def load() -> Kernel:
+def load() -> LinearizabilityKernel:
     """The kernel for this machine."""
     facts = [carried().name, llvm.llvm_version_info, llvm.get_default_triple()]
     facts += [llvm.get_host_cpu_name(), llvm.get_host_cpu_features().flatten()]
@@ -62,7 +62,7 @@ def load() -> Kernel:
         )(made.addresses[f"histories_{name}"])
         for name, given in _SIGNATURES.items()
     )
-    return Kernel(advance, descend, made)
+    return LinearizabilityKernel(advance, descend, made)
 
 
 def _bitcode() -> bytes:

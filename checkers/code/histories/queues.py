@@ -21,7 +21,7 @@ _COST = 100
 _URGENCY = attrgetter("answered", "call")
 
 
-class _Left(NamedTuple):
+class _PendingOps(NamedTuple):
     """The enqueues or dequeues that are left: those before the front, and all from `later` on."""
 
     ready: tuple[Operation, ...] = ()
@@ -31,20 +31,20 @@ class _Left(NamedTuple):
     def front(self) -> int:
         return self.ready[0].answered if self.ready else NEVER
 
-    def without(self, taken: Operation | None, every: Sequence[Operation]) -> _Left:
+    def without(self, taken: Operation | None, every: Sequence[Operation]) -> _PendingOps:
         ready, later = [one for one in self.ready if one is not taken], self.later
         front = ready[0].answered if ready else NEVER
         while later < len(every) and every[later].call < front:
             ready.append(every[later])
             front, later = min(front, every[later].answered), later + 1
-        return _Left(tuple(sorted(ready, key=_URGENCY)), later)
+        return _PendingOps(tuple(sorted(ready, key=_URGENCY)), later)
 
 
 def has_order(operations: Sequence[Operation], budget: Budget) -> bool:
     """True if some operations, none of them failed, are linearizable. Raises Undecided."""
     puts = [one for one in budget.each(operations) if one.f == "enqueue"]
     takes = [one for one in budget.each(operations) if one.f != "enqueue"]
-    todo = [(_Left().without(None, puts), _Left().without(None, takes), -1)]
+    todo = [(_PendingOps().without(None, puts), _PendingOps().without(None, takes), -1)]
     seen, reached = set(todo), 0
     try:
         while todo:
@@ -64,7 +64,9 @@ def has_order(operations: Sequence[Operation], budget: Budget) -> bool:
     return False
 
 
-def _next(coming: _Left, going: _Left, latest: int) -> Iterator[tuple[Operation | None, Operation]]:
+def _next(
+    coming: _PendingOps, going: _PendingOps, latest: int
+) -> Iterator[tuple[Operation | None, Operation]]:
     """The pairs worth trying, the likeliest first. `latest` is the last call of a used dequeue."""
     answered = [one for one in going.ready if one.answered != NEVER]
     for take in answered:

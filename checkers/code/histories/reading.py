@@ -15,7 +15,7 @@ from typing import Any, TextIO
 from ....support.errors import UsageError
 from ....support.files import decoded
 from . import edn
-from .edn import LineError
+from .edn import BadLineError
 from .history import Event, History
 from .limits import Budget
 
@@ -49,7 +49,9 @@ def read_history(
             text = stack.enter_context(decoded(raw))
             assert isinstance(text, io.TextIOWrapper)
             text.reconfigure(errors="surrogateescape")
-            history.fill(_until_cut(history, _Lines(text, budget), drop_cut_line), budget, order)
+            history.fill(
+                _until_cut(history, _LineReader(text, budget), drop_cut_line), budget, order
+            )
     except OSError as error:
         raise UsageError(f"{history.name}: {error.strerror or error}") from None
     except UnicodeError as error:
@@ -58,7 +60,7 @@ def read_history(
         raise UsageError(f"{history.name}: no line is an event (allowed: {_FORMS})")
 
 
-class _Lines:
+class _LineReader:
     """The lines of a stream, in blocks."""
 
     def __init__(self, file: TextIO, budget: Budget) -> None:
@@ -74,13 +76,13 @@ class _Lines:
             found = _NO_TEXT.search(block) if "\0" in block or not block.isascii() else None
             if found and (len(block) == _BLOCK or not _TORN.fullmatch(block, found.start())):
                 line = done + 1 + block.count("\n", 0, found.start())
-                raise LineError(line, f"not a text in UTF-8 (allowed: {_FORMS})")
+                raise BadLineError(line, f"not a text in UTF-8 (allowed: {_FORMS})")
             lines = block.split("\n")
             if len(lines) > 1:
                 lines[0], rest = "".join([*rest, lines[0]]), []
             rest.append(lines.pop())
             if len(rest) * _BLOCK > _LONGEST:
-                raise LineError(done + 1, f"longer than {_LONGEST // 10**6} MB")
+                raise BadLineError(done + 1, f"longer than {_LONGEST // 10**6} MB")
             done += len(lines)
             yield lines
         if (last := "".join(rest)).strip():
@@ -88,10 +90,10 @@ class _Lines:
             yield [last]
 
 
-def _until_cut(history: History, lines: _Lines, drop: bool) -> Iterator[Event]:
+def _until_cut(history: History, lines: _LineReader, drop: bool) -> Iterator[Event]:
     try:
         yield from _events(lines)
-    except LineError as error:
+    except BadLineError as error:
         if not error.cut:
             raise history.error(error.line, str(error)) from None
         if not drop:
@@ -100,7 +102,7 @@ def _until_cut(history: History, lines: _Lines, drop: bool) -> Iterator[Event]:
         history.notes.append(f"the file is cut off in line {error.line}: only whole events count")
 
 
-def _events(lines: _Lines) -> Iterator[Event]:
+def _events(lines: _LineReader) -> Iterator[Event]:
     blocks, first, start = lines.blocks(), [], ""
     for block in blocks:
         first += block
@@ -109,7 +111,7 @@ def _events(lines: _Lines) -> Iterator[Event]:
             break
     blocks = chain([first], blocks)
     if re.match(r'\[\s*\{\s*"|\{\s*\n\s*"', start):
-        raise LineError(1, "JSON needs one event a line, as `jq -c` writes (`.[]` for a list)")
+        raise BadLineError(1, "JSON needs one event a line, as `jq -c` writes (`.[]` for a list)")
     if re.match(r"""\{\s*["']""", start):
         return _json(blocks)
     if re.match(r"[\[(]?\s*(\{|;|#[\w._]|[\])]|$)", start):
@@ -117,7 +119,7 @@ def _events(lines: _Lines) -> Iterator[Event]:
     if not _LOGGED.search(start) and re.search(
         r'^\{(":?|:)(process|type|index)', start, re.MULTILINE
     ):
-        raise LineError(1 + next(at for at, one in enumerate(first) if one.strip()), _NO_EVENT)
+        raise BadLineError(1 + next(at for at, one in enumerate(first) if one.strip()), _NO_EVENT)
     return _logged(chain.from_iterable(blocks), lines)
 
 
@@ -144,11 +146,11 @@ def _json(blocks: Iterator[list[str]]) -> Iterator[Event]:
                     said = getattr(error, "msg", "a value is too large")
                     said = said.removesuffix(" at").removesuffix(" starting")
                     problem = f"not JSON ({said})" + ("" if cut else ": each line is one object")
-                    raise LineError(number + at, problem, cut=cut) from None
+                    raise BadLineError(number + at, problem, cut=cut) from None
         number += len(block)
 
 
-def _logged(lines: Iterable[str], source: _Lines) -> Iterator[Event]:
+def _logged(lines: Iterable[str], source: _LineReader) -> Iterator[Event]:
     """The events in a log. Its other lines are passed over."""
     known: dict[str, Any] = {}
     seen = False
@@ -156,7 +158,7 @@ def _logged(lines: Iterable[str], source: _Lines) -> Iterator[Event]:
         found, last = _LOGGED.search(line), number == source.unended
         if found is None:
             if (last and seen) or _LIKE_LOGGED.search(line):
-                raise LineError(number, _LOG_FORM, cut=last)
+                raise BadLineError(number, _LOG_FORM, cut=last)
             continue
         process, kind, f, text = found.groups()
         if process == ":nemesis":
@@ -173,7 +175,9 @@ def _logged(lines: Iterable[str], source: _Lines) -> Iterator[Event]:
             and f != "write"
             and re.fullmatch(r"(?!nil|true|false)\S*\w", text)
         ):
-            raise LineError(number, "without a newline, the last value may be too short", cut=True)
+            raise BadLineError(
+                number, "without a newline, the last value may be too short", cut=True
+            )
         seen = True
         who = process if process == ":nemesis" else int(process)
         yield number, {"process": who, "type": kind, "f": f, "value": value}
@@ -190,4 +194,4 @@ def _logged_value(number: int, text: str, *, cut: bool) -> Any:
     try:
         return edn.first_value(text)
     except ValueError as error:
-        raise LineError(number, f"{error}: {_LOG_FORM}", cut=cut) from None
+        raise BadLineError(number, f"{error}: {_LOG_FORM}", cut=cut) from None

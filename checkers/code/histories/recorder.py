@@ -25,7 +25,7 @@ Errors = type[BaseException] | tuple[type[BaseException], ...]
 
 
 @dataclass
-class Call:
+class PendingCall:
     """An operation that is under way. Set `result` to what the client was answered."""
 
     result: Any = None
@@ -59,9 +59,9 @@ class Recorder:
             self._events.append(event | {"time": time.monotonic_ns()})
 
     @contextmanager
-    def call(self, f: str, value: Any = None, *, key: Any = None) -> Iterator[Call]:
+    def call(self, f: str, value: Any = None, *, key: Any = None) -> Iterator[PendingCall]:
         """Record the operation that the block carries out. The block may `await`."""
-        owner, made = _owner(), Call()
+        owner, made = _owner(), PendingCall()
         with self._lock:
             process = self._idle.pop(owner, self._processes)
             self._processes += process == self._processes
@@ -89,7 +89,7 @@ class Recorder:
         for name in names:
             if not callable(getattr(client, name, None)):
                 raise UsageError(f"{type(client).__name__} has no method {name} to record")
-        return cast(T, _Wrapped(client, functools.partial(self._recording, keyed), names))
+        return cast(T, _RecordingProxy(client, functools.partial(self._recording, keyed), names))
 
     def _recording(self, keyed: bool, f: str, method: Callable[..., Any]) -> Callable[..., Any]:
         def recorded(*given: Any, **options: Any) -> Any:
@@ -137,7 +137,7 @@ def _data(value: Any) -> Any:
         return repr(value)
 
 
-def _settled(block: Any, made: Call, future: Any) -> None:
+def _settled(block: Any, made: PendingCall, future: Any) -> None:
     """End a call whose future is done. The exception stays in the future, for the caller."""
     try:
         made.result = future.result()
@@ -147,7 +147,7 @@ def _settled(block: Any, made: Call, future: Any) -> None:
         block.__exit__(None, None, None)
 
 
-async def _finished(block: Any, made: Call, answer: Awaitable[Any]) -> Any:
+async def _finished(block: Any, made: PendingCall, answer: Awaitable[Any]) -> Any:
     try:
         made.result = await answer
     except BaseException:
@@ -177,7 +177,7 @@ def _owner() -> object:
     return running or threading.current_thread()
 
 
-class _Wrapped:
+class _RecordingProxy:
     def __init__(self, client: Any, recording: Callable[..., Any], names: dict[str, str]) -> None:
         vars(self)["_Wrapped__parts"] = client, recording, names
 

@@ -10,7 +10,7 @@ from typing import Any
 from . import kernel as k
 from .history import NEVER, Operation
 from .limits import Budget, Tired, Undecided
-from .models import Cell, Model
+from .models import Cell, SequentialModel
 
 Kind = tuple[int, int, int, int, int]
 
@@ -30,7 +30,7 @@ def _address(words: array[int]) -> int:
     return words.buffer_info()[0]
 
 
-class Search:
+class LinearizationSearch:
     """A search for an order of some operations, of which none has failed.
 
     With `cells`, the kernel takes the steps by itself. Otherwise it asks the model for each step
@@ -39,7 +39,7 @@ class Search:
 
     def __init__(
         self,
-        model: Model,
+        model: SequentialModel,
         operations: Sequence[Operation],
         cells: Sequence[Cell] | None,
         budget: Budget,

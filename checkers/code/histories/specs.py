@@ -42,8 +42,8 @@ from ....language.values.labels import Trap
 from ....support.errors import UsageError
 from .history import NEVER, Operation
 from .limits import Budget
-from .models import NOTHING, Model, Outcome, WrongOperation
-from .values import FALSE, TRUE, Atom, Table, frozen, named, shown, thawed
+from .models import NOTHING, BadOperation, Outcome, SequentialModel
+from .values import FALSE, TRUE, HashableMap, SpecialValue, frozen, named, shown, thawed
 
 Pairs = Collection[tuple[Any, Any]]
 
@@ -53,7 +53,7 @@ _COST = 600
 _DONE = (None, TRUE, "ok", "OK")
 
 
-class SpecModel(Model):
+class SpecModel(SequentialModel):
     """A spec with its parameters and flaws. Its `unlogged` actions may happen at any time."""
 
     initial = _START
@@ -127,7 +127,7 @@ class SpecModel(Model):
             super().admit(one)
         if name in self._silent and one.result not in (*_DONE, one.value):
             problem = f"the answer is {shown(one.result)}, but {self.name}.{name} returns nothing"
-            raise WrongOperation(f"{problem}: let it return what clients see", answer=True)
+            raise BadOperation(f"{problem}: let it return what clients see", answer=True)
         if self.identity(one) not in self._calls:
             rule, given = self._rules[name], self._arguments(self._rules[name], one)
             values = []
@@ -137,7 +137,7 @@ class SpecModel(Model):
                     problem = (
                         f"{parameter} of {self.name}.{name} cannot be {shown(given[parameter])}"
                     )
-                    raise WrongOperation(problem + _allowed(kind))
+                    raise BadOperation(problem + _allowed(kind))
             (binding,) = self._machine.arguments(rule).binding_of(values)
             self._calls[self.identity(one)] = self._telling[name], binding
 
@@ -147,7 +147,7 @@ class SpecModel(Model):
         names = [name for name in parameters if name != "key"]
         if "process" in names or not names:
             return "process" if names else None
-        if isinstance(one.value, Table) and names[0] in dict(one.value.pairs):
+        if isinstance(one.value, HashableMap) and names[0] in dict(one.value.pairs):
             return None
         many = isinstance(one.value, tuple) and len(one.value) >= len(names)
         lacks = one.value is None if len(names) == 1 else not many
@@ -159,7 +159,7 @@ class SpecModel(Model):
             found["key"] = one.key
         names, value = [name for name in rule.parameters if name not in found], one.value
         written = inspect.signature(rule.function).parameters
-        if isinstance(value, Table) and {name for name, _ in value.pairs} == {*names}:
+        if isinstance(value, HashableMap) and {name for name, _ in value.pairs} == {*names}:
             return found | dict(value.pairs)
         if len(names) == 1:
             lacks = value is None and written[names[0]].default is not inspect.Parameter.empty
@@ -169,7 +169,7 @@ class SpecModel(Model):
         if not names and (value is None or rule.name not in self._silent):
             return found  # Jepsen's reads may be called with any value.
         wanted = f"[{', '.join(names)}]" if names else "null"
-        raise WrongOperation(f"the value of {named(one.f)} is {wanted}, not {shown(value)}")
+        raise BadOperation(f"the value of {named(one.f)} is {wanted}, not {shown(value)}")
 
     def _converted(self, value: Any, kind: Declared) -> Any:
         """The spec's value for one of the history; NOTHING if the type has none."""
@@ -180,10 +180,10 @@ class SpecModel(Model):
             return next((one for one in tried if one is not NOTHING), NOTHING)
         if isinstance(kind, Listed) and not kind.has(found):
             return self._member(value, kind.members)
-        if isinstance(kind, Record) and isinstance(value, tuple | Table):
-            given = dict(value.pairs) if isinstance(value, Table) else None
+        if isinstance(kind, Record) and isinstance(value, tuple | HashableMap):
+            given = dict(value.pairs) if isinstance(value, HashableMap) else None
             items = [given.get(name) for name in kind.fields] if given is not None else value
-            assert not isinstance(items, Table)
+            assert not isinstance(items, HashableMap)
             if len(items) != len(kind.fields):
                 return NOTHING
             parts = tuple(map(self._converted, items, kind.fields.values()))
@@ -191,7 +191,7 @@ class SpecModel(Model):
         elif isinstance(kind, Many) and isinstance(value, tuple | frozenset):
             parts = tuple(self._converted(one, kind.element) for one in value)
             found = NOTHING if any(one is NOTHING for one in parts) else kind.cls(parts)
-        elif isinstance(kind, Keyed) and isinstance(value, Table):
+        elif isinstance(kind, Keyed) and isinstance(value, HashableMap):
             pairs = sorted(value.pairs, key=shown)
             found = {self._key(k, kind.key): self._converted(v, kind.value) for k, v in pairs}
             found = NOTHING if NOTHING in (*found, *found.values()) else found
@@ -206,7 +206,7 @@ class SpecModel(Model):
     def _member(self, value: Any, members: Sequence[Any]) -> Any:
         """A member by its name or value. A node stands for its name, or for any one value."""
         found = self._enumerated(value, [one for one in members if isinstance(one, Enum)])
-        if found is not NOTHING or value is None or isinstance(value, Atom):
+        if found is not NOTHING or value is None or isinstance(value, SpecialValue):
             return found
         nodes = [one for one in members if isinstance(one, Node)]
         own = [one for one in nodes if self._nodes.get(one, one.name) == value]
@@ -233,7 +233,7 @@ class SpecModel(Model):
         """By key, unless an action takes the key."""
         return None if self._keyed else super().parts(operations)
 
-    def whole(self) -> Model:
+    def whole(self) -> SequentialModel:
         """The spec itself, if it knows of keys."""
         return self if self._keyed else super().whole()
 
@@ -307,7 +307,7 @@ class SpecModel(Model):
         if isinstance(ours, Enum):
             return self._enumerated(theirs, [*type(ours).__members__.values(), ours]) is ours
         items = ours._asdict() if hasattr(ours, "_asdict") else _fields(ours)
-        if items is not None and isinstance(theirs, Table):
+        if items is not None and isinstance(theirs, HashableMap):
             return self._paired(items.items(), theirs.pairs, self._same_key)
         if isinstance(ours, frozenset) and isinstance(theirs, tuple | frozenset):
             return self.answer(ours) == frozenset(theirs) or self._paired(
@@ -348,7 +348,7 @@ class SpecModel(Model):
             return self._nodes.get(ours, ours.name)
         if (items := _fields(ours)) is not None:
             pairs = (tuple(self.answer(x) for x in pair) for pair in items.items())
-            return Table(frozenset(pairs))
+            return HashableMap(frozenset(pairs))
         if isinstance(ours, tuple | frozenset):
             parts = (self.answer(one) for one in ours)
             return tuple(parts) if isinstance(ours, tuple) else frozenset(parts)
@@ -380,7 +380,7 @@ def _is_silent(rule: Rule) -> bool:
 
 def _python(value: Any) -> Any:
     """A value of the history as a spec takes it, if no type says more."""
-    if isinstance(value, Table):
+    if isinstance(value, HashableMap):
         return {_python(key): _python(one) for key, one in sorted(value.pairs, key=shown)}
     if isinstance(value, tuple | frozenset):
         return type(value)(map(_python, value))
@@ -415,8 +415,8 @@ def _texts(values: Iterable[Any]) -> Iterator[str]:
     for one in values:
         if isinstance(one, str):
             yield one
-        elif isinstance(one, tuple | frozenset | Table):
-            yield from _texts(one.pairs if isinstance(one, Table) else one)
+        elif isinstance(one, tuple | frozenset | HashableMap):
+            yield from _texts(one.pairs if isinstance(one, HashableMap) else one)
 
 
 def _is_node(kind: Declared) -> bool:

@@ -12,7 +12,7 @@ from typing import Any
 SCALARS = frozenset({int, str, type(None)})
 
 
-class Atom(Enum):
+class SpecialValue(Enum):
     """Values that Python compares wrongly for our purpose: `True == 1`, and `nan != nan`."""
 
     TRUE = "true"
@@ -20,24 +20,24 @@ class Atom(Enum):
     NAN = "NaN"
 
 
-TRUE, FALSE = Atom.TRUE, Atom.FALSE
+TRUE, FALSE = SpecialValue.TRUE, SpecialValue.FALSE
 
 
 @dataclasses.dataclass(frozen=True)
-class Table:
+class HashableMap:
     """A map, as a set of pairs."""
 
     pairs: frozenset[tuple[Any, Any]]
 
 
-def truth(holds: bool) -> Atom:
+def truth(holds: bool) -> SpecialValue:
     """A bool as a value."""
     return TRUE if holds else FALSE
 
 
 def frozen(value: Any, other: Callable[[Any], str] | None = None) -> Any:
     """The value for a Python object. A part that is no data goes to `other`, or is a TypeError."""
-    if type(value) in SCALARS or isinstance(value, Atom | Table):
+    if type(value) in SCALARS or isinstance(value, SpecialValue | HashableMap):
         return value
     if isinstance(value, list | tuple):
         return tuple([one if type(one) in SCALARS else frozen(one, other) for one in value])
@@ -48,11 +48,11 @@ def frozen(value: Any, other: Callable[[Any], str] | None = None) -> Any:
     if isinstance(value, float) and value.is_integer() and abs(value) < 1e16:
         return int(value)
     if isinstance(value, int | float | str):
-        return value if value == value else Atom.NAN
+        return value if value == value else SpecialValue.NAN
     if isinstance(value, bytes | bytearray):
         return value.decode(errors="surrogateescape")
     if isinstance(value, Mapping):
-        return Table(frozenset(frozen(pair, other) for pair in value.items()))
+        return HashableMap(frozenset(frozen(pair, other) for pair in value.items()))
     if isinstance(value, AbstractSet | Sequence):
         items = (frozen(one, other) for one in value)
         return frozenset(items) if isinstance(value, AbstractSet) else tuple(items)
@@ -66,13 +66,13 @@ def frozen(value: Any, other: Callable[[Any], str] | None = None) -> Any:
 
 def thawed(value: Any) -> Any:
     """A value as JSON data. A set becomes a sorted list, and the keys of a map become text."""
-    if isinstance(value, Atom):
+    if isinstance(value, SpecialValue):
         return json.loads(value.value)
     if isinstance(value, tuple):
         return [thawed(one) for one in value]
     if isinstance(value, frozenset):
         return [thawed(one) for one in sorted(value, key=_rank)]
-    if isinstance(value, Table):
+    if isinstance(value, HashableMap):
         pairs = sorted(value.pairs, key=lambda pair: _rank(pair[0]))
         return {key if isinstance(key, str) else _text(key): thawed(one) for key, one in pairs}
     return value

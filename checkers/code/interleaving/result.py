@@ -14,8 +14,8 @@ from ....harness.scheduling.scheduler import Ending, Kind
 from ....support.errors import UsageError
 from ....support.files import read_text, write_whole
 from ....support.plurals import counted
-from .running import Run
-from .table import table_lines
+from .running import ScheduledRun
+from .timeline import table_lines
 
 INTERRUPTED = "interrupted"
 FORMAT, VERSION = "quorate-schedule", 1
@@ -23,7 +23,7 @@ FAILED, NOTHING_FOUND, NOT_SCHEDULED = "failed", "nothing found", "not scheduled
 
 
 @dataclass(frozen=True)
-class Saved:
+class SavedSchedule:
     """A failing schedule with all that its repetition needs.
 
     `patience` is the number of turns after which the run is suspected never to end. `hash_seed` is
@@ -74,8 +74,8 @@ class Interleaving:
        The result `is_doubtful` if one did not repeat, or a fault's function never ran.
     """
 
-    failure: Run | None = None
-    saved: Saved | None = None
+    failure: ScheduledRun | None = None
+    saved: SavedSchedule | None = None
     obstacle: Ending | None = None
     schedules: int = 0
     different: int = 0

@@ -18,18 +18,18 @@ from ....harness.scheduling.frames import stack, where
 from ....harness.scheduling.loop import Loop
 from ....harness.scheduling.schedule import CANCEL, Schedule, duration
 from ....harness.scheduling.scheduler import Chooser, Ending, Kind, Over, Stuck
-from .strategies import Randomly, Shape
-from .table import Row, Table, told
+from .strategies import BaselineRunSize, RandomDelayChooser
+from .timeline import TimelineRecorder, TimelineRow, told
 
 Program = Callable[[], Awaitable[Any]]
 
-_NO_RUN = Shape(0, 0, 0, ())
+_NO_RUN = BaselineRunSize(0, 0, 0, ())
 _HOUR, _LAST_TURNS = 3600.0, 100_000
 """The virtual seconds and the turns that a run still gets before it counts as endless."""
 
 
 @dataclass(frozen=True)
-class Run:
+class ScheduledRun:
     """A finished run. Its `schedule` has the decisions that took effect, and `told` describes them.
 
     `digest` is a hash of the order and the turns of its events. `is_cut_short` if an injected
@@ -39,10 +39,10 @@ class Run:
     schedule: Schedule
     ending: Ending | None = None
     told: tuple[str, ...] = ()
-    shape: Shape = _NO_RUN
+    shape: BaselineRunSize = _NO_RUN
     digest: int = 0
     seconds: float = 0.0
-    rows: tuple[Row, ...] = ()
+    rows: tuple[TimelineRow, ...] = ()
     threads: tuple[str, ...] = ()
     refused: tuple[str, ...] = ()
     functions: frozenset[str] = frozenset()
@@ -55,15 +55,15 @@ class Run:
         return self.ending and self.ending.signature, self.digest, self.shape.turns, lines
 
 
-class _Patience:
+class _HangDetector:
     """Ends a run that goes on for many turns after its last delay.
 
     With a table, the run is to be reported, so it first gets an hour and all its pending timers.
     """
 
-    def __init__(self, loop: Loop, turns: float, table: Table | None) -> None:
+    def __init__(self, loop: Loop, turns: float, table: TimelineRecorder | None) -> None:
         self._loop, self._turns, self._table = loop, turns, table
-        self._calm = self._taken = self._left = 0
+        self._last_delay = self._taken = self._left = 0
         self.stride = 0.0
 
     def __call__(self) -> None:
@@ -79,8 +79,8 @@ class _Patience:
         elif self._taken < len(scheduler.taken) or any(
             one.due > scheduler.now for one in scheduler.pending
         ):
-            self._calm, self._taken = loop.turns, len(scheduler.taken)
-        elif loop.turns - self._calm > self._turns:
+            self._last_delay, self._taken = loop.turns, len(scheduler.taken)
+        elif loop.turns - self._last_delay > self._turns:
             loop.find_unretrieved()  # the likelier cause
             if self._table is None or scheduler.ending is not None:
                 self._end()
@@ -98,16 +98,16 @@ class _Patience:
 
 def run(
     program: Program, chooser: Chooser, *, patience: float, limit: float, traced: bool = False
-) -> Run:
+) -> ScheduledRun:
     """Run a program as `asyncio.run` would. The process must be `intercepting`, and its own.
 
     `patience` is in turns, and `limit` in real seconds.
     """
     began = time.perf_counter()
     loop = Loop(chooser)
-    scheduler, table = loop.scheduler, Table(loop) if traced else None
-    waiting = loop.before_turn = _Patience(loop, patience, table)
-    if isinstance(chooser, Randomly):
+    scheduler, table = loop.scheduler, TimelineRecorder(loop) if traced else None
+    waiting = loop.before_turn = _HangDetector(loop, patience, table)
+    if isinstance(chooser, RandomDelayChooser):
         chooser.loop = loop
     random.seed(chooser.schedule.seed)
     is_cut_short = False
@@ -122,8 +122,8 @@ def run(
             is_cut_short = _to_the_end(loop, program)
         except Stuck:
             loop.stuck()
-    shape = Shape(scheduler.events, loop.timers, loop.turns, tuple(_durations(loop))[:64])
-    found = Run(
+    shape = BaselineRunSize(scheduler.events, loop.timers, loop.turns, tuple(_durations(loop))[:64])
+    found = ScheduledRun(
         replace(chooser.schedule, decisions=tuple(one for one, _ in scheduler.taken)),
         _judged(scheduler.ending, loop, hurried=bool(waiting.stride)),
         tuple(told(*one) for one in scheduler.taken) if traced else (),

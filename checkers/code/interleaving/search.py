@@ -28,9 +28,9 @@ from ....support.errors import UsageError
 from ....support.memory import usable_cores
 from ....support.plurals import counted
 from ....support.processes import Overdue, Pool, ProcessDied
-from .addresses import hash_by_number
-from .result import INTERRUPTED, Interleaving, Saved
-from .running import Program, Run, run
+from .result import INTERRUPTED, Interleaving, SavedSchedule
+from .running import Program, ScheduledRun, run
+from .set_order import hash_by_number
 from .shrinking import shrunk
 from .strategies import strategy
 
@@ -57,7 +57,7 @@ def interleave(
     faults: Sequence[str] = (),
     max_delay: float | None = None,
     workers: int | None = None,
-    saved: Saved | None = None,
+    saved: SavedSchedule | None = None,
     progress: Callable[[str], None] = lambda _: None,
 ) -> Interleaving:
     """Run an async function without arguments under many schedules, or under a `saved` one.
@@ -81,7 +81,7 @@ def interleave(
             gc.disable()  # `run` collects at fixed points
             gc.freeze()
             # Only now the time begins: in a large process, the above takes seconds.
-            search = _Search(program, plain, time_limit, most, max_delay, cores, shared)
+            search = _ScheduleSearch(program, plain, time_limit, most, max_delay, cores, shared)
             return search.result() if saved is None else search.repeated(saved)
 
     def stop() -> None:
@@ -107,7 +107,7 @@ def _require(faults: Sequence[str], **numbers: float | None) -> None:
 
 
 @dataclass
-class _Tally:
+class _BatchResult:
     """The outcome of some runs. The last of them is `failed`, if one is."""
 
     runs: int = 0
@@ -115,9 +115,9 @@ class _Tally:
     faults: Counter[str] = field(default_factory=Counter)
     notes: Counter[str] = field(default_factory=Counter)
     functions: set[str] = field(default_factory=set)
-    failed: Run | None = None
+    failed: ScheduledRun | None = None
 
-    def add(self, other: _Tally) -> None:
+    def add(self, other: _BatchResult) -> None:
         self.runs += other.runs
         self.digests |= other.digests
         self.faults += other.faults
@@ -126,7 +126,7 @@ class _Tally:
 
 
 @dataclass
-class _Search:
+class _ScheduleSearch:
     program: Program
     plain: Schedule
     time_limit: float
@@ -139,9 +139,13 @@ class _Search:
     """True if each run needs a new process."""
 
     def __post_init__(self) -> None:
-        self.began, self.limit, self.tally = time.monotonic(), min(self.time_limit, 120), _Tally()
+        self.began, self.limit, self.tally = (
+            time.monotonic(),
+            min(self.time_limit, 120),
+            _BatchResult(),
+        )
         self.deadline = self.began + self.time_limit
-        self.first = Run(self.plain)
+        self.first = ScheduledRun(self.plain)
 
     # -- runs --------------------------------------------------------------------------------------
 
@@ -149,7 +153,7 @@ class _Search:
         """The real seconds for one run."""
         return 10 * self.limit + 30 if traced else self.limit
 
-    def _run(self, chooser: Chooser, *, traced: bool = False) -> Run:
+    def _run(self, chooser: Chooser, *, traced: bool = False) -> ScheduledRun:
         limit = self._limit(traced=traced)
         found = run(self.program, chooser, patience=self.patience, limit=limit, traced=traced)
         gc.collect(0)
@@ -158,30 +162,32 @@ class _Search:
     def _apart(self, work: Callable[[], T], seconds: float, *, loud: bool = False) -> T:
         """Do work in a new process. Raises ProcessDied, Overdue, KeyboardInterrupt."""
         pool = Pool(time_limit=lambda _: seconds + _GRACE, on_wait=self._require_wanted)
-        (finished,) = pool.run(partial(quietly, lambda _: work(), loud=loud), [None])
+        (finished,) = pool.run(partial(run_silenced, lambda _: work(), loud=loud), [None])
         return finished.result()
 
     def _require_wanted(self) -> None:
         if self.shared[1]:
             raise KeyboardInterrupt
 
-    def _fresh(self, schedule: Schedule, *, traced: bool = False, loud: bool = False) -> Run:
+    def _fresh(
+        self, schedule: Schedule, *, traced: bool = False, loud: bool = False
+    ) -> ScheduledRun:
         work = partial(self._run, Chooser(schedule), traced=traced)
         try:
             return self._apart(work, self._limit(traced=traced), loud=loud)
         except (ProcessDied, Overdue) as error:
-            return Run(schedule, _lost(error))
+            return ScheduledRun(schedule, _lost(error))
 
-    def _fails(self, found: Run) -> bool:
+    def _fails(self, found: ScheduledRun) -> bool:
         return (
             found.ending is not None and found.ending.kind in _FAILURES and not self._gave_up(found)
         )
 
-    def _gave_up(self, found: Run) -> bool:
+    def _gave_up(self, found: ScheduledRun) -> bool:
         timed_out = found.ending is not None and found.ending.timed_out
         return timed_out and self.max_delay is None and found.schedule.delay > _PATIENT
 
-    def _count(self, tally: _Tally, found: Run) -> None:
+    def _count(self, tally: _BatchResult, found: ScheduledRun) -> None:
         tally.runs += 1
         tally.digests.add(found.digest)
         tally.faults.update(one.kind for one in found.schedule.decisions if one.kind in FAULTS)
@@ -199,8 +205,8 @@ class _Search:
         elif found.is_cut_short:
             tally.notes["ended early, as a cancellation reached the main task"] += 1
 
-    def _batch(self, numbers: range) -> _Tally:
-        tally, budget = _Tally(), self.max_delay or MAX_DELAY
+    def _batch(self, numbers: range) -> _BatchResult:
+        tally, budget = _BatchResult(), self.max_delay or MAX_DELAY
         for number in numbers:
             schedule = replace(self.plain, seed=self.plain.seed + number)
             found = self._run(strategy(schedule, self.first.shape, budget))
@@ -248,7 +254,7 @@ class _Search:
             start = failed.schedule.seed - self.plain.seed + 1
         return self._ended()
 
-    def _at_once(self, first: Run, ending: Ending) -> Interleaving:
+    def _at_once(self, first: ScheduledRun, ending: Ending) -> Interleaving:
         """The result if even the plain run fails, or cannot be scheduled."""
         self.tally.notes.clear()
         if ending.kind not in _FAILURES:
@@ -265,17 +271,17 @@ class _Search:
     def _try_reuse(self) -> None:
         """See if a process can make several runs: a second plain one must be like the first."""
 
-        def second() -> Run:
+        def second() -> ScheduledRun:
             return [self._run(Chooser(self.plain)) for _ in range(2)][-1]
 
         try:
             again = self._apart(second, 2 * self.limit)
         except (ProcessDied, Overdue):
-            again = Run(self.plain)
+            again = ScheduledRun(self.plain)
         self.isolated = again.course != self.first.course
         self.first = self.first if self.isolated else again  # its time is without imports
 
-    def _next_failure(self, start: int) -> Run | None:
+    def _next_failure(self, start: int) -> ScheduledRun | None:
         shape = self.first.shape
         pool = Pool(
             self.workers,
@@ -285,7 +291,7 @@ class _Search:
         )
         if not (shape.events or shape.durations or shape.timers or self.plain.faults):
             self.most = min(self.most, 200)  # only `random` and the clock can differ
-        with closing(pool.run(partial(quietly, self._batch), self._batches(start))) as batches:
+        with closing(pool.run(partial(run_silenced, self._batch), self._batches(start))) as batches:
             for one in batches:
                 if isinstance(one.error, ProcessDied | Overdue):
                     self.tally.notes[f"were lost: {_lost(one.error).text}"] += 1
@@ -296,13 +302,13 @@ class _Search:
                     return tally.failed
         return None
 
-    def _smallest(self, failed: Run) -> Run:
+    def _smallest(self, failed: ScheduledRun) -> ScheduledRun:
         """Shrink a failure. If it keeps several decisions, a like one may need fewer."""
         best, first = self._shrunk(failed), failed.schedule.seed - self.plain.seed + 1
         if len(best.schedule.decisions) < 2 or self.isolated or best.course[0] == "endless":
             return best
 
-        def other() -> Run:
+        def other() -> ScheduledRun:
             found, budget = best, self.max_delay or MAX_DELAY
             deadline = time.monotonic() + 4 * _BATCH
             for seed in range(first, first + _OTHERS):
@@ -319,7 +325,7 @@ class _Search:
             return self._apart(other, self.limit)
         return best
 
-    def _like(self, failed: Run, deadline: float) -> Callable[[Schedule], Schedule | None]:
+    def _like(self, failed: ScheduledRun, deadline: float) -> Callable[[Schedule], Schedule | None]:
         """The test for shrinking: does a schedule fail in the same way?"""
 
         def fails(schedule: Schedule) -> Schedule | None:
@@ -331,7 +337,7 @@ class _Search:
 
         return fails
 
-    def _shrunk(self, failed: Run) -> Run:
+    def _shrunk(self, failed: ScheduledRun) -> ScheduledRun:
         deadline = time.monotonic() + max(TIME_LIMIT, self.time_limit)
         work = partial(shrunk, failed.schedule, self._like(failed, deadline))
         try:
@@ -343,7 +349,7 @@ class _Search:
             self.tally.notes["there was no time to shrink the failure fully"] = 0
         return replace(failed, schedule=schedule)
 
-    def _confirmed(self, failed: Run) -> Run | None:
+    def _confirmed(self, failed: ScheduledRun) -> ScheduledRun | None:
         """Run a failure twice in new processes. If it does not repeat, take more care from now."""
         once = self._fresh(failed.schedule, traced=True)
         if self._fails(once) and self._fresh(failed.schedule, traced=True).course == once.course:
@@ -356,7 +362,7 @@ class _Search:
         self.workers, self.isolated = 1 if self.isolated else self.workers, True
         return None
 
-    def repeated(self, saved: Saved) -> Interleaving:
+    def repeated(self, saved: SavedSchedule) -> Interleaving:
         """Run a saved schedule, once with the program's output."""
         self.patience = saved.patience
         once = self._fresh(saved.schedule, traced=True, loud=True)
@@ -375,7 +381,9 @@ class _Search:
             )
         return Interleaving(once, saved)
 
-    def _ended(self, failure: Run | None = None, obstacle: Ending | None = None) -> Interleaving:
+    def _ended(
+        self, failure: ScheduledRun | None = None, obstacle: Ending | None = None
+    ) -> Interleaving:
         tally, asked = self.tally, [one.partition("=") for one in self.plain.faults]
         notes = [text for text, number in tally.notes.items() if not number][:6]
         counted_ones = [f"{n:,} of the runs {text}" for text, n in tally.notes.items() if n]
@@ -390,7 +398,7 @@ class _Search:
         hindrances += [INTERRUPTED] * bool(self.shared[1] and failure is None)
         return Interleaving(
             failure,
-            None if failure is None else Saved(failure.schedule, int(self.patience)),
+            None if failure is None else SavedSchedule(failure.schedule, int(self.patience)),
             obstacle,
             tally.runs,
             len(tally.digests),
@@ -403,7 +411,7 @@ class _Search:
         )
 
 
-def _text(found: Run) -> str:
+def _text(found: ScheduledRun) -> str:
     return found.ending.text if found.ending else ""
 
 
@@ -413,7 +421,7 @@ def _lost(error: Exception) -> Ending:
     return Ending(Kind.ESCAPED, f"its process ended with {error}")
 
 
-def quietly(work: Callable[[Any], T], task: Any, *, loud: bool = False) -> T:
+def run_silenced(work: Callable[[Any], T], task: Any, *, loud: bool = False) -> T:
     """Do work in a worker, without input. Its output is dropped, or with `loud` goes to stderr."""
     null = os.open(os.devnull, os.O_RDWR)
     for number, target in enumerate((null, 2, 2) if loud else (null, null, null)):

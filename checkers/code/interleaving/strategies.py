@@ -15,7 +15,7 @@ from ....harness.scheduling.schedule import CRASH, LATE, LOSS, PARTITION, STALL,
 from ....harness.scheduling.scheduler import SLACK, Chooser, Event
 
 
-class Shape(NamedTuple):
+class BaselineRunSize(NamedTuple):
     """The size of the plain run, by which chances are scaled, and the times of its timers."""
 
     events: int
@@ -24,12 +24,12 @@ class Shape(NamedTuple):
     durations: tuple[float, ...]
 
 
-class Randomly(Chooser):
+class RandomDelayChooser(Chooser):
     """Delays each event, timer and turn with a chance. All delays together stay within `budget`."""
 
     loop: Loop
 
-    def __init__(self, schedule: Schedule, shape: Shape, budget: float) -> None:
+    def __init__(self, schedule: Schedule, shape: BaselineRunSize, budget: float) -> None:
         super().__init__(schedule)
         self.chance = chance = Random(f"delays {schedule.seed}")
         self.shape, self.left = shape, budget
@@ -110,14 +110,14 @@ class Randomly(Chooser):
         return Decision(at, kind, seconds, turns, target)
 
 
-class ByPriority(Randomly):
+class PriorityDelayChooser(RandomDelayChooser):
     """PCT (Burckhardt et al., 2010), with time for priority: a lower one waits longer each time.
 
     Tasks and connections get random priorities. At up to three random events, that of the event
     drops below all others.
     """
 
-    def __init__(self, schedule: Schedule, shape: Shape, budget: float) -> None:
+    def __init__(self, schedule: Schedule, shape: BaselineRunSize, budget: float) -> None:
         super().__init__(schedule, shape, budget)
         events, changes = range(1, shape.events + 2), self.chance.randint(0, 3)
         self._changes = sorted(self.chance.sample(events, min(changes, len(events))))
@@ -133,7 +133,7 @@ class ByPriority(Randomly):
         return self._within(event.key, LATE, self._waits[event.actor])
 
 
-def strategy(schedule: Schedule, shape: Shape, budget: float) -> Randomly:
+def strategy(schedule: Schedule, shape: BaselineRunSize, budget: float) -> RandomDelayChooser:
     """The chooser for a seed: one in three goes by priorities."""
     by_priority = Random(schedule.seed).random() < 1 / 3 and shape.events > 1
-    return (ByPriority if by_priority else Randomly)(schedule, shape, budget)
+    return (PriorityDelayChooser if by_priority else RandomDelayChooser)(schedule, shape, budget)

@@ -19,11 +19,11 @@ from ....language.instance import Instance
 from ....language.ir.nodes import Span
 from ....traces.trace import Outcome, Setting, Trace, stored
 from ...specs.explorer.queries.graph import graph_of
-from ..conformance.driving import Drive, Driven, Failure, Walk
-from ..conformance.graph import Ground
-from ..conformance.moves import Moves, single
-from ..conformance.planning import Tree, plan
-from ..conformance.timeouts import Ended, watched
+from ..conformance.driving import PlannedWalk, WalkDriver, WalkFailure, WalkResults
+from ..conformance.graph import SpecGraph
+from ..conformance.moves import CoverageGraph, edge_coverage
+from ..conformance.planning import ShortestPathTree, plan_walks
+from ..conformance.timeouts import StopReason, run_with_timeouts
 
 STATES = 10_000
 """The maximum number of states explored per instance."""
@@ -73,28 +73,28 @@ class Stretch:
         return self.instance.ir.name
 
     @cached_property
-    def _ground(self) -> Ground:
+    def _spec(self) -> SpecGraph:
         graph = graph_of(self.instance, max_states=STATES)
-        return Ground(graph, single(graph), beyond=True)
+        return SpecGraph(graph, edge_coverage(graph), beyond=True)
 
     @cached_property
-    def _walks(self) -> tuple[Walk, ...]:
-        moves = self._ground.moves
-        walks = [Walk(int(moves.source[run[0]]), tuple(run)) for run in _spread(moves)]
-        asking = tuple(_asking(self._ground, walks))
+    def _walks(self) -> tuple[PlannedWalk, ...]:
+        moves = self._spec.moves
+        walks = [PlannedWalk(int(moves.source[run[0]]), tuple(run)) for run in _spread(moves)]
+        asking = tuple(_asking(self._spec, walks))
         with strict_awaiting():
             if not walks or self._copied(walks[0].start) or self._returns(asking):
                 return asking
         return tuple(walks)
 
-    def _returns(self, walks: Sequence[Walk]) -> bool:
+    def _returns(self, walks: Sequence[PlannedWalk]) -> bool:
         """Return False if a call hangs: code may block on a forbidden step, as a lock does."""
         drive = self._drive()
 
         def give_up() -> None:
             drive.given_up = True
 
-        ended = watched(
+        ended = run_with_timeouts(
             lambda: drive(walks),
             drive.calls,
             call_limit=STEP,
@@ -102,22 +102,22 @@ class Stretch:
             tick=lambda: None,
             give_up=give_up,
         )
-        if ended is Ended.INTERRUPTED:
+        if ended is StopReason.INTERRUPTED:
             raise KeyboardInterrupt
-        return ended is Ended.DONE
+        return ended is StopReason.DONE
 
-    def _drive(self) -> Drive:
-        moves = self._ground.moves
-        done = Driven(np.zeros(moves.number, bool), np.zeros(moves.number, bool))
+    def _drive(self) -> WalkDriver:
+        moves = self._spec.moves
+        done = WalkResults(np.zeros(moves.number, bool), np.zeros(moves.number, bool))
         flaws = self.instance.flaws
-        return Drive(self._ground, self.adapter(), self._parameters, flaws, STEP, done)
+        return WalkDriver(self._spec, self.adapter(), self._parameters, flaws, STEP, done)
 
     def _copied(self, start: int) -> bool:
         """Return True if sessions can be copied."""
         calls = Here()
-        run = Run(self.adapter(), self._ground.names, calls, STEP, texts=self._ground.texts)
+        run = Run(self.adapter(), self._spec.names, calls, STEP, texts=self._spec.texts)
         try:
-            run.start(self._parameters, self.instance.flaws, self._ground.at(start))
+            run.start(self._parameters, self.instance.flaws, self._spec.at(start))
             return run.forks
         except Stopped as stopped:
             raise ValueError(f"it does not begin {self.name}: {stopped.reason}") from None
@@ -150,12 +150,14 @@ class Stretch:
                 return f"{'steps beyond ' if failure.beyond is not None else ''}{self.name}"
         return ""
 
-    def _failures(self, known: frozenset[tuple[int, int | None]] | None = None) -> list[Failure]:
+    def _failures(
+        self, known: frozenset[tuple[int, int | None]] | None = None
+    ) -> list[WalkFailure]:
         """All failures; or those up to the first run that has one which is not known."""
         planned, drive = self._walks, self._drive()
         done = drive.done
 
-        def walks() -> Iterator[Walk]:
+        def walks() -> Iterator[PlannedWalk]:
             for walk in planned:
                 yield walk
                 if known is not None and any(self._key(one) not in known for one in done.failures):
@@ -165,10 +167,10 @@ class Stretch:
             drive(walks())
         return done.failures
 
-    def _key(self, failure: Failure) -> tuple[int, int | None]:
+    def _key(self, failure: WalkFailure) -> tuple[int, int | None]:
         """The state in which something failed, and the step beyond the spec, if it was one."""
         walk = failure.walk
-        return self._ground.state_after(walk.start, walk.moves, failure.taken), failure.beyond
+        return self._spec.state_after(walk.start, walk.moves, failure.taken), failure.beyond
 
 
 @dataclass(frozen=True)
@@ -228,21 +230,23 @@ def select(course: Sequence[Part], parts: Sequence[int], order: Mapping[int, int
     return [course[one] for one in (*(p for p in parts if course[p].quick), *slow[:RUNS])]
 
 
-def _spread(moves: Moves) -> Iterator[list[int]]:
+def _spread(moves: CoverageGraph) -> Iterator[list[int]]:
     """Plan a few runs that cover an evenly spread sample of moves."""
     wanted = np.zeros(moves.number, bool)
     wanted[:: max(1, moves.number // EDGES)] = True
-    return plan(Tree.of(moves, np.ones(moves.number, bool), moves.initial), wanted)
+    return plan_walks(
+        ShortestPathTree.of(moves, np.ones(moves.number, bool), moves.initial), wanted
+    )
 
 
-def _asking(ground: Ground, walks: Sequence[Walk]) -> Iterator[Walk]:
+def _asking(spec: SpecGraph, walks: Sequence[PlannedWalk]) -> Iterator[PlannedWalk]:
     """Add attempts at forbidden steps to some of the runs.
 
     The code must refuse whatever a guard forbids, so forbidden steps are chosen for each guard, on
     several runs. One step per action is considered in each state.
     """
     actions: dict[str, list[int]] = {}
-    for number, label in enumerate(ground.others):
+    for number, label in enumerate(spec.others):
         actions.setdefault(label.action, []).append(number)
     tried: Counter[tuple[str, Span | None]] = Counter()
     for turn, walk in enumerate(walks):
@@ -250,10 +254,10 @@ def _asking(ground: Ground, walks: Sequence[Walk]) -> Iterator[Walk]:
         order = range(len(walk.moves) + 1)[:: 1 if turn % 2 else -1]
         new: dict[tuple[str, Span | None], tuple[int, int]] = {}
         for taken in order:
-            state = ground.state_after(walk.start, walk.moves, taken)
+            state = spec.state_after(walk.start, walk.moves, taken)
             for action, numbers in actions.items():
                 number = numbers[(turn + taken) % len(numbers)]
-                for guard in ground.guards(state, ground.others[number]):
+                for guard in spec.guards(state, spec.others[number]):
                     if tried[action, guard.span] < TRIES:
                         new.setdefault((action, guard.span), (taken, number))
         tried.update(new.keys())

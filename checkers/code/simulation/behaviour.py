@@ -15,7 +15,7 @@ from ....language.values.labels import Label, Trap
 from ....traces.claims.disabled import false_guards
 from ....traces.differences import Difference, state_differences
 from ....traces.partial_states import Named
-from ...specs.confirmation import Run
+from ...specs.confirmation import ReferenceRun
 
 MOST_RUNS = 8
 """The maximum number of matching runs tracked at once."""
@@ -36,7 +36,7 @@ class Followed:
     unmatched event, if any, and `reasons` explain the mismatch.
     """
 
-    run: Run
+    run: ReferenceRun
     steps: tuple[int, ...]
     parted: int | None = None
     reasons: tuple[str, ...] = ()
@@ -47,9 +47,11 @@ def follow(instance: Instance, start: Named, observed: Sequence[Observed]) -> Fo
     """Find the run of a spec that shows the same states, event by event."""
     search = _Search(instance)
     initial = [one for one in instance.evaluator().initial_states() if not isinstance(one, Trap)]
-    runs = [Run((state,)) for state in initial if not search.differences(state, start)]
+    runs = [ReferenceRun((state,)) for state in initial if not search.differences(state, start)]
     if not runs:
-        return Followed(Run((initial[0],)), (), 0, ("it does not start in a state of the spec",))
+        return Followed(
+            ReferenceRun((initial[0],)), (), 0, ("it does not start in a state of the spec",)
+        )
     steps: list[int] = []
     for number, event in enumerate(observed):
         longer = search.after(runs, event)
@@ -70,7 +72,7 @@ class _Search:
         kinds = enumerate(variable.type for variable in instance.ir.variables)
         self._messages = [at for at, kind in kinds if _is_of_messages(kind)]
 
-    def after(self, runs: Sequence[Run], event: Observed) -> list[Run]:
+    def after(self, runs: Sequence[ReferenceRun], event: Observed) -> list[ReferenceRun]:
         """Return the shortest extensions of the runs that match the event, within a step limit."""
         level = list(runs)
         if (event.kind is not Kind.DELIVER and event.label is None) or event.message is None:
@@ -79,7 +81,7 @@ class _Search:
                 return found[:MOST_RUNS]
         looked = 0
         for depth in range(MOST_STEPS):
-            longer: dict[State, Run] = {}
+            longer: dict[State, ReferenceRun] = {}
             for run in level:
                 for label, state in self._steps(run.last, event, first=depth == 0):
                     longer.setdefault(state, run.then(label, state))
@@ -112,7 +114,7 @@ class _Search:
     def _in_flight(self, state: State) -> set[Value]:
         return {message for at in self._messages for message in state[at]}
 
-    def why(self, run: Run, event: Observed) -> tuple[str, ...]:
+    def why(self, run: ReferenceRun, event: Observed) -> tuple[str, ...]:
         """Explain why no step of the spec matches the event."""
         near = [
             (self.differences(state, event.shown), label)

@@ -12,7 +12,7 @@ from ....language.values.core import State
 from ....language.values.labels import Label, Trap, Trapped
 from ....support.shrinking import fewer
 from ....traces.trace import Trace
-from ...specs.confirmation import Confirmation, Run
+from ...specs.confirmation import ReferenceRun, TraceConfirmer
 from ...specs.stateful.long_runs import ENGINE
 
 MORE_STEPS = 2
@@ -24,12 +24,14 @@ class Counterexample:
 
     def __init__(self, instance: Instance, item: Property) -> None:
         """Prepare for a state or step property."""
-        self._confirmed = Confirmation(instance, ENGINE, (item,))
+        self._confirmed = TraceConfirmer(instance, ENGINE, (item,))
         self._item = item
         self._known: dict[tuple[State, Label], State | None] = {}
         """Cached steps: deleting a step from a run leaves the prefix unchanged."""
         starts = self._confirmed.evaluator.initial_states()
-        self._start = Run(next((state,) for state in starts if not isinstance(state, Trap)))
+        self._start = ReferenceRun(
+            next((state,) for state in starts if not isinstance(state, Trap))
+        )
 
     def of(self, labels: Sequence[Label]) -> Trace | None:
         """Shrink the labels to a trace; None if they violate nothing."""
@@ -47,7 +49,7 @@ class Counterexample:
         run, _ = self._follow(fewer(run.labels, tried))
         return self._trace(run)
 
-    def _trace(self, run: Run) -> Trace:
+    def _trace(self, run: ReferenceRun) -> Trace:
         """The run as the reference confirms it."""
         confirmed = self._confirmed
         for before, label, after in zip(run.states, run.labels, run.states[1:], strict=False):
@@ -55,12 +57,12 @@ class Counterexample:
                 raise confirmed.disagreement(f"{label} leads to another state", before)
         if self._holds(run) is None:
             if self._item.kind.of_steps:
-                run = Run(run.states[:-1], run.labels[:-1])
+                run = ReferenceRun(run.states[:-1], run.labels[:-1])
             return confirmed.property_trap(run)[0]
         shown = confirmed.step if self._item.kind.of_steps else confirmed.state
         return shown(run, self._item, holds=False)
 
-    def _follow(self, labels: Sequence[Label]) -> tuple[Run, bool]:
+    def _follow(self, labels: Sequence[Label]) -> tuple[ReferenceRun, bool]:
         """Take the enabled labels up to a violation. Return the run, and True if it has one."""
         run = self._start
         if self._is_violated(run):
@@ -81,10 +83,10 @@ class Counterexample:
             self._known[step] = next((one for one in found if not isinstance(one, Trap)), None)
         return self._known[step]
 
-    def _is_violated(self, run: Run) -> bool:
+    def _is_violated(self, run: ReferenceRun) -> bool:
         return not self._holds(run)
 
-    def _holds(self, run: Run) -> bool | None:
+    def _holds(self, run: ReferenceRun) -> bool | None:
         """The property at the end of a run, or None if one of its assertions fails."""
         holds = self._confirmed.evaluator.holds
         try:
@@ -96,7 +98,7 @@ class Counterexample:
                 raise
             return None
 
-    def _later(self, run: Run) -> Run | None:
+    def _later(self, run: ReferenceRun) -> ReferenceRun | None:
         """The run with a few steps more, if they show the violation."""
         level = [run]
         for _ in range(MORE_STEPS):

@@ -7,7 +7,7 @@ injects them into a `cluster`, whose links are `proxies` or the router of `maels
 
 from ..histories.history import Operation
 from .calls import Call, Calls, Endpoint, Refused, Workload
-from .places import Place
-from .web import JsonClient
+from .http_client import JsonClient
+from .templates import Place
 
 __all__ = ["Call", "Calls", "Endpoint", "JsonClient", "Operation", "Place", "Refused", "Workload"]

@@ -15,17 +15,17 @@ from typing import Any
 
 from ....support.errors import UsageError
 from .calls import Call, Refused, Workload
-from .cluster import Cluster, Node
-from .loopback import NotLoopback, confined
+from .cluster import NodeProcess, ProcessCluster
+from .loopback import NonLoopbackAddress, confined
 from .processes import bind_forks
-from .target import Client
+from .target import NodeClient
 
 _MOST_ERRORS = 50
 _BREATH = 0.02  # seconds after a failure, so that an outage does not fill the history
 _WANDER = 0.02  # the chance that a client moves on without a reason
 
 
-class Journal:
+class HistoryWriter:
     """Writes events straight to a file: memory does not grow, and a killed run leaves its history.
 
     A call is written before it is made and an answer after it came, so the lines are in real order.
@@ -81,13 +81,13 @@ def timings(history: Path) -> Iterator[tuple[float, float]]:
             called[event["process"]] = event["time"]
 
 
-class _Session:
+class _ClientSession:
     """One process of the history, with its connection."""
 
-    def __init__(self, clients: Clients, number: int, nodes: Sequence[Node]) -> None:
+    def __init__(self, clients: ClientPool, number: int, nodes: Sequence[NodeProcess]) -> None:
         self._clients, self.number, self._nodes = clients, number, nodes
         self._at = number
-        self._client: Client | None = None
+        self._client: NodeClient | None = None
 
     def connected(self) -> bool:
         """Connect unless that has been done. A node that is down is passed over."""
@@ -97,7 +97,7 @@ class _Session:
             if self._client is None and self._node.up:
                 try:
                     self._client = self._clients.cluster.connect(self._node, self.number)
-                except NotLoopback:
+                except NonLoopbackAddress:
                     raise
                 except Exception as error:  # noqa: BLE001 - the target's code may raise anything
                     self._clients.journal.blame(error, "connect")
@@ -108,7 +108,7 @@ class _Session:
         return False
 
     @property
-    def _node(self) -> Node:
+    def _node(self) -> NodeProcess:
         return self._nodes[self._at % len(self._nodes)]
 
     def perform(self, call: Call) -> int:
@@ -123,7 +123,7 @@ class _Session:
             with journal.lock:
                 result = workload.answer(call, result)
             result = json.loads(json.dumps(result, default=_plain, allow_nan=False))
-        except NotLoopback:
+        except NonLoopbackAddress:
             raise
         except Exception as error:  # noqa: BLE001 - as above
             call.outcome = "fail" if isinstance(error, Refused) else "info"
@@ -152,17 +152,19 @@ def _plain(value: Any) -> Any:
     raise TypeError(f"a result is JSON data, not {type(value).__name__}")
 
 
-class Clients:
+class ClientPool:
     """The clients of a run. `failure` is an error that must end it."""
 
-    def __init__(self, cluster: Cluster, workload: Workload, journal: Journal, seed: int) -> None:
+    def __init__(
+        self, cluster: ProcessCluster, workload: Workload, journal: HistoryWriter, seed: int
+    ) -> None:
         self.cluster, self.workload, self.journal = cluster, workload, journal
         self.failure: BaseException | None = None
         self._going, self._over = threading.Event(), threading.Event()
         self._busy: set[int] = set()
         self._numbers = count(cluster.target.clients)
         for number in range(cluster.target.clients):
-            session = _Session(self, number, cluster.served)
+            session = _ClientSession(self, number, cluster.served)
             self._spawn(self._work, session, Random(f"{seed} {number}"))
 
     def go(self) -> None:
@@ -180,13 +182,15 @@ class Clients:
         self._over.set()
         self._going.set()
 
-    def insist(self, nodes: Sequence[Node], calls: Iterable[Call], until: float) -> Errand:
+    def insist(
+        self, nodes: Sequence[NodeProcess], calls: Iterable[Call], until: float
+    ) -> RetriedCalls:
         """Start repeating each call at one of the nodes until it succeeds."""
-        errand, session = Errand(), _Session(self, next(self._numbers), nodes)
+        errand, session = RetriedCalls(), _ClientSession(self, next(self._numbers), nodes)
         self._spawn(self._repeat, session, list(calls), until, errand)
         return errand
 
-    def _spawn(self, work: Callable[..., None], session: _Session, *given: Any) -> None:
+    def _spawn(self, work: Callable[..., None], session: _ClientSession, *given: Any) -> None:
         def guarded() -> None:
             bind_forks()
             try:
@@ -200,7 +204,7 @@ class Clients:
 
         threading.Thread(target=guarded, daemon=True).start()
 
-    def _work(self, session: _Session, random: Random) -> None:
+    def _work(self, session: _ClientSession, random: Random) -> None:
         calls, target = self.workload.calls(session.number, random), self.cluster.target
         due = 0.0
         while self._going.wait():
@@ -225,7 +229,9 @@ class Clients:
             if random.random() < _WANDER:
                 session.move()
 
-    def _repeat(self, session: _Session, calls: list[Call], until: float, errand: Errand) -> None:
+    def _repeat(
+        self, session: _ClientSession, calls: list[Call], until: float, errand: RetriedCalls
+    ) -> None:
         while calls and time.monotonic() < until and not self._over.is_set():
             if session.connected():
                 position = session.perform(calls[0])
@@ -235,7 +241,7 @@ class Clients:
         errand.complete = not calls
 
 
-class Errand:
+class RetriedCalls:
     """Calls that are being repeated. `complete` is None until that has ended."""
 
     def __init__(self) -> None:

@@ -15,23 +15,23 @@ from typing import Any
 
 from ....support.errors import UsageError
 from .calls import HOST, Endpoint
-from .loopback import require_text
-from .network import Network
-from .places import Place
+from .loopback import require_loopback_text
+from .network import FaultyNetwork
 from .processes import Stream, Tree, scratch_folder, socket_between
-from .proxies import Proxies
-from .schedule import CLIENTS, Fault
-from .target import Client, Group, Target
-from .tearing import Tear, stamps
+from .proxies import ProxyNetwork
+from .schedule import CLIENTS, ScheduledFault
+from .target import NodeClient, NodeGroup, StressTarget
+from .templates import Place
+from .torn_writes import TornWrite, stamps
 
 _LAST_LINES = 20  # enough for an error above its stack
 
 
 @dataclass(eq=False)
-class Node:
+class NodeProcess:
     """A node through all its restarts."""
 
-    group: Group
+    group: NodeGroup
     place: Place
     log: Path
     command: Sequence[str] = ()
@@ -50,15 +50,15 @@ class Node:
         return "".join(f"\n    {line}" for line in shown)
 
 
-class Cluster:
+class ProcessCluster:
     """Nodes with their folders. Subclasses link them. Only `connect` is for other threads."""
 
-    network: Network
+    network: FaultyNetwork
 
-    def __init__(self, target: Target, logs: Path, stack: ExitStack) -> None:
+    def __init__(self, target: StressTarget, logs: Path, stack: ExitStack) -> None:
         """Start nothing yet. When `stack` unwinds, processes and data are gone."""
         self.target, self._stack = target, stack
-        self.nodes: dict[str, Node] = {}
+        self.nodes: dict[str, NodeProcess] = {}
         self.problem = ""
         """A breach of the rules by a node, after which the run cannot go on."""
         self._holds = Counter[tuple[str, str]]()
@@ -71,17 +71,17 @@ class Cluster:
                 (root / name).mkdir(0o700)
                 where = name, group.name, index, root / name
                 places.append(Place(*where, ports, name, places, self._proxy, values))
-                self.nodes[name] = Node(group, places[-1], logs / f"{name}.log")
+                self.nodes[name] = NodeProcess(group, places[-1], logs / f"{name}.log")
         self.served = [one for one in self.nodes.values() if one.group is target.groups[0]]
 
-    def connect(self, node: Node, client: int) -> Client:
+    def connect(self, node: NodeProcess, client: int) -> NodeClient:
         """A new client of a node."""
         raise NotImplementedError
 
     def _proxy(self, source: str | None, node: str, port: int) -> int:
         return port
 
-    def _serves(self, node: Node) -> bool:
+    def _serves(self, node: NodeProcess) -> bool:
         raise NotImplementedError
 
     def _port(self) -> int:
@@ -103,7 +103,7 @@ class Cluster:
         """Kill all nodes."""
         self._kill([*self.nodes.values()])
 
-    def poll(self) -> list[tuple[Node, int]]:
+    def poll(self) -> list[tuple[NodeProcess, int]]:
         """Note the nodes that have come up. Return those that have ended, with their status."""
         ended = []
         for node in self.nodes.values():
@@ -120,12 +120,12 @@ class Cluster:
             if node.tree is None and not self._holds["crash", name]:
                 self._launch(node)
 
-    def usage(self, node: Node) -> tuple[int | None, int]:
+    def usage(self, node: NodeProcess) -> tuple[int | None, int]:
         """The bytes of a node in memory, if it is up, and on disk."""
         disk = sum(size for _, size, _ in stamps(node.place.data).values())
         return node.tree.memory() if node.tree and node.up else None, disk
 
-    def begin(self, fault: Fault) -> bool:
+    def begin(self, fault: ScheduledFault) -> bool:
         """Inject a fault. True if it has torn a write."""
         nodes = [self.nodes[name] for name in fault.nodes]
         if fault.kind in ("crash", "outage"):
@@ -139,7 +139,7 @@ class Cluster:
             self.network.run(self.network.switch(fault, on=True))
         return False
 
-    def end(self, fault: Fault) -> None:
+    def end(self, fault: ScheduledFault) -> None:
         """Take a fault back."""
         if fault.kind in ("crash", "outage"):
             self._holds.subtract(("crash", name) for name in fault.nodes)
@@ -151,7 +151,7 @@ class Cluster:
         else:
             self.network.run(self.network.switch(fault, on=False))
 
-    def _launch(self, node: Node, pipe: Stream | None = None) -> None:
+    def _launch(self, node: NodeProcess, pipe: Stream | None = None) -> None:
         with node.log.open("ab") as log:
             node.tree = Tree(
                 node.command,
@@ -163,7 +163,7 @@ class Cluster:
                 user=node.group.user,
             )
 
-    def _kill(self, nodes: Sequence[Node]) -> None:
+    def _kill(self, nodes: Sequence[NodeProcess]) -> None:
         trees = [node.tree for node in nodes if node.tree]
         for tree in trees:
             tree.kill()
@@ -173,10 +173,10 @@ class Cluster:
             tree.keeper.wait()
 
 
-def _prepare(node: Node) -> None:
+def _prepare(node: NodeProcess) -> None:
     group, place = node.group, node.place
     for name, template in group.files.items():
-        require_text(text := place.fill(template), f"{place.name}: {name}")
+        require_loopback_text(text := place.fill(template), f"{place.name}: {name}")
         (place.data / name).parent.mkdir(parents=True, exist_ok=True)
         (place.data / name).write_text(text, encoding="utf-8")
     try:
@@ -188,7 +188,7 @@ def _prepare(node: Node) -> None:
     except Exception as error:
         raise UsageError(f"{place.name}: no command: {type(error).__name__}: {error}") from error
     for word in (*node.command, *map(place.fill, group.environment.values())):
-        require_text(word, place.name)
+        require_loopback_text(word, place.name)
     if not node.command or "\0" in "".join(node.command):
         raise UsageError(f"{place.name}: {node.command} is no command")
     for path in (place.data, *place.data.rglob("*")) if group.user else ():
@@ -200,13 +200,13 @@ def _prepare(node: Node) -> None:
             raise UsageError(f"{place.name}: {error}") from None
 
 
-class Servers(Cluster):
+class TcpCluster(ProcessCluster):
     """Nodes that listen on ports."""
 
-    network: Proxies
+    network: ProxyNetwork
 
-    def __init__(self, target: Target, logs: Path, stack: ExitStack) -> None:
-        self.network = Proxies(self._caller)
+    def __init__(self, target: StressTarget, logs: Path, stack: ExitStack) -> None:
+        self.network = ProxyNetwork(self._caller)
         stack.callback(self.network.close)
         super().__init__(target, logs, stack)
         self._memories: dict[int, dict[str, Any]] = {}
@@ -215,7 +215,7 @@ class Servers(Cluster):
             for name, one in self.nodes.items()
         }
 
-    def connect(self, node: Node, client: int) -> Client:
+    def connect(self, node: NodeProcess, client: int) -> NodeClient:
         """A new client, whose ports lead through proxies."""
         routes = {
             port: self._doors[name][key]
@@ -228,7 +228,7 @@ class Servers(Cluster):
         assert target.connect
         return target.connect(Endpoint(*own, self._doors, routes, target.parameters, memory))
 
-    def begin(self, fault: Fault) -> bool:
+    def begin(self, fault: ScheduledFault) -> bool:
         """Also reset connections, and tear writes."""
         if fault.kind == "reset":
             self.network.run(self.network.reset(fault.nodes[0]))
@@ -242,7 +242,7 @@ class Servers(Cluster):
             return file is not None and group.tear(file, random) is not False
         tree.pause()
         self.network.run(self.network.silence(node.place.name))
-        tear = Tear(data, group.torn)
+        tear = TornWrite(data, group.torn)
         tree.resume()
         tear.wait()
         super().begin(fault)
@@ -256,16 +256,16 @@ class Servers(Cluster):
         trees = ((name, one.tree) for name, one in self.nodes.items() if inode)
         return next((name for name, tree in trees if tree and tree.holds(inode)), None)
 
-    def _serves(self, node: Node) -> bool:
+    def _serves(self, node: NodeProcess) -> bool:
         with socket.socket() as probe:
             probe.settimeout(0.1)
             return not probe.connect_ex((HOST, node.place.ports[node.group.ports[0]]))
 
-    def _launch(self, node: Node, pipe: Stream | None = None) -> None:
+    def _launch(self, node: NodeProcess, pipe: Stream | None = None) -> None:
         self.network.run(self.network.revive(node.place.name))
         super()._launch(node)
 
-    def _kill(self, nodes: Sequence[Node]) -> None:
+    def _kill(self, nodes: Sequence[NodeProcess]) -> None:
         # An answer that ends with its connection must not look complete when the node dies in it.
         for node in nodes:
             self.network.run(self.network.silence(node.place.name))

@@ -11,15 +11,15 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from .cluster import Cluster
+from .cluster import ProcessCluster
 from .processes import Tree
-from .target import Events
+from .target import EventLogSettings
 
 _QUORATE = "from quorate.cli.main import main; main()"
 
 
 @dataclass(frozen=True)
-class Validated:
+class EventLogVerdict:
     """The verdict of `quorate validate`: `valid`, `not valid` or `not decided`."""
 
     verdict: str
@@ -27,7 +27,7 @@ class Validated:
     command: str = ""
 
 
-def collect(cluster: Cluster, events: Events, path: Path) -> None:
+def collect(cluster: ProcessCluster, events: EventLogSettings, path: Path) -> None:
     """Join the logs of dead nodes in one file, without the lines that a crash has cut."""
     with path.open("wb") as joined:
         for node in cluster.served:
@@ -37,7 +37,7 @@ def collect(cluster: Cluster, events: Events, path: Path) -> None:
                     joined.writelines(line for line in lines if line.endswith(b"\n"))
 
 
-def validate(path: Path, arguments: list[str], until: float) -> Validated:
+def validate(path: Path, arguments: list[str], until: float) -> EventLogVerdict:
     """Run `quorate validate` until a monotonic time at most, in a process that can be killed."""
     words = ["validate", str(path), *arguments]
     command, result = shlex.join(["quorate", *words]), path.with_suffix(".json")
@@ -54,10 +54,10 @@ def validate(path: Path, arguments: list[str], until: float) -> Validated:
         tree.kill()
         tree.keeper.wait()
     if status is None:
-        return Validated("not decided", "the time limit was reached", command)
+        return EventLogVerdict("not decided", "the time limit was reached", command)
     said = path.with_suffix(".txt").read_text(encoding="utf-8", errors="replace").strip()
     if status not in (0, 1, 3) or not result.exists():
-        return Validated("not decided", said[-300:], command)
+        return EventLogVerdict("not decided", said[-300:], command)
     found = json.loads(result.read_text(encoding="utf-8"))
     detail = f"{found.get('passed', 0):,} of {found.get('events', 0):,} events fit {found['model']}"
     if stuck := found.get("next"):
@@ -65,4 +65,4 @@ def validate(path: Path, arguments: list[str], until: float) -> Validated:
     if status == 3:
         detail += f"; {found['limit']}"
     detail += "".join(f"; {x[6:]}" for x in said.splitlines() if x.startswith("note: a log"))
-    return Validated({0: "valid", 1: "not valid", 3: "not decided"}[status], detail, command)
+    return EventLogVerdict({0: "valid", 1: "not valid", 3: "not decided"}[status], detail, command)

@@ -27,7 +27,7 @@ _SENDS = ("socket.connect", "socket.sendto", "socket.sendmsg")
 _thread = threading.local()
 
 
-class NotLoopback(UsageError):
+class NonLoopbackAddress(UsageError):
     """An address that a fault run does not send to."""
 
 
@@ -38,10 +38,12 @@ def require_host(host: str, where: str) -> None:
     except ValueError:
         allowed = host.lower() == "localhost"
     if not allowed:
-        raise NotLoopback(f"{where}: {host!r} is not loopback: a fault run stays on 127.0.0.1")
+        raise NonLoopbackAddress(
+            f"{where}: {host!r} is not loopback: a fault run stays on 127.0.0.1"
+        )
 
 
-def require_text(text: str, where: str) -> None:
+def require_loopback_text(text: str, where: str) -> None:
     """Raise NotLoopback if a command or a file names another host."""
     for found in _HOSTS.finditer(text):
         require_host(next(filter(None, found.groups())), where)

@@ -20,13 +20,13 @@ from typing import IO, Any
 
 from ....support.errors import UsageError
 from .calls import Call, Refused, Workload
-from .cluster import Cluster, Node
-from .loopback import require_text
-from .network import Network
+from .cluster import NodeProcess, ProcessCluster
+from .loopback import require_loopback_text
+from .network import FaultyNetwork
 from .processes import Stream
 from .schedule import CLIENTS
-from .target import Client, Group, Target
-from .workloads import Broadcast
+from .target import NodeClient, NodeGroup, StressTarget
+from .workloads import BroadcastWorkload
 
 Body = dict[str, Any]
 
@@ -57,21 +57,23 @@ _SLOWEST = 0.2
 _MOST_BYTES = 1 << 24  # of a line, and of what waits for a node that does not read
 
 
-def maelstrom_target(command: str, workload: type[Workload]) -> Target:
+def maelstrom_target(command: str, workload: type[Workload]) -> StressTarget:
     """The target for a command line, whose paths may be relative. Raises UsageError."""
     try:
         words = shlex.split(command)
     except ValueError as error:
         raise UsageError(f"--maelstrom {command}: {error}") from None
-    require_text(command, "--maelstrom")
+    require_loopback_text(command, "--maelstrom")
     if not words or not (program := shutil.which(words[0])):
         raise UsageError(f"--maelstrom: {' '.join(words[:1])!r} is not a program that can be run")
     name = Path(next(filter(os.path.isfile, reversed(words)), program)).stem
-    nodes = Group("n", 3, lambda _: words, folder=Path.cwd())
-    return Target(name, [nodes], workload, frozenset(_ARGUMENTS), None, _RATES, rate=100, lasts=3)
+    nodes = NodeGroup("n", 3, lambda _: words, folder=Path.cwd())
+    return StressTarget(
+        name, [nodes], workload, frozenset(_ARGUMENTS), None, _RATES, rate=100, lasts=3
+    )
 
 
-class Router(Network):
+class MaelstromRouter(FaultyNetwork):
     """Carries messages between nodes, clients and services. Only those between nodes get lost."""
 
     def __init__(self, nodes: Sequence[str], seed: int, complain: Callable[[str], None]) -> None:
@@ -122,13 +124,13 @@ class Router(Network):
     def _send(self, sender: str, message: Body) -> None:
         """A node may pass a message on with another's `src`, so the sender decides on the link."""
         link = sender, message["dest"] if message["dest"] in self._nodes else CLIENTS
-        struck = {x.kind for x in self.faults if not x.nodes and self._random.random() < x.amount}
+        injected = {x.kind for x in self.faults if not x.nodes and self._random.random() < x.amount}
         if CLIENTS in link:
-            struck &= {"slow"}
-        if "loss" in struck or self.is_cut(link):
+            injected &= {"slow"}
+        if "loss" in injected or self.is_cut(link):
             return
-        for _ in range(1 + ("duplicate" in struck)):
-            if delay := self.delay(link) + ("slow" in struck) * self._random.uniform(0, _SLOWEST):
+        for _ in range(1 + ("duplicate" in injected)):
+            if delay := self.delay(link) + ("slow" in injected) * self._random.uniform(0, _SLOWEST):
                 self.loop.call_later(delay, self._deliver, message)
             else:
                 self._deliver(message)
@@ -191,16 +193,16 @@ def _message(line: bytes) -> Body:
     return found
 
 
-class Unknown(Exception):
+class IndeterminateOutcome(Exception):
     """An error after which the operation may have happened."""
 
 
-class _Asking:
+class _MaelstromClient:
     """A client of one node."""
 
-    def __init__(self, router: Router, name: str, node: str, target: Target) -> None:
+    def __init__(self, router: MaelstromRouter, name: str, node: str, target: StressTarget) -> None:
         self._router, self._name, self._node, self._timeout = router, name, node, target.timeout
-        read = "messages" if issubclass(target.workload, Broadcast) else "value"
+        read = "messages" if issubclass(target.workload, BroadcastWorkload) else "value"
         self._results = {"read": read, "echo": "echo"}
 
     def perform(self, call: Call) -> Any:
@@ -214,7 +216,7 @@ class _Asking:
                 return False
             definite = type(reply.get("code")) is int and reply["code"] in DEFINITE
             said = f"error {reply.get('code')} {reply.get('text') or ''}".strip()
-            raise (Refused if definite else Unknown)(said)
+            raise (Refused if definite else IndeterminateOutcome)(said)
         field = self._results.get(call.f)
         if reply.get("type") != f"{call.f}_ok" or (field and field not in reply):
             raise ValueError(f"not a reply to {call.f}: it has the type {reply.get('type')}")
@@ -224,24 +226,26 @@ class _Asking:
         pass
 
 
-class Programs(Cluster):
+class MaelstromCluster(ProcessCluster):
     """Nodes that are up once they have answered `init`, and `topology` where there is one."""
 
-    network: Router
+    network: MaelstromRouter
 
-    def __init__(self, target: Target, logs: Path, stack: ExitStack, seed: int) -> None:
-        self.network = Router(target.nodes, seed, lambda text: setattr(self, "problem", text))
+    def __init__(self, target: StressTarget, logs: Path, stack: ExitStack, seed: int) -> None:
+        self.network = MaelstromRouter(
+            target.nodes, seed, lambda text: setattr(self, "problem", text)
+        )
         stack.callback(self.network.close)
         super().__init__(target, logs, stack)
 
-    def connect(self, node: Node, client: int) -> Client:
+    def connect(self, node: NodeProcess, client: int) -> NodeClient:
         """A client whose messages the router carries."""
-        return _Asking(self.network, f"c{client + 1}", node.place.name, self.target)
+        return _MaelstromClient(self.network, f"c{client + 1}", node.place.name, self.target)
 
-    def _serves(self, node: Node) -> bool:
+    def _serves(self, node: NodeProcess) -> bool:
         return node.place.name in self.network.ready
 
-    def _launch(self, node: Node, pipe: Stream | None = None) -> None:
+    def _launch(self, node: NodeProcess, pipe: Stream | None = None) -> None:
         self.network.ready.discard(node.place.name)
         super()._launch(node, subprocess.PIPE)
         process: Any = node.tree and node.tree.keeper
@@ -252,7 +256,7 @@ class Programs(Cluster):
     async def _greet(self, name: str) -> None:
         names = self.target.nodes
         bodies: list[Body] = [{"type": "init", "node_id": name, "node_ids": names}]
-        if issubclass(self.target.workload, Broadcast):
+        if issubclass(self.target.workload, BroadcastWorkload):
             bodies.append({"type": "topology", "topology": grid(names)})
         for body in bodies:
             reply = await self.network.ask(_GREETER, name, body, None)

@@ -8,8 +8,8 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 
 from ....support.errors import UsageError
-from .clients import Clients
-from .schedule import Fault
+from .clients import ClientPool
+from .schedule import ScheduledFault
 
 _TICK = 0.02
 _RESTART = 1.0  # seconds after which a node that has ended by itself is started again
@@ -17,10 +17,10 @@ _MOST_SAMPLES = 600
 
 
 @dataclass
-class Struck:
+class InjectedFault:
     """A fault as it happened, in the times of the history."""
 
-    fault: Fault
+    fault: ScheduledFault
     start: float
     end: float = math.inf
     torn: bool = False
@@ -32,15 +32,15 @@ class Struck:
 class Nemesis:
     """The main thread of a run. The schedule's clock runs only in `strike`."""
 
-    def __init__(self, clients: Clients, faults: Iterable[Fault]) -> None:
+    def __init__(self, clients: ClientPool, faults: Iterable[ScheduledFault]) -> None:
         self._clients, self._cluster, self._journal = clients, clients.cluster, clients.journal
         self._faults = iter(faults)
         self._next = next(self._faults, None)
-        self._on: list[Struck] = []
-        self._suspended: list[Fault] = []
+        self._on: list[InjectedFault] = []
+        self._suspended: list[ScheduledFault] = []
         self._restart, self._sample, self._every = math.inf, 0.0, 0.5
         self.clock = 0.0
-        self.struck: list[Struck] = []
+        self.injected: list[InjectedFault] = []
         self.exits: list[tuple[float, str, str]] = []
         """The time, the node and the last words, each time that one has ended by itself."""
         self.usage: list[tuple[float, list[tuple[int | None, int]]]] = []
@@ -83,14 +83,14 @@ class Nemesis:
         for one in [*self._on]:
             self._end(one)
 
-    def _begin(self, fault: Fault) -> None:
-        one = Struck(fault, self._journal.now())
+    def _begin(self, fault: ScheduledFault) -> None:
+        one = InjectedFault(fault, self._journal.now())
         self._journal.write("nemesis", "info", fault.kind, value=_detail(fault))
-        self.struck.append(one)
+        self.injected.append(one)
         self._on.append(one)
         one.torn = self._cluster.begin(fault)
 
-    def _end(self, one: Struck) -> None:
+    def _end(self, one: InjectedFault) -> None:
         self._on.remove(one)
         self._cluster.end(one.fault)
         one.end = self._journal.now()
@@ -123,9 +123,9 @@ class Nemesis:
             self._sample = now + max(self._every, 20 * (self._journal.now() - now))
 
 
-def _due(one: Struck) -> float:
+def _due(one: InjectedFault) -> float:
     return one.fault.at + one.fault.lasts
 
 
-def _detail(fault: Fault) -> str:
+def _detail(fault: ScheduledFault) -> str:
     return str(replace(fault, torn=False)).partition(" ")[2]

@@ -7,17 +7,17 @@ import threading
 from collections.abc import Coroutine
 from typing import Any, TypeVar
 
-from .schedule import Fault, Link
+from .schedule import Link, ScheduledFault
 
 T = TypeVar("T")
 
 
-class Network:
+class FaultyNetwork:
     """Knows the faults that are on. Subclasses carry bytes or messages, and obey them."""
 
     def __init__(self) -> None:
         self.loop = asyncio.new_event_loop()
-        self.faults: list[Fault] = []
+        self.faults: list[ScheduledFault] = []
         self.changed = asyncio.Event()
         """Set and replaced whenever a fault begins or ends."""
         self._thread = threading.Thread(target=self.loop.run_forever, daemon=True)
@@ -27,7 +27,7 @@ class Network:
         """Run a coroutine in the network's thread, and wait for it."""
         return asyncio.run_coroutine_threadsafe(work, self.loop).result()
 
-    async def switch(self, fault: Fault, *, on: bool) -> None:
+    async def switch(self, fault: ScheduledFault, *, on: bool) -> None:
         """Begin or end a fault."""
         (self.faults.append if on else self.faults.remove)(fault)
         self.changed.set()

@@ -9,7 +9,7 @@ from collections.abc import Callable
 from contextlib import suppress
 
 from .calls import HOST
-from .network import Network
+from .network import FaultyNetwork
 from .schedule import Link
 
 _PIECE = 1 << 16
@@ -17,7 +17,7 @@ _DIALS = 20
 _ABORT = struct.pack("ii", 1, 0)  # SO_LINGER: close with RST
 
 
-class Proxies(Network):
+class ProxyNetwork(FaultyNetwork):
     """Ports that lead to those of nodes."""
 
     def __init__(self, caller: Callable[[int, int], str | None]) -> None:

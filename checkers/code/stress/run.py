@@ -24,14 +24,14 @@ from ..histories.limits import Budget, Undecided
 from ..histories.reading import read_history
 from . import events
 from .calls import Workload
-from .clients import Clients, Journal, timings
-from .cluster import Cluster, Servers
-from .maelstrom import Programs
-from .nemesis import Nemesis, Struck
-from .schedule import Fault
-from .target import Target
+from .clients import ClientPool, HistoryWriter, timings
+from .cluster import ProcessCluster, TcpCluster
+from .maelstrom import MaelstromCluster
+from .nemesis import InjectedFault, Nemesis
+from .schedule import ScheduledFault
+from .target import StressTarget
 
-FIRST_LOOK = 3.0
+FIRST_CHECK = 3.0
 """The seconds after which a history is first judged. Each further look comes twice as late."""
 
 _FEWEST, _LEAST_SHARE = 20, 0.05  # of successes, below which a run has shown nothing
@@ -40,10 +40,10 @@ _LINE = 60e-6  # seconds to judge and report one line of a history, on a busy ma
 
 
 @dataclass(frozen=True)
-class Setup:
+class StressSettings:
     """The settings that all runs of a search share. `deadline` is a monotonic time."""
 
-    target: Target
+    target: StressTarget
     seed: int
     deadline: float
     max_memory: int | None = None
@@ -51,7 +51,7 @@ class Setup:
 
 
 @dataclass
-class Outcome:
+class StressRunResult:
     """A run that has ended. Times are those of its history."""
 
     folder: Path
@@ -60,7 +60,7 @@ class Outcome:
     complaints: list[str] = field(default_factory=list)
     """The violations that the workload itself has found."""
     lost: Sequence[Operation] | None = None
-    validated: events.Validated | None = None
+    validated: events.EventLogVerdict | None = None
     nothing: str = ""
     """The reason why the run has shown nothing."""
     notes: list[str] = field(default_factory=list)
@@ -70,7 +70,7 @@ class Outcome:
     """The times at which the clients began and stopped."""
     outcomes: Counter[tuple[str, str]] = field(default_factory=Counter)
     errors: Counter[str] = field(default_factory=Counter)
-    struck: Sequence[Struck] = ()
+    injected: Sequence[InjectedFault] = ()
     exits: Sequence[tuple[float, str, str]] = ()
     usage: Sequence[tuple[float, Sequence[tuple[int | None, int]]]] = ()
 
@@ -104,25 +104,27 @@ class Outcome:
         return sum(number for (_, one), number in self.outcomes.items() if one == kind)
 
 
-def run(setup: Setup, faults: Iterable[Fault], folder: Path, seconds: float = math.inf) -> Outcome:
+def run(
+    setup: StressSettings, faults: Iterable[ScheduledFault], folder: Path, seconds: float = math.inf
+) -> StressRunResult:
     """Strike a new cluster for some seconds, or until the deadline. Raises UsageError."""
     if sys.platform != "linux":
         raise UsageError("fault runs need Linux, where no process can escape them")
     try:
-        return _Run(setup, folder).run(faults, seconds)
+        return _StressRun(setup, folder).run(faults, seconds)
     except OSError as error:
         if error.errno != errno.EMFILE:
             raise
         raise UsageError("too many links for the limit of open files: raise `ulimit -n`") from None
 
 
-class _Run:
-    _cluster: Cluster
-    _clients: Clients
+class _StressRun:
+    _cluster: ProcessCluster
+    _clients: ClientPool
     _nemesis: Nemesis
 
-    def __init__(self, setup: Setup, folder: Path) -> None:
-        self._setup, self._target, self._found = setup, setup.target, Outcome(folder)
+    def __init__(self, setup: StressSettings, folder: Path) -> None:
+        self._setup, self._target, self._found = setup, setup.target, StressRunResult(folder)
         self._workload = setup.target.workload()
         self._workload.has = setup.target.operations
         if lacks := sorted({*self._workload.needs} - setup.target.operations):
@@ -135,16 +137,16 @@ class _Run:
         self._has_settled, self._untested = False, ""
         self._under_faults = Counter[tuple[str, str]]()
 
-    def run(self, faults: Iterable[Fault], seconds: float) -> Outcome:
+    def run(self, faults: Iterable[ScheduledFault], seconds: float) -> StressRunResult:
         found, setup, target = self._found, self._setup, self._target
         with ExitStack() as stack:
-            self._journal = Journal(found.history)
+            self._journal = HistoryWriter(found.history)
             stack.callback(self._journal.close)
             if target.connect:
-                self._cluster = Servers(target, found.folder, stack)
+                self._cluster = TcpCluster(target, found.folder, stack)
             else:
-                self._cluster = Programs(target, found.folder, stack, setup.seed)
-            self._clients = Clients(self._cluster, self._workload, self._journal, setup.seed)
+                self._cluster = MaelstromCluster(target, found.folder, stack, setup.seed)
+            self._clients = ClientPool(self._cluster, self._workload, self._journal, setup.seed)
             stack.callback(self._clients.close)
             self._nemesis = Nemesis(self._clients, faults)
             try:
@@ -168,30 +170,30 @@ class _Run:
         found, nemesis, target = self._found, self._nemesis, self._target
         whole, patience = self._setup.deadline - time.monotonic(), target.patience
         after = 0.2 + min(whole / (4 if target.events and seconds == math.inf else 50), 60)
-        calm = min(
+        recovery = min(
             patience + 2 * target.timeout + 1, 0.6 * whole if self._eventual else 1 + whole / 10
         )
 
         def end() -> float:
-            return self._setup.deadline - after - calm - _LINE * self._journal.lines
+            return self._setup.deadline - after - recovery - _LINE * self._journal.lines
 
         if not self._start(end()):
             return
-        began, look = self._journal.now(), FIRST_LOOK if seconds == math.inf else seconds
+        began, check_at = self._journal.now(), FIRST_CHECK if seconds == math.inf else seconds
         while True:
             self._clients.go()
-            while nemesis.clock < look and time.monotonic() < end():
-                nemesis.strike(min(look, nemesis.clock + 1), end())
+            while nemesis.clock < check_at and time.monotonic() < end():
+                nemesis.strike(min(check_at, nemesis.clock + 1), end())
                 found.window = began, self._journal.now()
                 with self._journal.lock:
                     self._under_faults = self._journal.outcomes.copy()
-                faults = counted(len(nemesis.struck), "fault")
+                faults = counted(len(nemesis.injected), "fault")
                 self._setup.progress(f"{faults}, {self._under_faults.total() // 2:,} operations")
-            over, look = look >= seconds or time.monotonic() >= end(), 2 * look
+            over, check_at = check_at >= seconds or time.monotonic() >= end(), 2 * check_at
             if not (over or self._eventual):
-                self._judge(min(end(), time.monotonic() + max(1, look / 20)))
+                self._judge(min(end(), time.monotonic() + max(1, check_at / 20)))
             if over or found.is_wrong or self._eventual:
-                self._calm(end() + calm)
+                self._recover(end() + recovery)
                 if over or found.is_wrong or time.monotonic() >= end():
                     return
 
@@ -211,7 +213,7 @@ class _Run:
                 self._found.nothing += "; if 404 means no such key, write `missing = [404]`"
         return bool(errand.complete)
 
-    def _calm(self, until: float) -> None:
+    def _recover(self, until: float) -> None:
         """End the faults, and read at every node until all is settled or patience has run out."""
         found, nemesis, target = self._found, self._nemesis, self._target
         self._setup.progress("the last reads")
@@ -284,8 +286,8 @@ class _Run:
     def _sum_up(self) -> None:
         found, nemesis = self._found, self._nemesis
         found.outcomes, found.errors = self._journal.outcomes, self._journal.errors
-        found.struck, found.exits, found.usage = nemesis.struck, nemesis.exits, nemesis.usage
-        for one in found.struck:
+        found.injected, found.exits, found.usage = nemesis.injected, nemesis.exits, nemesis.usage
+        for one in found.injected:
             one.end = min(one.end, self._journal.now())
         if self._eventual and not found.is_wrong:
             found.lost = None if found.lost else found.lost  # They may yet have arrived.
@@ -317,9 +319,9 @@ class _Run:
             return found.notes[0] if found.notes else "the last reads were not judged"
         return self._untested
 
-    def _validate(self, arguments: Sequence[str]) -> events.Validated:
-        if any(one.torn for one in self._found.struck) and not self._target.groups[0].tear:
-            return events.Validated("not decided", "a torn write has undone what was logged")
+    def _validate(self, arguments: Sequence[str]) -> events.EventLogVerdict:
+        if any(one.torn for one in self._found.injected) and not self._target.groups[0].tear:
+            return events.EventLogVerdict("not decided", "a torn write has undone what was logged")
         self._setup.progress("validating the event logs")
         words = self._cluster.served[0].place.arguments(arguments)
         return events.validate(self._found.folder / "events.ndjson", words, self._setup.deadline)

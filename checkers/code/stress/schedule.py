@@ -22,7 +22,7 @@ _GAP = 1.0  # seconds without a fault that `packed` leaves
 
 
 @dataclass(frozen=True, kw_only=True)
-class RealFaults(Faults):
+class ProcessFaultRates(Faults):
     """The simulator's faults, and those that need processes. Rates are for each second."""
 
     RATES: ClassVar[tuple[str, ...]] = (*Faults.RATES, "outage", "pause", "delay", "reset")
@@ -53,13 +53,13 @@ USUAL: Mapping[str, float] = {
 """The rate or chance of each fault that is named without one."""
 
 
-def only(rates: Mapping[str, float]) -> RealFaults:
+def only(rates: Mapping[str, float]) -> ProcessFaultRates:
     """These faults and no others. Raises ValueError."""
-    return RealFaults(**{**vars(NO_FAULTS), **rates})
+    return ProcessFaultRates(**{**vars(NO_FAULTS), **rates})
 
 
 @dataclass(frozen=True)
-class Fault:
+class ScheduledFault:
     """One fault. `number` is its place in the seed's schedule, and times are seconds."""
 
     number: int
@@ -86,7 +86,9 @@ class Fault:
         return f"{self.kind} {nodes}{more}"
 
 
-def draw(faults: RealFaults, nodes: Sequence[str], lasts: float, seed: int) -> Iterator[Fault]:
+def draw(
+    faults: ProcessFaultRates, nodes: Sequence[str], lasts: float, seed: int
+) -> Iterator[ScheduledFault]:
     """The faults in the order of their times, without end. A longer run only adds to them.
 
     Times between faults and their durations, of mean `lasts`, are exponential. A crash or pause
@@ -95,7 +97,7 @@ def draw(faults: RealFaults, nodes: Sequence[str], lasts: float, seed: int) -> I
     random, numbers = Random(seed), count(1)
     for kind in OF_MESSAGES:
         if chance := getattr(faults, kind):
-            yield Fault(next(numbers), kind, 0.0, math.inf, amount=chance)
+            yield ScheduledFault(next(numbers), kind, 0.0, math.inf, amount=chance)
     rates = {kind: getattr(faults, kind) for kind in faults.RATES}
     if len(nodes) < 2:
         rates.update(partition=0, one_way=0)
@@ -103,7 +105,7 @@ def draw(faults: RealFaults, nodes: Sequence[str], lasts: float, seed: int) -> I
     while total := sum(rates.values()):
         at += random.expovariate(total)
         kind = random.choices([*rates], [*rates.values()])[0]
-        fault = _aimed(Fault(0, kind, at, random.expovariate(1 / lasts)), nodes, random)
+        fault = _aimed(ScheduledFault(0, kind, at, random.expovariate(1 / lasts)), nodes, random)
         if kind in ("crash", "outage", "pause"):
             if kind != "outage" and back[fault.nodes[0]] > at:
                 continue
@@ -112,7 +114,7 @@ def draw(faults: RealFaults, nodes: Sequence[str], lasts: float, seed: int) -> I
         yield replace(fault, number=next(numbers), torn=torn)
 
 
-def _aimed(fault: Fault, nodes: Sequence[str], random: Random) -> Fault:
+def _aimed(fault: ScheduledFault, nodes: Sequence[str], random: Random) -> ScheduledFault:
     """The fault with the nodes and links that it strikes."""
     if fault.kind == "outage":
         return replace(fault, nodes=tuple(nodes))
@@ -132,7 +134,7 @@ def _aimed(fault: Fault, nodes: Sequence[str], random: Random) -> Fault:
     return replace(fault, nodes=side, links=links)
 
 
-def packed(faults: Iterable[Fault]) -> tuple[list[Fault], float]:
+def packed(faults: Iterable[ScheduledFault]) -> tuple[list[ScheduledFault], float]:
     """The faults without long waits between them, and the time at which the last one ends."""
     moved, end, saved = [], 0.0, 0.0
     for fault in faults:

@@ -13,21 +13,21 @@ from pathlib import Path
 from ....support.errors import UsageError
 from ....support.plurals import counted
 from ....support.shrinking import fewer
-from .run import FIRST_LOOK, Outcome, Setup, run
-from .schedule import Fault, draw, packed
+from .run import FIRST_CHECK, StressRunResult, StressSettings, run
+from .schedule import ScheduledFault, draw, packed
 
 _AFTER = 1.0  # seconds for which clients go on after the last fault of a repetition
 _TRIES = 2  # A run of real processes may miss what it could show.
 
 
 @dataclass
-class Found:
+class StressSearchResult:
     """The first run that failed, or else the last; and what shrinking has made of it."""
 
-    first: Outcome
-    faults: tuple[Fault, ...] = ()
+    first: StressRunResult
+    faults: tuple[ScheduledFault, ...] = ()
     """The fewest faults that are known to show the violation."""
-    shrunk: Outcome | None = None
+    shrunk: StressRunResult | None = None
     """The run that had only these."""
     minimal: bool = False
     """True if the violation did not show without any one of them."""
@@ -38,14 +38,16 @@ class _OutOfTime(Exception):
     pass
 
 
-def search(setup: Setup, folder: Path, only: Collection[int] | None = None) -> Found:
+def search(
+    setup: StressSettings, folder: Path, only: Collection[int] | None = None
+) -> StressSearchResult:
     """Run until a violation or the deadline, and shrink. Raises UsageError.
 
     With `only`, short runs repeat just the faults of those numbers, and nothing is shrunk.
     """
     if only is not None:
         return _repeat(setup, folder, only)
-    found = Found(run(setup, _schedule(setup), folder))
+    found = StressSearchResult(run(setup, _schedule(setup), folder))
     if found.first.violated:
         found.faults = _before_failure(found.first)
         with suppress(_OutOfTime, KeyboardInterrupt):
@@ -54,16 +56,18 @@ def search(setup: Setup, folder: Path, only: Collection[int] | None = None) -> F
     return found
 
 
-def _schedule(setup: Setup) -> Iterator[Fault]:
+def _schedule(setup: StressSettings) -> Iterator[ScheduledFault]:
     return draw(setup.target.faults, setup.target.nodes, setup.target.lasts, setup.seed)
 
 
-def _briefly(setup: Setup, faults: Sequence[Fault], folder: Path) -> Outcome:
+def _briefly(
+    setup: StressSettings, faults: Sequence[ScheduledFault], folder: Path
+) -> StressRunResult:
     moved, end = packed(faults)
-    return run(setup, moved, folder, max(end + _AFTER, FIRST_LOOK))
+    return run(setup, moved, folder, max(end + _AFTER, FIRST_CHECK))
 
 
-def _repeat(setup: Setup, folder: Path, only: Collection[int]) -> Found:
+def _repeat(setup: StressSettings, folder: Path, only: Collection[int]) -> StressSearchResult:
     most = max(only, default=0)
     faults = [
         x for x in takewhile(lambda x: x.number <= most, _schedule(setup)) if x.number in only
@@ -75,22 +79,22 @@ def _repeat(setup: Setup, folder: Path, only: Collection[int]) -> Found:
         outcome = _briefly(setup, faults, folder)
         ends = outcome.violated or outcome.interrupted or outcome.nothing
         if ends or 2.5 * time.monotonic() - 1.5 * began > setup.deadline:
-            return Found(outcome, tuple(faults), runs=runs)
+            return StressSearchResult(outcome, tuple(faults), runs=runs)
         for log in folder.glob("*.log"):
             log.unlink()
     raise AssertionError
 
 
-def _before_failure(outcome: Outcome) -> tuple[Fault, ...]:
+def _before_failure(outcome: StressRunResult) -> tuple[ScheduledFault, ...]:
     """The faults that had begun when the history went wrong."""
-    faults, judged = [one.fault for one in outcome.struck], outcome.judgement
+    faults, judged = [one.fault for one in outcome.injected], outcome.judgement
     if judged is not None and judged.wrong is not None:
         early = [text for at, text in judged.history.faults if at < judged.wrong]
         del faults[sum(not text.startswith(("end-", "exit")) for text in early) :]
     return tuple(dict.fromkeys(faults))
 
 
-def _shrink(setup: Setup, found: Found) -> None:
+def _shrink(setup: StressSettings, found: StressSearchResult) -> None:
     first = found.first
     if first.interrupted:
         return
@@ -98,9 +102,11 @@ def _shrink(setup: Setup, found: Found) -> None:
         setup = replace(setup, target=replace(setup.target, events=None))
     trial, kept, passed = first.folder / "trial", first.folder / "shrunk", dict[object, int]()
 
-    def tried(faults: tuple[Fault, ...], tries: int = 1) -> tuple[Fault, ...] | None:
+    def tried(
+        faults: tuple[ScheduledFault, ...], tries: int = 1
+    ) -> tuple[ScheduledFault, ...] | None:
         while passed.get(faults, 0) < tries:
-            needed = first.window[0] + max(packed(faults)[1] + _AFTER, FIRST_LOOK)
+            needed = first.window[0] + max(packed(faults)[1] + _AFTER, FIRST_CHECK)
             if time.monotonic() + 1.5 * needed + 1 > setup.deadline:
                 raise _OutOfTime
             shutil.rmtree(trial, ignore_errors=True)

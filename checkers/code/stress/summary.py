@@ -10,22 +10,22 @@ from typing import Any
 from ....support.plurals import counted
 from ...result import Verdict
 from .clients import timings
-from .nemesis import Struck
-from .run import Outcome
-from .search import Found
-from .target import Target
+from .nemesis import InjectedFault
+from .run import StressRunResult
+from .search import StressSearchResult
+from .target import StressTarget
 
 _OUTCOMES = {"ok": "succeeded", "fail": "failed", "info": "unknown"}
 
 
-def verdict(outcome: Outcome) -> str:
+def verdict(outcome: StressRunResult) -> str:
     """`violated`, `showed nothing` or `no violation found`."""
     if outcome.violated:
         return "violated"
     return "showed nothing" if outcome.nothing else "no violation found"
 
 
-def headline(outcome: Outcome) -> str:
+def headline(outcome: StressRunResult) -> str:
     """The verdict with its reason."""
     if outcome.violated:
         reason = outcome.complaints[0] if outcome.complaints else "the history is not linearizable"
@@ -39,19 +39,19 @@ def headline(outcome: Outcome) -> str:
     return verdict(outcome) + (f", but {outcome.notes[0]}" if outcome.notes else "")
 
 
-def facts(outcome: Outcome, target: Target) -> Iterator[tuple[str, str]]:
+def facts(outcome: StressRunResult, target: StressTarget) -> Iterator[tuple[str, str]]:
     """The figures of a run, each with its label."""
     ends = ", ".join(f"{outcome.count(kind):,} {word}" for kind, word in _OUTCOMES.items())
     seconds = outcome.window[1] - outcome.window[0]
     yield "operations", f"{outcome.count('invoke'):,} in {seconds:.1f} s: {ends}"
     if latency := outcome.latency:
         yield "latency", ", ".join(f"{name} {x * 1000:,.1f} ms" for name, x in latency.items())
-    kinds = Counter(one.kind for one in {one.fault for one in outcome.struck if one.fault.nodes})
-    kinds["torn"] = sum(one.torn for one in outcome.struck)
-    shares = {one.fault.kind: one.fault.amount for one in outcome.struck if not one.fault.nodes}
-    struck = [f"{n} {kind}" for kind, n in sorted((+kinds).items())]
-    struck += [f"{100 * share:g}% {kind}" for kind, share in sorted(shares.items())]
-    yield "faults", ", ".join(struck) or "none"
+    kinds = Counter(one.kind for one in {one.fault for one in outcome.injected if one.fault.nodes})
+    kinds["torn"] = sum(one.torn for one in outcome.injected)
+    shares = {one.fault.kind: one.fault.amount for one in outcome.injected if not one.fault.nodes}
+    injected = [f"{n} {kind}" for kind, n in sorted((+kinds).items())]
+    injected += [f"{100 * share:g}% {kind}" for kind, share in sorted(shares.items())]
+    yield "faults", ", ".join(injected) or "none"
     if (judged := outcome.judgement) is not None and (judged.model or judged.reason):
         yield "history", judged.word + (f": {judged.reason}" if judged.reason else "")
     if outcome.lost is not None:
@@ -81,7 +81,7 @@ def _course(samples: Sequence[int | None]) -> str:
     return " → ".join(f"{median(one) / unit:,.1f}" for one in thirds if one) + f" {name}"
 
 
-def _fault(one: Struck) -> dict[str, Any]:
+def _fault(one: InjectedFault) -> dict[str, Any]:
     fault = one.fault
     return {
         "number": fault.number,
@@ -95,7 +95,7 @@ def _fault(one: Struck) -> dict[str, Any]:
     }
 
 
-def run_document(outcome: Outcome, target: Target) -> dict[str, Any]:
+def run_document(outcome: StressRunResult, target: StressTarget) -> dict[str, Any]:
     """One run as JSON data. Times are seconds since its start, and sizes bytes."""
     judged = outcome.judgement
     return {
@@ -114,7 +114,7 @@ def run_document(outcome: Outcome, target: Target) -> dict[str, Any]:
         "errors": dict(outcome.errors.most_common()),
         "notes": outcome.notes,
         "exits": [{"time": time, "node": node} for time, node, _ in outcome.exits],
-        "faults": [_fault(one) for one in outcome.struck],
+        "faults": [_fault(one) for one in outcome.injected],
         "usage": {
             name: [[time, *sizes[at]] for time, sizes in outcome.usage]
             for at, name in enumerate(target.nodes)
@@ -122,7 +122,7 @@ def run_document(outcome: Outcome, target: Target) -> dict[str, Any]:
     }
 
 
-def document(found: Found, target: Target) -> dict[str, Any]:
+def document(found: StressSearchResult, target: StressTarget) -> dict[str, Any]:
     """A search as JSON data."""
     fewest = {
         "faults": [{"number": one.number, "text": str(one)} for one in found.faults],

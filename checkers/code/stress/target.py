@@ -12,10 +12,10 @@ from typing import Any, Protocol
 
 from ....support.errors import UsageError
 from .calls import Call, Endpoint, Workload
-from .loopback import require_text
-from .places import Listing, Place
-from .schedule import CLIENTS, OF_MESSAGES, USUAL, RealFaults, only
-from .web import FIELDS, Request, Web
+from .http_client import FIELDS, HttpRequestTemplate, HttpTemplateClient
+from .loopback import require_loopback_text
+from .schedule import CLIENTS, OF_MESSAGES, USUAL, ProcessFaultRates, only
+from .templates import NodeListTemplate, Place
 from .workloads import WORKLOADS
 
 MOST_NODES = 32
@@ -25,7 +25,7 @@ Loader = Callable[[str], Any]
 """Imports `file.py:name` or `package.module:name`."""
 
 
-class Client(Protocol):
+class NodeClient(Protocol):
     """A connection to one node."""
 
     def perform(self, call: Call) -> Any:
@@ -36,7 +36,7 @@ class Client(Protocol):
 
 
 @dataclass(frozen=True)
-class Group:
+class NodeGroup:
     """Nodes that are started alike. They are called `name` and a number from 1."""
 
     name: str
@@ -58,7 +58,7 @@ class Group:
 
 
 @dataclass(frozen=True)
-class Events:
+class EventLogSettings:
     """The event logs of the first group, and the arguments of `quorate validate` for them."""
 
     files: str
@@ -66,20 +66,20 @@ class Events:
 
 
 @dataclass(frozen=True)
-class Target:
+class StressTarget:
     """A system and the run that it gets. Clients talk to the first group. Times are seconds."""
 
     name: str
-    groups: Sequence[Group]
+    groups: Sequence[NodeGroup]
     workload: type[Workload]
     operations: frozenset[str]
-    connect: Callable[[Endpoint], Client] | None
+    connect: Callable[[Endpoint], NodeClient] | None
     """None for nodes that speak Maelstrom's protocol."""
     rates: Mapping[str, float] = field(default_factory=dict)
     """The faults that are on."""
     folder: Path = Path()
-    values: Mapping[str, str | Sequence[str] | Listing] = field(default_factory=dict)
-    events: Events | None = None
+    values: Mapping[str, str | Sequence[str] | NodeListTemplate] = field(default_factory=dict)
+    events: EventLogSettings | None = None
     clients: int = 5
     rate: float = 200.0
     timeout: float = 1.0
@@ -97,7 +97,7 @@ class Target:
         return {name: one for name, one in self.values.items() if isinstance(one, str)}
 
     @property
-    def faults(self) -> RealFaults:
+    def faults(self) -> ProcessFaultRates:
         """The rates, as the schedule takes them."""
         return only(self.rates)
 
@@ -109,7 +109,7 @@ class Target:
             absent.add("torn")
         return [kind for kind in USUAL if kind not in absent]
 
-    def with_faults(self, rates: Mapping[str, float | None]) -> Target:
+    def with_faults(self, rates: Mapping[str, float | None]) -> StressTarget:
         """The target with only these faults; None is the usual rate. Raises UsageError."""
         for kind in rates.keys() - self.possible:
             why = f"no fault {kind!r}" + (" without a file to tear" if kind == "torn" else "")
@@ -123,7 +123,7 @@ class Target:
         return replace(self, rates=chosen)
 
 
-class Methods:
+class MethodCallClient:
     """A client whose methods are the operations."""
 
     def __init__(self, kind: Callable[[Endpoint], Any], node: Endpoint) -> None:
@@ -197,7 +197,7 @@ def _read(path: Path, *, extends: bool = True) -> dict[str, Any]:
     return data
 
 
-def read_target(path: Path, name: str, load: Loader) -> Target:
+def read_target(path: Path, name: str, load: Loader) -> StressTarget:
     """Read and check a target. Raises UsageError, SpecErrors."""
     data = _read(path)
     _require_loopback(data, str(path))  # before any of its Python runs
@@ -211,14 +211,14 @@ def read_target(path: Path, name: str, load: Loader) -> Target:
     workload = workload_named(top.take("workload", str, "lin-kv"), load)
     values = {k: str(v) for k, v in top.take("parameters", dict, {}, of=str | int | float).items()}
     lists = top.take("lists", dict, {}, of=dict)
-    target = Target(
+    target = StressTarget(
         *(name, groups, workload, operations, connect),
         folder=path.parent.absolute(),
         values=values | {k: _listing(_Table(v, f"{path}: {k}"), groups) for k, v in lists.items()},
         events=_events(top.table("events", {})),
-        clients=top.number("clients", Target.clients, MOST_CLIENTS),
+        clients=top.number("clients", StressTarget.clients, MOST_CLIENTS),
         **{
-            key: top.number(key, getattr(Target, key), 1e6)
+            key: top.number(key, getattr(StressTarget, key), 1e6)
             for key in ("rate", "timeout", "lasts", "patience")
         },
     )
@@ -242,20 +242,20 @@ def workload_named(name: str, load: Loader) -> type[Workload]:
 
 def _require_loopback(value: Any, where: str) -> None:
     if isinstance(value, str):
-        require_text(value, where)
+        require_loopback_text(value, where)
     elif isinstance(value, dict | list):
         for one in value.values() if isinstance(value, dict) else value:
             _require_loopback(one, where)
 
 
-def _group(table: _Table, load: Loader) -> Group:
+def _group(table: _Table, load: Loader) -> NodeGroup:
     command, tear = table.take("command", list | str, of=str), table.take("tear", str, "")
     if isinstance(command, str):
         if " " in command or ":" not in command:
             raise table.error("`command` takes a list of arguments, or file.py:function")
         command = table.code("command", command, load)
     more = table.take("more", str, "")
-    group = Group(
+    group = NodeGroup(
         name=table.take("name", str, "n"),
         count=table.number("count", 3, MOST_NODES),
         command=command,
@@ -283,21 +283,21 @@ def _require_inside(name: str, table: _Table) -> None:
 
 
 def _client(
-    table: _Table, group: Group, load: Loader
-) -> tuple[frozenset[str], Callable[[Endpoint], Client]]:
+    table: _Table, group: NodeGroup, load: Loader
+) -> tuple[frozenset[str], Callable[[Endpoint], NodeClient]]:
     if python := table.take("python", str, ""):
         table.done()
         kind = table.code("python", python, load)
-        return frozenset(dir(kind)), partial(Methods, kind)
+        return frozenset(dir(kind)), partial(MethodCallClient, kind)
     port, refused = table.take("port", str, group.ports[0]), table.take("refused", list, [], of=int)
     if port not in group.ports:
         raise table.error(f"unknown port {port!r} (allowed: {', '.join(group.ports)})")
     requests = {name: _request(table.table(name), refused) for name in [*table.rest]}
-    return frozenset(requests), partial(Web, requests, port)
+    return frozenset(requests), partial(HttpTemplateClient, requests, port)
 
 
-def _request(table: _Table, refused: Sequence[int]) -> Request:
-    request = Request(
+def _request(table: _Table, refused: Sequence[int]) -> HttpRequestTemplate:
+    request = HttpRequestTemplate(
         path=table.take("path", str),
         method=table.take("method", str, "GET"),
         body=table.take("body", str, None),
@@ -315,19 +315,19 @@ def _request(table: _Table, refused: Sequence[int]) -> Request:
     return request
 
 
-def _listing(table: _Table, groups: Sequence[Group]) -> Listing:
+def _listing(table: _Table, groups: Sequence[NodeGroup]) -> NodeListTemplate:
     each, of = table.take("each", str), table.take("of", str, "others")
-    listing = Listing(each, of, table.take("join", str, None))
+    listing = NodeListTemplate(each, of, table.take("join", str, None))
     table.done()
     if of not in (allowed := ["others", "all", *(one.name for one in groups)]):
         raise table.error(f"unknown nodes {of!r} (allowed: {', '.join(allowed)})")
     return listing
 
 
-def _events(table: _Table) -> Events | None:
+def _events(table: _Table) -> EventLogSettings | None:
     if not table.rest:
         return None
-    events = Events(table.take("files", str), table.take("validate", list, of=str))
+    events = EventLogSettings(table.take("files", str), table.take("validate", list, of=str))
     table.done()
     _require_inside(events.files, table)
     return events

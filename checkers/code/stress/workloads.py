@@ -16,7 +16,7 @@ from .calls import Call, Calls, Refused, Workload
 Last = Mapping[str, Sequence[Operation]]
 
 
-class Registers(Workload):
+class RegisterWorkload(Workload):
     """Reads, writes and, if the client has it, compare-and-set.
 
     Clients fight over a few keys that move round a ring. So a store's size stays flat, and yet a
@@ -54,7 +54,7 @@ class Registers(Workload):
 
     def answer(self, call: Call, result: Any) -> Any:
         """Take `false` for a failure, and an answer that is in doubt for no success."""
-        result = _meant(result)
+        result = _normalized(result)
         if call.f == "read":
             return result
         if result is False:
@@ -92,7 +92,7 @@ class Registers(Workload):
         return [one for one in writes if all(is_older(read, one) for read in reads[one.key])]
 
 
-def _meant(result: Any) -> Any:
+def _normalized(result: Any) -> Any:
     """A result, with the number or `false` that a store has given as text."""
     text = result.decode(errors="replace") if isinstance(result, bytes) else result
     if not isinstance(text, str):
@@ -105,7 +105,7 @@ def _written(one: Operation) -> Any:
     return one.value[1] if one.f == "cas" else one.value
 
 
-class Echo(Workload):
+class EchoWorkload(Workload):
     """Each node answers with what it is sent."""
 
     needs = ("echo",)
@@ -122,7 +122,7 @@ class Echo(Workload):
                 yield f"echo({shown(one.value)}) was answered {shown(one.result)}"
 
 
-class Broadcast(Workload):
+class BroadcastWorkload(Workload):
     """Every acknowledged message reaches every node in the end, and no other than those sent."""
 
     needs = ("broadcast", "read")
@@ -139,8 +139,8 @@ class Broadcast(Workload):
     def answer(self, call: Call, result: Any) -> Any:
         """A node without messages may answer null."""
         if call.f == "read" and isinstance(result, list | tuple | set | frozenset | None):
-            return [*map(_meant, result or ())]
-        return _meant(result)
+            return [*map(_normalized, result or ())]
+        return _normalized(result)
 
     def last(self) -> Iterable[Call]:
         """One read."""
@@ -172,7 +172,7 @@ class Broadcast(Workload):
         return [one for one in sent if one.value not in seen]
 
 
-class Counter(Workload):
+class CounterWorkload(Workload):
     """A counter that only grows. In the end each node has the sum of what was added."""
 
     needs = ("add", "read")
@@ -184,7 +184,7 @@ class Counter(Workload):
 
     def answer(self, call: Call, result: Any) -> Any:
         """A counter may be missing until something is added."""
-        return 0 if call.f == "read" and result is None else _meant(result)
+        return 0 if call.f == "read" and result is None else _normalized(result)
 
     def last(self) -> Iterable[Call]:
         """One read."""
@@ -221,8 +221,8 @@ def _reads(operations: Sequence[Operation]) -> Iterator[Operation]:
 
 
 WORKLOADS: dict[str, type[Workload]] = {
-    "lin-kv": Registers,
-    "echo": Echo,
-    "broadcast": Broadcast,
-    "g-counter": Counter,
+    "lin-kv": RegisterWorkload,
+    "echo": EchoWorkload,
+    "broadcast": BroadcastWorkload,
+    "g-counter": CounterWorkload,
 }

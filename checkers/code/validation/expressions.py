@@ -23,14 +23,14 @@ from ....language.ir.unions import family, is_variant
 from ....language.ir.walk import reads_names
 from ....language.values.labels import Trapped
 from ....language.values.universe import Universe
-from . import runtime, sharing
-from .sharing import shared
+from . import persistent, runtime
+from .persistent import shared
 
 LISTED = 4096
 """The largest domain that is listed once and kept."""
 
 
-class Source(PythonWriter):
+class ExpressionSourceWriter(PythonWriter):
     """Writes the expressions of an action. `variables` names the local of each state variable."""
 
     def __init__(self, universe: Universe) -> None:
@@ -128,9 +128,9 @@ def may_be_large(kind: Type) -> bool:
     """True if a collection of this type can have more than `MANY` elements."""
     match kind:
         case SetType() | SeqType() | BagType():
-            return max_size(kind) > sharing.MANY
+            return max_size(kind) > persistent.MANY
         case MapType(key):
-            return cardinality(key) > sharing.MANY
+            return cardinality(key) > persistent.MANY
     return False
 
 

@@ -85,7 +85,9 @@ def _text(file: BinaryIO, *, is_open: bool) -> Iterator[str]:
     buffered: io.BufferedReader = io.BufferedReader(cast(io.RawIOBase, file))
     try:
         blocks = _unpacked(buffered, is_open)
-        with decoded(cast(BinaryIO, buffered if blocks is None else _Stream(blocks))) as text:
+        with decoded(
+            cast(BinaryIO, buffered if blocks is None else _ByteBlockStream(blocks))
+        ) as text:
             yield from (one for one in bounded_lines(text) if one[-1] == "\n" or not is_open)
     finally:
         buffered.detach()
@@ -168,7 +170,7 @@ def _exactly(file: BinaryIO, size: int) -> bytes:
     return data
 
 
-class _Stream(io.RawIOBase):
+class _ByteBlockStream(io.RawIOBase):
     """Blocks of bytes as a file."""
 
     def __init__(self, blocks: Iterator[bytes]) -> None:

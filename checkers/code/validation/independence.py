@@ -32,14 +32,14 @@ from ....language.ir.types import RecordType
 from ....language.ir.walk import children, parts_of
 from ....language.values.tuples import field_value
 from ....language.values.universe import Universe
-from .log import Candidate, Event, Told
-from .order import Cut, Runs
-from .patterns import Exact, Fields, Pattern
+from .log import CandidateAction, Event, LoggedValue
+from .order import Cut, PerNodeEvents
+from .patterns import ExactPattern, FieldsPattern, Pattern
 
 _PUTS = (Change.ADD, Change.UNITE)
 
 
-class _Use(Enum):
+class _AccessKind(Enum):
     """The kind of a step's access to a part of the state.
 
     The last four are about sets that never keep anything from happening by having more elements
@@ -55,50 +55,59 @@ class _Use(Enum):
 
 
 _FREE = {
-    (_Use.READS, _Use.READS),
-    *((_Use.HAS, other) for other in (_Use.HAS, _Use.DRAWS, _Use.PUTS, _Use.TAKES)),
-    *((_Use.DRAWS, other) for other in (_Use.HAS, _Use.DRAWS, _Use.TAKES)),
-    *((_Use.PUTS, other) for other in (_Use.HAS, _Use.DRAWS, _Use.PUTS)),
-    (_Use.TAKES, _Use.PUTS),
+    (_AccessKind.READS, _AccessKind.READS),
+    *(
+        (_AccessKind.HAS, other)
+        for other in (_AccessKind.HAS, _AccessKind.DRAWS, _AccessKind.PUTS, _AccessKind.TAKES)
+    ),
+    *(
+        (_AccessKind.DRAWS, other)
+        for other in (_AccessKind.HAS, _AccessKind.DRAWS, _AccessKind.TAKES)
+    ),
+    *(
+        (_AccessKind.PUTS, other)
+        for other in (_AccessKind.HAS, _AccessKind.DRAWS, _AccessKind.PUTS)
+    ),
+    (_AccessKind.TAKES, _AccessKind.PUTS),
 }
 """Uses of the same thing: by an event that is possible, and by one that it may come before as well
 as after. What is put there later stays, and what is there already need not wait for more."""
 
 
 @dataclass(frozen=True)
-class _Touch:
+class _VariableAccess:
     """A use of a variable: at some keys, or of one element, as far as they are known."""
 
     variable: str
-    use: _Use
+    use: _AccessKind
     where: tuple[Pattern | None, ...] = ()
 
-    def allows(self, other: _Touch) -> bool:
+    def allows(self, other: _VariableAccess) -> bool:
         """True if an event with this use may be moved before another use of the same variable."""
         return (self.use, other.use) in _FREE or any(map(_differ, self.where, other.where))
 
 
-Touches = frozenset[_Touch]
-_Found = tuple[str, _Use, tuple[Expr, ...]]
+Touches = frozenset[_VariableAccess]
+_Found = tuple[str, _AccessKind, tuple[Expr, ...]]
 """A use of a variable, before anything is known of the expressions that say where."""
 
 
-class Independence:
+class EventIndependence:
     """Finds events that can go first without loss of generality."""
 
     def __init__(
         self,
-        runs: Runs,
+        runs: PerNodeEvents,
         actions: Mapping[str, Action],
         universe: Universe,
         growing: Collection[str],
-        unlogged: Iterable[Candidate],
+        unlogged: Iterable[CandidateAction],
     ) -> None:
         self._runs = runs
         self._actions = actions
         self._universe = universe
         self._growing = growing
-        self._uses: dict[str, _Uses] = {}
+        self._uses: dict[str, _ActionFootprint] = {}
         self._kept = set(growing) - set(_taken_from(actions.values()))
         self._unlogged = frozenset(t for one in unlogged for t in self._of_step(one, True))
         self._touches: dict[int, Touches] = {}
@@ -108,7 +117,7 @@ class Independence:
 
     def waits(self, event: Event) -> bool:
         """True if other events may enable this one by adding to a set."""
-        return any(touch.use in (_Use.HAS, _Use.DRAWS) for touch in self._of(event))
+        return any(touch.use in (_AccessKind.HAS, _AccessKind.DRAWS) for touch in self._of(event))
 
     def may_be_first(self, event: Event, cut: Cut) -> bool:
         """True if no behaviour is lost when an enabled event goes next at a cut."""
@@ -151,29 +160,29 @@ class Independence:
             self._touches[event.line] = self._same.setdefault(touches, touches)
         return self._touches[event.line]
 
-    def _of_told(self, told: Told, is_open: bool) -> _Touch:
-        asks = _Use.DRAWS if is_open else _Use.HAS
-        use = asks if told.variable in self._growing else _Use.READS
-        return _Touch(told.variable, use, tuple(map(Exact, told.at)))
+    def _of_told(self, told: LoggedValue, is_open: bool) -> _VariableAccess:
+        asks = _AccessKind.DRAWS if is_open else _AccessKind.HAS
+        use = asks if told.variable in self._growing else _AccessKind.READS
+        return _VariableAccess(told.variable, use, tuple(map(ExactPattern, told.at)))
 
-    def _is_open(self, step: Candidate) -> bool:
+    def _is_open(self, step: CandidateAction) -> bool:
         return not step.is_whole or self._uses[step.action.name].chooses
 
-    def _of_step(self, step: Candidate, is_open: bool) -> Iterator[_Touch]:
+    def _of_step(self, step: CandidateAction, is_open: bool) -> Iterator[_VariableAccess]:
         """The accesses of a step. `is_open`: the event may also be another step."""
         name = step.action.name
         if name not in self._uses:
-            self._uses[name] = _Uses(self._actions[name], self._universe, self._growing)
+            self._uses[name] = _ActionFootprint(self._actions[name], self._universe, self._growing)
         uses = self._uses[name]
         is_open |= self._is_open(step)
         for touch in uses.touches(step.parameters):
-            if touch.use is not _Use.HAS:
+            if touch.use is not _AccessKind.HAS:
                 yield touch
             elif is_open:
-                yield _Touch(touch.variable, _Use.DRAWS, touch.where)
+                yield _VariableAccess(touch.variable, _AccessKind.DRAWS, touch.where)
             else:  # which element it is matters only where one can be taken
                 kept = touch.variable in self._kept
-                yield _Touch(touch.variable, _Use.HAS, () if kept else touch.where)
+                yield _VariableAccess(touch.variable, _AccessKind.HAS, () if kept else touch.where)
 
 
 def _taken_from(actions: Iterable[Action]) -> Iterator[str]:
@@ -183,7 +192,7 @@ def _taken_from(actions: Iterable[Action]) -> Iterator[str]:
             yield part.place.var
 
 
-class _Uses:
+class _ActionFootprint:
     """The accesses of an action to the state, for arbitrary parameters."""
 
     def __init__(self, action: Action, universe: Universe, growing: Collection[str]) -> None:
@@ -200,11 +209,11 @@ class _Uses:
         self.chooses = any(isinstance(part, Choose) for part in parts)
         self._found = tuple(dict.fromkeys(self._in(action.body)))
 
-    def touches(self, told: Iterable[Pattern | None]) -> Iterator[_Touch]:
+    def touches(self, told: Iterable[Pattern | None]) -> Iterator[_VariableAccess]:
         """The accesses, refined by the logged parameters."""
         given = {n: one for n, one in zip(self._names, told, strict=True) if n in self._once}
         for variable, use, where in self._found:
-            yield _Touch(variable, use, tuple(self._known(one, given) for one in where))
+            yield _VariableAccess(variable, use, tuple(self._known(one, given) for one in where))
 
     def _in(self, node: object) -> Iterator[_Found]:
         """Uses in statements or in an expression."""
@@ -214,9 +223,9 @@ class _Uses:
                     yield from self._in(one)
                 return
             case Var(name=name):
-                yield name, _Use.HAS if name in self._growing else _Use.READS, ()
+                yield name, _AccessKind.HAS if name in self._growing else _AccessKind.READS, ()
             case Apply(op=Op.CONTAINS, args=(Var(name=name), element)) if name in self._growing:
-                yield name, _Use.HAS, (element,)
+                yield name, _AccessKind.HAS, (element,)
                 yield from self._in(element)
                 return
             case Apply(op=Op.GET):
@@ -225,11 +234,11 @@ class _Uses:
             case Mutate(change, Path(var=name), args) if name in self._growing:
                 puts = change in _PUTS
                 where = () if change is Change.UNITE else args
-                yield name, _Use.PUTS if puts else _Use.TAKES, where
+                yield name, _AccessKind.PUTS if puts else _AccessKind.TAKES, where
                 if change is Change.REMOVE:
-                    yield name, _Use.HAS, where
+                    yield name, _AccessKind.HAS, where
             case Assign(place) | Mutate(_, place):
-                yield place.var, _Use.WRITES, tuple(_keys(place))
+                yield place.var, _AccessKind.WRITES, tuple(_keys(place))
         for child in children(node):
             yield from self._in(child)
 
@@ -240,7 +249,7 @@ class _Uses:
             expr, key = expr.args
             keys.insert(0, key)
         if isinstance(expr, Var):
-            yield expr.name, _Use.READS, tuple(keys)
+            yield expr.name, _AccessKind.READS, tuple(keys)
         else:
             yield from self._in(expr)
         yield from self._in(tuple(keys))
@@ -261,7 +270,7 @@ class _Uses:
                     (n, self._known(one, given)) for (n, _), one in zip(fields, args, strict=True)
                 ]
                 known = tuple((n, value) for n, value in values if value is not None)
-                return Fields(known, self._universe.records[name])
+                return FieldsPattern(known, self._universe.records[name])
         return None
 
 
@@ -275,9 +284,9 @@ def _keys(place: Path) -> Iterator[Expr]:
 
 def _field(told: Pattern | None, name: str) -> Pattern | None:
     match told:
-        case Exact(value) if hasattr(value, name):  # Another variant never comes to read it.
-            return Exact(getattr(value, name))
-        case Fields(parts, kind) if kind is not None:
+        case ExactPattern(value) if hasattr(value, name):  # Another variant never comes to read it.
+            return ExactPattern(getattr(value, name))
+        case FieldsPattern(parts, kind) if kind is not None:
             return dict(parts).get(name)
     return None
 
@@ -285,15 +294,15 @@ def _field(told: Pattern | None, name: str) -> Pattern | None:
 def _differ(one: Pattern | None, other: Pattern | None) -> bool:
     """True if two values certainly differ."""
     match one, other:
-        case Exact(value), Exact(another):
+        case ExactPattern(value), ExactPattern(another):
             return bool(value != another)
-        case Fields(), Exact():
+        case FieldsPattern(), ExactPattern():
             return _differ(other, one)
-        case Exact(value), Fields(parts, kind) if kind is not None:
+        case ExactPattern(value), FieldsPattern(parts, kind) if kind is not None:
             return type(value) is not kind or any(
-                _differ(Exact(field_value(value, name)), part) for name, part in parts
+                _differ(ExactPattern(field_value(value, name)), part) for name, part in parts
             )
-        case Fields(parts, kind), Fields(others, another) if kind is not None:
+        case FieldsPattern(parts, kind), FieldsPattern(others, another) if kind is not None:
             known = dict(others)
             return kind is not another or any(_differ(p, known.get(n)) for n, p in parts)
     return False

@@ -44,11 +44,11 @@ from ....support.memory import free_memory, without_collector
 from ....traces.itf.values import fail
 from ....traces.trace import Setting, TraceError
 from .patterns import (
-    Exact,
-    Fields,
-    Includes,
+    ExactPattern,
+    FieldsPattern,
     Pattern,
-    Reader,
+    PatternParser,
+    SubsetPattern,
     addressed,
     counted_from_zero,
     hides_adds,
@@ -62,7 +62,7 @@ NAMED = 8
 
 
 @dataclass(frozen=True)
-class Candidate:
+class CandidateAction:
     """An action that an event may stand for, with its logged parameters."""
 
     action: Action
@@ -71,11 +71,11 @@ class Candidate:
     @cached_property
     def is_whole(self) -> bool:
         """True if all parameters are logged in full."""
-        return all(isinstance(one, Exact) for one in self.parameters)
+        return all(isinstance(one, ExactPattern) for one in self.parameters)
 
 
 @dataclass(frozen=True)
-class Told:
+class LoggedValue:
     """The logged value of a variable after an event, or of its entry at the keys `at`."""
 
     variable: str
@@ -112,9 +112,9 @@ class Event:
     line: int
     name: str
     node: str
-    candidates: tuple[Candidate, ...]
-    before: tuple[Candidate, ...]
-    told: tuple[Told, ...]
+    candidates: tuple[CandidateAction, ...]
+    before: tuple[CandidateAction, ...]
+    told: tuple[LoggedValue, ...]
     clock: Mapping[str, int] | None = None
     time: tuple[float, float] | None = None
     unmodelled: str = ""
@@ -131,12 +131,12 @@ class Event:
         return self.admits(state)
 
     @cached_property
-    def added(self) -> tuple[tuple[Told, Includes], ...]:
+    def added(self) -> tuple[tuple[LoggedValue, SubsetPattern], ...]:
         """The elements that the event added to sets or bags, with their places."""
         return tuple(
             (one, one.pattern)
             for one in self.told
-            if isinstance(one.pattern, Includes) and one.pattern.added
+            if isinstance(one.pattern, SubsetPattern) and one.pattern.added
         )
 
 
@@ -229,10 +229,10 @@ class _EventReader:
         self._actions = {action.name: action for action in instance.ir.actions}
         self._variables = {one.name: (n, one.type) for n, one in enumerate(instance.ir.variables)}
         self._map = log_map
-        self._values = Reader(instance.universe)
+        self._values = PatternParser(instance.universe)
         self._instance = instance
-        for event, meant in (*log_map.events.items(), *log_map.before.items()):
-            for action in (meant,) if isinstance(meant, str) else meant:
+        for event, actions in (*log_map.events.items(), *log_map.before.items()):
+            for action in (actions,) if isinstance(actions, str) else actions:
                 if not is_declared(instance, action):
                     raise TraceError(f"the event {event}: {self._no_action(action)}")
 
@@ -257,8 +257,8 @@ class _EventReader:
             raise fail(f"{where}, event", "the name of an event", name)
         if not isinstance(node, str):
             raise fail(f"{where}, node", "the name of a node", node)
-        meant = self._named(self._map.events.get(name, name), where)
-        candidates = tuple(self._candidate(one, item, where) for one in meant)
+        actions = self._named(self._map.events.get(name, name), where)
+        candidates = tuple(self._candidate(one, item, where) for one in actions)
         unseen = self._named(self._map.before.get(name, ()), where)
         before = tuple(self._candidate(one, {"node": node}, where) for one in unseen)
         told = tuple(self._told(item, node, where))
@@ -267,14 +267,14 @@ class _EventReader:
         run = repr(item.get(self._map.runs)) if self._map.runs else ""
         yield Event(place[1], name, node, candidates, before, told, clock, time, unmodelled, run)
 
-    def _named(self, meant: str | tuple[str, ...], where: str) -> tuple[Action, ...]:
-        names = (meant,) if isinstance(meant, str) else meant
+    def _named(self, actions: str | tuple[str, ...], where: str) -> tuple[Action, ...]:
+        names = (actions,) if isinstance(actions, str) else actions
         for one in names:
             if one not in self._actions:
                 raise TraceError(f"{where}, event: {self._no_action(one)}")
         return tuple(self._actions[one] for one in names)
 
-    def _candidate(self, action: Action, item: Line, where: str) -> Candidate:
+    def _candidate(self, action: Action, item: Line, where: str) -> CandidateAction:
         given = _object(item, "parameters", where)
         if "message" in item:
             records = [one.name for one in action.parameters if _is_record(one.type)]
@@ -294,7 +294,7 @@ class _EventReader:
         ]
         if item.get("node"):
             self._place(action, told, item["node"], where)
-        return Candidate(action, tuple(told))
+        return CandidateAction(action, tuple(told))
 
     def _place(
         self,
@@ -311,7 +311,7 @@ class _EventReader:
                 continue
             names = self._values.names(kind)
             if node in names:
-                value = Exact(names[node])
+                value = ExactPattern(names[node])
                 if kind is not one.type:
                     message = self._values.received(one.type, value, told[number])
                     arrives = action.kind is Kind.DELIVER and len(told) == 1
@@ -331,7 +331,7 @@ class _EventReader:
             one.name == name for all_ in self._instance.universe.nodes.values() for one in all_
         )
 
-    def _told(self, item: Line, node: str, where: str) -> Iterator[Told]:
+    def _told(self, item: Line, node: str, where: str) -> Iterator[LoggedValue]:
         for group in ("state", "global"):
             for name, value in _object(item, group, where).items():
                 if name not in self._variables:
@@ -342,8 +342,8 @@ class _EventReader:
                 if key is not None:
                     kind = _entry_type(kind)
                 pattern = self._values.read(value, kind, f"{where}, {name}")
-                told = Told(name, position, () if key is None else (key,), pattern)
-                yield from (told,) if isinstance(pattern, Exact) else _by_key(told, where)
+                told = LoggedValue(name, position, () if key is None else (key,), pattern)
+                yield from (told,) if isinstance(pattern, ExactPattern) else _by_key(told, where)
 
     def _own(self, kind: Type, node: str) -> Value | None:
         """The key of the node's own value, where a variable has one for each node."""
@@ -359,9 +359,9 @@ def _entry_type(kind: Type) -> Type:
     return kind.value if plain else OptionType(kind.value)
 
 
-def _by_key(told: Told, where: str) -> Iterator[Told]:
+def _by_key(told: LoggedValue, where: str) -> Iterator[LoggedValue]:
     """Split a partly logged map into its entries, at any depth."""
-    if isinstance(told.pattern, Fields) and told.pattern.kind is None:
+    if isinstance(told.pattern, FieldsPattern) and told.pattern.kind is None:
         for key, part in told.pattern.parts:
             yield from _by_key(replace(told, at=(*told.at, key), pattern=part), where)
     elif hides_adds(told.pattern):

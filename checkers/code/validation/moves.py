@@ -14,11 +14,11 @@ from ....language.ir.types import cardinality
 from ....language.values.core import FrozenBag, State, Value
 from ....language.values.labels import Trap
 from ....support.plurals import counted
-from .log import Candidate, Event, Told
-from .order import Cut, Runs
-from .patterns import Exact, Includes, Pattern
-from .sharing import LargeBag, shared, without
-from .steps import Steps, Way
+from .log import CandidateAction, Event, LoggedValue
+from .order import Cut, PerNodeEvents
+from .patterns import ExactPattern, Pattern, SubsetPattern
+from .persistent import LargeBag, shared, without
+from .steps import ChoiceSequence, CompiledActions
 
 States = tuple[State, ...]
 
@@ -50,7 +50,7 @@ class LimitReachedError(Exception):
 
 
 @dataclass
-class Position:
+class LogPosition:
     """Events that have happened, and the states that are possible then."""
 
     cut: Cut
@@ -59,7 +59,7 @@ class Position:
 
 
 @dataclass
-class Moves:
+class LogStepper:
     """The steps that a log allows, and the progress and limits of a search through them.
 
     `full`: places of variables, and with how many elements they may keep others out where those of
@@ -67,21 +67,21 @@ class Moves:
     anything from happening otherwise.
     """
 
-    steps: Steps
-    runs: Runs
-    unlogged: tuple[Candidate, ...]
+    steps: CompiledActions
+    runs: PerNodeEvents
+    unlogged: tuple[CandidateAction, ...]
     limits: Limits
     full: tuple[tuple[int, float], ...] = ()
     growing: Collection[str] = ()
     begun: float = field(default_factory=time.monotonic)
     crowded: bool = False
-    ways: list[Position] = field(default_factory=list)
+    trail: list[LogPosition] = field(default_factory=list)
     possible: States = ()
     effort: int = 0
     _window: float = 0
     _held_back: bool = False
     _cut_short: str = ""
-    _listed: dict[int, tuple[Candidate, tuple[tuple[Value, ...], ...]]] = field(
+    _listed: dict[int, tuple[CandidateAction, tuple[tuple[Value, ...], ...]]] = field(
         default_factory=dict
     )
 
@@ -118,28 +118,28 @@ class Moves:
         return tuple(found) if len(found) < 2 else tuple(dict.fromkeys(found))
 
     def targets(
-        self, event: Event, state: State, candidate: Candidate, binding: tuple[Value, ...]
+        self, event: Event, state: State, candidate: CandidateAction, binding: tuple[Value, ...]
     ) -> Iterator[State]:
         """The targets of one step that match the event."""
         self.effort += 1
-        for way, target in self.steps.ways(state, candidate.action.name, binding):
-            self._look(target)
+        for choices, target in self.steps.outcomes(state, candidate.action.name, binding):
+            self._note_if_full(target)
             if isinstance(target, Trap) or not event.admits(target):
                 continue
             step = candidate.action.name, binding
-            if all(self._adds(one, way, (state, target), step) for one in event.added):
+            if all(self._adds(one, choices, (state, target), step) for one in event.added):
                 yield target
 
     def _taken(
-        self, state: State, candidate: Candidate, binding: tuple[Value, ...]
+        self, state: State, candidate: CandidateAction, binding: tuple[Value, ...]
     ) -> Iterator[State]:
         self.effort += 1
         for transition in self.steps.taken(state, candidate.action.name, binding):
-            self._look(transition.target)
+            self._note_if_full(transition.target)
             if not isinstance(transition.target, Trap):
                 yield transition.target
 
-    def _look(self, target: State | Trap) -> None:
+    def _note_if_full(self, target: State | Trap) -> None:
         """Note whether there may have been no room for something."""
         if self.full and not self.crowded:
             self.crowded = (
@@ -150,8 +150,8 @@ class Moves:
 
     def _adds(
         self,
-        added: tuple[Told, Includes],
-        way: Way,
+        added: tuple[LoggedValue, SubsetPattern],
+        choices: ChoiceSequence,
         ends: tuple[State, State],
         step: tuple[str, tuple[Value, ...]],
     ) -> bool:
@@ -163,26 +163,26 @@ class Moves:
         """
         place, told = added
         held, new = map(place.value, ends)
-        if not place.at and place.position not in way.stored:
-            put = [one for one in way.put.get(place.position, ()) if one in new]
+        if not place.at and place.position not in choices.stored:
+            put = [one for one in choices.put.get(place.position, ()) if one in new]
             if isinstance(new, FrozenBag | LargeBag):
                 return told.matches(put)
             return all(any(map(one.admits, put)) for one in told.elements)
-        there = {one for part in told.elements for one in _meant(part, held)}
+        there = {one for part in told.elements for one in _matching(part, held)}
         if not there:
             return True
         before = place.changed(ends[0], without(held, there))
         targets = [
             target
-            for other, target in self.steps.unguarded.ways(before, *step)
-            if other.chosen == way.chosen and not isinstance(target, Trap)
+            for other, target in self.steps.unguarded.outcomes(before, *step)
+            if other.chosen == choices.chosen and not isinstance(target, Trap)
         ]
         return not targets or any(told.admits(place.value(target)) for target in targets)
 
-    def bindings(self, state: State, candidate: Candidate) -> Iterator[tuple[Value, ...]]:
+    def bindings(self, state: State, candidate: CandidateAction) -> Iterator[tuple[Value, ...]]:
         """The parameters that the log allows and for which the action may be enabled."""
         if candidate.is_whole:
-            yield tuple(one.value for one in candidate.parameters if isinstance(one, Exact))
+            yield tuple(one.value for one in candidate.parameters if isinstance(one, ExactPattern))
             return
         if id(candidate) in self._listed:
             yield from self._listed[id(candidate)][1]
@@ -200,7 +200,7 @@ class Moves:
         yield from found
 
     def _bound(
-        self, candidate: Candidate, bound: dict[str, Value], variables: dict[str, Value]
+        self, candidate: CandidateAction, bound: dict[str, Value], variables: dict[str, Value]
     ) -> Iterator[tuple[Value, ...]]:
         action, depth = candidate.action, len(bound)
         if depth == len(action.parameters):
@@ -208,7 +208,7 @@ class Moves:
             return
         parameter, told = action.parameters[depth], candidate.parameters[depth]
         values: Iterable[Value]
-        if isinstance(told, Exact):
+        if isinstance(told, ExactPattern):
             values = (told.value,)
         elif is_open(parameter.type) and self.steps.evaluator.source(action, depth) is None:
             raise LimitReachedError(f"{action.name}: {parameter.name} has no bounds: log its value")
@@ -224,7 +224,7 @@ class Moves:
             if told is None or told.admits(value):
                 yield from self._bound(candidate, {**bound, parameter.name: value}, variables)
 
-    def closure(self, states: Iterable[State], unlogged: tuple[Candidate, ...]) -> States:
+    def closure(self, states: Iterable[State], unlogged: tuple[CandidateAction, ...]) -> States:
         """These states, and those that unlogged steps lead to."""
         found = dict.fromkeys(states)
         newest = tuple(found) if unlogged else ()
@@ -249,8 +249,8 @@ class Moves:
         return tuple(found)
 
 
-def _meant(part: Pattern, held: Collection[Value]) -> Iterable[Value]:
+def _matching(part: Pattern, held: Collection[Value]) -> Iterable[Value]:
     """The elements of a collection that a log may speak of."""
-    if isinstance(part, Exact):
+    if isinstance(part, ExactPattern):
         return (part.value,) if part.value in held else ()
     return filter(part.admits, held)

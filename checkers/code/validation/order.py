@@ -28,7 +28,7 @@ class Order(Enum):
     NODE = "node"  # nothing but the guards of the spec: what is received was sent
 
 
-class Runs:
+class PerNodeEvents:
     """The events of each node, and which of them may come next.
 
     `events` has all of them in an order that is allowed: that of the log, unless clocks or times

@@ -58,11 +58,11 @@ from ....language.values.tuples import field_value
 from ....language.values.universe import Universe
 from ....traces.itf.values import Json, fail, integer, pairs, without_payload
 from ....traces.trace import TraceError
-from .sharing import LargeBag, record, settled
+from .persistent import LargeBag, record, settled
 
 
 @dataclass(frozen=True)
-class Exact:
+class ExactPattern:
     """The value itself."""
 
     value: Value
@@ -73,7 +73,7 @@ class Exact:
 
 
 @dataclass(frozen=True)
-class Fields:
+class FieldsPattern:
     """Patterns for some fields of a record or entries of a map, by name or key."""
 
     parts: tuple[tuple[Value, Pattern], ...]
@@ -89,7 +89,7 @@ class Fields:
 
 
 @dataclass(frozen=True)
-class Ends:
+class SequenceEndPattern:
     """The length of a sequence, its last element, or both."""
 
     length: int | None
@@ -103,7 +103,7 @@ class Ends:
 
 
 @dataclass(frozen=True)
-class Includes:
+class SubsetPattern:
     """Elements of a set or a bag: some that are there.
 
     `added`: the event has put them there; if they were there already, it would have.
@@ -118,7 +118,7 @@ class Includes:
             most = len(self.elements)
             return self.matches([one for one, n in value.items() for _ in range(min(n, most))])
         return all(
-            one.value in value if isinstance(one, Exact) else any(map(one.admits, value))
+            one.value in value if isinstance(one, ExactPattern) else any(map(one.admits, value))
             for one in self.elements
         )
 
@@ -139,7 +139,7 @@ class Includes:
 
 
 @dataclass(frozen=True)
-class OneOf:
+class OneOfPattern:
     """One of several."""
 
     patterns: tuple[Pattern, ...]
@@ -150,7 +150,7 @@ class OneOf:
 
 
 @dataclass(frozen=True)
-class Present:
+class NotNonePattern:
     """A partly logged value inside an option."""
 
     inner: Pattern
@@ -160,38 +160,45 @@ class Present:
         return value is not None and self.inner.admits(value)
 
 
-Pattern = Exact | Fields | Ends | Includes | OneOf | Present
+Pattern = (
+    ExactPattern
+    | FieldsPattern
+    | SequenceEndPattern
+    | SubsetPattern
+    | OneOfPattern
+    | NotNonePattern
+)
 
 
 def hides_adds(told: Pattern) -> bool:
     """True where `adds` stands inside a pattern, at no place that a step could be watched at."""
     inner: Sequence[Pattern]
     match told:
-        case Includes(inner) | OneOf(inner):
+        case SubsetPattern(inner) | OneOfPattern(inner):
             pass
-        case Fields(parts):
+        case FieldsPattern(parts):
             inner = [part for _, part in parts]
-        case Present(only) | Ends(_, only) if only is not None:
+        case NotNonePattern(only) | SequenceEndPattern(_, only) if only is not None:
             inner = [only]
         case _:
             return False
     return any(
-        (isinstance(one, Includes) and one.added) or hides_adds(one)
+        (isinstance(one, SubsetPattern) and one.added) or hides_adds(one)
         for one in inner
-        if not isinstance(one, Exact)
+        if not isinstance(one, ExactPattern)
     )
 
 
-def addressed(message: Pattern, node: Exact) -> Pattern:
+def addressed(message: Pattern, node: ExactPattern) -> Pattern:
     """Restrict a message pattern to those whose `to` can be this node."""
     match message:
-        case Exact(value) if value.to == node.value:
+        case ExactPattern(value) if value.to == node.value:
             return message
-        case Fields(parts, kind) if dict(parts)["to"].admits(node.value):
-            return Fields(tuple((dict(parts) | {"to": node}).items()), kind)
-        case OneOf(patterns):
-            return OneOf(tuple(addressed(one, node) for one in patterns))
-    return OneOf(())
+        case FieldsPattern(parts, kind) if dict(parts)["to"].admits(node.value):
+            return FieldsPattern(tuple((dict(parts) | {"to": node}).items()), kind)
+        case OneOfPattern(patterns):
+            return OneOfPattern(tuple(addressed(one, node) for one in patterns))
+    return OneOfPattern(())
 
 
 def counted_from_zero(item: Json, names: Collection[str]) -> str:
@@ -205,7 +212,7 @@ def counted_from_zero(item: Json, names: Collection[str]) -> str:
     )
 
 
-class Reader:
+class PatternParser:
     """Parses JSON into patterns, directed by types. Raises TraceError with the position."""
 
     def __init__(self, universe: Universe) -> None:
@@ -235,7 +242,7 @@ class Reader:
 
     def _read(self, item: Json, kind: Type, where: str) -> Pattern:
         if isinstance(item, dict) and len(item) == 1 and isinstance(item.get("any_of"), list):
-            return OneOf(tuple(self.read(one, kind, where) for one in item["any_of"]))
+            return OneOfPattern(tuple(self.read(one, kind, where) for one in item["any_of"]))
         match kind:
             case DictType():
                 return self._map(item, kind, where)
@@ -244,25 +251,25 @@ class Reader:
             case BoolType():
                 if not isinstance(item, bool):
                     raise fail(where, "true or false", item)
-                return Exact(item)
+                return ExactPattern(item)
             case IntType(low, high):
                 number = integer(item, where)
                 if not low <= number <= high:
                     raise fail(where, f"an integer from {low} to {high}", item)
-                return Exact(number)
+                return ExactPattern(number)
             case EnumType(name) if type(item) is int and item in self._numbers.get(name, ()):
-                return Exact(self._numbers[name][item])
+                return ExactPattern(self._numbers[name][item])
             case EnumType("str", members) if isinstance(item, str) and admits(members, item):
-                return Exact(Text(item))
+                return ExactPattern(Text(item))
             case EnumType(name) if (flag := self._flag(item, name)) is not None:
-                return Exact(flag)
+                return ExactPattern(flag)
             case EnumType() | NodeType():
                 names = self.names(kind)
                 if not isinstance(item, str) or item not in names:
                     if hint := isinstance(kind, NodeType) and counted_from_zero(item, names):
                         raise TraceError(f"{where}: no node {item!r}{hint}")
                     raise fail(where, "one of " + ", ".join(names), item)
-                return Exact(names[item])
+                return ExactPattern(names[item])
             case OptionType(inner):
                 return self._option(item, inner, where)
             case UnionType(variants):
@@ -300,31 +307,31 @@ class Reader:
                 return found.pop() if len(found) == 1 else None
         return None
 
-    def received(self, kind: Type, node: Exact, told: Pattern | None) -> Pattern:
+    def received(self, kind: Type, node: ExactPattern, told: Pattern | None) -> Pattern:
         """The pattern of a received message. Its destination defaults to the node."""
         match told, kind:
-            case Fields(parts, record), _ if record is not None:
+            case FieldsPattern(parts, record), _ if record is not None:
                 names = [name for name, _ in parts]
-                return told if "to" in names else Fields((*parts, ("to", node)), record)
+                return told if "to" in names else FieldsPattern((*parts, ("to", node)), record)
             case None, UnionType(variants):
-                return OneOf(tuple(self.received(one, node, None) for one in variants))
+                return OneOfPattern(tuple(self.received(one, node, None) for one in variants))
             case None, RecordType(name):
-                return Fields((("to", node),), self.universe.records[name])
-            case OneOf(patterns), _:
-                return OneOf(tuple(self.received(kind, node, one) for one in patterns))
+                return FieldsPattern((("to", node),), self.universe.records[name])
+            case OneOfPattern(patterns), _:
+                return OneOfPattern(tuple(self.received(kind, node, one) for one in patterns))
         assert told is not None
         return told
 
     def _option(self, item: Json, inner: Type, where: str) -> Pattern:
         tagged = isinstance(item, dict) and set(item) == {"tag", "value"}
         if item is None or (tagged and item["tag"] in ("Nothing", "None")):
-            return Exact(None)
+            return ExactPattern(None)
         if tagged and item["tag"] == "Some":
             item = item["value"]
             if isinstance(item, list) and len(item) == 1:  # as ITF has it
                 (item,) = item
         told = self.read(item, inner, where)
-        return told if isinstance(told, Exact) else Present(told)
+        return told if isinstance(told, ExactPattern) else NotNonePattern(told)
 
     def _record(self, item: Json, kind: RecordType, where: str) -> Pattern:
         names = dict(kind.fields)
@@ -341,10 +348,12 @@ class Reader:
             raise fail(f"{where}, {kind.name}", f"an object with {allowed}", item)
         parts = {one: self.read(item[one], names[one], f"{where}.{one}") for one in item}
         python = self.universe.records[kind.name]
-        exact = {name: one.value for name in names if isinstance(one := parts.get(name), Exact)}
+        exact = {
+            name: one.value for name in names if isinstance(one := parts.get(name), ExactPattern)
+        }
         if len(exact) == len(names):
-            return Exact(record(python, exact))
-        return Fields(tuple(parts.items()), python)
+            return ExactPattern(record(python, exact))
+        return FieldsPattern(tuple(parts.items()), python)
 
     def _union(self, item: Json, variants: tuple[RecordType, ...], where: str) -> Pattern:
         if INFINITY in variants and item in (math.inf, "inf", "Infinity"):
@@ -362,7 +371,7 @@ class Reader:
                 with contextlib.suppress(TraceError):
                     boxes.append(self._record({"real": item}, box, where))
             if boxes:  # An array may be a tuple or a set.
-                return boxes[0] if len(boxes) == 1 else OneOf(tuple(boxes))
+                return boxes[0] if len(boxes) == 1 else OneOfPattern(tuple(boxes))
         fitting = variants
         if isinstance(item, dict) and set(item) == {"tag", "value"}:
             fitting = tuple(one for one in variants if one.name == item["tag"])
@@ -387,17 +396,21 @@ class Reader:
         for key, value in entries:
             place = f"{where}[{key}]"
             told = self.read(key, kind.key, place)
-            if not isinstance(told, Exact):
+            if not isinstance(told, ExactPattern):
                 raise fail(place, "a whole key", key)
             parts[told.value] = self.read(value, kind.value, place)
-        exact = all(isinstance(one, Exact) for one in parts.values())
+        exact = all(isinstance(one, ExactPattern) for one in parts.values())
         if isinstance(kind, DictType):  # A key that is left out is absent.
             if not exact:
                 raise fail(where, "a dict with whole values", item)
-            return Exact(CLASSES[kind.name].of({key: _value(one) for key, one in parts.items()}))
+            return ExactPattern(
+                CLASSES[kind.name].of({key: _value(one) for key, one in parts.items()})
+            )
         if exact and len(parts) == cardinality(kind.key):
-            return Exact(settled(FrozenMap({key: _value(one) for key, one in parts.items()})))
-        return Fields(tuple(parts.items()), None)
+            return ExactPattern(
+                settled(FrozenMap({key: _value(one) for key, one in parts.items()}))
+            )
+        return FieldsPattern(tuple(parts.items()), None)
 
     def _key(self, name: str, kind: Type) -> Json:
         """The key that the name in an object stands for."""
@@ -421,13 +434,13 @@ class Reader:
             elif len(item) == 1:
                 item = item.get("#set", item.get("#tup", item))
         elements = list(self._elements(item, kind.element, where))
-        if not all(isinstance(one, Exact) for one in elements):
+        if not all(isinstance(one, ExactPattern) for one in elements):
             raise fail(where, 'complete elements; for a subset write {"includes": [...]}', item)
         values = [_value(one) for one in elements]
         if isinstance(kind, SeqType):
-            return Exact(settled(tuple(values)))
+            return ExactPattern(settled(tuple(values)))
         bag = isinstance(kind, BagType)
-        return Exact(settled(FrozenBag(Counter(values)) if bag else frozenset(values)))
+        return ExactPattern(settled(FrozenBag(Counter(values)) if bag else frozenset(values)))
 
     def _part(
         self, item: dict[str, Json], kind: SetType | SeqType | BagType, where: str
@@ -438,11 +451,11 @@ class Reader:
             last = None
             if "last" in item:
                 last = self.read(item["last"], kind.element, f"{where}, last")
-            return Ends(length, last)
+            return SequenceEndPattern(length, last)
         if not isinstance(kind, SeqType) and item.keys() in ({"includes"}, {"adds"}):
             ((key, elements),) = item.items()
             told = tuple(self._elements(elements, kind.element, where))
-            return Includes(told, added=key == "adds")
+            return SubsetPattern(told, added=key == "adds")
         return None
 
     def _elements(self, items: Json, kind: Type, where: str) -> Iterator[Pattern]:
@@ -461,5 +474,5 @@ def _copies(counted: list[tuple[Json, Json]], kind: BagType, where: str) -> Iter
 
 
 def _value(told: Pattern) -> Value:
-    assert isinstance(told, Exact)
+    assert isinstance(told, ExactPattern)
     return told.value

@@ -13,10 +13,18 @@ from ....support.plurals import counted
 from ....traces.claims.disabled import FalseGuard, false_guards
 from ....traces.differences import differences
 from ....traces.formatting import show, show_briefly
-from .log import Candidate, Event, Told
-from .patterns import Ends, Exact, Fields, Includes, OneOf, Pattern, Present
-from .search import Search
-from .sharing import plain
+from .log import CandidateAction, Event, LoggedValue
+from .patterns import (
+    ExactPattern,
+    FieldsPattern,
+    NotNonePattern,
+    OneOfPattern,
+    Pattern,
+    SequenceEndPattern,
+    SubsetPattern,
+)
+from .persistent import plain
+from .search import LogMatchSearch
 
 STATES = 8
 """Possible states that are asked for reasons, at most."""
@@ -58,7 +66,7 @@ def short(text: str) -> str:
     return text if len(text) <= LONGEST else f"{text[:LONGEST]}..."
 
 
-def reasons(search: Search, states: tuple[State, ...], event: Event) -> tuple[Reason, ...]:
+def reasons(search: LogMatchSearch, states: tuple[State, ...], event: Event) -> tuple[Reason, ...]:
     """For each action that the event may stand for, what stands in its way where it gets furthest.
 
     An enabled step with the wrong next state is a closer match than a disabled one.
@@ -81,7 +89,7 @@ def _least(distances: dict[Reason, int]) -> Iterator[Reason]:
     return (reason for reason, distance in distances.items() if distance == least)
 
 
-def _in_state(search: Search, state: State, event: Event) -> Iterator[tuple[str, Reason]]:
+def _in_state(search: LogMatchSearch, state: State, event: Event) -> Iterator[tuple[str, Reason]]:
     if not event.candidates:
         found = tuple(_told(event, state, state)) or _not_added(event)
         yield "", Reason(event.name, differences=found)
@@ -94,13 +102,17 @@ def _in_state(search: Search, state: State, event: Event) -> Iterator[tuple[str,
             yield name, _of_step(search, state, event, candidate, binding)
 
 
-def _nothing(candidate: Candidate) -> str:
+def _nothing(candidate: CandidateAction) -> str:
     names = ", ".join(one.name for one in candidate.action.parameters)
     return f"no {names} that the log allows is possible"
 
 
 def _of_step(
-    search: Search, state: State, event: Event, candidate: Candidate, binding: tuple[Value, ...]
+    search: LogMatchSearch,
+    state: State,
+    event: Event,
+    candidate: CandidateAction,
+    binding: tuple[Value, ...],
 ) -> Reason:
     """Explain a step that is disabled, or whose next state differs from the log."""
     action, steps = candidate.action, search.steps
@@ -135,7 +147,7 @@ def _told(event: Event, before: State, after: State) -> Iterator[str]:
             yield from _apart(one.pattern, one.value(before), one.value(after), _name(one))
 
 
-def _name(told: Told) -> str:
+def _name(told: LoggedValue) -> str:
     return told.variable + "".join(f"[{show(key)}]" for key in told.at)
 
 
@@ -143,22 +155,22 @@ def _apart(told: Pattern, old: Value, new: Value, name: str) -> Iterator[str]:
     match told:
         case _ if told.admits(new):
             return
-        case Exact(value):
+        case ExactPattern(value):
             for one in differences(plain(new), plain(value), name):
                 yield f"{one.field}: {_side(one.left)} in the spec, {_side(one.right)} in the log"
-        case Fields(parts, None):
+        case FieldsPattern(parts, None):
             for key, inner in parts:
                 yield from _apart(inner, old[key], new[key], f"{name}[{show(key)}]")
-        case Includes(elements):
+        case SubsetPattern(elements):
             added = [one for one in new if one not in old]
             lacks = [
                 f"{copies} copies of {told_text(one)}" if copies > 1 else told_text(one)
                 for one, copies in Counter(elements).items()
-                if not Includes((one,) * copies).admits(new)
+                if not SubsetPattern((one,) * copies).admits(new)
             ] or [f"copy for each of {told_text(told)}"]
             comes = f"; the step adds {short(show(frozenset(map(plain, added))))}"
             yield f"{name}: has no {short(' and no '.join(lacks))}{comes if added else ''}"
-        case Ends():
+        case SequenceEndPattern():
             last = f", the last {show_briefly(plain(new[-1]))}" if new else ""
             size = counted(len(new), "element")
             yield f"{name}: {size}{last} in the spec; {told_text(told)} in the log"
@@ -173,19 +185,19 @@ def _side(lines: tuple[str, ...]) -> str:
 def told_text(told: Pattern) -> str:
     """Format a pattern for display."""
     match told:
-        case Exact(value):
+        case ExactPattern(value):
             return show(plain(value))
-        case Fields(parts, kind):
+        case FieldsPattern(parts, kind):
             inner = ", ".join(f"{show(name)}={told_text(one)}" for name, one in parts)
             return f"{kind.__name__ if kind else ''}({inner})"
-        case Ends(length, last):
+        case SequenceEndPattern(length, last):
             count = "" if length is None else counted(length, "element")
             return ", ".join(filter(None, [count, f"the last {told_text(last)}" if last else ""]))
-        case Includes(elements):
+        case SubsetPattern(elements):
             return ", ".join(map(told_text, elements))
-        case OneOf(patterns):
+        case OneOfPattern(patterns):
             return " or ".join(map(told_text, patterns))
-        case Present(inner):
+        case NotNonePattern(inner):
             return told_text(inner)
 
 

@@ -16,7 +16,7 @@ from ....language.ir.nodes import SpecIR
 from ....language.symmetry.order_dependence import dependences, permuted
 from ....language.values.core import FrozenBag, FrozenMap, Node, State, Value
 from ....language.values.universe import Universe
-from .sharing import LargeBag, LargeMap, LargeSet, LongSeq
+from .persistent import LargeBag, LargeMap, LargeSet, LongSeq
 
 Blocks = frozenset[frozenset[Node]]
 
@@ -28,7 +28,7 @@ _HERE = "(here)"
 
 
 @dataclass(frozen=True)
-class _Said:
+class _DecomposedValue:
     """The value of a variable, taken apart.
 
     `alone` has, for each interchangeable node, the elements that name it and no other, with a gap
@@ -41,7 +41,7 @@ class _Said:
 
 
 @dataclass(frozen=True)
-class _Rows:
+class _NodeBlockPositions:
     """Blocks as the places of their nodes among all that are interchangeable."""
 
     rows: tuple[tuple[int, ...], ...]
@@ -74,7 +74,7 @@ def _blocks(parts: Iterable[frozenset[Node]]) -> Blocks:
     return frozenset(part for part in parts if len(part) > 1)
 
 
-class Renaming:
+class NodeSymmetry:
     """The interchangeable nodes of a spec, and its states up to renaming them."""
 
     def __init__(self, ir: SpecIR, universe: Universe) -> None:
@@ -84,9 +84,9 @@ class Renaming:
         self._nodes = [node for sort in sorts for node in universe.nodes[sort]]
         self._places = {node: place for place, node in enumerate(self._nodes)}
         self._kinds = [not permuted(variable.type).isdisjoint(sorts) for variable in ir.variables]
-        self._values: dict[tuple[int, Value], _Said] = {}
+        self._values: dict[tuple[int, Value], _DecomposedValue] = {}
         self._elements: dict[Value, tuple[frozenset[Node], Hashable]] = {}
-        self._rows_of: dict[Blocks, _Rows] = {}
+        self._rows_of: dict[Blocks, _NodeBlockPositions] = {}
         # The same few are asked for at every state on the way.
         self.alike = lru_cache(REMEMBERED)(self._alike)
         self.shape = lru_cache(REMEMBERED)(self._shape)
@@ -143,24 +143,24 @@ class Renaming:
                 names = value.__dataclass_fields__
                 return (type(value), *(shaped(getattr(value, name)) for name in names))
             if not self.named(value).isdisjoint(block_of):
-                raise _UnorderedError  # a set or a map has no first node
+                raise _UnorderedNodesError  # a set or a map has no first node
             return value  # type: ignore[no-any-return]
 
         try:
             return tuple(map(shaped, binding))
-        except _UnorderedError:
+        except _UnorderedNodesError:
             return binding
 
-    def _rows(self, blocks: Blocks) -> _Rows:
+    def _rows(self, blocks: Blocks) -> _NodeBlockPositions:
         if blocks not in self._rows_of:
             rows = sorted(tuple(sorted(self._places[node] for node in block)) for block in blocks)
             inside = {place: number for number, row in enumerate(rows) for place in row}
             others = tuple(place for place in range(len(self._nodes)) if place not in inside)
             block_of = {self._nodes[place]: number for place, number in inside.items()}
-            self._rows_of[blocks] = _Rows(tuple(rows), others, block_of)
+            self._rows_of[blocks] = _NodeBlockPositions(tuple(rows), others, block_of)
         return self._rows_of[blocks]
 
-    def _said(self, state: State) -> list[_Said]:
+    def _said(self, state: State) -> list[_DecomposedValue]:
         """Describe each variable that can contain interchangeable nodes."""
         found = []
         for place, named in enumerate(self._kinds):
@@ -171,7 +171,7 @@ class Renaming:
                 found.append(self._values[item])
         return found
 
-    def _apart(self, elements: Iterable[Value]) -> _Said:
+    def _apart(self, elements: Iterable[Value]) -> _DecomposedValue:
         alone: list[set[Hashable]] = [set() for _ in self._nodes]
         rest, together = set(), []
         for element in elements:
@@ -186,10 +186,10 @@ class Renaming:
                 alone[self._places[next(iter(nodes))]].add(gap)
             else:
                 together.append(element)
-        return _Said(tuple(map(frozenset, alone)), frozenset(rest), tuple(together))
+        return _DecomposedValue(tuple(map(frozenset, alone)), frozenset(rest), tuple(together))
 
 
-class _UnorderedError(Exception):
+class _UnorderedNodesError(Exception):
     """A binding in which nodes have no order."""
 
 

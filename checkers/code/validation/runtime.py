@@ -16,7 +16,7 @@ from ....language.values.core import FrozenBag, FrozenMap, Value, order_key
 from ....language.values.domains import values_of
 from ....language.values.labels import Trapped
 from ....language.values.universe import Universe
-from .sharing import LargeBag, LargeSet, LongSeq, plain, record, settled, shared
+from .persistent import LargeBag, LargeSet, LongSeq, plain, record, settled, shared
 
 _EMPTY: dict[type, Value] = {SetType: frozenset(), SeqType: (), BagType: FrozenBag()}
 

@@ -17,12 +17,12 @@ from functools import cached_property
 from ....language.values.core import State
 from ....support.memory import without_collector
 from ....support.plurals import counted
-from .depth import DepthFirst
-from .independence import Independence
+from .depth_first import DepthFirstLogSearch
+from .independence import EventIndependence
 from .log import Event
-from .moves import LimitReachedError, Moves, Position, States
+from .moves import LimitReachedError, LogPosition, LogStepper, States
 from .order import Cut, Order
-from .renaming import Renaming
+from .renaming import NodeSymmetry
 
 NEAR = 1000
 """The most events to back up by before the search restarts from the beginning."""
@@ -32,27 +32,27 @@ ABREAST = 100
 """States that are followed at once, at most."""
 
 
-class _TooManyError(Exception):
+class _TooManyStatesError(Exception):
     """More states are possible than can be followed at once."""
 
 
-class Search(Moves):
+class LogMatchSearch(LogStepper):
     """The search for a run that matches one log."""
 
     @without_collector()
     def run(self) -> Event | None:
         """Go as far as possible; the event that cannot come next, None at the end of the log.
 
-        `ways` has the positions passed, the last one furthest on; `possible`, once an event cannot
+        `trail` has the positions passed, the last one furthest on; `possible`, once an event cannot
         come next, all states found there. Raises LimitReachedError.
         """
         self._window = self.limits.window
-        self.ways = [self._start()]
-        for state in self.ways[0].states:
-            self._look(state)
+        self.trail = [self._start()]
+        for state in self.trail[0].states:
+            self._note_if_full(state)
         try:
             return self._abreast()
-        except _TooManyError:
+        except _TooManyStatesError:
             return self._in_depth()
 
     def _afresh(self) -> None:
@@ -61,26 +61,31 @@ class Search(Moves):
         if self.unlogged or self.runs.order is not Order.LOG:
             self._cut_short = ""
 
-    def _start(self) -> Position:
-        return Position(self.runs.start, self.steps.initial_states(), 0)
+    def _start(self) -> LogPosition:
+        return LogPosition(self.runs.start, self.steps.initial_states(), 0)
 
     @cached_property
-    def independence(self) -> Independence:
+    def independence(self) -> EventIndependence:
         """The analysis of events that commute."""
         steps = self.steps
-        return Independence(self.runs, steps.actions, steps.universe, self.growing, self.unlogged)
+        return EventIndependence(
+            self.runs, steps.actions, steps.universe, self.growing, self.unlogged
+        )
 
     def _in_depth(self) -> Event | None:
         """Search depth-first, from the earliest position whose states are all known."""
         self._afresh()
         if self.runs.order is not Order.LOG:
-            self.ways = [self._start()]
-        depth = DepthFirst(self, Renaming(self.steps.ir, self.steps.universe))
+            self.trail = [self._start()]
+        depth = DepthFirstLogSearch(self, NodeSymmetry(self.steps.ir, self.steps.universe))
         try:
             if depth.run():
                 return None
         finally:
-            self.ways, self.possible = [Position(depth.cut, tuple(depth.states), depth.count)], ()
+            self.trail, self.possible = (
+                [LogPosition(depth.cut, tuple(depth.states), depth.count)],
+                (),
+            )
         if self._cut_short or self._held_back:
             raise LimitReachedError(self._cut_short or self._near_only())
         head = next(self.runs.next(depth.cut), None)
@@ -94,23 +99,23 @@ class Search(Moves):
         while True:
             self._afresh()
             self.watch()
-            here = self.ways[-1]
+            here = self.trail[-1]
             head = next(self.runs.next(here.cut), None)
             if head is None:
                 return self.runs.waiting(here.cut)
             event, cut = head
             states = self.after(here.states, event)
             if states:
-                self._keep(Position(cut, states, here.count + 1))
+                self._keep(LogPosition(cut, states, here.count + 1))
             elif not self._get_past(event):
                 return event
 
-    def _keep(self, position: Position) -> None:
+    def _keep(self, position: LogPosition) -> None:
         if len(position.states) > min(ABREAST, self.limits.states):
-            raise _TooManyError
-        self.ways.append(position)
+            raise _TooManyStatesError
+        self.trail.append(position)
         if not self.unlogged:  # the search never backs up beyond the window
-            del self.ways[: -1 - self.limits.window]
+            del self.trail[: -1 - self.limits.window]
 
     # What the log does not say
 
@@ -122,12 +127,12 @@ class Search(Moves):
                 raise LimitReachedError(self._cut_short)
             return False
         self.effort, self._cut_short = 0, ""
-        back, far = 0, len(self.ways) - 1
+        back, far = 0, len(self.trail) - 1
         while True:
             moved = orders and back <= self.limits.window
-            found = self._way(self.ways[-1 - back], event, moved)
+            found = self._path(self.trail[-1 - back], event, moved)
             if found is not None:
-                del self.ways[len(self.ways) - back :]
+                del self.trail[len(self.trail) - back :]
                 self.possible = ()
                 self._keep(found)
                 return True
@@ -146,12 +151,12 @@ class Search(Moves):
         for window in (self.limits.window, math.inf):
             self.effort, self._cut_short, self._held_back = 0, "", False
             self._window = window
-            found = self._any_way(event)
+            found = self._any_path(event)
             self._window = self.limits.window
             if found is not None and window == math.inf:
                 raise LimitReachedError(self._near_only())
             if found is not None:
-                self.ways, self.possible = [self._start()], ()
+                self.trail, self.possible = [self._start()], ()
                 self._keep(found)
                 return True
             if self._cut_short:
@@ -161,7 +166,7 @@ class Search(Moves):
         self.possible = possible
         return False
 
-    def _any_way(self, event: Event) -> Position | None:
+    def _any_path(self, event: Event) -> LogPosition | None:
         """The first position behind an event and all before it, in any order from the start."""
         begin = self._start()
         level, count = {begin.cut: dict.fromkeys(begin.states)}, 0
@@ -176,7 +181,7 @@ class Search(Moves):
                         behind.setdefault(next_cut, {}).update(dict.fromkeys(after))
             for cut, states in behind.items():
                 if self.runs.is_behind(cut, event):
-                    return Position(cut, tuple(states), count)
+                    return LogPosition(cut, tuple(states), count)
             level = behind
         return None
 
@@ -199,7 +204,7 @@ class Search(Moves):
                 found.append((behind, after))
         return found
 
-    def _way(self, begin: Position, event: Event, moved: bool) -> Position | None:
+    def _path(self, begin: LogPosition, event: Event, moved: bool) -> LogPosition | None:
         """The first position behind an event and all before it, with unlogged steps anywhere.
 
         `moved`: whether events may come in any order that is allowed; else as they are sorted.
@@ -216,10 +221,10 @@ class Search(Moves):
                     if (number and not moved) or self.runs.places[one.line] > last:
                         break
                     after = self.after(possible, one)
-                    if one is event and cut == self.ways[-1].cut:
+                    if one is event and cut == self.trail[-1].cut:
                         self.possible = possible
                     if after and self.runs.is_behind(next_cut, event):
-                        return Position(next_cut, after, count)
+                        return LogPosition(next_cut, after, count)
                     if after:
                         behind.setdefault(next_cut, {}).update(dict.fromkeys(after))
             level = behind

@@ -17,14 +17,14 @@ from ....language.ir.walk import rewritten
 from ....language.values.core import State, Value
 from ....language.values.labels import Label, Transition, Trap, Trapped
 from ....language.values.universe import Universe
-from .expressions import Source
-from .sharing import plain, shared
+from .expressions import ExpressionSourceWriter
+from .persistent import plain, shared
 
 Step = Callable[..., State | None]
-"""From a state, a way, and the parameters; None where a guard is false."""
+"""From a state, the choices, and the parameters; None where a guard is false."""
 
 
-class Steps:
+class CompiledActions:
     """The steps of a spec over shared states."""
 
     def __init__(self, ir: SpecIR, universe: Universe) -> None:
@@ -41,10 +41,10 @@ class Steps:
         return Evaluator(self.ir, self.universe)
 
     @cached_property
-    def unguarded(self) -> Steps:
+    def unguarded(self) -> CompiledActions:
         """The steps with all guards removed."""
         actions = rewritten(self.ir.actions, Require, lambda _: ())
-        return Steps(replace(self.ir, actions=actions), self.universe)
+        return CompiledActions(replace(self.ir, actions=actions), self.universe)
 
     def initial_states(self) -> tuple[State, ...]:
         """The initial states; without those that trap."""
@@ -62,15 +62,15 @@ class Steps:
         """The steps of an action with these parameters: one for each way through its choices."""
         declared = self.actions[action]
         named = tuple(zip((one.name for one in declared.parameters), binding, strict=True))
-        for way, target in self.ways(state, action, binding):
-            yield Transition(Label(action, declared.kind, named, tuple(way.chosen)), target)
+        for choices, target in self.outcomes(state, action, binding):
+            yield Transition(Label(action, declared.kind, named, tuple(choices.chosen)), target)
 
-    def ways(
+    def outcomes(
         self, state: State, action: str, binding: Sequence[Value]
-    ) -> Iterator[tuple[Way, State | Trap]]:
+    ) -> Iterator[tuple[ChoiceSequence, State | Trap]]:
         """The outcomes of an action, each with a record of its choices and stores."""
         function = self._function(action)
-        return _ways(lambda way: function(state, way, *binding), self._note)
+        return _each_choice(lambda choices: function(state, choices, *binding), self._note)
 
     def _note(self, trap: Trap) -> None:
         if is_limit(trap):
@@ -82,8 +82,8 @@ class Steps:
         return self._functions[name]
 
 
-class Way:
-    """One way through an action: choices to repeat, then first options.
+class ChoiceSequence:
+    """The choices of one run of an action: those to repeat, then first options.
 
     `put` has, by the position of a variable, what was put into it; `stored`: the variables that
     were stored as a whole.
@@ -103,7 +103,7 @@ class Way:
     def choose(self, options: list[Value]) -> Value:
         """The next choice; a step without options is not possible."""
         if not options:
-            raise _NothingToChooseError
+            raise _EmptyChoiceError
         if len(self.wanted) == len(self.sizes):
             self.wanted.append(0)
         picked = options[self.wanted[len(self.sizes)]]
@@ -119,36 +119,38 @@ class Way:
         return [*wanted[:-1], wanted[-1] + 1] if wanted else None
 
 
-class _NothingToChooseError(Exception):
+class _EmptyChoiceError(Exception):
     """A choice of nothing: a guard that is false."""
 
 
-def _ways(
-    run: Callable[[Way], State | None], note: Callable[[Trap], None]
-) -> Iterator[tuple[Way, State | Trap]]:
+def _each_choice(
+    run: Callable[[ChoiceSequence], State | None], note: Callable[[Trap], None]
+) -> Iterator[tuple[ChoiceSequence, State | Trap]]:
     """Run once for each sequence of choices; ways that a guard ends give nothing."""
     wanted: list[int] | None = []
     while wanted is not None:
-        way = Way(wanted)
+        choices = ChoiceSequence(wanted)
         try:
-            target = run(way)
+            target = run(choices)
             if target is not None:
-                yield way, target
+                yield choices, target
         except Trapped as trapped:
             note(trapped.trap)
-            yield way, trapped.trap
-        except _NothingToChooseError:
+            yield choices, trapped.trap
+        except _EmptyChoiceError:
             pass
-        wanted = way.next()
+        wanted = choices.next()
 
 
 def translate(action: Action, ir: SpecIR, universe: Universe) -> Step:
     """The function of an action."""
-    body = _Body(universe, {variable.name: n for n, variable in enumerate(ir.variables)})
+    body = _ActionSourceWriter(
+        universe, {variable.name: n for n, variable in enumerate(ir.variables)}
+    )
     return body.function(action)
 
 
-class _Body(Source):
+class _ActionSourceWriter(ExpressionSourceWriter):
     """The statements of an action as Python source."""
 
     def __init__(self, universe: Universe, places: Mapping[str, int]) -> None:
@@ -161,7 +163,7 @@ class _Body(Source):
         parameters = [self.local(one.name) for one in action.parameters]
         self.block(action.body)
         names = list(self.variables.values())
-        head = [f"def step({', '.join(['state', 'way', *parameters])}):"]
+        head = [f"def step({', '.join(['state', 'choices', *parameters])}):"]
         others = [name for name in self.locals if name not in parameters]
         if others:
             head.append(f"    {' = '.join(others)} = None")
@@ -182,7 +184,7 @@ class _Body(Source):
                 elements = self.in_order(binder.source)
                 with self.scope(), self.loop(binder, elements, self.fresh()):
                     self.write(f"{options}.append({self.names[binder.name]})")
-                self.write(f"{self.local(binder.name)} = way.choose({options})")
+                self.write(f"{self.local(binder.name)} = choices.choose({options})")
             case Assign() | Mutate():
                 self._store(stmt)
             case _:
@@ -193,7 +195,7 @@ class _Body(Source):
         new = self.held(self.expr(stmt.value)) if isinstance(stmt, Assign) else ""
         place = self.variables[stmt.place.var]
         if isinstance(stmt, Assign) and not stmt.place.steps:
-            self.write(f"way.stored.add({place[1:]})")
+            self.write(f"choices.stored.add({place[1:]})")
         self._changed.add(place)
         holders: list[tuple[str, str]] = []
         current = place
@@ -209,7 +211,7 @@ class _Body(Source):
             args = [self.held(self.expr(arg)) for arg in stmt.args]
             if not stmt.place.steps and stmt.change in (Change.ADD, Change.UNITE):
                 put = f"({args[0]},)" if stmt.change is Change.ADD else args[0]
-                self.write(f"way.add({place[1:]}, {put})")
+                self.write(f"choices.add({place[1:]}, {put})")
             new = f"mutated({', '.join([current, self.constant(stmt), *args])})"
         for holder, where in reversed(holders):
             new = f"put({holder}, {where}, {new})"

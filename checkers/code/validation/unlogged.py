@@ -34,7 +34,7 @@ from ....language.ir.signatures import max_size
 from ....language.ir.types import BagType, SeqType, SetType, cardinality
 from ....language.ir.walk import locals_bound, parts_of, state_read, statements_of
 from .log import Event
-from .patterns import Includes
+from .patterns import SubsetPattern
 
 _TAKES = (Change.DISCARD, Change.REMOVE)
 
@@ -45,7 +45,7 @@ def rooms(ir: SpecIR, events: Sequence[Event]) -> dict[str, float]:
     Each with the number of elements from which on they may keep others out.
     """
     return {
-        one.name: _room(one.name, ir) for one in ir.variables if _may_grow(one.name, ir, events)
+        one.name: _capacity(one.name, ir) for one in ir.variables if _may_grow(one.name, ir, events)
     }
 
 
@@ -119,7 +119,7 @@ def _may_grow(variable: str, ir: SpecIR, events: Iterable[Event]) -> bool:
     if not isinstance(ir.variable(variable).type, SetType):
         return False
     if any(
-        one.variable == variable and not isinstance(one.pattern, Includes)
+        one.variable == variable and not isinstance(one.pattern, SubsetPattern)
         for event in events
         for one in event.told
     ):
@@ -127,7 +127,7 @@ def _may_grow(variable: str, ir: SpecIR, events: Iterable[Event]) -> bool:
     return all(_asks_only(stmt, variable) for other in ir.actions for stmt in other.body)
 
 
-def _room(variable: str, ir: SpecIR) -> float:
+def _capacity(variable: str, ir: SpecIR) -> float:
     """The elements that a set has before it may keep others out."""
     kind = ir.variable(variable).type
     assert isinstance(kind, SetType)
@@ -202,8 +202,8 @@ def _grows(condition: Expr, variable: str) -> bool:
             return all(_grows(arg, variable) for arg in args)
         case Apply(_, Op.CONTAINS, (Var(), element)):
             return variable not in state_read(element)
-        case Apply(_, Op.LT, (Apply(_, Op.COERCE, (size,)), Const() as room)):
-            return _grows(replace(condition, args=(size, room)), variable)
+        case Apply(_, Op.LT, (Apply(_, Op.COERCE, (size,)), Const() as capacity)):
+            return _grows(replace(condition, args=(size, capacity)), variable)
         case Apply(_, Op.LT, (Apply(_, Op.SIZE, (Var(),)), Const())):
             return True
     return variable not in state_read(condition)

@@ -20,13 +20,13 @@ from ....language.values.domains import values_of
 from ....language.values.universe import Universe
 from ....support.errors import UsageError
 from ...specs.assertions import require_start
-from .log import UNLOGGED, Candidate, Event, is_declared
+from .log import UNLOGGED, CandidateAction, Event, is_declared
 from .moves import LimitReachedError, Limits
-from .order import Order, Runs, chosen, unused
-from .patterns import Exact
+from .order import Order, PerNodeEvents, chosen, unused
+from .patterns import ExactPattern
 from .reasons import Reason, reasons
-from .search import Search
-from .steps import Steps
+from .search import LogMatchSearch
+from .steps import CompiledActions
 from .unlogged import keeping, needless, rooms
 
 FEW = 64
@@ -92,7 +92,7 @@ def validate(
         parts.setdefault(event.run, []).append(event)
     order, begun, passed = chosen(events, order), time.monotonic(), 0
     for part in parts.values():
-        found = _validate_run(instance, part, log_map, Runs(part, order), limits, begun)
+        found = _validate_run(instance, part, log_map, PerNodeEvents(part, order), limits, begun)
         passed += found.passed
         if found.verdict is not Verdict.VALID:
             break
@@ -103,7 +103,7 @@ def _validate_run(
     instance: Instance,
     events: Sequence[Event],
     log_map: LogMap,
-    runs: Runs,
+    runs: PerNodeEvents,
     limits: Limits,
     begun: float,
 ) -> Validation:
@@ -118,7 +118,7 @@ def _validate_run(
     search, stuck, limit = _searched(instance, log_map, runs, limits, growing, begun)
     if stuck is not None and search.crowded:  # by what may have been lost
         search, stuck, limit = _searched(instance, log_map, runs, limits, {}, begun)
-    here = search.ways[-1]
+    here = search.trail[-1]
     if limit:
         stuck = next((event for event, _ in runs.next(here.cut)), None)
     elif stuck is not None:
@@ -149,13 +149,13 @@ def _current(events: Sequence[Event], instance: Instance) -> Sequence[Event]:
     if first is not None and first is actions.get(first.name):
         return events
 
-    def renewed(steps: tuple[Candidate, ...]) -> tuple[Candidate, ...]:
+    def renewed(steps: tuple[CandidateAction, ...]) -> tuple[CandidateAction, ...]:
         return tuple(replace(one, action=actions.get(one.action.name, one.action)) for one in steps)
 
     return [replace(e, candidates=renewed(e.candidates), before=renewed(e.before)) for e in events]
 
 
-def _reasons(search: Search, states: tuple[State, ...], stuck: Event) -> tuple[Reason, ...]:
+def _reasons(search: LogMatchSearch, states: tuple[State, ...], stuck: Event) -> tuple[Reason, ...]:
     try:
         return reasons(search, states, stuck)
     except LimitReachedError:
@@ -165,11 +165,11 @@ def _reasons(search: Search, states: tuple[State, ...], stuck: Event) -> tuple[R
 def _searched(
     instance: Instance,
     log_map: LogMap,
-    runs: Runs,
+    runs: PerNodeEvents,
     limits: Limits,
     growing: Mapping[str, float],
     begun: float,
-) -> tuple[Search, Event | None, str]:
+) -> tuple[LogMatchSearch, Event | None, str]:
     """A search, the event that cannot come next, and the limit that was reached.
 
     `growing`: sets that keep what could be taken out of them, each with its room.
@@ -181,8 +181,8 @@ def _searched(
     if tried != wanted or ir != instance.ir or runs.order is not Order.LOG:
         sizes = [growing.get(one.name, math.inf) for one in ir.variables]
         full = tuple((place, size) for place, size in enumerate(sizes) if size < math.inf)
-    steps = Steps(ir, instance.universe)
-    search = Search(steps, runs, candidates, limits, full, growing, begun)
+    steps = CompiledActions(ir, instance.universe)
+    search = LogMatchSearch(steps, runs, candidates, limits, full, growing, begun)
     try:
         return search, search.run(), ""
     except LimitReachedError as reached:
@@ -201,11 +201,11 @@ def _unlogged(instance: Instance, log_map: LogMap) -> tuple[Action, ...]:
     return tuple(actions[name] for name in wanted if name in actions)
 
 
-def _spelled(action: Action, universe: Universe) -> Iterator[Candidate]:
+def _spelled(action: Action, universe: Universe) -> Iterator[CandidateAction]:
     """An action with each binding of its parameters, where these are few; else with any."""
     kinds = [parameter.type for parameter in action.parameters]
     if math.prod(map(cardinality, kinds)) > FEW or any(map(is_open, kinds)):
-        yield Candidate(action, (None,) * len(kinds))
+        yield CandidateAction(action, (None,) * len(kinds))
         return
     for binding in product(*(list(values_of(kind, universe)) for kind in kinds)):
-        yield Candidate(action, tuple(map(Exact, binding)))
+        yield CandidateAction(action, tuple(map(ExactPattern, binding)))

@@ -16,7 +16,7 @@ from ....language.values.core import State
 from ....language.values.labels import Trap
 from ....traces.trace import Trace
 from ...result import MAY_LIE_BEYOND, Violation
-from ..confirmation import Confirmation, Matches, Run
+from ..confirmation import Matches, ReferenceRun, TraceConfirmer
 from .compiled import Compiled
 from .crew.workers import Words
 
@@ -28,7 +28,7 @@ class Witness:
 
     def __init__(self, compiled: Compiled, engine: str) -> None:
         self._compiled = compiled
-        self._confirmed = Confirmation(
+        self._confirmed = TraceConfirmer(
             compiled.instance, engine, compiled.properties, compiled.refinements
         )
 
@@ -102,7 +102,7 @@ class Witness:
             steps = self._confirmed.evaluator.successors(run.states[at])
             names = [labels[at], *(one.label for one in steps if one.target == run.states[at + 1])]
             labels[at] = min(names, key=lambda one: (one.kind.is_fault, not duties(fairness, one)))
-        return self._confirmed.lasso(Run(run.states, tuple(labels)), loop, item)
+        return self._confirmed.lasso(ReferenceRun(run.states, tuple(labels)), loop, item)
 
     def trap(self, path: Sequence[Words]) -> tuple[Trace, Trap]:
         """A run to a state out of which a step has no next state."""
@@ -133,7 +133,7 @@ class Witness:
                 return confirmed.trace(run.then(step.label, step.target), name, kind)
         raise confirmed.disagreement(f"a step decides {name}", run.last)
 
-    def _follow(self, path: Sequence[Words]) -> Run:
+    def _follow(self, path: Sequence[Words]) -> ReferenceRun:
         """The run of the reference that a run of packed states stands for."""
         return self._confirmed.follow([self._stands_for(words) for words in path])
 

@@ -40,10 +40,10 @@ class Resources:
                 actors = self._as_saved(checkpoint)
         if self.cluster is None:
             return options
-        from ....support.ray.connection import joined
+        from ....support.ray.connection import connect
         from .distributed.team import Actors
 
-        cluster = stack.enter_context(joined(self.cluster))
+        cluster = stack.enter_context(connect(self.cluster))
         return replace(options, team=stack.enter_context(closing(Actors(cluster, actors))))
 
     def _as_saved(self, checkpoint: Checkpoint) -> int:

@@ -8,19 +8,19 @@ import numpy as np
 
 from ....support.errors import FileError
 from ..explorer.bfs.expansion import Rows
-from .moves import Effect, Mover, Moves
 from .rates import INSTANT, RACE, START
 from .solving import clock
 from .solving.elimination import Flags, Floats, Ints
-from .solving.process import Process
-from .steps import RowNumbering, TooLarge
+from .solving.process import MarkovProcess
+from .steps import GraphTooLarge, RowNumbering
+from .transitions import RateAndCosts, RateAssigner, RatedTransitions
 
 _BATCH = 4096
 _EDGES_A_STATE = 40  # on average, of as many states as may be stored
 
 
 @dataclass(frozen=True)
-class Chain:
+class MarkovChain:
     """The nodes are the states, then the start, then choices within steps and ends at a `within`.
 
     1. Time passes only in `timed` nodes. The edges out of others have weights, and no rates.
@@ -29,7 +29,7 @@ class Chain:
     4. `truth` has a column for each method. Within a step, the values are those before it.
     """
 
-    mover: Mover
+    mover: RateAssigner
     rows: Rows
     timed: Flags
     decides: Flags
@@ -45,21 +45,21 @@ class Chain:
         """The node before the initial states."""
         return len(self.rows)
 
-    def process(self, faster: tuple[int, float] = (-1, 1.0)) -> Process:
+    def process(self, faster: tuple[int, float] = (-1, 1.0)) -> MarkovProcess:
         """The chain with its rates. `faster` is the number of one, and a factor for it."""
         values = np.array([one.value for one in self.mover.rates.rates] + [1.0])
         values[values == INSTANT] = 1
         values[faster[0]] *= faster[1]
         of_effect = values[[one.rule for one in self.mover.effects.items]]
         rate = self.weight * np.where(self.timed[self.source], of_effect[self.effect], 1)
-        return Process(self.source, self.target, rate, self.decides, self.start)
+        return MarkovProcess(self.source, self.target, rate, self.decides, self.start)
 
     def costs(self, counter: int) -> Floats:
         """The cost of each edge."""
         of_effect = [one.costs[counter] if one.costs else 0.0 for one in self.mover.effects.items]
         return np.array(of_effect)[self.effect]
 
-    def effects(self, edges: Flags | Ints) -> list[Effect]:
+    def effects(self, edges: Flags | Ints) -> list[RateAndCosts]:
         """The distinct effects of some edges."""
         items = self.mover.effects.items
         return [items[at] for at in np.flatnonzero(np.bincount(self.effect[edges]))]
@@ -87,10 +87,10 @@ def unweighed(key: str, actions: list[str]) -> str:
     return f"the choice {what}, which has no probabilities: {advice}"
 
 
-class _Builder:
+class _MarkovChainBuilder:
     """Collects edges. Until all states are counted, the node behind them at `k` is `-1 - k`."""
 
-    def __init__(self, mover: Mover) -> None:
+    def __init__(self, mover: RateAssigner) -> None:
         self.mover, self.stepper = mover, mover.stepper
         self.numbering = RowNumbering()
         self.rows: list[Rows] = []
@@ -107,7 +107,7 @@ class _Builder:
 
     def begin(self) -> None:
         initial = self.numbered(self.stepper.canonical(self.stepper.initial()))
-        effect = self.mover.effects(Effect(START, -1, ()))
+        effect = self.mover.effects(RateAndCosts(START, -1, ()))
         same = np.ones(len(initial), np.int32)
         self.edges.append((-same, initial, effect * same, same.astype(float)))
 
@@ -130,7 +130,7 @@ class _Builder:
         self._choices_apart(moves, source)
         self.edges.append((source, target, moves.effect, moves.weight))
 
-    def _choices_apart(self, moves: Moves, source: Ints) -> None:
+    def _choices_apart(self, moves: RatedTransitions, source: Ints) -> None:
         """Let choices begin at a node of their own, unless they are rates of the state."""
         apart = (moves.open | moves.instant) & (np.bincount(moves.group)[moves.group] > 1)
         if apart.any():
@@ -148,7 +148,7 @@ class _Builder:
             self.deciding += moves.open[first].tolist()
             source[at] = nodes[node]
 
-    def chain(self) -> Chain:
+    def chain(self) -> MarkovChain:
         states, further = len(self.numbering), len(self.origin)
         inside, instant, truth = map(np.concatenate, zip(*self.flags, strict=True))
         source, target, effect, weight = map(np.concatenate, zip(*self.edges, strict=True))
@@ -172,12 +172,14 @@ class _Builder:
         origin = np.array(self.origin)
         truth = np.concatenate([truth, truth[origin] & (origin >= 0)[:, None]])
         edges = source[kept], target[kept], effect[kept], weight[kept]
-        return Chain(self.mover, np.concatenate(self.rows), timed, decides, bound, truth, *edges)
+        return MarkovChain(
+            self.mover, np.concatenate(self.rows), timed, decides, bound, truth, *edges
+        )
 
 
-def chain_of(mover: Mover, most: int) -> Chain:
+def chain_of(mover: RateAssigner, most: int) -> MarkovChain:
     """The chain of all reachable states. Raises TooLarge beyond `most`, TimeIsUp, FileError."""
-    builder = _Builder(mover)
+    builder = _MarkovChainBuilder(mover)
     builder.begin()
     if _follows_every_step(mover):
         mover(builder.rows[0])  # a missing rate is better told before a long search
@@ -192,12 +194,12 @@ def chain_of(mover: Mover, most: int) -> Chain:
         builder.expand(rows, done)
         done, batches, edges = done + len(rows), batches + taken, edges + len(builder.edges[-1][0])
         if len(builder.numbering) > most or edges > _EDGES_A_STATE * max(most, 10**6):
-            raise TooLarge
+            raise GraphTooLarge
     mover.require_all_used()
     return builder.chain()
 
 
-def _follows_every_step(mover: Mover) -> bool:
+def _follows_every_step(mover: RateAssigner) -> bool:
     """True if the chain has all states that the explorer's search finds."""
     rates, actions = mover.rates, mover.stepper.instance.ir.actions
     timed = all(0 < rule.value < INSTANT for one in actions for rule in rates.of_action(one))

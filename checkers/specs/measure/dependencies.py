@@ -17,7 +17,7 @@ import networkx
 
 from ....language.ir.capacity import LimitError
 from . import units
-from .figures import Figure
+from .figures import MetricValue
 from .tables import Entry, meant
 
 MEASURED = "measured"
@@ -29,7 +29,7 @@ _UP, _DOWN = 0, 1
 
 
 @dataclass(frozen=True)
-class Part:
+class SystemComponent:
     """A part works if it has not failed itself and `at_least` of its `needs` work.
 
     `down` is the share of time in which it has failed itself; None if that is `MEASURED`.
@@ -42,11 +42,11 @@ class Part:
 
 
 @dataclass(frozen=True)
-class Whole:
+class TopLevelComponent:
     """A part that no other needs. `cuts` are the minimal sets of failures that stop it."""
 
     name: str
-    unavailability: Figure
+    unavailability: MetricValue
     cuts: tuple[tuple[str, ...], ...]
     more_cuts: bool
     single_points: tuple[str, ...]
@@ -69,7 +69,7 @@ def _down(entry: Entry, keys: dict[str, Entry]) -> float | None:
     return 0.0
 
 
-def _part(entry: Entry, names: dict[str, Entry]) -> Part:
+def _part(entry: Entry, names: dict[str, Entry]) -> SystemComponent:
     keys = entry.table(_KEYS)
     needs = keys["needs"].value if "needs" in keys else []
     if not isinstance(needs, list) or not all(isinstance(one, str) for one in needs):
@@ -86,10 +86,10 @@ def _part(entry: Entry, names: dict[str, Entry]) -> Part:
             example = f"{len(needs) // 2 + 1} of {len(needs)}"
             wanted = f'a number from 1 to {len(needs)}, or "{example}"'
             raise keys["at_least"].error(f"`needs` lists {len(needs)} parts, so write {wanted}")
-    return Part(entry, tuple(needs), at_least, _down(entry, keys))
+    return SystemComponent(entry, tuple(needs), at_least, _down(entry, keys))
 
 
-class Dependencies:
+class DependencyGraph:
     """The table `[dependencies]`. Raises FileError, also for a circle."""
 
     def __init__(self, table: Entry) -> None:
@@ -100,25 +100,25 @@ class Dependencies:
         self._graph = networkx.DiGraph({name: part.needs for name, part in self.parts.items()})
         if not networkx.is_directed_acyclic_graph(self._graph):
             circle = [edge[0] for edge in networkx.find_cycle(self._graph)]
-            way = " needs ".join([*circle, circle[0]])
-            raise entries[circle[0]].error(f"a circle, so none of these can start: {way}")
+            cycle = " needs ".join([*circle, circle[0]])
+            raise entries[circle[0]].error(f"a circle, so none of these can start: {cycle}")
 
     def start_order(self) -> list[list[str]]:
         """Stages whose parts need only those of earlier stages."""
         return [sorted(one) for one in networkx.topological_generations(self._graph.reverse())]
 
-    def wholes(self, measured: Figure | None) -> list[Whole]:
+    def wholes(self, measured: MetricValue | None) -> list[TopLevelComponent]:
         """Judge each part that no other needs. `measured` is the model's unavailability."""
         for part in self.parts.values():
             if part.down is None and measured is None:
                 raise part.entry.error(f'"{MEASURED}" needs a model and the answer to --share')
         tops = (name for name, needed in self._graph.in_degree if not needed)
-        return [self._whole(name, measured or Figure(0, 0)) for name in tops]
+        return [self._whole(name, measured or MetricValue(0, 0)) for name in tops]
 
-    def _whole(self, top: str, measured: Figure) -> Whole:
+    def _whole(self, top: str, measured: MetricValue) -> TopLevelComponent:
         # A part comes right after those that it needs, which keeps the diagram small.
         names = list(networkx.dfs_postorder_nodes(self._graph, top))
-        diagram, down = _Diagram(), dict[str, int]()
+        diagram, down = _DecisionDiagram(), dict[str, int]()
         for number, name in enumerate(names):
             part = self.parts[name]
             lost = len(part.needs) - part.at_least + 1
@@ -131,18 +131,20 @@ class Dependencies:
             return diagram.chance(down[top], [given if one is None else one for one in shares])
 
         low, high = chance(measured.low) * (1 - 1e-12), chance(measured.high) * (1 + 1e-12)
-        figure = Figure(low, min(high, 1))
+        figure = MetricValue(low, min(high, 1))
         if None in shares:
             estimate = None if measured.estimate is None else chance(measured.estimate)
-            figure = Figure(figure.low, figure.high, measured.cause, estimate)
+            figure = MetricValue(figure.low, figure.high, measured.cause, estimate)
         found = itertools.islice(diagram.cuts(down[top]), LISTED + 1)
         cuts = [tuple(sorted(names[at] for at in one)) for one in found]
         listed = sorted(cuts[:LISTED], key=lambda one: (len(one), one))
         alone = (name for at, name in enumerate(names) if diagram.is_down(down[top], {at}))
-        return Whole(top, figure, tuple(listed), len(cuts) > LISTED, tuple(sorted(alone)))
+        return TopLevelComponent(
+            top, figure, tuple(listed), len(cuts) > LISTED, tuple(sorted(alone))
+        )
 
 
-class _Diagram:
+class _DecisionDiagram:
     """Monotone conditions on failures. A node is a part, and the conditions if it works or not."""
 
     def __init__(self) -> None:
@@ -166,15 +168,15 @@ class _Diagram:
             if len(self._known) > _MOST_NODES:
                 raise LimitError("the dependencies are too entangled to be counted exactly")
             part = min(self._nodes[one][0] for one in key)
-            sides = (self._nodes[n][1:] if self._nodes[n][0] == part else (n, n) for n in key)
-            works, failed = zip(*sides, strict=True)
+            branches = (self._nodes[n][1:] if self._nodes[n][0] == part else (n, n) for n in key)
+            works, failed = zip(*branches, strict=True)
             self._known[key] = self.node(part, self.either(*works), self.either(*failed))
         return self._known[key]
 
     def at_least(self, count: int, conditions: list[int]) -> int:
         met = [_DOWN] + [_UP] * count  # of the conditions so far: 0 or more, 1 or more, ...
         for one in reversed(conditions):
-            met[1:] = [self.either(one, fewer, more) for fewer, more in itertools.pairwise(met)]
+            met[1:] = [self.either(one, lower, higher) for lower, higher in itertools.pairwise(met)]
         return met[count]
 
     def chance(self, root: int, down: list[float]) -> float:
@@ -185,8 +187,8 @@ class _Diagram:
 
     def is_down(self, node: int, failed: set[int]) -> bool:
         while node > _DOWN:
-            part, *sides = self._nodes[node]
-            node = sides[part in failed]
+            part, *branches = self._nodes[node]
+            node = branches[part in failed]
         return node == _DOWN
 
     def cuts(self, root: int) -> Iterator[frozenset[int]]:

@@ -8,38 +8,40 @@ from dataclasses import dataclass
 from ....language.instance import Instance
 from ....language.retries import with_room
 from .answers import computed
-from .chain import Chain, chain_of
-from .figures import Measured, Question, property_of
-from .moves import Mover
-from .rates import Rates
+from .chain import MarkovChain, chain_of
+from .figures import MeasureQuery, MeasureResult, property_of
+from .rates import RateTables
 from .simulation import simulated
 from .solving import clock
-from .solving.elimination import Unsolved
-from .steps import NotSymmetric, TooLarge, stepper_of
+from .solving.elimination import UnsolvableChain
+from .steps import AsymmetricStep, GraphTooLarge, stepper_of
+from .transitions import RateAssigner
 
 MOST_STATES = 2_000_000
 MOST_STATES_OF_CPYTHON = 200_000
 
 
 @dataclass(frozen=True)
-class Options:
+class MeasureOptions:
     """`on_chain` is given the chain before it is solved."""
 
     symmetry: bool = True
     max_states: int | None = None
     time_limit: float | None = None
     seed: int = 0
-    on_chain: Callable[[Chain], None] | None = None
+    on_chain: Callable[[MarkovChain], None] | None = None
 
 
-def measure(instance: Instance, rates: Rates, question: Question, options: Options) -> Measured:
+def measure(
+    instance: Instance, rates: RateTables, question: MeasureQuery, options: MeasureOptions
+) -> MeasureResult:
     """Answer a question. The instance has each of its methods as the property `property_of(...)`.
 
     Raises UsageError for rates that do not fit the spec, SpecProblem for a step that fails.
     """
     rates.require_known(instance.ir.actions)
 
-    def attempt(symmetry: bool) -> Measured:
+    def attempt(symmetry: bool) -> MeasureResult:
         found = with_room(instance, lambda: _measured(instance, rates, question, options, symmetry))
         found.notes += rates.without_effect(instance.ir.actions)
         return found
@@ -48,17 +50,21 @@ def measure(instance: Instance, rates: Rates, question: Question, options: Optio
         try:
             try:
                 return attempt(options.symmetry)
-            except NotSymmetric:
+            except AsymmetricStep:
                 return attempt(False)
         except clock.TimeIsUp:
-            return Measured(question, refusals=["the time limit was reached"])
+            return MeasureResult(question, refusals=["the time limit was reached"])
 
 
 def _measured(
-    instance: Instance, rates: Rates, question: Question, options: Options, symmetry: bool
-) -> Measured:
+    instance: Instance,
+    rates: RateTables,
+    question: MeasureQuery,
+    options: MeasureOptions,
+    symmetry: bool,
+) -> MeasureResult:
     methods = [property_of(one) for one in question.methods]
-    mover = Mover(stepper_of(instance, rates, methods, symmetry=symmetry), rates)
+    mover = RateAssigner(stepper_of(instance, rates, methods, symmetry=symmetry), rates)
     most = options.max_states or (MOST_STATES if instance.compiled else MOST_STATES_OF_CPYTHON)
     try:
         chain = chain_of(mover, most)
@@ -67,9 +73,9 @@ def _measured(
         found = computed(chain, instance.ir, question)
         found.notes += mover.unchosen()
         return found
-    except TooLarge:
+    except GraphTooLarge:
         why = f"the graph is too large to store (--max-states {most})"
-    except Unsolved as problem:
+    except UnsolvableChain as problem:
         why = str(problem)
     found = simulated(mover, instance.ir, question, options.seed)
     found.notes.insert(0, f"simulated, because {why}")

@@ -9,17 +9,17 @@ import numpy as np
 
 from ....support.errors import UsageError
 from .answers import require_time_passes
-from .chain import Chain
-from .figures import Question
+from .chain import MarkovChain
+from .figures import MeasureQuery
 from .rewards import holds
-from .solving.elimination import bypassed
-from .solving.process import Process, Reward
+from .solving.elimination import eliminate_states
+from .solving.process import MarkovProcess, RewardStructure
 
 
-class _Plain:
+class _ExportableChain:
     """A chain of timed states alone. A counter is a reward for each second in a state."""
 
-    def __init__(self, chain: Chain, question: Question) -> None:
+    def __init__(self, chain: MarkovChain, question: MeasureQuery) -> None:
         process, counters = chain.process(), chain.mover.rates.counters
         require_time_passes(chain, process)
         passing = ~chain.timed
@@ -28,9 +28,11 @@ class _Plain:
             raise chain.undecided(passing & process.reachable, "--export needs chances for")
         rewards = np.zeros((process.size, len(counters)))
         for number in range(len(counters)):
-            rewards[:, number] = process.earned(Reward(edges=chain.costs(number)))
+            rewards[:, number] = process.earned(RewardStructure(edges=chain.costs(number)))
         live = np.flatnonzero(process.reachable)
-        rates, rewards = bypassed(process.rates[live][:, live], passing[live], rewards[live])
+        rates, rewards = eliminate_states(
+            process.rates[live][:, live], passing[live], rewards[live]
+        )
         nodes = live[~passing[live]]
         kept = nodes != chain.start
         begin = rates[~kept][:, kept].toarray()[0]
@@ -58,7 +60,7 @@ class _Plain:
             yield list(zip(target[at], rate[at], strict=True)) or [(state, 1.0)]
 
 
-def _require_start_forgotten(process: Process, question: Question) -> None:
+def _require_start_forgotten(process: MarkovProcess, question: MeasureQuery) -> None:
     if question.reach or len(process.closed(process.reachable)) > 1:
         what = "--reach" if question.reach else "the long run"
         raise UsageError(
@@ -67,7 +69,7 @@ def _require_start_forgotten(process: Process, question: Question) -> None:
         )
 
 
-def _require_goal_seen(chain: Chain, process: Process, question: Question) -> None:
+def _require_goal_seen(chain: MarkovChain, process: MarkovProcess, question: MeasureQuery) -> None:
     goal = holds(question, question.reach, chain.truth)
     passed = (goal & ~chain.timed & process.reachable)[chain.source] & ~goal[chain.target]
     passed &= (chain.source != chain.start) & (chain.target < chain.start)
@@ -93,7 +95,7 @@ def _among(states: Sequence[int]) -> str:
     return f"({_among(states[:half])} | {_among(states[half:])})"
 
 
-def _prism(chain: _Plain) -> Iterator[str]:
+def _prism(chain: _ExportableChain) -> Iterator[str]:
     yield from ("ctmc", "module chain", f"  s : [0..{max(chain.rates.shape[0] - 1, 1)}];")
     for state, row in enumerate(chain.rows()):
         yield f"  [] s={state} -> " + " + ".join(f"{rate!r}:(s'={to})" for to, rate in row) + ";"
@@ -105,7 +107,7 @@ def _prism(chain: _Plain) -> Iterator[str]:
         yield from (f'rewards "{name}"', *(earning or ["  true : 0;"]), "endrewards")
 
 
-def _drn(chain: _Plain) -> Iterator[str]:
+def _drn(chain: _ExportableChain) -> Iterator[str]:
     size = chain.rates.shape[0]
     yield from ("@type: CTMC", "@parameters", "", "@reward_models", " ".join(chain.rewards))
     yield from ("@nr_states", str(size), "@nr_choices", str(size), "@model")
@@ -119,7 +121,7 @@ def _drn(chain: _Plain) -> Iterator[str]:
         yield from (f"\t\t{to} : {rate!r}" for to, rate in row)
 
 
-def exported(chain: Chain, question: Question, *, drn: bool) -> str:
+def export_chain(chain: MarkovChain, question: MeasureQuery, *, drn: bool) -> str:
     """The text of a chain, with a label for each method. Raises UsageError if it cannot be had."""
-    lines = (_drn if drn else _prism)(_Plain(chain, question))
+    lines = (_drn if drn else _prism)(_ExportableChain(chain, question))
     return "// Rates and rewards are per second.\n" + "\n".join(lines) + "\n"

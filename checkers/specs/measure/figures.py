@@ -20,7 +20,7 @@ def property_of(method: str) -> str:
 
 
 @dataclass(frozen=True)
-class Question:
+class MeasureQuery:
     """The figures that are asked for. A condition is a method's name, perhaps behind `not`.
 
     `share`, `recovery` and `reach` are conditions; `by` is in seconds. Costs are given for each
@@ -47,7 +47,7 @@ class Question:
         return bool(self.share or self.recovery or self.per)
 
 
-class Cause(Enum):
+class IntervalCause(Enum):
     """The reason why a figure is an interval."""
 
     ROUNDING = "rounding"
@@ -57,36 +57,36 @@ class Cause(Enum):
 
 
 @dataclass(frozen=True)
-class Figure:
+class MetricValue:
     """A number between `low` and `high`. A simulation also has an `estimate`."""
 
     low: float
     high: float
-    cause: Cause = Cause.ROUNDING
+    cause: IntervalCause = IntervalCause.ROUNDING
     estimate: float | None = None
 
     @property
     def value(self) -> float | None:
         """The number; None for a range."""
-        return (self.low + self.high) / 2 if self.cause is Cause.ROUNDING else self.estimate
+        return (self.low + self.high) / 2 if self.cause is IntervalCause.ROUNDING else self.estimate
 
-    def scaled(self, factor: float, offset: float = 0.0) -> Figure:
+    def scaled(self, factor: float, offset: float = 0.0) -> MetricValue:
         """The figure times a factor, plus an offset."""
         low, high = sorted(offset + factor * one for one in (self.low, self.high))
         estimate = None if self.estimate is None else offset + factor * self.estimate
-        return Figure(low, high, self.cause, estimate)
+        return MetricValue(low, high, self.cause, estimate)
 
 
 @dataclass
-class Measured:
+class MeasureResult:
     """The answers to a question. Each of the `refusals` says why some figure is missing.
 
     `sensitivity` has, for each rate, the percent by which the `headline` changes if that rate is
     1 % higher. A simulation has `steps`, and no `states`.
     """
 
-    question: Question
-    figures: dict[str, Figure] = field(default_factory=dict)
+    question: MeasureQuery
+    figures: dict[str, MetricValue] = field(default_factory=dict)
     refusals: list[str] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
     sensitivity: dict[str, float] = field(default_factory=dict)

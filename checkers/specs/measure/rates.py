@@ -25,7 +25,7 @@ _SELECTOR = re.compile(r"\s*([\w.]+)\s*(?:\((.*)\)\s*)?")
 
 
 @dataclass(frozen=True)
-class Rule:
+class RateRule:
     """A value for the steps of an action or a kind, perhaps only for some of their arguments.
 
     A condition is a word that an argument or one of its fields must be, and that field's name or
@@ -39,7 +39,7 @@ class Rule:
     tables: tuple[Mapping[str, float], ...] = ()
 
     @classmethod
-    def of(cls, entry: Entry, value: float = 0.0) -> Rule:
+    def of(cls, entry: Entry, value: float = 0.0) -> RateRule:
         """The rule for a key such as `crash`, `crash(server1)` or `deliver(Vote, to=server2)`."""
         found = _SELECTOR.fullmatch(entry.key)
         if found is None:
@@ -72,10 +72,10 @@ def facts(name: str, value: Value) -> Iterator[tuple[str, str]]:
         yield from facts(*inner)
 
 
-def matching(rules: Sequence[Rule], label: Label) -> list[Rule]:
+def matching(rules: Sequence[RateRule], label: Label) -> list[RateRule]:
     """The rules for a step, the most specific first. Raises FileError where that is unclear."""
 
-    def precedence(rule: Rule) -> tuple[int, bool]:
+    def precedence(rule: RateRule) -> tuple[int, bool]:
         return len(rule.conditions), rule.subject == label.action
 
     known = {fact for parameter in label.parameters for fact in facts(*parameter)}
@@ -90,17 +90,17 @@ def matching(rules: Sequence[Rule], label: Label) -> list[Rule]:
 
 
 @dataclass(frozen=True)
-class Rates:
+class RateTables:
     """The tables of a file. `start_up` has actions that rightly happen only at the beginning."""
 
     file: str
-    rates: tuple[Rule, ...] = ()
-    choices: tuple[Rule, ...] = ()
-    counters: Mapping[str, tuple[Rule, ...]] = field(default_factory=dict)
-    start_up: tuple[Rule, ...] = ()
+    rates: tuple[RateRule, ...] = ()
+    choices: tuple[RateRule, ...] = ()
+    counters: Mapping[str, tuple[RateRule, ...]] = field(default_factory=dict)
+    start_up: tuple[RateRule, ...] = ()
 
     @classmethod
-    def of(cls, file: str, tables: Mapping[str, Entry]) -> Rates:
+    def of(cls, file: str, tables: Mapping[str, Entry]) -> RateTables:
         """Raises FileError."""
 
         def entries(name: str, allowed: Iterable[str] | None = None) -> Iterable[Entry]:
@@ -115,7 +115,7 @@ class Rates:
         )
 
     @property
-    def rules(self) -> list[Rule]:
+    def rules(self) -> list[RateRule]:
         """All rules about steps."""
         costs = (rule for rules in self.counters.values() for rule in rules)
         chosen = (one for one in self.choices if one.subject not in (START, RACE))
@@ -129,7 +129,7 @@ class Rates:
         """True if the file says that an action rightly happens only at the beginning."""
         return any(one.covers(action.name, action.kind) for one in self.start_up)
 
-    def with_rate(self, rule: Rule) -> Rates:
+    def with_rate(self, rule: RateRule) -> RateTables:
         """The rates with one more, or with another for the same steps."""
         same = rule.subject, rule.conditions
         others = (one for one in self.rates if (one.subject, one.conditions) != same)
@@ -154,7 +154,7 @@ class Rates:
         idle = (one.entry for one in self.rates if one.value and id(one) not in used)
         return [f"{one.place}: no step has the rate of {one.key}" for one in idle]
 
-    def of_action(self, action: Action) -> list[Rule]:
+    def of_action(self, action: Action) -> list[RateRule]:
         """The rates that some step of an action may have."""
         found = [one for one in self.rates if one.covers(action.name, action.kind)]
         own = any(one.subject == action.name and not one.conditions for one in found)
@@ -166,7 +166,7 @@ class Rates:
         return any(not one.conditions for one in found) and not any(one.value for one in found)
 
 
-def rate_rule(entry: Entry) -> Rule:
+def rate_rule(entry: Entry) -> RateRule:
     """An entry of `[rates]`. Raises FileError."""
     if isinstance(entry.value, dict):
         raise entry.error(f'write one entry for each case, such as "{entry.key}(server1)" = "2 h"')
@@ -174,27 +174,29 @@ def rate_rule(entry: Entry) -> Rule:
     with entry.blamed():
         special = {"instant": INSTANT, "never": NEVER}
         value = special[text] if text in special else units.rate(text)
-    return Rule.of(entry, value)
+    return RateRule.of(entry, value)
 
 
-def _cost(entry: Entry) -> Rule:
+def _cost(entry: Entry) -> RateRule:
     value = entry.value
     if isinstance(value, bool) or not isinstance(value, int | float) or not 0 <= value < 1e30:
         raise entry.error(f"a cost is a number, 0 or more, not {value!r}")
-    return Rule.of(entry, float(value))
+    return RateRule.of(entry, float(value))
 
 
-def _named(entry: Entry) -> Iterator[Rule]:
+def _named(entry: Entry) -> Iterator[RateRule]:
     if not isinstance(entry.value, list):
         raise entry.error(f"must be a list of actions, not {entry.value!r}")
-    return (Rule(entry, str(name), frozenset()) for name in entry.value)
+    return (RateRule(entry, str(name), frozenset()) for name in entry.value)
 
 
-def _choice(entry: Entry) -> Rule:
+def _choice(entry: Entry) -> RateRule:
     if entry.key in (START, RACE) and entry.value != "uniform":
         raise entry.error(f'only "uniform" is allowed, not {entry.value!r}')
     given = entry.value if isinstance(entry.value, list) and entry.value else [entry.value]
-    return replace(Rule.of(entry), tables=tuple(_table(replace(entry, value=one)) for one in given))
+    return replace(
+        RateRule.of(entry), tables=tuple(_table(replace(entry, value=one)) for one in given)
+    )
 
 
 def _table(entry: Entry) -> dict[str, float]:

@@ -5,23 +5,23 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 
-from .figures import Figure, Question, method_of
+from .figures import MeasureQuery, MetricValue, method_of
 from .solving.elimination import Flags, Floats
-from .solving.process import Reward
+from .solving.process import RewardStructure
 from .units import YEAR
 
 
-def holds(question: Question, condition: str, truth: Flags) -> Flags:
+def holds(question: MeasureQuery, condition: str, truth: Flags) -> Flags:
     """The value of a condition, from a column of values for each method."""
     column = truth[:, question.methods.index(method_of(condition))]
     return ~column if condition.startswith("not ") else column
 
 
 @dataclass(frozen=True)
-class Scene:
+class RewardInputs:
     """Nodes, and edges with the values of the methods `before` and `after` them."""
 
-    question: Question
+    question: MeasureQuery
     counters: Sequence[str]
     timed: Flags
     truth: Flags
@@ -29,39 +29,39 @@ class Scene:
     after: Flags
     costs: Callable[[int], Floats]
 
-    def time(self, condition: str, value: bool) -> Reward:
+    def time(self, condition: str, value: bool) -> RewardStructure:
         """The time in which a condition has a value."""
-        return Reward(self.timed & (holds(self.question, condition, self.truth) == value))
+        return RewardStructure(self.timed & (holds(self.question, condition, self.truth) == value))
 
     def turns(self, condition: str, value: bool) -> Flags:
         """The edges on which a condition takes a value."""
         before, after = (holds(self.question, condition, one) for one in (self.before, self.after))
         return ~before & after if value else before & ~after
 
-    def ratios(self) -> Iterator[tuple[str, Reward, Reward]]:
+    def ratios(self) -> Iterator[tuple[str, RewardStructure, RewardStructure]]:
         """The name, numerator and denominator of each figure."""
-        question, time = self.question, Reward(self.timed)
+        question, time = self.question, RewardStructure(self.timed)
         if question.share:
             yield "share", self.time(question.share, True), time
             yield "unavailability", self.time(question.share, False), time
         if question.recovery:
-            failures = Reward(edges=self.turns(question.recovery, False))
+            failures = RewardStructure(edges=self.turns(question.recovery, False))
             yield "recovery_mean", self.time(question.recovery, False), failures
-            yield "failures_per_year", failures, Reward(self.timed / YEAR)
+            yield "failures_per_year", failures, RewardStructure(self.timed / YEAR)
         if not question.per:
             return
         if isinstance(question.per, float):
-            unit = Reward(self.timed / question.per)
+            unit = RewardStructure(self.timed / question.per)
         elif question.per_condition:
-            unit = Reward(edges=self.turns(question.per, True))
+            unit = RewardStructure(edges=self.turns(question.per, True))
         else:
-            unit = Reward(edges=self.costs(self.counters.index(question.per)))
+            unit = RewardStructure(edges=self.costs(self.counters.index(question.per)))
         for number, name in enumerate(self.counters):
             if name != question.per:
-                yield f"cost.{name}", Reward(edges=self.costs(number)), unit
+                yield f"cost.{name}", RewardStructure(edges=self.costs(number)), unit
 
 
-def complete_share(figures: dict[str, Figure]) -> None:
+def complete_share(figures: dict[str, MetricValue]) -> None:
     """Take the larger of the two shares from the smaller, which has more digits; add downtime."""
     if "share" in figures and "unavailability" in figures:
         small, large = sorted(("share", "unavailability"), key=lambda name: figures[name].high)

@@ -18,14 +18,21 @@ from scipy import special
 from ....language.ir.bounds import bounds_of
 from ....language.ir.nodes import SpecIR
 from ....support.errors import FileError
+from .boundaries import START_UP, bound_text, has_budget
 from .chain import unweighed
-from .ends import START_UP, bound_text, has_budget
-from .figures import CONFIDENCE, PERCENTILES, Cause, Figure, Measured, Question
-from .moves import Mover, Moves
+from .figures import (
+    CONFIDENCE,
+    PERCENTILES,
+    IntervalCause,
+    MeasureQuery,
+    MeasureResult,
+    MetricValue,
+)
 from .rates import RACE, START
-from .rewards import Scene, complete_share, holds
+from .rewards import RewardInputs, complete_share, holds
 from .solving import clock
 from .solving.elimination import Flags, Floats, Ints
+from .transitions import RateAssigner, RatedTransitions
 
 _TAIL = (1 - CONFIDENCE) / 2
 _PRECISION = 0.01  # the half width of an interval, for its value, at which a simulation ends
@@ -34,7 +41,7 @@ _EVENTS = 100  # of a kind, below which the spread of the runs says too little
 _KINDS = 8  # of moves with one effect
 
 
-class _Taken(NamedTuple):
+class _SampledSteps(NamedTuple):
     """A step of each run. One that has none is `stuck`, and waits for ever."""
 
     time: Floats
@@ -46,10 +53,10 @@ class _Taken(NamedTuple):
     kind: Ints
 
 
-class _Runs:
+class _SimulatedRuns:
     """The states of some runs."""
 
-    def __init__(self, mover: Mover, count: int, random: np.random.Generator) -> None:
+    def __init__(self, mover: RateAssigner, count: int, random: np.random.Generator) -> None:
         self.mover, self.random, initial = mover, random, mover.stepper.initial()
         if len(np.unique(mover.stepper.canonical(initial), axis=0)) > 1:
             self._require(mover.rates.is_uniform(START), START, [])
@@ -61,7 +68,7 @@ class _Runs:
             what = f"a simulation needs chances for {unweighed(key, actions)}"
             raise FileError(f"{self.mover.rates.file}: {what}")
 
-    def _require_chances(self, moves: Moves) -> None:
+    def _require_chances(self, moves: RatedTransitions) -> None:
         racing = moves.instant & (not self.mover.rates.is_uniform(RACE))
         for among, owner in ((moves.open, moves.group), (racing & ~moves.open, moves.source)):
             if len(at := np.flatnonzero(among)) > 1:
@@ -73,7 +80,7 @@ class _Runs:
                 names = sorted({self.mover.effects.items[one].action for one in pairs})
                 self._require(not names, names[0] if names and among is moves.open else RACE, names)
 
-    def step(self) -> _Taken:
+    def step(self) -> _SampledSteps:
         """Move all runs on."""
         mover, count = self.mover, len(self.rows)
         moves = mover(self.rows)
@@ -97,7 +104,7 @@ class _Runs:
         before, (inside, self.truth) = self.truth, mover.stepper.judged(self.rows)
         cut = np.array([one.cut for one in effects] + [False])[np.where(total > 0, effect, -1)]
         kind = moves.effect * _KINDS + np.clip(-np.log10(weight), 0, _KINDS - 1).astype(int)
-        return _Taken(time, effect, before, total == 0, cut | ~inside, kind, kind[chosen])
+        return _SampledSteps(time, effect, before, total == 0, cut | ~inside, kind, kind[chosen])
 
     def keep(self, which: Flags) -> None:
         """End all other runs."""
@@ -105,7 +112,7 @@ class _Runs:
 
 
 @dataclass
-class _Period:
+class _BatchTotals:
     """The sums of each run over some steps, and how often things happened in all."""
 
     sums: dict[str, Floats] = field(default_factory=dict)
@@ -115,16 +122,16 @@ class _Period:
     outages: list[Floats] = field(default_factory=list)
     owners: list[Ints] = field(default_factory=list)  # the run of each outage
 
-    def figures(self) -> dict[str, Figure]:
+    def figures(self) -> dict[str, MetricValue]:
         """The figures that have enough events."""
         return {n: _ratio(*sums) for n, sums in self.sums.items() if self.events[n] >= _EVENTS}
 
 
-def _ratio(gain: Floats, per: Floats) -> Figure:
+def _ratio(gain: Floats, per: Floats) -> MetricValue:
     value, count = float(gain.sum() / per.sum()), len(gain)
     error = (gain - value * per).std(ddof=1) / per.mean() / math.sqrt(count)
     width = float(special.stdtrit(count - 1, 1 - _TAIL) * error)
-    return Figure(max(value - width, 0), value + width, Cause.SAMPLING, value)
+    return MetricValue(max(value - width, 0), value + width, IntervalCause.SAMPLING, value)
 
 
 def _persists(before: Floats, last: Floats) -> bool:
@@ -135,49 +142,49 @@ def _persists(before: Floats, last: Floats) -> bool:
     return float(one @ other) > 4 * math.sqrt(float(one @ one) * float(other @ other) / len(one))
 
 
-def _proportion(hits: int, count: int) -> Figure:
+def _proportion(hits: int, count: int) -> MetricValue:
     """The interval of Clopper and Pearson."""
     low = special.betaincinv(hits, count - hits + 1, _TAIL) if hits else 0
     high = special.betaincinv(hits + 1, count - hits, 1 - _TAIL) if hits < count else 1
-    return Figure(float(low), float(high), Cause.SAMPLING, hits / count)
+    return MetricValue(float(low), float(high), IntervalCause.SAMPLING, hits / count)
 
 
-def _is_precise(figure: Figure) -> bool:
+def _is_precise(figure: MetricValue) -> bool:
     return figure.high - figure.low <= 2 * _PRECISION * figure.low
 
 
-class _Refused(Exception):
+class _CannotEstimate(Exception):
     """The runs cannot give a figure."""
 
 
-class _Simulation:
-    def __init__(self, mover: Mover, ir: SpecIR, question: Question, seed: int) -> None:
+class _MonteCarloEstimator:
+    def __init__(self, mover: RateAssigner, ir: SpecIR, question: MeasureQuery, seed: int) -> None:
         self.mover, self.ir, self.question = mover, ir, question
-        self.random, self.found = np.random.default_rng(seed), Measured(question)
+        self.random, self.found = np.random.default_rng(seed), MeasureResult(question)
         compiled = mover.stepper.instance.compiled
         self.count, self.budget = (256, _MOST_STEPS) if compiled else (48, _MOST_STEPS // 20)
         self.steps = 0
         self.seen: set[str] = set()  # the actions that have been possible
 
-    def _step(self, runs: _Runs) -> _Taken:
+    def _step(self, runs: _SimulatedRuns) -> _SampledSteps:
         clock.look()
         self.steps += len(runs.rows)
         return runs.step()
 
-    def _period(self, runs: _Runs, steps: int, down: Floats) -> _Period:
-        period, question, effects = _Period(), self.question, self.mover.effects.items
+    def _period(self, runs: _SimulatedRuns, steps: int, down: Floats) -> _BatchTotals:
+        period, question, effects = _BatchTotals(), self.question, self.mover.effects.items
         counters = list(self.mover.rates.counters)
         for _ in range(steps):
             taken = self._step(runs)
             if taken.stuck.any():
-                raise _Refused("a run has reached a state without steps, where it stops")
+                raise _CannotEstimate("a run has reached a state without steps, where it stops")
             if taken.beyond.any():
                 effect = effects[taken.effect[taken.beyond][0]]
                 end = bound_text(self.ir, effect.action) if effect.cut else "the constraint"
-                raise _Refused(f"a run has reached {end}")
+                raise _CannotEstimate(f"a run has reached {end}")
             costs = np.array([one.costs or [0] * len(counters) for one in effects])[taken.effect]
             truths = taken.before, taken.before, runs.truth
-            scene = Scene(question, counters, taken.time > 0, *truths, costs.T.__getitem__)
+            scene = RewardInputs(question, counters, taken.time > 0, *truths, costs.T.__getitem__)
             for name, *both in scene.ratios():
                 earned = np.array([taken.time * one.nodes + one.edges for one in both])
                 period.sums[name] = period.sums.get(name, 0) + earned
@@ -192,7 +199,7 @@ class _Simulation:
                 down[holds(question, question.recovery, runs.truth)] = 0
         return period
 
-    def _doubt(self, before: _Period, last: _Period, steps: int) -> str:
+    def _doubt(self, before: _BatchTotals, last: _BatchTotals, steps: int) -> str:
         """The reason not to trust the figures of the last period, if there is one."""
         effects, figures, earlier = self.mover.effects.items, last.figures(), before.figures()
         for kind, possible in last.possible.items():
@@ -214,8 +221,8 @@ class _Simulation:
         return ""
 
     def long_run(self) -> None:
-        runs, down = _Runs(self.mover, self.count, self.random), np.zeros(self.count)
-        length, doubt, last = 50, "the time limit was reached", _Period()
+        runs, down = _SimulatedRuns(self.mover, self.count, self.random), np.zeros(self.count)
+        length, doubt, last = 50, "the time limit was reached", _BatchTotals()
         with contextlib.suppress(clock.TimeIsUp):
             while 2 * length * self.count <= self.budget:
                 before, last = last, self._period(runs, length, down)
@@ -226,7 +233,7 @@ class _Simulation:
                     break
                 length *= 2
         if doubt:
-            raise _Refused(doubt)
+            raise _CannotEstimate(doubt)
         self.found.figures |= last.figures()
         complete_share(self.found.figures)
         if last.outages:
@@ -244,13 +251,13 @@ class _Simulation:
             width = max(shorter.high * len(outages) - middle, least) + 1
             if width <= middle < len(outages) - width:
                 low, value, high = (float(outages[int(middle + n * width)]) for n in (-1, 0, 1))
-                figure = Figure(low, high, Cause.SAMPLING, value)
+                figure = MetricValue(low, high, IntervalCause.SAMPLING, value)
                 self.found.figures[f"recovery_p{percent}"] = figure
 
     def _arrivals(self, count: int, most: int) -> tuple[Floats, int]:
         """The time at which each run arrives, and the number of runs that end at a bound."""
         question, by = self.question, self.question.by or math.inf
-        runs, times, lost = _Runs(self.mover, count, self.random), np.zeros(count), 0
+        runs, times, lost = _SimulatedRuns(self.mover, count, self.random), np.zeros(count), 0
         going = np.flatnonzero(~holds(question, question.reach, runs.truth))
         runs.keep(~holds(question, question.reach, runs.truth))
         while len(going):
@@ -275,11 +282,13 @@ class _Simulation:
                 more, cut = self._arrivals(min(max(len(times), self.count), 16 * self.count), most)
                 times, lost = np.append(times, more), lost + cut
         if not len(times):
-            raise _Refused("the runs take too many steps")
+            raise _CannotEstimate("the runs take too many steps")
         hits, figures = int(np.isfinite(times).sum()), self.found.figures
         chance = _proportion(hits, len(times))
         if lost:
-            chance = Figure(chance.low, _proportion(hits + lost, len(times)).high, Cause.BOUND)
+            chance = MetricValue(
+                chance.low, _proportion(hits + lost, len(times)).high, IntervalCause.BOUND
+            )
             name = "bound_probability_by" if self.question.by else "bound_probability"
             figures[name] = _proportion(lost, len(times))
         if self.question.by or hits < len(times):
@@ -287,12 +296,12 @@ class _Simulation:
         else:
             figures["reach_mean"] = _ratio(times, np.ones(len(times)))
         if lost and not self.question.by:
-            raise _Refused("some runs first reach a bound")
+            raise _CannotEstimate("some runs first reach a bound")
 
 
-def simulated(mover: Mover, ir: SpecIR, question: Question, seed: int) -> Measured:
+def simulated(mover: RateAssigner, ir: SpecIR, question: MeasureQuery, seed: int) -> MeasureResult:
     """Estimates of the answers. The time limit only widens their intervals. Raises FileError."""
-    simulation = _Simulation(mover, ir, question, seed)
+    simulation = _MonteCarloEstimator(mover, ir, question, seed)
     found = simulation.found
     for wanted, what, run in (
         (question.is_long_run, "long-run figure", simulation.long_run),
@@ -301,7 +310,7 @@ def simulated(mover: Mover, ir: SpecIR, question: Question, seed: int) -> Measur
         try:
             if wanted:
                 run()
-        except _Refused as refusal:
+        except _CannotEstimate as refusal:
             found.refusals.append(f"no {what} from the simulation: {refusal}")
     for action in ir.actions:
         guarded = has_budget(action) and not any(bounds_of(action.body))

@@ -26,22 +26,22 @@ from ..explorer.bfs.search import Goals, Limits, Reason, Search
 from ..explorer.compiled import Compiled
 from ..explorer.queries.graph import no_next_state
 from ..explorer.queries.labelled import Labelled
-from .rates import Rates
+from .rates import RateTables
 from .solving.elimination import Flags, Ints
 
 K = TypeVar("K", bound=Hashable)
 _OF_TWO = ctypes.CFUNCTYPE(ctypes.c_int64, ctypes.c_int64, ctypes.c_int64)
 
 
-class TooLarge(Exception):
+class GraphTooLarge(Exception):
     """The graph has more states than may be stored."""
 
 
-class NotSymmetric(Exception):
+class AsymmetricStep(Exception):
     """A step has been seen to depend on the order of nodes."""
 
 
-class Numbering(Generic[K]):
+class FirstSeenNumbering(Generic[K]):
     """Numbers things in the order in which they first come."""
 
     def __init__(self) -> None:
@@ -74,7 +74,7 @@ class RowNumbering:
         return numbers, new
 
 
-class Step(NamedTuple):
+class StepDescription(NamedTuple):
     """A step, which may be `cut` by a bound of the model or fail with a `trap`."""
 
     label: Label
@@ -82,8 +82,8 @@ class Step(NamedTuple):
     trap: Trap | None = None
 
 
-class Steps(NamedTuple):
-    """Edges: the position of the state, the number of the `Step`, its copies, and the next state.
+class SuccessorBatch(NamedTuple):
+    """Edges: the position of the state, the number of the `StepDescription`, its copies, and the next state.
 
     The choices of one binding of an action's parameters are next to each other.
     """
@@ -94,16 +94,16 @@ class Steps(NamedTuple):
     rows: Rows
 
 
-class Stepper:
+class BatchStepper:
     """Takes steps one by one, through the instance's semantics. `steps` numbers those seen."""
 
     symmetric = False
 
-    def __init__(self, instance: Instance, rates: Rates, methods: Sequence[str]) -> None:
+    def __init__(self, instance: Instance, rates: RateTables, methods: Sequence[str]) -> None:
         self.instance, self.methods = instance, tuple(methods)
-        self.steps = Numbering[Step]()
+        self.steps = FirstSeenNumbering[StepDescription]()
         self._semantics = semantics_of(instance.ir, instance.universe)
-        self._states = Numbering[State]()
+        self._states = FirstSeenNumbering[State]()
         conditional = [one for one in rates.rules if one.conditions]
         self._detailed = {
             action.name
@@ -149,7 +149,7 @@ class Stepper:
             raise SpecProblem(f"{where} has no value: {trapped.trap.message}") from None
         return np.array(inside, bool), np.array(truth, bool).reshape(len(rows), len(self.methods))
 
-    def __call__(self, rows: Rows) -> Steps:
+    def __call__(self, rows: Rows) -> SuccessorBatch:
         """All steps out of some states."""
         found = [
             (position, self.steps(step), target)
@@ -158,18 +158,18 @@ class Stepper:
         ]
         source, step = (np.array([one[at] for one in found], np.int32) for at in (0, 1))
         targets = self._rows([one[2] for one in found]).reshape(len(found), rows.shape[1])
-        return Steps(source, step, np.ones(len(found), np.int32), targets)
+        return SuccessorBatch(source, step, np.ones(len(found), np.int32), targets)
 
-    def _steps_of(self, state: State) -> Iterator[tuple[Step, State]]:
+    def _steps_of(self, state: State) -> Iterator[tuple[StepDescription, State]]:
         found = [
-            (Step(one.label, trap=one.target), state)
+            (StepDescription(one.label, trap=one.target), state)
             if isinstance(one.target, Trap)
-            else (Step(one.label), one.target)
+            else (StepDescription(one.label), one.target)
             for one in self._semantics.successors(state)
         ]
         if cut := self._semantics.cut_choices(state):
-            found += [(Step(label, cut=True), state) for label in cut]
-            binding = Numbering[Label]()
+            found += [(StepDescription(label, cut=True), state) for label in cut]
+            binding = FirstSeenNumbering[Label]()
             found.sort(key=lambda one: binding(replace(one[0].label, choices=())))
         for step, target in found:
             yield step._replace(label=self._plain(step.label)), target
@@ -179,11 +179,11 @@ class Stepper:
         return label if detailed else Label(label.action, label.kind)
 
 
-class NativeStepper(Stepper):
+class NativeBatchStepper(BatchStepper):
     """Takes steps in the explorer's machine code, and leaves rare cases to the evaluator."""
 
     def __init__(
-        self, instance: Instance, rates: Rates, methods: Sequence[str], symmetry: bool
+        self, instance: Instance, rates: RateTables, methods: Sequence[str], symmetry: bool
     ) -> None:
         named = _named_sorts(instance, rates)
         instance = instance.edited(lambda ir: _prepared(ir, rates, methods, named))
@@ -203,7 +203,7 @@ class NativeStepper(Stepper):
         self._notes, self._noted_steps = RowNumbering(), list[int]()
 
     def state(self, row: Rows) -> State:
-        """See `Stepper`."""
+        """See `BatchStepper`."""
         return self._native.unpack(row.tolist())
 
     def _rows(self, states: Sequence[State]) -> Rows:
@@ -215,7 +215,7 @@ class NativeStepper(Stepper):
         return list(map(_OF_TWO(self._native.addresses[function]), _addresses(rows), others))
 
     def canonical(self, rows: Rows) -> Rows:
-        """See `Stepper`."""
+        """See `BatchStepper`."""
         if not self.symmetric:
             return rows
         found = np.zeros(rows.shape, np.uint64)
@@ -223,20 +223,20 @@ class NativeStepper(Stepper):
         return found
 
     def every_state(self, most: int, seconds: float | None) -> Rows | None:
-        """See `Stepper`."""
+        """See `BatchStepper`."""
         search = Search(self._compiled.functions(), Goals(), Limits(most, None, seconds))
         try:
             reason = search.run()
             if reason is Reason.INTERRUPTED:
                 raise KeyboardInterrupt
             if reason in (Reason.MAX_STATES, Reason.MEMORY, Reason.ENDLESS):
-                raise TooLarge
+                raise GraphTooLarge
             return found_by(search) if reason is Reason.COMPLETE else None
         finally:
             search.close()
 
     def judged(self, rows: Rows) -> tuple[Flags, Flags]:
-        """See `Stepper`."""
+        """See `BatchStepper`."""
         trap, native = ctypes.c_int64(0), self._native
         on_trap = itertools.repeat(ctypes.addressof(trap))
         inside = np.ones(len(rows), bool)
@@ -252,11 +252,11 @@ class NativeStepper(Stepper):
     def _unexplained(self) -> Exception:
         """The error for a trap that the evaluator does not have: it watches the order of nodes."""
         if self._compiled.reduction and self._compiled.reduction.watched:
-            return NotSymmetric()
+            return AsymmetricStep()
         return InternalDisagreement("compiled code fails where the evaluator does not")
 
-    def __call__(self, rows: Rows) -> Steps:
-        """See `Stepper`."""
+    def __call__(self, rows: Rows) -> SuccessorBatch:
+        """See `BatchStepper`."""
         if not self._actions or (self._detailed and self._labelled is None):
             return super().__call__(rows)
         expand = Expansion(self._stepping)
@@ -270,16 +270,18 @@ class NativeStepper(Stepper):
             if name in self._detailed:  # compiled code does not say which binding was cut
                 slow |= cuts > 0
             elif action is not None and len(source := np.flatnonzero(cuts)):
-                step = self.steps(Step(Label(name, action.kind), cut=True))
-                more = Steps(source, np.full(len(source), step), cuts[source], rows[source])
+                step = self.steps(StepDescription(Label(name, action.kind), cut=True))
+                more = SuccessorBatch(
+                    source, np.full(len(source), step), cuts[source], rows[source]
+                )
                 found = _joined(found, more)
         if slow.any():
             again, kept = super().__call__(rows[slow]), ~slow[found.source]
             again = again._replace(source=np.flatnonzero(slow)[again.source])
-            found = _joined(Steps._make(one[kept] for one in found), again)
+            found = _joined(SuccessorBatch._make(one[kept] for one in found), again)
         return found
 
-    def _trapped(self, rows: Rows) -> Steps:
+    def _trapped(self, rows: Rows) -> SuccessorBatch:
         if len(rows) > 1:
             half = len(rows) // 2
             first, second = self(rows[:half]), self(rows[half:])
@@ -289,7 +291,7 @@ class NativeStepper(Stepper):
             raise self._unexplained()
         return found
 
-    def _steps(self, targets: Rows, counts: Ints) -> Steps:
+    def _steps(self, targets: Rows, counts: Ints) -> SuccessorBatch:
         """Number the steps. Equal ones in a row, as of a parameter that only counts, become one."""
         ends = np.cumsum(counts.ravel())
         begins = np.ones(len(targets) + 1, bool)
@@ -298,16 +300,16 @@ class NativeStepper(Stepper):
         first = np.flatnonzero(begins)
         source, action = np.divmod(np.searchsorted(ends, first[:-1], "right"), counts.shape[1])
         targets, words = targets[first[:-1]], self._native.words
-        plain = [self.steps(Step(Label(one.name, one.kind))) for one in self._actions]
+        plain = [self.steps(StepDescription(Label(one.name, one.kind))) for one in self._actions]
         step, noted = np.array(plain, np.int32)[action], self._noted[action]
         if self._labelled and noted.any():
             notes = np.column_stack([action[noted].astype(np.uint64), targets[noted, words:]])
             numbers, new = self._notes(notes)
             for number, *note in new.tolist():
                 label = self._labelled.label(number, [0] * words + note)
-                self._noted_steps.append(self.steps(Step(label)))
+                self._noted_steps.append(self.steps(StepDescription(label)))
             step[noted] = np.array(self._noted_steps)[numbers]
-        return Steps(source, step, np.diff(first), targets[:, :words])
+        return SuccessorBatch(source, step, np.diff(first), targets[:, :words])
 
 
 def _addresses(rows: Rows) -> range:
@@ -315,11 +317,11 @@ def _addresses(rows: Rows) -> range:
     return range(rows.ctypes.data, rows.ctypes.data + size * len(rows), size)
 
 
-def _joined(first: Steps, second: Steps) -> Steps:
-    return Steps._make(np.concatenate(both) for both in zip(first, second, strict=True))
+def _joined(first: SuccessorBatch, second: SuccessorBatch) -> SuccessorBatch:
+    return SuccessorBatch._make(np.concatenate(both) for both in zip(first, second, strict=True))
 
 
-def _named_sorts(instance: Instance, rates: Rates) -> set[str]:
+def _named_sorts(instance: Instance, rates: RateTables) -> set[str]:
     """The sorts of which the rates name a node: such nodes are not interchangeable."""
     named = {word for rule in rates.rules for _, word in rule.conditions}
     named |= {word for rule in rates.choices for table in rule.tables for word in table}
@@ -327,7 +329,9 @@ def _named_sorts(instance: Instance, rates: Rates) -> set[str]:
     return {sort for sort, members in nodes if any(one.name.lower() in named for one in members)}
 
 
-def _prepared(ir: SpecIR, rates: Rates, methods: Sequence[str], named: Collection[str]) -> SpecIR:
+def _prepared(
+    ir: SpecIR, rates: RateTables, methods: Sequence[str], named: Collection[str]
+) -> SpecIR:
     """The actions that can happen, each with one counter for its bounds, and the methods."""
 
     def counted(action: Action) -> Action:
@@ -346,9 +350,9 @@ def _prepared(ir: SpecIR, rates: Rates, methods: Sequence[str], named: Collectio
 
 
 def stepper_of(
-    instance: Instance, rates: Rates, methods: Sequence[str], *, symmetry: bool
-) -> Stepper:
+    instance: Instance, rates: RateTables, methods: Sequence[str], *, symmetry: bool
+) -> BatchStepper:
     """The quickest stepper for an instance. `methods` name properties of it."""
     if instance.compiled:
-        return NativeStepper(instance, rates, methods, symmetry)
-    return Stepper(instance, rates, methods)
+        return NativeBatchStepper(instance, rates, methods, symmetry)
+    return BatchStepper(instance, rates, methods)

@@ -10,11 +10,11 @@ from typing import TypeVar
 from ....support.files import from_here
 from ....support.plurals import counted
 from ..mutation.sites import place_of
-from .bench import Baseline, Bench, Version
-from .hunting import Catch
-from .result import Kind, Rating, Worth
-from .session import NO_TIME, Session
-from .subject import Case
+from .inputs import ReviewedInstance
+from .result import ClaimRating, ClaimStrength, FindingKind
+from .reviewer import BaselineCheck, InstanceReviewer, Version
+from .session import NO_TIME, ReviewScheduler
+from .violations import KillReport
 
 R = TypeVar("R")
 
@@ -31,7 +31,7 @@ _URGENT = 4
 
 
 @dataclass
-class Lessons:
+class SharedReviewHints:
     """The results in one instance that save time in the others.
 
     `hints` has the versions that have violated each claim, the latest first. `vain` has for each
@@ -43,15 +43,15 @@ class Lessons:
 
 
 @dataclass
-class Claims:
+class ClaimStrengthReview:
     """The review of the claims of one instance. `empty` has the kind of finding and the reason."""
 
-    session: Session
-    case: Case
-    lessons: Lessons
-    base: Baseline = field(default_factory=lambda: Baseline(reason=NO_TIME))
+    session: ReviewScheduler
+    case: ReviewedInstance
+    lessons: SharedReviewHints
+    base: BaselineCheck = field(default_factory=lambda: BaselineCheck(reason=NO_TIME))
     tested: dict[str, Version] = field(default_factory=dict)
-    empty: dict[str, tuple[Kind, str]] = field(default_factory=dict)
+    empty: dict[str, tuple[FindingKind, str]] = field(default_factory=dict)
     _changes: dict[str, bool | None] = field(default_factory=dict)  # by flaw
     _caught: set[tuple[str, Version]] = field(default_factory=set)
     _checked: bool = False
@@ -65,7 +65,7 @@ class Claims:
         if not self._checked:
             self._checked = True
             self.base = self.session.baseline(self.case)
-            self.empty = {name: (Kind.PREMISE, why) for name, why in self.base.idle.items()}
+            self.empty = {name: (FindingKind.PREMISE, why) for name, why in self.base.idle.items()}
             yield
 
     def run(self) -> Iterator[None]:
@@ -155,7 +155,7 @@ class Claims:
                 yield from self._prove(version)
         for name in self._open():
             if self.base.compiled and not self._undone(name):
-                self.empty[name] = Kind.UNTESTED, "no flaw and no mutant violates it"
+                self.empty[name] = FindingKind.UNTESTED, "no flaw and no mutant violates it"
 
     def _try_cheap(self, limit: int) -> Iterator[None]:
         for mutant in self.base.mutants:
@@ -174,7 +174,7 @@ class Claims:
                     alike = [one for one in self._open() if version in hints.get(one, ())]
                     yield from self._try(version, alike, limit)
 
-    def _answer(self, question: Callable[[Bench, str], R | None], name: str) -> R | None:
+    def _answer(self, question: Callable[[InstanceReviewer, str], R | None], name: str) -> R | None:
         """Ask the solver about a claim, unless that was in vain in another instance."""
         vain = self.lessons.vain.setdefault(question, {})
         if not self.base.compiled or name in vain or sum(vain.values()) > _WASTED:
@@ -187,23 +187,23 @@ class Claims:
 
     def _ask_for_types(self) -> Iterator[None]:
         for name in self._open():
-            if self._answer(Bench.follows_from_types, name):
-                self.empty[name] = Kind.TYPES, "it is true of all values of its variables"
+            if self._answer(InstanceReviewer.follows_from_types, name):
+                self.empty[name] = FindingKind.TYPES, "it is true of all values of its variables"
             yield
 
     def _ask_for_induction(self) -> Iterator[None]:
         for name in self._open():
             if name not in self._inductive:
-                mutants = self._answer(Bench.keeping, name)
+                mutants = self._answer(InstanceReviewer.keeping, name)
                 self._inductive[name] = mutants is not None
                 for mutant in mutants or ():
-                    self._note(mutant, Catch(kept=frozenset({name})))
+                    self._note(mutant, KillReport(kept=frozenset({name})))
                 yield
 
     def _prove(self, version: Version) -> Iterator[None]:
         inductive = [name for name in self._open() if self._inductive.get(name)]
         if left := self._left(version, inductive):
-            self._note(version, self.session.ask(Bench.prove, self.case, version, left))
+            self._note(version, self.session.ask(InstanceReviewer.prove, self.case, version, left))
             yield
 
     @property
@@ -232,15 +232,17 @@ class Claims:
         left = [name for name in left if self._searched.get((version, name), 0) < limit]
         if left:
             if isinstance(version, str) and version not in self._changes:
-                self._changes[version] = self.session.ask(Bench.changes, self.case, version)
+                self._changes[version] = self.session.ask(
+                    InstanceReviewer.changes, self.case, version
+                )
             effort = self.session.effort(limit)
-            catch = self.session.ask(Bench.hunt, self.case, version, left, effort)
+            catch = self.session.ask(InstanceReviewer.hunt, self.case, version, left, effort)
             # A search that had to be ended by force is not begun again.
             self._searched |= {(version, name): limit if catch else 1 << 62 for name in left}
             self._note(version, catch)
             yield
 
-    def _note(self, version: Version, catch: Catch | None) -> None:
+    def _note(self, version: Version, catch: KillReport | None) -> None:
         if catch is None:
             return
         self._kept.setdefault(version, set()).update(catch.kept)
@@ -265,23 +267,23 @@ class Claims:
     def _undone(self, name: str) -> list[Version]:
         return [one for one in self._versions() if name not in self._kept.get(one, ())]
 
-    def rating(self, name: str) -> Rating:
+    def rating(self, name: str) -> ClaimRating:
         """The worth of a claim, as far as it is known."""
-        worth, why = Worth.UNDECIDED, self.base.reason
+        worth, why = ClaimStrength.UNDECIDED, self.base.reason
         if name in self.base.failed:
-            worth, why = Worth.VIOLATED, self.base.failed[name]
+            worth, why = ClaimStrength.VIOLATED, self.base.failed[name]
         elif name in self.case.accepted and name not in self.tested:
-            worth, why = Worth.ACCEPTED, self.case.accepted[name]
+            worth, why = ClaimStrength.ACCEPTED, self.case.accepted[name]
         elif name in self.empty:
-            worth, why = Worth.EMPTY, self.empty[name][1]
+            worth, why = ClaimStrength.EMPTY, self.empty[name][1]
         elif name in self.tested:
-            worth, why = Worth.TESTED, described(self.tested[name])
+            worth, why = ClaimStrength.TESTED, described(self.tested[name])
         elif name in self.base.holding and not self.base.compiled:
             why = "no flaw is known to violate it, and a spec that is not compiled has no mutants"
         elif name in self.base.holding:
             every = counted(len(self._versions()), "flaw or mutant", "flaws and mutants")
             why = f"{len(self._undone(name))} of {every} not searched to the end"
-        return Rating(name, self.case.name, worth, why)
+        return ClaimRating(name, self.case.name, worth, why)
 
 
 def described(version: Version) -> str:

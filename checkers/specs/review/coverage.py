@@ -22,7 +22,7 @@ from ..mutation.schema import supply_of
 _PART = 1 << 12  # states that are expanded at once
 
 
-class Event(Enum):
+class ProbeEvent(Enum):
     """Something that can happen at a place of an action."""
 
     REFUSES = "is never false"
@@ -34,17 +34,17 @@ class Event(Enum):
     def mutation(self) -> str:
         """The kind of mutant that changes nothing where the event never happens."""
         return {
-            Event.REFUSES: "a guard is missing",
-            Event.THEN: "the condition is never taken for true",
-            Event.ELSE: "the condition is always taken for true",
+            ProbeEvent.REFUSES: "a guard is missing",
+            ProbeEvent.THEN: "the condition is never taken for true",
+            ProbeEvent.ELSE: "the condition is always taken for true",
         }.get(self, "")
 
 
-Site = tuple[Span, Event]
+Site = tuple[Span, ProbeEvent]
 
 
 @dataclass
-class Probes:
+class CoverageProbes:
     """The actions of an instance with a probe at each site. Raises SpecErrors."""
 
     instance: Instance
@@ -56,7 +56,7 @@ class Probes:
     def seen(self, *, symmetry: bool) -> set[Site]:
         """The sites at which the event happens in some reachable state."""
         ir, states = self.instance.ir, Ground.of(self.instance, symmetry).states
-        flags = [name for (_, event), name in self.names.items() if event is not Event.REFUSES]
+        flags = [name for (_, event), name in self.names.items() if event is not ProbeEvent.REFUSES]
         spec = SpecIR(ir.name, ir.sorts, ir.variables, self._actions)
         native = with_flags(spec, flags, self.instance.universe)
         expand = Expansion(native)
@@ -74,28 +74,32 @@ class Probes:
             match stmt:
                 case Require(condition, beyond=""):
                     for part in conjuncts(condition):
-                        name = "" if id(part) in kept else self._name(part.span, Event.REFUSES)
+                        name = "" if id(part) in kept else self._name(part.span, ProbeEvent.REFUSES)
                         yield Require(part, stmt.span, name)
                 case If(condition, then, orelse):
                     span = condition.span
                     is_last_case = not orelse and _is_case(span)
                     yield replace(
                         stmt,
-                        then=self._block(then, span, Event.THEN),
-                        orelse=() if is_last_case else self._block(orelse, span, Event.ELSE),
+                        then=self._block(then, span, ProbeEvent.THEN),
+                        orelse=() if is_last_case else self._block(orelse, span, ProbeEvent.ELSE),
                     )
                 case For(binder, inner):
-                    yield replace(stmt, body=self._block(inner, binder.source.span, Event.LOOP))
+                    yield replace(
+                        stmt, body=self._block(inner, binder.source.span, ProbeEvent.LOOP)
+                    )
                 case _:
                     yield stmt
 
-    def _block(self, body: Sequence[Stmt], span: Span | None, event: Event) -> tuple[Stmt, ...]:
+    def _block(
+        self, body: Sequence[Stmt], span: Span | None, event: ProbeEvent
+    ) -> tuple[Stmt, ...]:
         if any(isinstance(one, Require) and one.condition == Const(BOOL, False) for one in body):
             return tuple(body)  # it is written to be in no step
         name = self._name(span, event)
         return (*([flag(name)] if name else []), *self._body(body, frozenset()))
 
-    def _name(self, span: Span | None, event: Event) -> str:
+    def _name(self, span: Span | None, event: ProbeEvent) -> str:
         if span is None or span.is_empty:
             return ""
         return self.names.setdefault((span, event), f"probe {len(self.names)}")

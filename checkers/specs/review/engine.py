@@ -6,11 +6,11 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 
-from .claims import Claims, Lessons
-from .result import Finding, Kind, Rating, Review, Worth
-from .session import Part, Session
-from .subject import Subject
-from .usage import Usage
+from .claims import ClaimStrengthReview, SharedReviewHints
+from .inputs import ReviewedModel
+from .result import ClaimRating, ClaimStrength, FindingKind, ReviewFinding, ReviewResult
+from .session import ReviewScheduler, ReviewTask
+from .usage import UnusedPartFinder
 
 _RATE = 50_000
 """States a second, roughly. A large instance waits until the others have had its check's time."""
@@ -19,31 +19,31 @@ _LEAD = 3
 
 
 def review(
-    subject: Subject,
+    subject: ReviewedModel,
     *,
     time_limit: float,
     workers: int = 1,
     progress: Callable[[str], None] = lambda _: None,
-) -> Review:
+) -> ReviewResult:
     """Say how much each claim is worth in each instance. Raises UsageError, SpecErrors.
 
     At the time limit or an interrupt, the review has what is known by then.
     """
     begun, interrupted = time.monotonic(), False
-    session = Session(subject, time_limit, workers)
-    lessons = Lessons()
-    claims = [Claims(session, case, lessons) for case in subject.cases]
-    usage = Usage(session, sorted(claims, key=lambda one: one.case.states))
+    session = ReviewScheduler(subject, time_limit, workers)
+    lessons = SharedReviewHints()
+    claims = [ClaimStrengthReview(session, case, lessons) for case in subject.cases]
+    usage = UnusedPartFinder(session, sorted(claims, key=lambda one: one.case.states))
     parts = [
-        Part(one.case.name, one.run(), min(rank, _LEAD) + one.case.states / _RATE, one.weight)
+        ReviewTask(one.case.name, one.run(), min(rank, _LEAD) + one.case.states / _RATE, one.weight)
         for rank, one in enumerate(usage.claims)
     ]
     known = (step for one in usage.claims for step in one.try_known_flaws())
     parts += [
-        Part("options", usage.combinations(), delay=1),
-        Part("guards and branches", usage.coverage(), delay=_LEAD),
-        Part("parameters", usage.parameters(), delay=_LEAD, weight=lambda: 0.5),
-        Part("known flaws", known, delay=_LEAD, weight=lambda: 0.3),
+        ReviewTask("options", usage.combinations(), delay=1),
+        ReviewTask("guards and branches", usage.coverage(), delay=_LEAD),
+        ReviewTask("parameters", usage.parameters(), delay=_LEAD, weight=lambda: 0.5),
+        ReviewTask("known flaws", known, delay=_LEAD, weight=lambda: 0.3),
     ]
     try:
         session.run(parts, progress)
@@ -51,10 +51,10 @@ def review(
         interrupted = True
     ratings = [one.rating(name) for one in claims for name in one.case.claims]
     findings = [*_merged(claims), *usage.findings]
-    return Review(
+    return ReviewResult(
         model=subject.name,
         instances=tuple(case.name for case in subject.cases),
-        findings=tuple(sorted(findings, key=lambda one: list(Kind).index(one.kind))),
+        findings=tuple(sorted(findings, key=lambda one: list(FindingKind).index(one.kind))),
         ratings=tuple(ratings),
         unfinished=(*_unfinished(claims, ratings), *usage.unfinished()),
         seconds=time.monotonic() - begun,
@@ -62,24 +62,34 @@ def review(
     )
 
 
-def _merged(claims: Sequence[Claims]) -> Iterator[Finding]:
+def _merged(claims: Sequence[ClaimStrengthReview]) -> Iterator[ReviewFinding]:
     """The findings about claims, each with all instances in which it is the same."""
-    instances: dict[Finding, list[str]] = {}
+    instances: dict[ReviewFinding, list[str]] = {}
     for one in claims:
-        told = [(Kind.VIOLATED, name, "is violated") for name in one.base.failed]
+        told = [(FindingKind.VIOLATED, name, "is violated") for name in one.base.failed]
         for name in one.case.claims:
             rating = one.rating(name)
-            if rating.worth in (Worth.EMPTY, Worth.ACCEPTED):
-                kind = one.empty[name][0] if rating.worth is Worth.EMPTY else Kind.ACCEPTED
+            if rating.worth in (ClaimStrength.EMPTY, ClaimStrength.ACCEPTED):
+                kind = (
+                    one.empty[name][0]
+                    if rating.worth is ClaimStrength.EMPTY
+                    else FindingKind.ACCEPTED
+                )
                 told.append((kind, name, f"is empty: {rating.why}"))
-        told += [(Kind.BLIND, name, f"holds with the flaw {flaw}") for name, flaw in one.blind]
+        told += [
+            (FindingKind.BLIND, name, f"holds with the flaw {flaw}") for name, flaw in one.blind
+        ]
         for kind, name, text in told:
             place = one.session.subject.places.get(name, ("", 0))
-            instances.setdefault(Finding(kind, name, text, (), *place), []).append(one.case.name)
+            instances.setdefault(ReviewFinding(kind, name, text, (), *place), []).append(
+                one.case.name
+            )
     return (replace(finding, instances=tuple(names)) for finding, names in instances.items())
 
 
-def _unfinished(claims: Sequence[Claims], ratings: Sequence[Rating]) -> Iterator[str]:
+def _unfinished(
+    claims: Sequence[ClaimStrengthReview], ratings: Sequence[ClaimRating]
+) -> Iterator[str]:
     unchecked: dict[str, list[str]] = {}
     for one in claims:
         name = one.case.name
@@ -87,7 +97,7 @@ def _unfinished(claims: Sequence[Claims], ratings: Sequence[Rating]) -> Iterator
             unchecked.setdefault(one.base.reason, []).append(name)
             continue
         for rating in ratings:
-            if rating.instance == name and rating.worth is Worth.UNDECIDED:
+            if rating.instance == name and rating.worth is ClaimStrength.UNDECIDED:
                 yield f"{rating.claim} in {name}: {rating.why}"
     yield from (f"all claims in {', '.join(names)}: {why}" for why, names in unchecked.items())
     if names := [one.case.name for one in claims if one.unasked]:

@@ -7,11 +7,11 @@ from dataclasses import dataclass
 from itertools import combinations
 
 from ....traces.trace import Setting
-from .subject import Option, Parameters
+from .inputs import Parameters, ReviewedParameter
 
 
 @dataclass(frozen=True)
-class Feature:
+class EnabledOption:
     """A switch away from its default, or a number above 0 (no `value`) that elsewhere is 0."""
 
     name: str
@@ -27,14 +27,16 @@ class Feature:
 
 
 @dataclass(frozen=True)
-class Gap:
+class UntestedOptions:
     """One feature or two that no instance has. `tries` are parameters that would have them."""
 
-    features: tuple[Feature, ...]
+    features: tuple[EnabledOption, ...]
     tries: tuple[Parameters, ...]
 
 
-def gaps(options: Sequence[Option], settings: Sequence[Parameters]) -> Iterator[Gap]:
+def gaps(
+    options: Sequence[ReviewedParameter], settings: Sequence[Parameters]
+) -> Iterator[UntestedOptions]:
     """The features that no instance has, then the pairs of the others that none has."""
     named = {option.name: option for option in options}
     features = [one for option in options for one in _features(option, settings)]
@@ -42,7 +44,7 @@ def gaps(options: Sequence[Option], settings: Sequence[Parameters]) -> Iterator[
     for one in features:
         if not (having[one] or named[one.name].bases or named[one.name].assumed):
             value = 1 if one.value is None else one.value
-            yield Gap((one,), tuple({**each, one.name: value} for each in settings))
+            yield UntestedOptions((one,), tuple({**each, one.name: value} for each in settings))
     # A number that is above 0 exactly where a switch is on is only the bound of that switch.
     switches = [having[one] for one in features if one.value is not None]
     used = [
@@ -60,12 +62,12 @@ def gaps(options: Sequence[Option], settings: Sequence[Parameters]) -> Iterator[
                 for first, second in ((one, other), (other, one))
                 for each in having[first]
             )
-            yield Gap((one, other), tuple(tries))
+            yield UntestedOptions((one, other), tuple(tries))
 
 
-def _features(option: Option, settings: Sequence[Parameters]) -> list[Feature]:
+def _features(option: ReviewedParameter, settings: Sequence[Parameters]) -> list[EnabledOption]:
     if option.values == (False, True) and option.default is not True:
-        return [Feature(option.name, True)]
+        return [EnabledOption(option.name, True)]
     if option.values:
-        return [Feature(option.name, one) for one in option.values if one != option.default]
-    return [Feature(option.name)] if any(not each[option.name] for each in settings) else []
+        return [EnabledOption(option.name, one) for one in option.values if one != option.default]
+    return [EnabledOption(option.name)] if any(not each[option.name] for each in settings) else []

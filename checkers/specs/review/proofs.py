@@ -29,7 +29,7 @@ _NO_ANSWER = (OutOfTime, GaveUp, UsageError, SpecErrors, OutOfRoom)
 
 def follows_from_types(instance: Instance, claim: Property, seconds: float) -> bool | None:
     """True if no values of the variables make a claim false, or its goal. None for no answer."""
-    if _has_room(claim):
+    if _is_provisional(claim):
         return False
     read = state_read(claim)
     variables = tuple(one for one in instance.ir.variables if one.name in read)
@@ -52,7 +52,7 @@ def breaking(instance: Instance, claim: Property, seconds: float) -> set[int] | 
 
     None if that is so in the spec itself, or there is no answer. Any other spec has no mutants.
     """
-    if claim.kind not in (PropertyKind.ALWAYS, PropertyKind.STEP) or _has_room(instance.ir):
+    if claim.kind not in (PropertyKind.ALWAYS, PropertyKind.STEP) or _is_provisional(instance.ir):
         return None
     selector = next((one for one in instance.ir.variables if one.name == SELECTOR), None)
     with suppress(*_NO_ANSWER):
@@ -96,7 +96,7 @@ def _failures(system: System, claim: Property, before: Snapshot) -> Iterator[Bit
         yield bits.every((known, step.enabled, _fails(system, claim.predicate, *states)))
 
 
-def _has_room(root: object) -> bool:
+def _is_provisional(root: object) -> bool:
     limited = any(one.name == TrapKind.LIMIT.value for one in find(root, Apply))
     return limited or any(has_room(one) or has_built_strings(one) for one in types_of(root))
 

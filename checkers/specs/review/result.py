@@ -9,7 +9,7 @@ from enum import StrEnum
 from ....support.plurals import counted
 
 
-class Worth(StrEnum):
+class ClaimStrength(StrEnum):
     """The worth of one claim in one instance."""
 
     TESTED = "tested"
@@ -22,7 +22,7 @@ class Worth(StrEnum):
     """The spec itself violates it."""
 
 
-class Kind(StrEnum):
+class FindingKind(StrEnum):
     """The kinds of findings, the most urgent first."""
 
     VIOLATED = "violated"
@@ -39,7 +39,7 @@ class Kind(StrEnum):
     @property
     def is_empty(self) -> bool:
         """True if the finding is an empty claim."""
-        return self in (Kind.TYPES, Kind.PREMISE, Kind.UNTESTED)
+        return self in (FindingKind.TYPES, FindingKind.PREMISE, FindingKind.UNTESTED)
 
     @property
     def heading(self) -> str:
@@ -53,45 +53,48 @@ class Kind(StrEnum):
 
 
 _TOLD = {
-    Kind.VIOLATED: ("Instances that do not hold", "Run `quorate check` on them first."),
-    Kind.TYPES: (
+    FindingKind.VIOLATED: ("Instances that do not hold", "Run `quorate check` on them first."),
+    FindingKind.TYPES: (
         "Empty claims: they follow from the types",
         "Claim something that a wrong protocol could break, or use larger bounds.",
     ),
-    Kind.PREMISE: (
+    FindingKind.PREMISE: (
         "Empty claims: their premise is never true",
         "Find out what keeps the premise false: a mistake in the spec, or bounds that are too low.",
     ),
-    Kind.UNTESTED: (
+    FindingKind.UNTESTED: (
         "Empty claims: no flaw and no mutant violates them",
         "List the claim in a larger instance, make it stronger, or add a flaw that breaks it.",
     ),
-    Kind.BLIND: (
+    FindingKind.BLIND: (
         "Claims that hold with their known flaws switched on",
         "Do not rely on these instances for them. Add one with the same options and larger bounds.",
     ),
-    Kind.COMBINATION: (
+    FindingKind.COMBINATION: (
         "Options that no instance combines",
         "Add an instance with both, or rule them out with `@assume`.",
     ),
-    Kind.BRANCH: ("Branches never taken", "Add an instance that takes them, or delete them."),
-    Kind.GUARD: (
+    FindingKind.BRANCH: (
+        "Branches never taken",
+        "Add an instance that takes them, or delete them.",
+    ),
+    FindingKind.GUARD: (
         "Guards never false",
         "Add an instance that needs them, or make them assertions.",
     ),
-    Kind.PARAMETER: (
+    FindingKind.PARAMETER: (
         "Parameters without effect",
         "Delete them, or add an instance in which they matter. A capacity that suffices may stay.",
     ),
-    Kind.ACCEPTED: ("Empty claims that the manifest accepts", "Do not rely on them there."),
+    FindingKind.ACCEPTED: ("Empty claims that the manifest accepts", "Do not rely on them there."),
 }
 
 
 @dataclass(frozen=True)
-class Finding:
+class ReviewFinding:
     """One thing to act on. `text` is a sentence about `subject`, true in all of `instances`."""
 
-    kind: Kind
+    kind: FindingKind
     subject: str
     text: str
     instances: tuple[str, ...] = ()
@@ -106,17 +109,17 @@ class Finding:
 
 
 @dataclass(frozen=True)
-class Rating:
+class ClaimRating:
     """A claim in an instance. `why` names what violates it, or says why nothing is known to."""
 
     claim: str
     instance: str
-    worth: Worth
+    worth: ClaimStrength
     why: str
 
 
 @dataclass(frozen=True)
-class Review:
+class ReviewResult:
     """All that a review has found.
 
     1. `findings` are in the order of their kinds, and rest on complete searches only.
@@ -126,45 +129,51 @@ class Review:
 
     model: str
     instances: tuple[str, ...] = ()
-    findings: tuple[Finding, ...] = ()
-    ratings: tuple[Rating, ...] = ()
+    findings: tuple[ReviewFinding, ...] = ()
+    ratings: tuple[ClaimRating, ...] = ()
     unfinished: tuple[str, ...] = ()
     seconds: float = 0.0
     interrupted: bool = False
 
-    def claims(self, worth: Worth) -> list[str]:
+    def claims(self, worth: ClaimStrength) -> list[str]:
         """The claims that have this worth in some instance."""
         return list(dict.fromkeys(one.claim for one in self.ratings if one.worth is worth))
 
     def empty_in(self, claim: str) -> list[str]:
         """The instances in which a claim is empty, with a reason or without."""
-        empty = (one for one in self.ratings if one.worth in (Worth.EMPTY, Worth.ACCEPTED))
+        empty = (
+            one
+            for one in self.ratings
+            if one.worth in (ClaimStrength.EMPTY, ClaimStrength.ACCEPTED)
+        )
         return [one.instance for one in empty if one.claim == claim]
 
     @property
     def unknown(self) -> list[str]:
         """The claims that are undecided in every instance."""
-        known = {one.claim for one in self.ratings if one.worth is not Worth.UNDECIDED}
-        return [name for name in self.claims(Worth.UNDECIDED) if name not in known]
+        known = {one.claim for one in self.ratings if one.worth is not ClaimStrength.UNDECIDED}
+        return [name for name in self.claims(ClaimStrength.UNDECIDED) if name not in known]
 
     @property
-    def by_kind(self) -> dict[Kind, list[Finding]]:
+    def by_kind(self) -> dict[FindingKind, list[ReviewFinding]]:
         """The findings of each kind that has some."""
-        found = {kind: [one for one in self.findings if one.kind is kind] for kind in Kind}
+        found = {kind: [one for one in self.findings if one.kind is kind] for kind in FindingKind}
         return {kind: some for kind, some in found.items() if some}
 
     @property
     def summary(self) -> str:
         """The answer in a few words."""
-        if Kind.VIOLATED in self.by_kind:
-            return f"violated: {', '.join(one.subject for one in self.by_kind[Kind.VIOLATED])}"
-        if empty := self.claims(Worth.EMPTY):
+        if FindingKind.VIOLATED in self.by_kind:
+            return (
+                f"violated: {', '.join(one.subject for one in self.by_kind[FindingKind.VIOLATED])}"
+            )
+        if empty := self.claims(ClaimStrength.EMPTY):
             return f"{counted(len(empty), 'claim is', 'claims are')} empty: {', '.join(empty)}"
         if self.unknown:
             return f"inconclusive: nothing is known about {', '.join(self.unknown)}"
-        if self.claims(Worth.UNDECIDED):
+        if self.claims(ClaimStrength.UNDECIDED):
             return "no claim is known to be empty; some are undecided in some instances"
-        if self.claims(Worth.ACCEPTED):
+        if self.claims(ClaimStrength.ACCEPTED):
             return "no claim is empty without a reason"
         return "every claim can fail in each instance" if self.ratings else "nothing is claimed"
 
@@ -172,7 +181,7 @@ class Review:
     def tally(self) -> str:
         """The number of claims of each worth; a claim counts once for each instance."""
         counts = Counter(one.worth for one in self.ratings)
-        told = ", ".join(f"{counts[worth]} {worth}" for worth in Worth if counts[worth])
+        told = ", ".join(f"{counts[worth]} {worth}" for worth in ClaimStrength if counts[worth])
         listed = (
             f"{counted(len(self.ratings), 'claim')} in {counted(len(self.instances), 'instance')}"
         )

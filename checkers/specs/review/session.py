@@ -11,9 +11,9 @@ from typing import Any, Concatenate, ParamSpec, TypeVar, cast
 from ....language.ir.capacity import LimitError
 from ....support.processes import Assistant, Overdue, Pool, ProcessDied
 from ..explorer.jit.native import NativeError
-from .bench import Baseline, Bench
-from .hunting import Effort
-from .subject import Case, Subject
+from .inputs import ReviewedInstance, ReviewedModel
+from .reviewer import BaselineCheck, InstanceReviewer
+from .violations import CheckBudget
 
 P = ParamSpec("P")
 R = TypeVar("R")
@@ -31,7 +31,7 @@ class _OutOfTime(Exception):
 
 
 @dataclass(frozen=True)
-class Part:
+class ReviewTask:
     """A part of a review, which yields between steps.
 
     It counts as having had `delay` seconds already. Its share of the time is `weight()`.
@@ -43,15 +43,15 @@ class Part:
     weight: Callable[[], float] = lambda: 1.0
 
 
-class Session:
+class ReviewScheduler:
     """The process that does the work, and the clock."""
 
-    def __init__(self, subject: Subject, seconds: float, workers: int) -> None:
+    def __init__(self, subject: ReviewedModel, seconds: float, workers: int) -> None:
         self.subject = subject
         self._deadline = time.monotonic() + seconds
         self._step, self._workers = seconds * _SHARE, workers
         self._used = 0.0  # processor time, so that the order is the same on a busy machine
-        self._benches = {case.name: Bench(subject, case) for case in subject.cases}
+        self._benches = {case.name: InstanceReviewer(subject, case) for case in subject.cases}
         self._assistant = Assistant(Pool(reuse=True), self._work)
 
     def _work(self, task: tuple[Callable[..., Any], str, Any, Any]) -> tuple[Any, float]:
@@ -61,21 +61,23 @@ class Session:
             answer = step(self._benches[name], *args, **kwargs)
         return answer, time.process_time() - begun
 
-    def baseline(self, case: Case) -> Baseline:
+    def baseline(self, case: ReviewedInstance) -> BaselineCheck:
         """Check an instance as it is."""
-        found = self.ask(Bench.baseline, case, self.effort())
-        found = found or Baseline(reason="the check of the instance has reached a limit")
+        found = self.ask(InstanceReviewer.baseline, case, self.effort())
+        found = found or BaselineCheck(reason="the check of the instance has reached a limit")
         self._benches[case.name].base = found
         return found
 
-    def effort(self, states: int = 1 << 40) -> Effort:
+    def effort(self, states: int = 1 << 40) -> CheckBudget:
         """The limits of a search that begins now."""
-        return Effort(states, min(self._deadline, time.monotonic() + self._step), self._workers)
+        return CheckBudget(
+            states, min(self._deadline, time.monotonic() + self._step), self._workers
+        )
 
     def ask(
         self,
-        step: Callable[Concatenate[Bench, P], R],
-        case: Case,
+        step: Callable[Concatenate[InstanceReviewer, P], R],
+        case: ReviewedInstance,
         *args: P.args,
         **kwargs: P.kwargs,
     ) -> R | None:
@@ -90,7 +92,7 @@ class Session:
         self._used += used
         return cast("R | None", answer)
 
-    def run(self, parts: Sequence[Part], progress: Callable[[str], None]) -> None:
+    def run(self, parts: Sequence[ReviewTask], progress: Callable[[str], None]) -> None:
         """Advance the part that is furthest below its share, until all are done or time is up."""
         spent = {part: part.delay for part in parts}
         try:

@@ -10,13 +10,13 @@ from ....language.declare.processes import ALL_ENDED
 from ....language.ir.nodes import Span
 from ....support.files import from_here
 from ..mutation.sites import place_of
-from .bench import Bench
-from .claims import Claims
-from .coverage import Event, Site
+from .claims import ClaimStrengthReview
+from .coverage import ProbeEvent, Site
+from .inputs import ReviewedParameter
 from .options import gaps
-from .result import Finding, Kind
-from .session import Session
-from .subject import Option
+from .result import FindingKind, ReviewFinding
+from .reviewer import InstanceReviewer
+from .session import ReviewScheduler
 
 _COMBINATIONS, _COVERAGE = "combinations of options", "guards and branches"
 _TRIES = 6
@@ -24,20 +24,20 @@ _TRIES = 6
 
 
 @dataclass
-class Usage:
+class UnusedPartFinder:
     """The findings about all instances together.
 
     `claims` has the instances, the smallest first. Nothing is found unless all their checks end.
     """
 
-    session: Session
-    claims: Sequence[Claims]
-    findings: list[Finding] = field(default_factory=list)
+    session: ReviewScheduler
+    claims: Sequence[ClaimStrengthReview]
+    findings: list[ReviewFinding] = field(default_factory=list)
     _undone: list[str] = field(default_factory=lambda: [_COMBINATIONS, _COVERAGE])
     _judged: set[str] = field(default_factory=set)  # parameters
 
     @property
-    def _own(self) -> dict[str, Option]:
+    def _own(self) -> dict[str, ReviewedParameter]:
         options = self.session.subject.options
         return {one.name: one for one in options if not (one.bases or one.assumed)}
 
@@ -57,7 +57,7 @@ class Usage:
                 partners.setdefault(first, []).extend(others)
         for name, others in partners.items():
             text = f"is never with {', '.join(others)}" if others else "is in no instance"
-            self.findings.append(Finding(Kind.COMBINATION, name, text))
+            self.findings.append(ReviewFinding(FindingKind.COMBINATION, name, text))
         self._undone.remove(_COMBINATIONS)
 
     def coverage(self) -> Iterator[None]:
@@ -68,7 +68,7 @@ class Usage:
             yield from one.check()
             if not one.base.complete:
                 return
-            found = self.session.ask(Bench.coverage, one.case, frozenset(seen))
+            found = self.session.ask(InstanceReviewer.coverage, one.case, frozenset(seen))
             if found is None:
                 return
             for site in found[0]:
@@ -77,17 +77,17 @@ class Usage:
             yield
         self.findings += self._idle_actions()
         for span, event in sorted(sites.keys() - seen, key=_in_order):
-            kind = Kind.GUARD if event is Event.REFUSES else Kind.BRANCH
+            kind = FindingKind.GUARD if event is ProbeEvent.REFUSES else FindingKind.BRANCH
             place = place_of(span)
             if not self.session.subject.is_explained(place, event.mutation):
                 # Where parameters decide a condition, the compiler leaves no site to watch.
                 some = tuple(sites[span, event])
                 told = f"{event.value} where the parameters leave it open"
                 about = (event.value, ()) if len(some) == len(self.claims) else (told, some)
-                self.findings.append(Finding(kind, f"`{place.text}`", *about, *_place(span)))
+                self.findings.append(ReviewFinding(kind, f"`{place.text}`", *about, *_place(span)))
         self._undone.remove(_COVERAGE)
 
-    def _idle_actions(self) -> Iterator[Finding]:
+    def _idle_actions(self) -> Iterator[ReviewFinding]:
         subject, taken = self.session.subject, Counter[str]()
         places: dict[str, Span | None] = {}
         for one in self.claims:
@@ -96,7 +96,7 @@ class Usage:
         for name in (name for name in taken if not taken[name] and name != ALL_ENDED):
             span = places[name]
             if span and span.file not in subject.environment | subject.inherited:
-                yield Finding(Kind.BRANCH, name, "is never taken", (), *_place(span))
+                yield ReviewFinding(FindingKind.BRANCH, name, "is never taken", (), *_place(span))
 
     def parameters(self) -> Iterator[None]:
         """Find the parameters whose neighbouring values change no instance."""
@@ -119,9 +119,11 @@ class Usage:
             if name in tried:
                 other = "another value" if option.values else "one more or one less"
                 text = f"changes no state, count or claim with {other}"
-                self.findings.append(Finding(Kind.PARAMETER, name, text))
+                self.findings.append(ReviewFinding(FindingKind.PARAMETER, name, text))
 
-    def _effects(self, claims: Claims, option: Option) -> Iterator[bool | None]:
+    def _effects(
+        self, claims: ClaimStrengthReview, option: ReviewedParameter
+    ) -> Iterator[bool | None]:
         """Try the values that the spec allows, up to one with an effect or without an answer."""
         case = claims.case
         for value in option.neighbours(case.parameters[option.name]):
@@ -131,7 +133,7 @@ class Usage:
             effect = None
             if claims.base.complete:
                 effort = self.session.effort(claims.base.states + 2)
-                effect = self.session.ask(Bench.differs, case, parameters, effort)
+                effect = self.session.ask(InstanceReviewer.differs, case, parameters, effort)
             yield effect
             if effect is not False:
                 return

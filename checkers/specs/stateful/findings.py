@@ -16,7 +16,7 @@ from ....support.errors import UsageError
 from ....traces.trace import Outcome
 from ...result import Violation
 from ..assertions import failure
-from ..confirmation import Confirmation, Run
+from ..confirmation import ReferenceRun, TraceConfirmer
 from .stepper import BOUNDS, Observation
 from .walk import Walk, Walker, shortened
 
@@ -51,7 +51,7 @@ class Findings:
         self._walker = walker
         self._stepper = walker.stepper
         self._against = against
-        self._confirmed = Confirmation(instance, engine, ir.properties, ir.refinements)
+        self._confirmed = TraceConfirmer(instance, engine, ir.properties, ir.refinements)
         self._compared: Compared | None = None
 
     def unseen(self) -> tuple[str, ...]:
@@ -112,13 +112,13 @@ class Findings:
         told = "\n".join((result.lines()[0], *result.diff))
         return Violation(CONFORMANCE, CONFORMANCE, trace, told)
 
-    def _run(self, walk: Walk, *, confirmed: bool) -> Run:
+    def _run(self, walk: Walk, *, confirmed: bool) -> ReferenceRun:
         """The walk with labels."""
         semantics = self._confirmed.reference if confirmed else self._confirmed.evaluator
         states = [self._stepper.unpack(state) for state in walk.states]
         if confirmed and states[0] not in semantics.initial_states():
             raise self._confirmed.disagreement("a run starts here", states[0])
-        run = Run((states[0],))
+        run = ReferenceRun((states[0],))
         for (action, given), packed, state in zip(
             walk.steps, walk.states[1:], states[1:], strict=True
         ):

@@ -11,7 +11,7 @@ from ....language.instance import Instance
 from ....language.ir.bounds import bounds
 from ....support.plurals import counted
 from ...result import INTERRUPTED, NO_START, CheckResult, PropertyVerdict, Violation
-from ..capacity import roomy
+from ..capacity import retries_with_capacity
 from ..explorer.compiled import chosen, names_of
 from .search import Budget, RandomSearch
 from .stepper import BOUNDS, WITNESSES, Observation
@@ -24,7 +24,7 @@ AGAIN = 1.0
 """Seconds spent looking for a shorter walk to the same violation."""
 
 
-@roomy(ENGINE)
+@retries_with_capacity(ENGINE)
 def walk(
     instance: Instance,
     *,

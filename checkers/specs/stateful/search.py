@@ -26,7 +26,7 @@ from ...result import (
     of_random_runs,
 )
 from .. import assertions
-from ..capacity import roomy
+from ..capacity import retries_with_capacity
 from ..explorer.compiled import chosen
 from .code import Valueless
 from .coverage import Atlas
@@ -52,7 +52,7 @@ class Budget:
     seed: int = 0
 
 
-@roomy(ENGINE)
+@retries_with_capacity(ENGINE)
 def search(
     instance: Instance,
     *,

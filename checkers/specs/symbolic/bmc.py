@@ -33,8 +33,8 @@ from ...result import (
     Violation,
 )
 from .. import assertions
-from ..capacity import roomy
-from ..confirmation import Confirmation
+from ..capacity import retries_with_capacity
+from ..confirmation import TraceConfirmer
 from ..strings import untried_strings
 from . import bits
 from .bits import Bit
@@ -60,7 +60,7 @@ _KINDS = (
 _WITNESSES = (PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP)
 
 
-@roomy(ENGINE)
+@retries_with_capacity(ENGINE)
 @held()
 def search(
     instance: Instance,
@@ -125,7 +125,7 @@ class _Search:
         self.progress = progress
         self.queries: list[Query] = []
         self.solver = Solver(clock, self.queries)
-        self.confirmed = Confirmation(instance, ENGINE, selection.chosen)
+        self.confirmed = TraceConfirmer(instance, ENGINE, selection.chosen)
         self.depth = 0  # levels whose states have all been looked at
         self.violations: list[Violation] = []
         self.found: dict[str, PropertyVerdict] = {}

@@ -29,8 +29,8 @@ from ...result import (
     Violation,
 )
 from .. import assertions
-from ..capacity import roomy
-from ..confirmation import Confirmation
+from ..capacity import retries_with_capacity
+from ..confirmation import TraceConfirmer
 from ..strings import untried_strings
 from . import bits, bmc
 from .conjuncts import Conjunct, conjuncts
@@ -46,7 +46,7 @@ SECONDS = 300.0
 """The time limit where none is given."""
 
 
-@roomy(ENGINE)
+@retries_with_capacity(ENGINE)
 @held()
 def prove(
     instance: Instance,
@@ -92,7 +92,7 @@ class _Proof:
         self.parts = tuple(part for item in selection.chosen for part in conjuncts(item))
         self.queries: list[Query] = []
         self.obligations: list[Obligation] = []
-        self.confirmed = Confirmation(instance, ENGINE, selection.chosen)
+        self.confirmed = TraceConfirmer(instance, ENGINE, selection.chosen)
         self.violations: list[Violation] = []
         self.unproved: list[Violation] = []
         self.depth = 0  # levels that were searched: none where there is no initial state

@@ -22,7 +22,7 @@ from ....language.values.core import State
 from ....support.plurals import counted
 from ....traces.claims.lassos import judge
 from ...result import Query, Violation
-from ..confirmation import Confirmation
+from ..confirmation import TraceConfirmer
 from . import bits, compare
 from .bits import Bit
 from .names import added, numbered
@@ -69,7 +69,7 @@ class Lassos:
     """
 
     def __init__(
-        self, formulas: Unrolling, confirmed: Confirmation, clock: Clock, queries: list[Query]
+        self, formulas: Unrolling, confirmed: TraceConfirmer, clock: Clock, queries: list[Query]
     ) -> None:
         self.claims = [Claim(one, formulas) for one in confirmed.properties if one.kind.of_runs]
         self.searched = 0

@@ -21,7 +21,7 @@ from ....language.values.core import State
 from ....language.values.labels import Trap, Trapped
 from ...result import INTERRUPTED, Query, Verdict, Violation
 from ..assertions import TRAP_KINDS, failure
-from ..confirmation import Confirmation, Run
+from ..confirmation import ReferenceRun, TraceConfirmer
 from . import bits
 from .bits import Bit
 from .conjuncts import Conjunct
@@ -40,7 +40,7 @@ class Broken:
 
     conjunct: Conjunct
     action: str
-    run: Run
+    run: ReferenceRun
 
 
 class Steps:
@@ -50,7 +50,7 @@ class Steps:
         self,
         formulas: Unrolling,
         parts: Sequence[Conjunct],
-        confirmed: Confirmation,
+        confirmed: TraceConfirmer,
         clock: Clock,
         queries: list[Query],
         k: int = 1,
@@ -125,10 +125,10 @@ class Steps:
         same = system.is_state(system.known(starts[0]).variables, first)
         return [] if isinstance(same, bool) else bits.parts(same)
 
-    def _run(self, states: Sequence[State], part: Conjunct) -> Run:
+    def _run(self, states: Sequence[State], part: Conjunct) -> ReferenceRun:
         """The run through these states, as the reference takes it; the first is any state."""
         confirmed = self.confirmed
-        run = Run((states[0],))
+        run = ReferenceRun((states[0],))
         for state in states[1:]:
             for item in confirmed.properties:
                 if not confirmed.holds(item.name, run.last):
@@ -198,7 +198,7 @@ def _seconds(clock: Clock) -> float:
     return REACH_SECONDS if left is None else min(left, REACH_SECONDS)
 
 
-def judged(found: Sequence[Broken], confirmed: Confirmation, clock: Clock) -> list[Violation]:
+def judged(found: Sequence[Broken], confirmed: TraceConfirmer, clock: Clock) -> list[Violation]:
     """Turn counterexamples to induction into results.
 
     Out of a reachable state one is a violation, with the run that leads there. Others say only that
@@ -223,7 +223,7 @@ def judged(found: Sequence[Broken], confirmed: Confirmation, clock: Clock) -> li
     ]
 
 
-def _violation(found: Broken, confirmed: Confirmation, run: Run) -> Violation:
+def _violation(found: Broken, confirmed: TraceConfirmer, run: ReferenceRun) -> Violation:
     """A step that breaks a property, out of a state that a run leads to."""
     for label, state in zip(found.run.labels, found.run.states[1:], strict=True):
         run = run.then(label, state)
@@ -236,7 +236,7 @@ def _violation(found: Broken, confirmed: Confirmation, run: Run) -> Violation:
     return Violation(item.name, item.kind.value, trace, trace.claim)
 
 
-def unproved(found: Broken, confirmed: Confirmation, *, unreachable: bool) -> Violation:
+def unproved(found: Broken, confirmed: TraceConfirmer, *, unreachable: bool) -> Violation:
     """The result for a counterexample to induction that is not known to be reachable."""
     name = found.conjunct.item.name
     known = "the first state is not reachable in this instance"

@@ -10,7 +10,7 @@ import pytest
 
 from quorate.checkers.code.simulation import walk
 from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict
-from quorate.checkers.specs.confirmation import Confirmation, Run
+from quorate.checkers.specs.confirmation import ReferenceRun, TraceConfirmer
 from quorate.checkers.specs.stateful.fair_runs import FairRuns
 from quorate.checkers.specs.stateful.search import Budget, RandomSearch, search
 from quorate.checkers.specs.symbolic import bmc, induction
@@ -176,12 +176,12 @@ def test_induction_leaves_the_claims_out() -> None:
         induction.prove(instantiate(Hub), named=["leaves"])
 
 
-def shortest_lassos(runs: Runs, confirmed: Confirmation) -> dict[str, int]:
+def shortest_lassos(runs: Runs, confirmed: TraceConfirmer) -> dict[str, int]:
     """Judge every lasso of up to LENGTH states against the claims that the twin calls violated."""
     ir, universe = runs.instance.ir, runs.instance.universe
     wrong = {name for name, answer in runs.answers().items() if answer is Answer.VIOLATED}
     found: dict[str, int] = {}
-    paths = [(at, Run((runs.states[at],))) for at in runs.initial]
+    paths = [(at, ReferenceRun((runs.states[at],))) for at in runs.initial]
     for length in range(1, LENGTH + 1):
         for _, run in paths:
             for loop in (at for at, state in enumerate(run.states) if state == run.last):
@@ -202,7 +202,7 @@ def shortest_lassos(runs: Runs, confirmed: Confirmation) -> dict[str, int]:
 def test_bmc_finds_exactly_the_short_lassos(seed: int) -> None:
     small = "number: Annotated[int, between(0, 2)]"  # Z3 takes long for remainders of 64 bits
     instance = instance_of(progress_source(seed, claims=8).replace("number: int", small), nodes=2)
-    confirmed = Confirmation(instance, "bmc", instance.ir.properties)
+    confirmed = TraceConfirmer(instance, "bmc", instance.ir.properties)
     lassos = Lassos(Unrolling(instance), confirmed, Clock(None), [])
     found: dict[str, int] = {}
     for _ in range(LENGTH):

@@ -6,7 +6,7 @@ import pytest
 
 from quorate.checkers.specs.review import claims
 from quorate.checkers.specs.review.options import gaps
-from quorate.checkers.specs.review.session import Session
+from quorate.checkers.specs.review.session import ReviewScheduler
 from quorate.cli.catalog.registry import find
 from quorate.cli.judging.reviewing import subject_of
 
@@ -198,14 +198,14 @@ def test_without_time_nothing_is_found(shop):
 
 
 def test_an_interrupt_keeps_what_is_known(shop, monkeypatch):
-    ask = Session.ask
+    ask = ReviewScheduler.ask
 
     def until_the_check_is_done(self, step, *rest):
         if step.__name__ != "baseline":
             raise KeyboardInterrupt
         return ask(self, step, *rest)
 
-    monkeypatch.setattr(Session, "ask", until_the_check_is_done)
+    monkeypatch.setattr(ReviewScheduler, "ask", until_the_check_is_done)
     ran = shop("--instance", "one", "--json", "-")
     assert (ran.status, ran.json["interrupted"]) == (3, True)
     assert "not searched to the end" in ran.json["unfinished"][0]

@@ -147,7 +147,7 @@ def test_attempts_with_more_room_share_the_time_limit(monkeypatch) -> None:
     given = []
     monkeypatch.setattr(capacity, "time", SimpleNamespace(perf_counter=lambda: 40 * len(given)))
 
-    @capacity.roomy("explore")
+    @capacity.retries_with_capacity("explore")
     def engine(instance, time_limit):
         given.append(time_limit)
         if len(given) == 1:

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from quorate.checkers.code.validation import Verdict, read_log, validate
-from quorate.checkers.code.validation.sharing import MANY
+from quorate.checkers.code.validation.persistent import MANY
 from quorate.cli.catalog import registry
 from quorate.cli.running.instances import build
 from quorate.integrations.zookeeper.__main__ import main

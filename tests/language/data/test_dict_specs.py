@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from quorate.benchmarks import tlc
-from quorate.checkers.code.validation.patterns import Reader
-from quorate.checkers.code.validation.sharing import shared
+from quorate.checkers.code.validation.patterns import PatternParser
+from quorate.checkers.code.validation.persistent import shared
 from quorate.checkers.result import Verdict
 from quorate.checkers.specs.explorer import explore
 from quorate.language.ir.dicts import dict_of
@@ -85,7 +85,7 @@ def test_states_are_dicts_in_files_and_for_adapters() -> None:
         assert "held" not in f"{item}{value}{show(value)}"
         for again in (
             codec.decode(item, variable.type, ""),
-            Reader(made.universe).read(item, variable.type, "").value,
+            PatternParser(made.universe).read(item, variable.type, "").value,
             pickle.loads(pickle.dumps(value)),
             shared(value),
         ):

@@ -9,8 +9,8 @@ from types import ModuleType
 
 import pytest
 
-from quorate.checkers.code.validation.patterns import Reader
-from quorate.checkers.code.validation.sharing import shared
+from quorate.checkers.code.validation.patterns import PatternParser
+from quorate.checkers.code.validation.persistent import shared
 from quorate.checkers.result import Verdict
 from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.symbolic.bmc import search
@@ -264,7 +264,7 @@ def test_values_are_shown_as_in_python_and_survive_files() -> None:
         for again in (
             codec.decode(item, variable.type, ""),
             codec.recognise(codec.describe(value), ""),
-            Reader(made.universe).read(item, variable.type, "").value,
+            PatternParser(made.universe).read(item, variable.type, "").value,
             pickle.loads(pickle.dumps(value)),
             shared(value),
         ):

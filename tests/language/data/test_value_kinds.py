@@ -7,9 +7,9 @@ from textwrap import indent
 
 import pytest
 
-from quorate.checkers.code.validation.patterns import Reader
-from quorate.checkers.code.validation.sharing import shared
-from quorate.checkers.code.validation.steps import Steps
+from quorate.checkers.code.validation.patterns import PatternParser
+from quorate.checkers.code.validation.persistent import shared
+from quorate.checkers.code.validation.steps import CompiledActions
 from quorate.checkers.specs.explorer import explore
 from quorate.language import Instance, SpecErrors, string_survey
 from quorate.language.compiler.extensions import tabulation
@@ -127,7 +127,7 @@ def assert_kind_agrees(made: Instance) -> None:
     except OutOfRoom as short:
         made.grow(short)
         return assert_kind_agrees(made)
-    (start,), steps = made.reference().initial_states(), Steps(made.ir, made.universe)
+    (start,), steps = made.reference().initial_states(), CompiledActions(made.ir, made.universe)
     for step in made.reference().successors(start):
         if not isinstance(step.target, Trap):
             given = tuple(value for _, value in step.label.parameters)
@@ -137,7 +137,7 @@ def assert_kind_agrees(made: Instance) -> None:
     for _, value in filter(None, first_steps(made.reference())):
         again = codec.decode(codec.encode(value, kind), kind, "v")
         assert (again, show(again)) == (value, show(value))
-        logged = Reader(made.universe).read(codec.encode(value, kind), kind, "v")
+        logged = PatternParser(made.universe).read(codec.encode(value, kind), kind, "v")
         assert logged.admits(shared(value))
     return None
 

@@ -4,8 +4,8 @@ import time
 
 import pytest
 
-from quorate.checkers.code.stress.run import Setup, run
-from quorate.checkers.code.stress.schedule import Fault
+from quorate.checkers.code.stress.run import StressSettings, run
+from quorate.checkers.code.stress.schedule import ScheduledFault
 from quorate.cli.catalog.targets import find_target, with_settings
 from quorate.integrations.postgres.stress import programs
 from quorate.tests.depth import when_deep
@@ -17,11 +17,11 @@ def test_transfers_keep_their_sum(protocol, tmp_path):
     patient = ["nodes=2", "patience=60", "request_seconds=5", "timeout=6"]
     target = with_settings(find_target(protocol, None, None), patient, ())
     kills = [
-        Fault(1, "outage", 1.0, 0.1, ("n1", "db2")),
-        Fault(2, "outage", 4.0, 0.1, ("n2", "db1")),
+        ScheduledFault(1, "outage", 1.0, 0.1, ("n1", "db2")),
+        ScheduledFault(2, "outage", 4.0, 0.1, ("n2", "db1")),
     ]
-    found = run(Setup(target, 0, time.monotonic() + 300), kills, tmp_path, 4.5)
+    found = run(StressSettings(target, 0, time.monotonic() + 300), kills, tmp_path, 4.5)
     assert (found.complaints, found.lost, found.exits) == ([], [], [])
-    assert len(found.struck) == 2
+    assert len(found.injected) == 2
     assert found.outcomes["transfer", "ok"]
     assert found.nothing or found.validated.verdict == "valid"

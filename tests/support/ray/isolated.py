@@ -2,14 +2,14 @@
 
     @on_two_nodes
     def test_something(tmp_path):
-        with joined("local") as cluster:  # the open connection: nothing is started
+        with connect("local") as cluster:  # the open connection: nothing is started
             assert len(cluster.machines()) == 2
 
 The body of such a test runs in a server process inside the namespace, which has joined a cluster
 of two Ray nodes with two cores and one. One server, and so one start of Ray, serves all tests of a
 pytest process. Inside a body:
 
-- `joined(...)` and `--cluster ...` in the same process reuse the connection, and `ray` works;
+- `connect(...)` and `--cluster ...` in the same process reuse the connection, and `ray` works;
 - a new process is in the namespace too, and can join at `cluster.address`;
 - `private_folder()` is a new folder that the two nodes cannot see;
 - `another_node()` adds a node for a while, at the price of about two processor seconds;
@@ -47,7 +47,7 @@ import pytest
 from _pytest.assertion.rewrite import rewrite_asserts
 
 from quorate.support.ray import local
-from quorate.support.ray.connection import joined
+from quorate.support.ray.connection import connect
 
 ROOT = Path(__file__).parents[3]
 PATIENCE = 600  # seconds after which a body is taken to hang
@@ -112,7 +112,7 @@ def another_node(**environment):
             for child in psutil.Process(process.pid).children(recursive=True):
                 with contextlib.suppress(psutil.NoSuchProcess):
                     child.kill()
-    with joined("local") as cluster:
+    with connect("local") as cluster:
         until(lambda: node_id not in [one.node_id for one in cluster.machines()])
 
 
@@ -236,7 +236,7 @@ def _two_nodes():
         system = ctypes.CDLL(None)
         assert system.unshare(0x20000) == 0  # CLONE_NEWNS: the nodes do not get later mounts
         assert system.mount(b"none", _inside["private"].encode(), b"tmpfs", 0, None) == 0
-        with joined(address):
+        with connect(address):
             yield
 
 

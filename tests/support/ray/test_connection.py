@@ -11,7 +11,7 @@ import pytest
 
 from quorate.support.errors import UsageError
 from quorate.support.processes import Pool
-from quorate.support.ray.connection import joined, require_quorate, version, watching
+from quorate.support.ray.connection import connect, require_quorate, version, watching
 from quorate.tests.depth import when_deep
 from quorate.tests.support.ray.isolated import (
     alone,
@@ -34,20 +34,20 @@ from quorate.tests.support.ray.isolated import (
 )
 def test_a_malformed_address_is_refused_with_what_to_write(address, advice, monkeypatch):
     monkeypatch.setitem(sys.modules, "ray", None)  # whatever goes wrong, Ray does not start here
-    with pytest.raises(UsageError, match=advice), joined(address):
+    with pytest.raises(UsageError, match=advice), connect(address):
         pass
 
 
 def test_without_ray_the_error_names_the_extra(monkeypatch):
     monkeypatch.setitem(sys.modules, "ray", None)
-    with pytest.raises(UsageError, match=r"pip install .*\[cluster\]"), joined("local"):
+    with pytest.raises(UsageError, match=r"pip install .*\[cluster\]"), connect("local"):
         pass
 
 
 @alone
 def test_an_address_without_a_cluster_is_refused():
     def refusal(address):
-        with pytest.raises(UsageError) as caught, joined(address):
+        with pytest.raises(UsageError) as caught, connect(address):
             pass
         return str(caught.value)
 
@@ -88,7 +88,7 @@ def test_a_new_driver_joins_in_silence_and_needs_the_token(tmp_path):
         ran = subprocess.run(command, env=os.environ | environment, capture_output=True, text=True)
         return ran.stdout + ran.stderr
 
-    with joined("local") as cluster:
+    with connect("local") as cluster:
         assert driver() == "2 machines\n"
         for token in ("", *when_deep("another")):
             refused = driver(RAY_AUTH_TOKEN=token, HOME=str(tmp_path))
@@ -99,10 +99,10 @@ def test_a_new_driver_joins_in_silence_and_needs_the_token(tmp_path):
 
 DRIVER = """
 import signal, sys
-from quorate.support.ray.connection import UsageError, joined
+from quorate.support.ray.connection import UsageError, connect
 signal.signal(signal.SIGTERM, lambda *_: print(len(cluster.machines()), "machines"))
 try:
-    with joined(sys.argv[1]) as cluster:
+    with connect(sys.argv[1]) as cluster:
         signal.raise_signal(signal.SIGTERM)
 except UsageError as error:
     print(error)
@@ -111,8 +111,8 @@ except UsageError as error:
 
 @on_two_nodes
 def test_nested_use_shares_the_connection_and_lists_the_machines():
-    with joined("local") as outer:
-        with joined(outer.address) as inner:
+    with connect("local") as outer:
+        with connect(outer.address) as inner:
             assert inner is outer
         machines = outer.machines()
     assert sorted(one.cores for one in machines) == [1, 2]
@@ -132,7 +132,7 @@ def seen(path):
 def test_each_machine_runs_tasks_and_none_sees_the_private_folder():
     import ray
 
-    with joined("local") as cluster:
+    with connect("local") as cluster:
         for machine in cluster.machines():
             task = ray.remote(seen).options(scheduling_strategy=machine.placement())
             assert ray.get(task.remote(private_folder())) == (machine.node_id, False)
@@ -146,7 +146,7 @@ def test_a_machine_without_this_quorate_is_refused_by_name(tmp_path):
         file.parent.mkdir(parents=True)
         file.write_text("raise ModuleNotFoundError")
     (tmp_path / "quorate/__init__.py").touch()
-    with joined("local") as cluster, another_node(PYTHONPATH=str(tmp_path)) as node_id:
+    with connect("local") as cluster, another_node(PYTHONPATH=str(tmp_path)) as node_id:
 
         def refusal():
             with pytest.raises(UsageError) as caught:

@@ -14,7 +14,7 @@ from pathlib import Path
 import psutil
 import pytest
 
-from quorate.support.ray.connection import joined
+from quorate.support.ray.connection import connect
 from quorate.tests.cli.specs import ADAPTER, LOCK, write
 from quorate.tests.depth import when_deep
 from quorate.tests.support.ray.isolated import alone, attempts_to_leave, until
@@ -86,7 +86,7 @@ def test_an_interrupt_while_ray_starts_leaves_nothing():
 
     signal.signal(signal.SIGALRM, interrupt)
     signal.setitimer(signal.ITIMER_REAL, 0.1, 0.1)
-    with pytest.raises(KeyboardInterrupt), joined("local"):
+    with pytest.raises(KeyboardInterrupt), connect("local"):
         signal.pause()
     assert leftovers() == []
 

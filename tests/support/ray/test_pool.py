@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from quorate.support.processes import Overdue, Pool, ProcessDied
-from quorate.support.ray.connection import joined
+from quorate.support.ray.connection import connect
 from quorate.support.ray.pool import RETRIES, pool_on
 from quorate.tests.depth import when_deep
 from quorate.tests.support.ray.isolated import another_node, on_two_nodes, private_folder, until
@@ -37,7 +37,7 @@ def test_results_and_failures_are_those_of_a_local_pool():
         run = pool.run(act, ["a/b", "raise", "exit", "hang", Path("/c")])
         return [(e.value, repr(e.error), getattr(e.error, "last_line", "")) for e in run]
 
-    with joined("local") as cluster, pool_on(cluster, []) as pool:
+    with connect("local") as cluster, pool_on(cluster, []) as pool:
         found = ends(pool)
         assert found == ends(Pool(2))
         assert found[2] == (None, "ProcessDied('exit status 7')", "last words")
@@ -60,7 +60,7 @@ def test_all_cores_work_and_endless_tasks_go_on(tmp_path, lost_nodes):
             node.close()
             (tmp_path / "go").touch()
 
-    with joined("local") as cluster, ExitStack() as node:
+    with connect("local") as cluster, ExitStack() as node:
         for _ in range(lost_nodes):
             node.enter_context(another_node())
         with pool_on(cluster, []) as pool:
@@ -85,7 +85,7 @@ def lose(task):
 def test_the_task_of_a_lost_worker_is_done_again_but_not_for_ever(tmp_path):
     cases = [("worker", 1), ("process", 1), ("process", 99)]
     tasks = [(bytes(tmp_path / str(number)), *case) for number, case in enumerate(cases)]
-    with joined("local") as cluster, pool_on(cluster, []) as pool:
+    with connect("local") as cluster, pool_on(cluster, []) as pool:
         worker, process, hopeless = replace(pool, ordered=True).run(lose, tasks)
     assert (worker.result(), process.result()) == (2, 2)
     assert isinstance(hopeless.error, ProcessDied)
@@ -107,7 +107,7 @@ def test_sources_and_tracked_files_travel_and_are_removed_afterwards():
         (folder / name).touch()
     for command in (["init", "-q"], ["add", "tracked.json"]):
         subprocess.run(["git", *command], cwd=folder, check=True)
-    with joined("local") as cluster, chdir(folder), pool_on(cluster, [folder]) as pool:
+    with connect("local") as cluster, chdir(folder), pool_on(cluster, [folder]) as pool:
         ((names, told, mirror),) = (one.result() for one in pool.run(listed, [folder]))
         assert os.path.exists(mirror)
     assert (names, told) == (wanted, f"in {folder}/")

@@ -9,7 +9,7 @@ from typer.testing import CliRunner
 
 from quorate.checkers.specs.explorer.distributed import team
 from quorate.cli.commands import app
-from quorate.support.ray.connection import joined
+from quorate.support.ray.connection import connect
 from quorate.tests.checkers.specs.explorer.store.small import checker, facts, fast_instances
 from quorate.tests.depth import when_deep
 from quorate.tests.support.ray.isolated import on_two_nodes, private_folder
@@ -34,7 +34,7 @@ class Jugs(Spec):
 def _instances(names, actors, *, killed):
     """Compare with one machine. All searches share one team, since actors are slow to start."""
     exchange, made = team.Actors.exchange, team.Actors
-    with joined("local") as cluster:
+    with connect("local") as cluster:
         shared, rounds = made(cluster, actors), []
 
         def killing(self, *, expand):

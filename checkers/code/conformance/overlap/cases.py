@@ -19,9 +19,9 @@ from .....language.values.core import State
 from .....language.values.labels import Label, Trap
 from .....traces.display.events import SYSTEM, derive
 from .....traces.partial_states import Named
-from ..graph import Ground
-from ..moves import single
-from ..planning import Tree, plan
+from ..graph import SpecGraph
+from ..moves import edge_coverage
+from ..planning import ShortestPathTree, plan_walks
 
 Lanes = tuple[tuple[Label, ...], ...]
 
@@ -30,7 +30,7 @@ _CASES = 160, 80  # pairs of steps, and longer cases
 _SHAPES = (1, 2), (1, 2), (1, 3), (2, 2), (1, 1, 1)
 
 
-class Step(NamedTuple):
+class OverlappingStep(NamedTuple):
     """A step, with the states between which the spec takes it if nothing else happens."""
 
     label: Label
@@ -39,7 +39,7 @@ class Step(NamedTuple):
 
 
 @dataclass(frozen=True)
-class Case:
+class OverlapCase:
     """Lanes of steps that run at the same time, after the `labels` have led through the `states`.
 
     1. The steps of a lane follow each other. Only a concurrent node has steps in two lanes.
@@ -66,7 +66,7 @@ class Case:
         return " and ".join(sorted(one.action for one in self.steps))
 
 
-class Paths:
+class LabelFollower:
     """Follows labels through a spec."""
 
     def __init__(self, instance: Instance) -> None:
@@ -89,12 +89,12 @@ class Paths:
                     break
         return found
 
-    def steps(self, states: Sequence[State], labels: Sequence[Label]) -> list[Step]:
+    def steps(self, states: Sequence[State], labels: Sequence[Label]) -> list[OverlappingStep]:
         """The steps of a path."""
         named = list(map(self.named, states))
-        return list(map(Step, labels, named, named[1:]))
+        return list(map(OverlappingStep, labels, named, named[1:]))
 
-    def lane(self, state: State, labels: Sequence[Label]) -> list[Step]:
+    def lane(self, state: State, labels: Sequence[Label]) -> list[OverlappingStep]:
         """The steps of a lane, as if it ran alone."""
         states = [state, *(after for _, after in self.taken(state, labels))]
         return self.steps([*states, *states[-1:] * len(labels)], labels)
@@ -105,7 +105,7 @@ def client(label: Label) -> str:
     return derive(label).target
 
 
-def orders(lanes: Sequence[Sequence[Step]]) -> Iterator[tuple[Step, ...]]:
+def orders(lanes: Sequence[Sequence[OverlappingStep]]) -> Iterator[tuple[OverlappingStep, ...]]:
     """All ways to run the steps one at a time."""
     if not any(lanes):
         yield ()
@@ -115,55 +115,55 @@ def orders(lanes: Sequence[Sequence[Step]]) -> Iterator[tuple[Step, ...]]:
             yield from ((lane[0], *rest) for rest in orders(others))
 
 
-class Cases:
+class OverlapSampler:
     """A sample of the cases of a state graph. Each combination of actions gets an equal share.
 
     With `concurrent`, a node may have steps in several lanes.
     """
 
-    def __init__(self, ground: Ground, seed: int, *, concurrent: bool = False) -> None:
+    def __init__(self, spec: SpecGraph, seed: int, *, concurrent: bool = False) -> None:
         self._concurrent = concurrent
-        self._ground, self._graph, self._chance = ground, ground.graph, Random(seed)
-        self._processes = ground.graph.instance.processes
+        self._spec, self._graph, self._chance = spec, spec.graph, Random(seed)
+        self._processes = spec.graph.instance.processes
         own = {ALL_ENDED, *(name for table in self._processes for name in table.actions)}
-        actions = [one.name for one in ground.graph.instance.ir.actions]
-        self._moves = moves = single(ground.graph)
-        steered = np.isin(ground.graph.action, [at for at, n in enumerate(actions) if n in own])
+        actions = [one.name for one in spec.graph.instance.ir.actions]
+        self._moves = moves = edge_coverage(spec.graph)
+        steered = np.isin(spec.graph.action, [at for at, n in enumerate(actions) if n in own])
         self._usable = ~steered[moves.edge]
-        self._tree = Tree.of(moves, self._usable, moves.initial)
+        self._tree = ShortestPathTree.of(moves, self._usable, moves.initial)
         reached = np.concatenate(self._tree.levels).tolist()
-        self._states = [one for one in reached if one < ground.graph.expanded][:_STATES]
-        self._ends = ALL_ENDED in actions and actions.index(ALL_ENDED) in ground.graph.action
+        self._states = [one for one in reached if one < spec.graph.expanded][:_STATES]
+        self._ends = ALL_ENDED in actions and actions.index(ALL_ENDED) in spec.graph.action
         self._own = own
 
-    def chosen(self) -> list[Case]:
+    def chosen(self) -> list[OverlapCase]:
         """The cases; the first has the shortest way."""
         pairs = _spread(islice(self._pairs(), _PAIRS), _CASES[0], self._chance)
         longer = _spread(self._longer(), _CASES[1], self._chance)
         return [*self._of_processes(), *(self._case(*one) for one in (*pairs, *longer))]
 
-    def walks(self) -> Iterator[Case]:
+    def walks(self) -> Iterator[OverlapCase]:
         """Runs that cover every edge which needs no process, each with its last step as a lane."""
         moves, graph = self._moves, self._graph
         wanted = self._usable & self._tree.reached()[moves.source]
-        for run in plan(self._tree, wanted):
+        for run in plan_walks(self._tree, wanted):
             states = [int(moves.source[one]) for one in run]
             labels = [
-                self._ground.labels(s)[e - graph.first[s]] for s, e in zip(states, run, strict=True)
+                self._spec.labels(s)[e - graph.first[s]] for s, e in zip(states, run, strict=True)
             ]
-            yield Case(tuple(map(graph.state, states)), tuple(labels[:-1]), ((labels[-1],),))
+            yield OverlapCase(tuple(map(graph.state, states)), tuple(labels[:-1]), ((labels[-1],),))
 
-    def _case(self, state: int, lanes: Lanes, *, strict: bool = True) -> Case:
-        moves, way = self._moves, self._tree.way(state)
-        numbers = [*(int(moves.source[one]) for one in way), state]
-        edges = zip(numbers, (int(moves.edge[one]) for one in way), strict=False)
-        labels = [self._ground.labels(at)[edge - self._graph.first[at]] for at, edge in edges]
-        return Case(tuple(map(self._graph.state, numbers)), tuple(labels), lanes, strict)
+    def _case(self, state: int, lanes: Lanes, *, strict: bool = True) -> OverlapCase:
+        moves, path = self._moves, self._tree.path(state)
+        numbers = [*(int(moves.source[one]) for one in path), state]
+        edges = zip(numbers, (int(moves.edge[one]) for one in path), strict=False)
+        labels = [self._spec.labels(at)[edge - self._graph.first[at]] for at, edge in edges]
+        return OverlapCase(tuple(map(self._graph.state, numbers)), tuple(labels), lanes, strict)
 
     def _enabled(self, state: int) -> list[tuple[Label, int]]:
         if state >= self._graph.expanded:
             return []
-        steps = zip(self._ground.labels(state), self._graph.targets(state), strict=True)
+        steps = zip(self._spec.labels(state), self._graph.targets(state), strict=True)
         return [
             s for s in steps if s[0].kind not in BY_ENVIRONMENT and s[0].action not in self._own
         ]
@@ -192,11 +192,11 @@ class Cases:
         busy |= set() if self._concurrent else set(map(client, lane)) - {SYSTEM}
         return tuple(lane)
 
-    def _of_processes(self) -> list[Case]:
+    def _of_processes(self) -> list[OverlapCase]:
         """All instances of all processes, from states that they have not acted in."""
         firsts: dict[object, Label] = {}
         for state in range(min(self._graph.expanded, 10 * _STATES) if self._processes else 0):
-            for label in self._ground.labels(state):
+            for label in self._spec.labels(state):
                 if move := move_of(self._processes, label):
                     firsts.setdefault((move.process.name, move.arguments), label)
         lanes = tuple((one,) for one in firsts.values())

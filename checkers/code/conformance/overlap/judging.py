@@ -16,7 +16,7 @@ from .....support.errors import UsageError
 from .....traces.differences import differences, state_differences
 from .....traces.formatting import show
 from .....traces.partial_states import Named
-from ...histories.deciding import Judge
+from ...histories.deciding import Linearizer
 from ...histories.history import Operation
 from ...histories.limits import Budget, Undecided
 from ...histories.models import NOTHING, Outcome
@@ -31,7 +31,7 @@ _NEAR = 100
 
 
 @dataclass(eq=False)
-class Call:
+class ObservedCall:
     """A step, or without a label a look at the state. Its times are positions in the history.
 
     A look `is_of_spec` if it shows a state of the spec's graph, which lies within the bounds.
@@ -44,8 +44,8 @@ class Call:
     is_of_spec: bool = False
 
 
-class Oracle(SpecModel):
-    """The spec as a model of the linearizability checker. Its operations are `Call`s."""
+class SpecOracle(SpecModel):
+    """The spec as a model of the linearizability checker. Its operations are `ObservedCall`s."""
 
     def __init__(self, instance: Instance) -> None:
         assert instance.spec is not None
@@ -57,7 +57,7 @@ class Oracle(SpecModel):
         timeouts = {one.name for one in instance.ir.actions if one.kind is Kind.TIMEOUT}
         self._unseen = {*self._own, *timeouts, ALL_ENDED} & set(self.names)
 
-    def explains(self, calls: Sequence[Call], *, strict: bool) -> bool:
+    def explains(self, calls: Sequence[ObservedCall], *, strict: bool) -> bool:
         """True if the calls are linearizable. Raises UsageError if the spec cannot tell."""
         self._strict = strict
         operations = [
@@ -66,7 +66,7 @@ class Oracle(SpecModel):
         ]
         with self._machine.entered():
             try:
-                return not Judge(self, Budget()).refute(operations)
+                return not Linearizer(self, Budget()).refute(operations)
             except Undecided as error:
                 raise UsageError(str(error)) from None
 
@@ -82,23 +82,23 @@ class Oracle(SpecModel):
         """The steps of the call's action; or the state itself, if it is as the call saw it."""
         return self._outcomes(state, one.value)
 
-    def can_leave(self, way: Sequence[Call], orders: Iterable[Sequence[Label]]) -> bool:
+    def can_leave(self, path: Sequence[ObservedCall], orders: Iterable[Sequence[Label]]) -> bool:
         """True if, after a way, the steps leave the spec's types in one of some orders."""
         with self._machine.entered():
-            starts = self._ends({self.initial}, way)
-            ends = (self._ends(starts, [Call(label, 0) for label in one]) for one in orders)
+            starts = self._ends({self.initial}, path)
+            ends = (self._ends(starts, [ObservedCall(label, 0) for label in one]) for one in orders)
             return any(_BEYOND in one for one in ends)
 
-    def _ends(self, states: set[Any], calls: Sequence[Call]) -> set[Any]:
+    def _ends(self, states: set[Any], calls: Sequence[ObservedCall]) -> set[Any]:
         for call in calls:
             states = {after for state in states for _, after in self._outcomes(state, call)}
         return states
 
-    def _outcomes(self, state: Any, call: Call) -> list[Outcome]:
+    def _outcomes(self, state: Any, call: ObservedCall) -> list[Outcome]:
         starts = [state] if state is _BEYOND else self._closure(state)
         return [found for start in starts for found in self._after(start, call)]
 
-    def _after(self, state: Any, call: Call) -> list[Outcome]:
+    def _after(self, state: Any, call: ObservedCall) -> list[Outcome]:
         if state is _BEYOND:
             return [] if call.is_of_spec else [(_BEYOND, _BEYOND)]
         if (label := call.label) is None:
@@ -135,7 +135,7 @@ class Oracle(SpecModel):
             return True
         return next(differences(result, theirs, ""), None) is None
 
-    def follows(self, way: Sequence[Call], seen: Sequence[Named], end: str) -> bool | None:
+    def follows(self, path: Sequence[ObservedCall], seen: Sequence[Named], end: str) -> bool | None:
         """True if processes and time-outs can lead through the states that were seen.
 
         The `end` is `ended` if all processes have, `stuck` if none can go on, `idle` if they change
@@ -144,7 +144,7 @@ class Oracle(SpecModel):
         """
         with self._machine.entered():
             starts = self._closure(self.initial)
-            for call in way:
+            for call in path:
                 starts = [after for state in starts for _, after in self._after(state, call)]
             numbers = count()
             queue = [(0, next(numbers), 0, state) for state in starts]
@@ -180,7 +180,7 @@ class Oracle(SpecModel):
         return not end or (ALL_ENDED in actions if end == "ended" else not actions & self._own)
 
 
-def told(calls: Sequence[Call], oracle: Oracle) -> Iterator[tuple[Label, str]]:
+def told(calls: Sequence[ObservedCall], oracle: SpecOracle) -> Iterator[tuple[Label, str]]:
     """Each step with its result, if that says anything."""
     for one in calls:
         if one.label is not None and one.result is REFUSED:

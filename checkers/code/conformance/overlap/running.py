@@ -29,13 +29,13 @@ from .....traces.formatting import show, step_text
 from .....traces.partial_states import Named
 from .....traces.trace import Outcome, Overlap, Trace, TraceMeta, stored
 from ...interleaving import Interleaving, interleave
-from ...interleaving.result import Saved
+from ...interleaving.result import SavedSchedule
 from ...interleaving.running import run
-from ...interleaving.search import SEEDS, quietly
-from ..graph import Ground
-from ..result import Divergence, Group, Overlaps
-from .cases import Case, Cases, Paths, Step, client, orders
-from .judging import REFUSED, Call, Oracle, told
+from ...interleaving.search import SEEDS, run_silenced
+from ..graph import SpecGraph
+from ..result import Divergence, Group, OverlapCoverage
+from .cases import LabelFollower, OverlapCase, OverlappingStep, OverlapSampler, client, orders
+from .judging import REFUSED, ObservedCall, SpecOracle, told
 
 SCHEDULES, SECONDS = 1000, 120.0
 _DELAY = 0.05
@@ -44,7 +44,7 @@ _RESTS = 40  # times that the state of free processes is read
 
 
 @dataclass(frozen=True)
-class _Unexplained:
+class _ClosestOrdering:
     """The order of the steps that comes nearest to what the code did, and the differences."""
 
     order: tuple[Label, ...] = ()
@@ -52,24 +52,24 @@ class _Unexplained:
 
 
 @dataclass
-class Overlapping:
+class OverlapTester:
     """An adapter with `Control.SCHEDULED`, and the instance that is its oracle."""
 
     instance: Instance
     adapter: AnyAdapter
     flaws: tuple[str, ...]
-    cases: list[Case] = field(default_factory=list)
+    cases: list[OverlapCase] = field(default_factory=list)
 
     def __post_init__(self) -> None:
-        self._oracle, self._paths = Oracle(self.instance), Paths(self.instance)
+        self._oracle, self._paths = SpecOracle(self.instance), LabelFollower(self.instance)
 
     def searched(
-        self, ground: Ground, schedules: int, seconds: float, **options: Any
-    ) -> tuple[Overlaps, Group | None]:
+        self, spec: SpecGraph, schedules: int, seconds: float, **options: Any
+    ) -> tuple[OverlapCoverage, Group | None]:
         """Search a sample of the cases of a graph. The options are those of `interleave`."""
         deadline = time.monotonic() + seconds
         concurrent = isinstance(self.adapter, Concurrent) and bool(self.adapter.concurrent)
-        cases = Cases(ground, options["seed"], concurrent=concurrent)
+        cases = OverlapSampler(spec, options["seed"], concurrent=concurrent)
         each = partial(self._each, workers=options["workers"], deadline=deadline)
         returns = any(self._oracle.returns(one.name) for one in self.instance.ir.actions)
         walks, chosen = list(cases.walks()) if returns else [], cases.chosen()[:schedules]
@@ -94,20 +94,24 @@ class Overlapping:
         never = {one.actions for one in pairs} - {one.actions for one in pairs if not one.is_blind}
         blind = sum(one.is_blind for one in ran), tuple(sorted(never))
         left_out = len(fair) - len(self.cases)
-        return Overlaps(found, len(ran), left_out, *blind, concurrent), self._group(found)
+        return OverlapCoverage(found, len(ran), left_out, *blind, concurrent), self._group(found)
 
     def _each(
-        self, work: Callable[[Case], Case | None], cases: list[Case], workers: int, deadline: float
-    ) -> list[Case | None]:
+        self,
+        work: Callable[[OverlapCase], OverlapCase | None],
+        cases: list[OverlapCase],
+        workers: int,
+        deadline: float,
+    ) -> list[OverlapCase | None]:
         """Work on cases in other processes, for as many as there is time."""
 
-        def share(first: int) -> list[Case | None]:
+        def share(first: int) -> list[OverlapCase | None]:
             early = takewhile(lambda _: time.monotonic() < deadline, cases[first::workers])
             return list(map(work, early))
 
         pool = Pool(workers, ordered=True, deadline=deadline + 2 * SECONDS)
         tasks = range(workers if cases else 0)
-        shares = [one.result() for one in pool.run(partial(quietly, share), tasks)]
+        shares = [one.result() for one in pool.run(partial(run_silenced, share), tasks)]
         return [one[at] for at in range(len(cases)) for one in shares if at < len(one)]
 
     def repeated(self, trace: Trace) -> tuple[Interleaving, Group | None]:
@@ -115,15 +119,15 @@ class Overlapping:
         overlap = trace.meta.overlap
         assert overlap is not None
         states, labels = trace.states[: overlap.start + 1], trace.labels[: overlap.start]
-        self.cases = [Case(states, labels, overlap.lanes, overlap.strict)]
-        found = interleave(self.overlap, saved=Saved.of(overlap.schedule))
+        self.cases = [OverlapCase(states, labels, overlap.lanes, overlap.strict)]
+        found = interleave(self.overlap, saved=SavedSchedule.of(overlap.schedule))
         return found, self._group(found)
 
     # -- in the processes of the search ------------------------------------------------------------
 
-    def _wrong_result(self, walk: Case) -> Case | None:
+    def _wrong_result(self, walk: OverlapCase) -> OverlapCase | None:
         """The part of a walk up to the first step whose result is not the spec's."""
-        labels, calls = (*walk.labels, *walk.steps), list[Call]()
+        labels, calls = (*walk.labels, *walk.steps), list[ObservedCall]()
         self._ran(walk, self._paths.lane(walk.states[-1], walk.steps), calls)
         if self._oracle.explains(calls, strict=True):
             return None
@@ -133,14 +137,16 @@ class Overlapping:
             if not self._oracle.explains(calls[: 2 * at + 2], strict=True)
         )
         at = next(wrong, len(labels) - 1)
-        return Case(walk.states[: at + 1], labels[:at], ((labels[at],),))
+        return OverlapCase(walk.states[: at + 1], labels[:at], ((labels[at],),))
 
-    def _ran(self, case: Case, order: Sequence[Step], calls: list[Call]) -> bool:
+    def _ran(
+        self, case: OverlapCase, order: Sequence[OverlappingStep], calls: list[ObservedCall]
+    ) -> bool:
         """Take steps one by one; False if the code fails on the way."""
         program = partial(self._one_by_one, case, order, calls)
         return run(program, Chooser(Schedule()), patience=math.inf, limit=SECONDS).ending is None
 
-    def _fair(self, case: Case) -> Case | None:
+    def _fair(self, case: OverlapCase) -> OverlapCase | None:
         """The case as it can be judged; None if the code fails it even one step at a time.
 
         That happens if one step disables another, and the adapter relies on the spec's guard.
@@ -151,42 +157,47 @@ class Overlapping:
         for order in every:
             if len(self._paths.taken(case.states[-1], (one.label for one in order))) == len(order):
                 continue
-            calls: list[Call] = []
+            calls: list[ObservedCall] = []
             ran = self._ran(case, order, calls)
             if ran and self._oracle.explains(calls, strict=case.strict):
                 continue
             if not (ran and self._oracle.explains(calls, strict=False)):
                 return None
             case = replace(case, strict=False)
-        way = [Call(None, 0, 0, self._paths.named(case.states[0]), is_of_spec=True)]
+        path = [ObservedCall(None, 0, 0, self._paths.named(case.states[0]), is_of_spec=True)]
         for step in self._paths.steps(case.states, case.labels):
-            way += Call(step.label, 0), Call(None, 0, 0, step.after, is_of_spec=True)
+            path += (
+                ObservedCall(step.label, 0),
+                ObservedCall(None, 0, 0, step.after, is_of_spec=True),
+            )
         labels = ([one.label for one in order] for order in every)
-        return replace(case, is_blind=self._oracle.can_leave(way, labels))
+        return replace(case, is_blind=self._oracle.can_leave(path, labels))
 
-    async def _one_by_one(self, case: Case, order: Sequence[Step], calls: list[Call]) -> None:
+    async def _one_by_one(
+        self, case: OverlapCase, order: Sequence[OverlappingStep], calls: list[ObservedCall]
+    ) -> None:
         driver, clock = await self._arrive(case, calls), count(2 * len(calls))
         for step in order:
             await _called(step, driver.step, clock, calls)
-        calls.append(Call(None, next(clock), next(clock), await driver.shown()))
+        calls.append(ObservedCall(None, next(clock), next(clock), await driver.shown()))
         await driver.close()
 
-    async def _arrive(self, case: Case, calls: list[Call]) -> Driver:
+    async def _arrive(self, case: OverlapCase, calls: list[ObservedCall]) -> Driver:
         """Start a session, and take it to the state of a case."""
         driver, clock = Driver(cast(Loop, asyncio.get_running_loop())), count()
         driver.loop.scheduler.calm = True
         await driver.start(self.adapter, stored(self.instance.parameters), self.flaws)
         await driver.begin(first := self._paths.named(case.states[0]))
-        calls.append(Call(None, next(clock), next(clock), first, is_of_spec=True))
+        calls.append(ObservedCall(None, next(clock), next(clock), first, is_of_spec=True))
         for step in self._paths.steps(case.states, case.labels):
             await _called(step, driver.step, clock, calls)
-            calls.append(Call(None, next(clock), next(clock), step.after, is_of_spec=True))
+            calls.append(ObservedCall(None, next(clock), next(clock), step.after, is_of_spec=True))
         return driver
 
-    def _case_of(self, schedule: Schedule) -> Case:
+    def _case_of(self, schedule: Schedule) -> OverlapCase:
         return self.cases[schedule.seed % SEEDS % len(self.cases)]
 
-    def _is_of_processes(self, case: Case) -> bool:
+    def _is_of_processes(self, case: OverlapCase) -> bool:
         return move_of(self.instance.processes, case.lanes[0][0]) is not None
 
     async def overlap(self) -> None:
@@ -197,7 +208,7 @@ class Overlapping:
             _not_controlled(cast(Loop, asyncio.get_running_loop()), error)
 
     async def _overlap(self) -> None:
-        calls: list[Call] = []
+        calls: list[ObservedCall] = []
         scheduler = cast(Loop, asyncio.get_running_loop()).scheduler
         case = self._case_of(schedule := scheduler.chooser.schedule)
         if schedule.seed % SEEDS < len(self.cases):  # each case first runs without delays
@@ -211,9 +222,9 @@ class Overlapping:
         await driver.close()
 
     async def _lanes(
-        self, driver: Driver, case: Case, calls: list[Call]
+        self, driver: Driver, case: OverlapCase, calls: list[ObservedCall]
     ) -> list[asyncio.Task[Any]]:
-        clock, way = count(2 * len(calls)), len(calls)
+        clock, path = count(2 * len(calls)), len(calls)
         lanes = [self._paths.lane(case.states[-1], lane) for lane in case.lanes]
 
         async def apply(*step: Any) -> Any:
@@ -222,7 +233,7 @@ class Overlapping:
                 await driver.settle()
             return result
 
-        async def lane(steps: list[Step]) -> None:
+        async def lane(steps: list[OverlappingStep]) -> None:
             for step in steps:
                 await _called(step, apply, clock, calls)
 
@@ -233,31 +244,38 @@ class Overlapping:
         driver.loop.find_unretrieved()
         await driver.settle()
         last = next(clock)
-        for at, one in enumerate(calls[way:]):
+        for at, one in enumerate(calls[path:]):
             if not one.ended:  # it is blocked, so the spec must forbid it in the end
                 one.began, one.ended = last + 2 * at + 1, last + 2 * at + 2
         shown, end = await driver.shown(), last + 2 * len(calls)
-        if not self._oracle.explains([*calls, Call(None, end, end + 1, shown)], strict=case.strict):
-            self._diverge(driver, case, lanes, calls[way:], shown)
+        if not self._oracle.explains(
+            [*calls, ObservedCall(None, end, end + 1, shown)], strict=case.strict
+        ):
+            self._diverge(driver, case, lanes, calls[path:], shown)
         elif is_passive(self.instance.ir) and all(one.done() for one in tasks):
             pending = driver.pending()
             await asyncio.sleep(LATE)
             if found := state_differences(shown, await driver.shown()):
                 steps = " and ".join(step_text(one) for lane in case.lanes for one in lane)
                 text = f"{_fields(found)} changed after {steps} had ended{pending}"
-                data = _Unexplained(case.steps, found)
+                data = _ClosestOrdering(case.steps, found)
                 driver.loop.scheduler.end(Ending(Kind.RAISED, text, "late", data=data))
         return tasks
 
     def _diverge(
-        self, driver: Driver, case: Case, lanes: list[list[Step]], calls: list[Call], shown: Named
+        self,
+        driver: Driver,
+        case: OverlapCase,
+        lanes: list[list[OverlappingStep]],
+        calls: list[ObservedCall],
+        shown: Named,
     ) -> None:
         found = []
         for order in orders(lanes):
             taken = self._paths.taken(case.states[-1], (one.label for one in order))
             last = self._paths.named(taken[-1][1] if taken else case.states[-1])
             found.append(
-                _Unexplained(tuple(one for one, _ in taken), state_differences(last, shown))
+                _ClosestOrdering(tuple(one for one, _ in taken), state_differences(last, shown))
             )
         nearest = min(found, key=lambda one: len(one.differences))
         answers = list(told(calls, self._oracle))
@@ -270,7 +288,7 @@ class Overlapping:
         driver.loop.scheduler.end(Ending(Kind.RAISED, text, f"unexplained {fields}", data=nearest))
 
     async def _free_processes(
-        self, driver: Driver, case: Case, calls: list[Call]
+        self, driver: Driver, case: OverlapCase, calls: list[ObservedCall]
     ) -> list[asyncio.Task[Any]]:
         """Let processes run, and read the state whenever all of them sleep or wait."""
         loop, tasks, seen = driver.loop, list[asyncio.Task[Any]](), list[Named]()
@@ -310,7 +328,7 @@ class Overlapping:
             kind = Kind.RAISED if follows is False else Kind.OUT_OF_TIME
             text += "" if follows is False else ", as far as it was searched"
             loop.scheduler.end(
-                Ending(kind, text, f"unexplained {end}", data=_Unexplained(case.steps))
+                Ending(kind, text, f"unexplained {end}", data=_ClosestOrdering(case.steps))
             )
         return tasks
 
@@ -320,7 +338,7 @@ class Overlapping:
         if found.failure is None or found.ending is None or found.saved is None:
             return None
         case, ending = self._case_of(found.failure.schedule), found.ending
-        nearest = ending.data or _Unexplained(case.steps)
+        nearest = ending.data or _ClosestOrdering(case.steps)
         taken = self._paths.taken(case.states[-1], nearest.order)
         reason = "; ".join([ending.text, *ending.details[:3]])
         if ending.data is None:
@@ -347,10 +365,10 @@ class Overlapping:
 
 
 async def _called(
-    step: Step, apply: Callable[..., Any], clock: count[int], calls: list[Call]
+    step: OverlappingStep, apply: Callable[..., Any], clock: count[int], calls: list[ObservedCall]
 ) -> None:
     """Take a step. Its call is added to `calls` as it begins."""
-    calls.append(call := Call(step.label, next(clock)))
+    calls.append(call := ObservedCall(step.label, next(clock)))
     try:
         call.result = deepcopy(await apply(step.label, dict(step.before), dict(step.after)))
     except StepRefused:

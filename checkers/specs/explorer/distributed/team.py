@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Sequence
 from typing import Any, NamedTuple, Protocol
 
-from .....support.ray.connection import Cluster, Machine
+from .....support.ray.connection import RayConnection, RayNode
 from ..store.space import StoreError
 from .part import Host, Report
 
@@ -44,13 +44,13 @@ class Team(Protocol):
 class Actors:
     """A `Team` on a cluster. Parcels go from actor to actor through Ray's object store."""
 
-    def __init__(self, cluster: Cluster, size: int | None = None) -> None:
+    def __init__(self, cluster: RayConnection, size: int | None = None) -> None:
         self._cluster = cluster
         self.size = size or len(self._machines())
         self.handles: list[Any] = [None] * self.size
-        self._places: list[Machine | None] = [None] * self.size
+        self._places: list[RayNode | None] = [None] * self.size
 
-    def _machines(self) -> list[Machine]:
+    def _machines(self) -> list[RayNode]:
         machines = [one for one in self._cluster.machines() if one.cores]
         if not machines:
             raise StoreError("no machine of the cluster offers cores")

@@ -10,7 +10,7 @@ from itertools import accumulate
 
 from .....language.instance import Instance
 from .....language.values.core import State
-from ...confirmation import Confirmation, Run
+from ...confirmation import ReferenceRun, TraceConfirmer
 from ..bfs.paths import path_to
 from ..bfs.search import Goals, Limits, Reason, Search
 from ..compiled import Compiled
@@ -22,7 +22,7 @@ from ..tiers import Upgrade
 class Reach:
     """The answer about a state: a shortest run to it; else whether there is certainly none."""
 
-    run: Run | None
+    run: ReferenceRun | None
     unreachable: bool
 
 
@@ -47,7 +47,7 @@ def reached(
         if reason is Reason.INTERRUPTED:
             raise KeyboardInterrupt
         complete = reason is Reason.COMPLETE
-        confirmed = Confirmation(instance, "explore", ())
+        confirmed = TraceConfirmer(instance, "explore", ())
         answers = []
         for state in states:
             words = compiled.form(state)

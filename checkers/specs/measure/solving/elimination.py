@@ -27,11 +27,11 @@ DENSE = 2500
 """States of the largest system that is inverted as a dense matrix."""
 
 
-class Unsolved(Exception):
+class UnsolvableChain(Exception):
     """A chain that is too large or too stiff for the method."""
 
 
-def sums(place: Ints, values: Floats, size: int = 0) -> Floats:
+def sum_at(place: Ints, values: Floats, size: int = 0) -> Floats:
     """The sum of the values at each place."""
     return np.asarray(np.bincount(place, values, size), np.float64)
 
@@ -69,7 +69,7 @@ def inverse(rates: Floats, leak: Floats) -> Floats:
 
 
 @dataclass(frozen=True)
-class Round:
+class EliminationRound:
     """The elimination of states between which there is no edge.
 
     `into` has the rates from the kept states to them, `onward` their probabilities of going on to
@@ -83,14 +83,20 @@ class Round:
     stay: Floats
 
 
-def eliminated(rates: Matrix, leak: Floats, chosen: Flags) -> tuple[Round, Matrix, Floats]:
+def eliminated(
+    rates: Matrix, leak: Floats, chosen: Flags
+) -> tuple[EliminationRound, Matrix, Floats]:
     """Eliminate independent states, and return the system of the others."""
     gone, kept = np.flatnonzero(chosen), np.flatnonzero(~chosen)
     leaving, others = rates[gone][:, kept], rates[kept]
     stay = 1 / (leaving.sum(axis=1) + leak[gone])
     into, onward = others[:, gone], sparse.diags_array(stay) @ leaving
     rest = without_loops(others[:, kept] + into @ onward)
-    return Round(gone, kept, into, onward, stay), rest, leak[kept] + into @ (stay * leak[gone])
+    return (
+        EliminationRound(gone, kept, into, onward, stay),
+        rest,
+        leak[kept] + into @ (stay * leak[gone]),
+    )
 
 
 def independent(rates: Matrix, among: Flags | None = None) -> tuple[Flags, float]:
@@ -112,7 +118,7 @@ def independent(rates: Matrix, among: Flags | None = None) -> tuple[Flags, float
     return chosen, float(growth[chosen].sum())
 
 
-class Reduced:
+class ReducedSystem:
     """A system from which states were eliminated for as long as it had at most `most` edges.
 
     If few enough are left, it is `exact`, and can be solved. Otherwise `rates` and `leak` are the
@@ -120,7 +126,7 @@ class Reduced:
     """
 
     def __init__(self, rates: Matrix, leak: Floats, most: float) -> None:
-        self._rounds: list[Round] = []
+        self._rounds: list[EliminationRound] = []
         best, work = (0, rates, leak), 0
         while len(leak) > SMALL and (len(leak) > DENSE or rates.nnz < len(leak) ** 2 / 100):
             clock.look()
@@ -171,21 +177,21 @@ class Reduced:
         return total
 
 
-def exactly(rates: Matrix, leak: Floats) -> Reduced:
+def exactly(rates: Matrix, leak: Floats) -> ReducedSystem:
     """A system that is solved by elimination alone. Raises Unsolved."""
-    reduced = Reduced(rates, leak, 6e6)
+    reduced = ReducedSystem(rates, leak, 6e6)
     if not reduced.exact:
-        raise Unsolved(f"{len(leak):,} states are too densely connected to be eliminated")
+        raise UnsolvableChain(f"{len(leak):,} states are too densely connected to be eliminated")
     return reduced
 
 
-def _merged(one: Round, kept: Floats, gone: Floats) -> Floats:
+def _merged(one: EliminationRound, kept: Floats, gone: Floats) -> Floats:
     both = np.empty(len(kept) + len(gone))
     both[one.kept], both[one.gone] = kept, gone
     return both
 
 
-def bypassed(rates: Matrix, passing: Flags, rewards: Floats) -> tuple[Matrix, Floats]:
+def eliminate_states(rates: Matrix, passing: Flags, rewards: Floats) -> tuple[Matrix, Floats]:
     """The rates between the states that are not `passing`, and their rewards with those passed.
 
     `rewards` has a row for each state. No run may stay among the passing states for ever.

@@ -17,7 +17,7 @@ from scipy.sparse import csgraph
 from scipy.sparse.linalg import LinearOperator, gmres, splu
 
 from . import clock
-from .elimination import Floats, Ints, Matrix, inverse, sums, without_loops
+from .elimination import Floats, Ints, Matrix, inverse, sum_at, without_loops
 
 _COARSEST = 300
 _SETUPS = 30
@@ -26,11 +26,17 @@ _NARROW = 3000  # states at one distance from a state, up to which LU factors st
 
 @numba.njit
 def _sweep(
-    first: Ints, other: Ints, rate: Floats, out: Floats, start: Floats, times: Floats, way: int
+    first: Ints,
+    other: Ints,
+    rate: Floats,
+    out: Floats,
+    start: Floats,
+    times: Floats,
+    direction: int,
 ) -> None:
     size = len(out)
     for step in range(size):
-        state = step if way > 0 else size - 1 - step
+        state = step if direction > 0 else size - 1 - step
         total = start[state]
         # Unsigned, so that no code is made for negative indices.
         for edge in range(np.uint64(first[state]), np.uint64(first[state + 1])):
@@ -60,20 +66,20 @@ def _pair(first: Ints, other: Ints, flow: Floats, group: Ints) -> int:
 
 
 @dataclass
-class _Level:
+class _AggregationLevel:
     """A system, by the edges into each state, and the smaller one that its states are merged to."""
 
     entering: Matrix
     out: Floats
     group: Ints
     share: Floats
-    coarse: _Level | Floats
+    coarse: _AggregationLevel | Floats
     visits: int
 
-    def sweep(self, start: Floats, times: Floats, *ways: int) -> None:
+    def sweep(self, start: Floats, times: Floats, *directions: int) -> None:
         edges = self.entering
-        for way in ways:
-            _sweep(edges.indptr, edges.indices, edges.data, self.out, start, times, way)
+        for direction in directions:
+            _sweep(edges.indptr, edges.indices, edges.data, self.out, start, times, direction)
 
     def net(self, times: Floats) -> Floats:
         """The flow out of each state, less that into it."""
@@ -85,8 +91,8 @@ class _Level:
         clock.look()
         times = np.zeros(len(start))
         self.sweep(start, times, 1)
-        left = sums(self.group, start - self.net(times))
-        if isinstance(self.coarse, _Level):
+        left = sum_at(self.group, start - self.net(times))
+        if isinstance(self.coarse, _AggregationLevel):
             more = self.coarse.cycle(left)
             if self.visits > 1:
                 more += self.coarse.cycle(left - self.coarse.net(more))
@@ -99,11 +105,11 @@ class _Level:
 
 def _built(
     rates: Matrix, leak: Floats, start: Floats, times: Floats, credit: float = 1.0
-) -> tuple[_Level, Floats]:
+) -> tuple[_AggregationLevel, Floats]:
     """A hierarchy for an estimate of the times, and a better estimate. Nothing is subtracted."""
     size = len(leak)
     group = np.full(size, -1, np.int32)
-    level = _Level(rates.T.tocsr(), rates.sum(axis=1) + leak, group, times, times, 1)
+    level = _AggregationLevel(rates.T.tocsr(), rates.sum(axis=1) + leak, group, times, times, 1)
     level.sweep(start, times, 1, -1, 1, -1)
     flows = sparse.diags_array(times) @ rates
     flows = flows + flows.T
@@ -111,12 +117,12 @@ def _built(
     if groups > 0.9 * size:  # states without neighbours
         group //= 2
         groups = int(group.max()) + 1
-    mass = sums(group, times)
+    mass = sum_at(group, times)
     level.share = times / mass[group]
     rows = np.arange(size + 1, dtype=np.int32)
     merge = sparse.csr_array((np.ones(size), group, rows))
     split = sparse.csr_array((level.share, group, rows)).T.tocsr()
-    merged = without_loops(split @ rates @ merge), split @ leak, sums(group, start)
+    merged = without_loops(split @ rates @ merge), split @ leak, sum_at(group, start)
     if groups <= _COARSEST:
         level.coarse = inverse(merged[0].toarray(), merged[1])
         mass = merged[2] @ level.coarse
@@ -142,7 +148,7 @@ def _factors(rates: Matrix, leak: Floats) -> Any:
         return None
 
 
-class Multilevel:
+class MultilevelSolver:
     """A solver for one system. `estimate` has the rough times for `start`, which is positive.
 
     Sweeps carry little along a random walk without drift. If the first estimate is that far off,

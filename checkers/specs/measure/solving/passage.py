@@ -15,8 +15,8 @@ import numpy as np
 from scipy import optimize, special
 
 from . import clock
-from .elimination import Flags, Floats, Unsolved, bypassed, exactly, matrix
-from .process import Interval, Process
+from .elimination import Flags, Floats, UnsolvableChain, eliminate_states, exactly, matrix
+from .process import MarkovProcess, ValueBounds
 
 _Curve = Callable[[float], tuple[Floats, Floats]]
 """For a time, the probability of having arrived at each end, and the errors of those."""
@@ -26,15 +26,17 @@ _STEP = 5000  # the cost of a step itself, in edges
 _SPAN = 4.0  # the ratio of the last and the first time for which implicit steps are good
 
 
-class Passage:
+class FirstPassageTime:
     """The runs of a process without open choices, from the distribution `start` to an end."""
 
-    def __init__(self, process: Process, timed: Flags, start: Floats, ends: list[Flags]) -> None:
+    def __init__(
+        self, process: MarkovProcess, timed: Flags, start: Floats, ends: list[Flags]
+    ) -> None:
         size, ended = process.size, np.any(ends, axis=0)
         # Behind the process's nodes come one for each end, and one before the start.
         merged = np.select(ends, size + np.arange(len(ends)), np.arange(size))
         on, first, before = ~ended[process.source], np.flatnonzero(start), size + len(ends)
-        whole = Process(
+        whole = MarkovProcess(
             np.append(process.source[on], np.full(len(first), before)),
             merged[np.append(process.target[on], first)],
             np.append(process.rate[on], start[first] / start.sum()),
@@ -49,7 +51,7 @@ class Passage:
         source, target = number[whole.source[edges]], number[whole.target[edges]]
         rates = matrix(int(live.sum()) + 1, source, target, whole.rate[edges])
         passing = np.concatenate([[False], ~timed[live[:size]], np.zeros(len(ends) + 1, bool)])
-        rates, _ = bypassed(rates, passing, np.zeros((len(passing), 0)))
+        rates, _ = eliminate_states(rates, passing, np.zeros((len(passing), 0)))
         inner, outer = slice(1, -len(ends) - 1), slice(-len(ends) - 1, -1)
         begin = rates[[-1]].toarray()[0]
         self._start, self._at_once = begin[inner], begin[outer]
@@ -58,22 +60,22 @@ class Passage:
         self._out = self._rates.sum(axis=1) + self._leak
         self._curves: dict[tuple[float, int], _Curve] = {}
 
-    def by(self, time: float) -> list[Interval]:
+    def by(self, time: float) -> list[ValueBounds]:
         """The probability of having arrived at each end by a time. Raises Unsolved."""
         for steps in (256, 2048):
             values, errors = self._curve(time, steps)(time)
             if (errors <= 1e-7 * values).all():
                 break
         both = zip(values.tolist(), errors.tolist(), strict=True)
-        return [Interval(max(value - error, 0), min(value + error, 1)) for value, error in both]
+        return [ValueBounds(max(value - error, 0), min(value + error, 1)) for value, error in both]
 
-    def quantile(self, share: float, guess: float, doubt: float) -> Interval:
+    def quantile(self, share: float, guess: float, doubt: float) -> ValueBounds:
         """The time by which a share of the runs has arrived at the first end. Raises Unsolved.
 
         `doubt` is the error of the start's probabilities.
         """
         if self._at_once[0] >= share:
-            return Interval(0.0, 0.0)
+            return ValueBounds(0.0, 0.0)
 
         def excess(time: float, errors: int) -> float:
             horizon = _SPAN ** math.ceil(math.log(time, _SPAN) - 1e-9)
@@ -91,16 +93,16 @@ class Passage:
                     return low if errors < 0 else high / _SPAN
                 else:
                     high /= _SPAN
-            raise Unsolved("a percentile cannot be located")
+            raise UnsolvableChain("a percentile cannot be located")
 
-        return Interval(*sorted((crossing(1), crossing(-1))))
+        return ValueBounds(*sorted((crossing(1), crossing(-1))))
 
     def _curve(self, horizon: float, steps: int) -> _Curve:
         if (horizon, steps) not in self._curves:
             work = self._out.max(initial=0) * horizon * (self._rates.nnz + _STEP)
             try:
                 curve = self._uniform(horizon) if work < _QUICK else self._implicit(horizon, steps)
-            except Unsolved:
+            except UnsolvableChain:
                 if work > _SLOW:
                     raise
                 curve = self._uniform(horizon)

@@ -11,24 +11,24 @@ import numpy as np
 from scipy.sparse import csgraph
 
 from . import clock
-from .elimination import Flags, Floats, Ints, Matrix, Unsolved, matrix, sums
-from .stationary import NEGLIGIBLE, Bias, Stationary, stationary
+from .elimination import Flags, Floats, Ints, Matrix, UnsolvableChain, matrix, sum_at
+from .stationary import NEGLIGIBLE, RewardBias, StationaryDistribution, stationary
 
 _POLICIES = 200
 
 
-class Undecided(Exception):
+class UndefinedRatio(Exception):
     """A ratio without a value: some schedule stops its denominator, or confines a run for good."""
 
 
-class Reward(NamedTuple):
+class RewardStructure(NamedTuple):
     """A reward for each unit of time in a node, and one for taking an edge."""
 
     nodes: Floats | Flags | float = 0.0
     edges: Floats | Flags | float = 0.0
 
 
-class Interval(NamedTuple):
+class ValueBounds(NamedTuple):
     """Bounds on a value."""
 
     low: float
@@ -36,7 +36,7 @@ class Interval(NamedTuple):
 
 
 @dataclass(frozen=True)
-class Process:
+class MarkovProcess:
     """Edges with rates. A node that `decides` has just one of its edges, as a scheduler likes.
 
     A node in which no time passes is one like any other whose time earns no reward.
@@ -58,10 +58,10 @@ class Process:
         """All edges as a matrix."""
         return matrix(self.size, self.source, self.target, self.rate)
 
-    def only(self, edges: Flags) -> Process:
+    def only(self, edges: Flags) -> MarkovProcess:
         """The process with some of its edges."""
         kept = self.source[edges], self.target[edges], self.rate[edges]
-        return Process(*kept, self.decides, self.start)
+        return MarkovProcess(*kept, self.decides, self.start)
 
     def distances(self, nodes: Flags, *, back: bool = False) -> Floats:
         """The number of edges from some nodes to each node or, going `back`, from each to them."""
@@ -119,52 +119,56 @@ class Process:
         return bool(chosen.any())
 
     @cached_property
-    def steady(self) -> Stationary:
+    def steady(self) -> StationaryDistribution:
         """The long run of the one lasting part, without open choices. Raises Unsolved."""
         return self._steady(self.lasting)
 
-    def _steady(self, nodes: Flags) -> Stationary:
+    def _steady(self, nodes: Flags) -> StationaryDistribution:
         at = np.flatnonzero(nodes)
         found = stationary(self.rates[at][:, at])
         times, errors = np.zeros(self.size), np.zeros(self.size)
         times[at], errors[at] = found.times, found.errors
-        return Stationary(times, errors, int(at[found.reference]))
+        return StationaryDistribution(times, errors, int(at[found.reference]))
 
-    def earned(self, reward: Reward) -> Floats:
+    def earned(self, reward: RewardStructure) -> Floats:
         """The reward of each node for a unit of time, with that of its edges."""
-        earned: Floats = sums(self.source, self.rate * reward.edges, self.size)
+        earned: Floats = sum_at(self.source, self.rate * reward.edges, self.size)
         return earned + reward.nodes
 
-    def ratio(self, gain: Reward, per: Reward, signs: tuple[int, ...] = (-1, 1)) -> Interval:
+    def ratio(
+        self, gain: RewardStructure, per: RewardStructure, signs: tuple[int, ...] = (-1, 1)
+    ) -> ValueBounds:
         """One reward for each unit of another in the long run. Raises Undecided, Unsolved.
 
         The process must have one lasting part. `signs` has -1 for the lowest and 1 for the highest.
         """
         if not self.is_open:
             return _ratio(self.steady, self.earned(gain), self.earned(per))
-        ends = [_Search(self, gain, per, sign).best() for sign in signs]
-        return Interval(ends[0].low, ends[-1].high)
+        ends = [_PolicyIteration(self, gain, per, sign).best() for sign in signs]
+        return ValueBounds(ends[0].low, ends[-1].high)
 
 
-def _ratio(steady: Stationary, gain: Floats, per: Floats) -> Interval:
-    def bounds(reward: Floats) -> Interval:
+def _ratio(steady: StationaryDistribution, gain: Floats, per: Floats) -> ValueBounds:
+    def bounds(reward: Floats) -> ValueBounds:
         if not reward[steady.times > 0].any():
-            return Interval(0.0, 0.0)
+            return ValueBounds(0.0, 0.0)
         total, error = float(steady.times @ reward), float(steady.errors @ reward) + NEGLIGIBLE
-        return Interval(max(total - error, 0.0), total + error)
+        return ValueBounds(max(total - error, 0.0), total + error)
 
     above, below = bounds(gain), bounds(per)
     if not below.high:
-        raise Undecided
+        raise UndefinedRatio
     if not below.low:
-        raise Unsolved("an event is too rare for floating-point numbers")
-    return Interval(above.low / below.high, above.high / below.low)
+        raise UnsolvableChain("an event is too rare for floating-point numbers")
+    return ValueBounds(above.low / below.high, above.high / below.low)
 
 
-class _Search:
+class _PolicyIteration:
     """Policy iteration for the highest ratio or, with a `sign` of -1, the lowest."""
 
-    def __init__(self, process: Process, gain: Reward, per: Reward, sign: int) -> None:
+    def __init__(
+        self, process: MarkovProcess, gain: RewardStructure, per: RewardStructure, sign: int
+    ) -> None:
         self.process, self.sign = process, sign
         self.nodes = [one.nodes for one in (gain, per)]
         self.edges = [np.broadcast_to(one.edges, process.rate.shape) for one in (gain, per)]
@@ -176,15 +180,15 @@ class _Search:
         order = np.lexsort((-worth, self.owner))
         return order[np.unique(self.owner[order], return_index=True)[1]]
 
-    def _under(self, policy: Ints) -> tuple[Process, list[Floats]]:
+    def _under(self, policy: Ints) -> tuple[MarkovProcess, list[Floats]]:
         process = self.process
         edges = (process.reachable & ~process.decides)[process.source]
         edges[self.options[policy]] = True
         chain = process.only(edges)
         both = zip(self.nodes, self.edges, strict=True)
-        return chain, [chain.earned(Reward(nodes, along[edges])) for nodes, along in both]
+        return chain, [chain.earned(RewardStructure(nodes, along[edges])) for nodes, along in both]
 
-    def _judged(self, policy: Ints) -> tuple[Ints, Interval, Floats, Floats]:
+    def _judged(self, policy: Ints) -> tuple[Ints, ValueBounds, Floats, Floats]:
         """Lead all runs to the policy's best part. Return that policy, its ratio, and for each
         option its advantage and the rounding error of that.
         """
@@ -197,7 +201,7 @@ class _Search:
         if len(parts) > 1:
             distance = process.distances(steady.times > 0, back=True)
             if not np.isfinite(distance[process.reachable]).all():
-                raise Undecided
+                raise UndefinedRatio
             astray = np.isfinite(chain.distances((chain.part >= 0) & (distance > 0), back=True))
             policy = np.where(
                 astray[self.owner[policy]], self._picked(-distance[self.target]), policy
@@ -205,16 +209,18 @@ class _Search:
             chain, (gain, per) = self._under(policy)
         value = float(steady.times @ gain) / float(steady.times @ per)
         live = process.reachable
-        bias = Bias(chain.rates, steady.reference, live, gain - value * per, gain + value * per)
+        bias = RewardBias(
+            chain.rates, steady.reference, live, gain - value * per, gain + value * per
+        )
         gained, spent = (one[self.options] for one in self.edges)
         worth = self.sign * (gained - value * spent + bias.gain(self.owner, self.target))
         noise = 1e-13 * (bias.size[self.owner] + bias.size[self.target] + gained + value * spent)
         return policy, ratio, worth, noise
 
-    def best(self) -> Interval:
+    def best(self) -> ValueBounds:
         """The ratio of the best schedule."""
         # The first schedule heads for the denominator, so that its ratio has a value.
-        earning = self.process.earned(Reward(self.nodes[1], self.edges[1])) > 0
+        earning = self.process.earned(RewardStructure(self.nodes[1], self.edges[1])) > 0
         distance = self.process.distances(earning & self.process.lasting, back=True)
         policy, ratio, worth, noise = self._judged(self._picked(-distance[self.target]))
         for _ in range(_POLICIES):
@@ -229,8 +235,8 @@ class _Search:
             before = ratio
             policy, ratio, worth, noise = self._judged(better)
             if not sure.any() and not self._beats(ratio, before):
-                return Interval(min(ratio.low, before.low), max(ratio.high, before.high))
-        raise Unsolved("the search for the best schedule does not end")
+                return ValueBounds(min(ratio.low, before.low), max(ratio.high, before.high))
+        raise UnsolvableChain("the search for the best schedule does not end")
 
     def _without_idling(self, policy: Ints, old: Ints) -> Ints:
         """Undo changes that shut runs in without either reward: only rounding speaks for those."""
@@ -242,10 +248,10 @@ class _Search:
                 return policy
             policy = np.where(undone, old, policy)
 
-    def _beats(self, one: Interval, other: Interval) -> bool:
+    def _beats(self, one: ValueBounds, other: ValueBounds) -> bool:
         return one.low > other.high if self.sign > 0 else one.high < other.low
 
 
-def is_point(interval: Interval) -> bool:
+def is_point(interval: ValueBounds) -> bool:
     """True if an interval is no wider than rounding makes it."""
     return math.isclose(*interval, rel_tol=1e-7)

@@ -18,7 +18,17 @@ import numpy as np
 from scipy import sparse
 
 from . import clock
-from .elimination import Flags, Floats, Ints, Matrix, Reduced, Unsolved, exactly, sources, sums
+from .elimination import (
+    Flags,
+    Floats,
+    Ints,
+    Matrix,
+    ReducedSystem,
+    UnsolvableChain,
+    exactly,
+    sources,
+    sum_at,
+)
 
 _DIGIT = 2.0**-52
 _FLOOR = 1e-250
@@ -30,7 +40,7 @@ _ROUNDS = 25
 
 
 @dataclass(frozen=True)
-class Stationary:
+class StationaryDistribution:
     """The time in each state in the long run, up to a common factor, and bounds on its errors."""
 
     times: Floats
@@ -38,7 +48,7 @@ class Stationary:
     reference: int
 
 
-class _Cut:
+class _AbsorbingChain:
     """The steps of a chain until it enters the reference state."""
 
     def __init__(self, steps: Matrix, reference: int) -> None:
@@ -50,19 +60,19 @@ class _Cut:
         self.rates.data[self.ends] = 0
         self.rates.eliminate_zeros()
         # A reference that is hardly ever reached must not make the visits overflow.
-        self.leak = sums(self.source[self.ends], self.chance[self.ends], size) + 1e-100
+        self.leak = sum_at(self.source[self.ends], self.chance[self.ends], size) + 1e-100
         self.start = np.full(size, _FLOOR)
         self.start[reference] = 1
 
     def solver(self) -> tuple[Callable[[Floats], Floats], Floats, float]:
         """A function that solves the system roughly, the visits, and a tolerance that it suits."""
-        reduced = Reduced(self.rates, self.leak, _FILL)
+        reduced = ReducedSystem(self.rates, self.leak, _FILL)
         if reduced.exact:
             return reduced.times, reduced.times(self.start), 1e-14
-        from .multilevel import Multilevel
+        from .multilevel import MultilevelSolver
 
         start, parts = reduced.entering(self.start)
-        inner = Multilevel(reduced.rates, reduced.leak, start)
+        inner = MultilevelSolver(reduced.rates, reduced.leak, start)
 
         def solve(start: Floats) -> Floats:
             start, parts = reduced.entering(start)
@@ -74,22 +84,22 @@ class _Cut:
         """The flow into each state less that out of it, as an exact part and a tiny rest."""
         leaving = visits[self.source] * self.chance
         entering = np.where(self.ends, 0, leaving)
-        total = sums(self.target, abs(entering), self.size) + abs(visits)
+        total = sum_at(self.target, abs(entering), self.size) + abs(visits)
         # Beside this power of two, a flow keeps only digits that can be added without rounding.
         unit = np.ldexp(4.0, np.frexp(total)[1])
         exact, rest = np.zeros(self.size), np.zeros(self.size)
         for states, flows in ((self.target, entering), (self.source, -leaving)):
             large = unit[states]
             high = (large + flows) - large
-            exact += sums(states, high, self.size)
-            rest += sums(states, flows - high, self.size)
+            exact += sum_at(states, high, self.size)
+            rest += sum_at(states, flows - high, self.size)
         return exact, rest
 
 
-class _Solution:
+class _RefinedSolution:
     """Visits as a sum of corrections, with their residual in twice the precision."""
 
-    def __init__(self, cut: _Cut, start: Floats, first: Floats) -> None:
+    def __init__(self, cut: _AbsorbingChain, start: Floats, first: Floats) -> None:
         self._cut, self._high, self._low = cut, start, np.zeros(cut.size)
         self.visits, self._sizes = np.zeros(cut.size), np.zeros(cut.size)
         self._add(first)
@@ -127,32 +137,32 @@ def _steps(rates: Matrix) -> tuple[Matrix, Floats]:
     return sparse.diags_array(1 / out) @ rates, out
 
 
-def stationary(rates: Matrix) -> Stationary:
+def stationary(rates: Matrix) -> StationaryDistribution:
     """Solve an irreducible chain. Raises Unsolved."""
     if rates.shape[0] == 1:
-        return Stationary(np.ones(1), np.zeros(1), 0)
+        return StationaryDistribution(np.ones(1), np.zeros(1), 0)
     steps, out = _steps(rates)
     visits = np.ones(len(out))
     for _ in range(30):
         visits += steps.T @ visits
     with np.errstate(all="ignore"):  # a method that breaks down fails the check below
         for _ in range(4):
-            cut = _Cut(steps, int(visits.argmax()))
+            cut = _AbsorbingChain(steps, int(visits.argmax()))
             solve, visits, tolerance = cut.solver()
             if visits.max() < 1e3:  # else the bound is better with a more frequent reference
                 break
-        slack = _Solution(cut, visits, solve(visits))
+        slack = _RefinedSolution(cut, visits, solve(visits))
         if not (slack.refine(solve, visits, 0.4) <= 0.4 and slack.rounding() < 0.05):
-            raise Unsolved("the error of the solution cannot be bounded")
-        found = _Solution(cut, cut.start, visits)
+            raise UnsolvableChain("the error of the solution cannot be bounded")
+        found = _RefinedSolution(cut, cut.start, visits)
         residual = found.refine(solve, visits, tolerance / (slack.visits / visits).max())
         errors = 2 * residual * slack.visits + found.rounding() * found.visits
     if not (errors < found.visits / 100).all():
-        raise Unsolved("the solution does not converge")
-    return Stationary(found.visits / out, errors / out, cut.reference)
+        raise UnsolvableChain("the solution does not converge")
+    return StationaryDistribution(found.visits / out, errors / out, cut.reference)
 
 
-class Bias:
+class RewardBias:
     """The expected reward from each state until the reference is entered, in twice the precision.
 
     `size` is the same for the absolute rewards: the scale of the rounding errors.
@@ -164,12 +174,12 @@ class Bias:
         """Rewards are for a unit of time. All `live` states must lead to the reference."""
         moving = live & (np.arange(len(live)) != reference)
         scale = np.divide(1, rates.sum(axis=1), out=np.zeros(len(live)), where=moving)
-        cut = _Cut(sparse.diags_array(scale) @ rates, reference)
+        cut = _AbsorbingChain(sparse.diags_array(scale) @ rates, reference)
         cut.leak[~moving] = 1
         reduced, reward = exactly(cut.rates, cut.leak), reward * scale
         self.size = reduced.totals(size * scale)
         self._high = high = reduced.totals(reward)
-        ahead = sums(cut.source, cut.chance * (high[cut.target] - high[cut.source]), cut.size)
+        ahead = sum_at(cut.source, cut.chance * (high[cut.target] - high[cut.source]), cut.size)
         self._low = reduced.totals(reward + ahead)
 
     def gain(self, source: Ints, target: Ints) -> Floats:

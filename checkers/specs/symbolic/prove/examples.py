@@ -17,7 +17,7 @@ from .....language.evaluation.traps import ASSERTIONS
 from .....language.instance import Instance
 from .....support.errors import UsageError
 from ....result import CheckResult, PropertyVerdict, Query, Violation
-from ...confirmation import Confirmation
+from ...confirmation import TraceConfirmer
 from .. import bmc
 from ..conjuncts import Conjunct, conjuncts
 from ..queries import Answer, Clock, OutOfTime
@@ -95,7 +95,7 @@ class Examples:
             claims = [one for one in claims if one.item.item.name != ASSERTIONS]
             if not claims:
                 return
-        confirmed = Confirmation(instance, self.engine, items)
+        confirmed = TraceConfirmer(instance, self.engine, items)
         self._stepped = True
         queries: list[Query] = []
         try:
@@ -109,7 +109,7 @@ class Examples:
         if broken:
             self._judge(broken, confirmed, clock)
 
-    def _judge(self, broken: Sequence[Broken], confirmed: Confirmation, clock: Clock) -> None:
+    def _judge(self, broken: Sequence[Broken], confirmed: TraceConfirmer, clock: Clock) -> None:
         """Explore the small instance to see if a violation is reachable."""
         names = [item.name for item in confirmed.properties]
         result = explored(confirmed.instance, names, clock.left())

@@ -8,11 +8,11 @@ import networkx
 import numpy as np
 import pytest
 
-from quorate.checkers.code.conformance.moves import Mask, Moves, out_of
-from quorate.checkers.code.conformance.planning import Tree, least, plan
+from quorate.checkers.code.conformance.moves import CoverageGraph, Mask, out_of
+from quorate.checkers.code.conformance.planning import ShortestPathTree, least_steps, plan_walks
 
 
-def some_graph(seed: int) -> Moves:
+def some_graph(seed: int) -> CoverageGraph:
     """A graph whose positions can all be reached from one of the first two."""
     chance = random.Random(seed)
     size = chance.randint(3, 30)
@@ -22,14 +22,14 @@ def some_graph(seed: int) -> Moves:
     source = np.array([one for one, _ in ways])
     first = np.searchsorted(source, np.arange(size + 1))
     target = np.array([to for _, to in ways])
-    return Moves(first, target, np.arange(size), np.arange(len(ways)), np.array([0, 1]))
+    return CoverageGraph(first, target, np.arange(size), np.arange(len(ways)), np.array([0, 1]))
 
 
-def planned(moves: Moves, wanted: Mask, usable: Mask) -> list[list[int]]:
+def planned(moves: CoverageGraph, wanted: Mask, usable: Mask) -> list[list[int]]:
     """The plan for what is wanted and can be reached, checked to be one."""
-    tree = Tree.of(moves, usable, moves.initial)
+    tree = ShortestPathTree.of(moves, usable, moves.initial)
     wanted = wanted & usable & tree.reached()[moves.source]
-    runs = list(plan(tree, wanted))
+    runs = list(plan_walks(tree, wanted))
     for run in runs:
         assert moves.source[run[0]] in moves.initial
         assert (moves.target[run[:-1]] == moves.source[run[1:]]).all()
@@ -39,7 +39,7 @@ def planned(moves: Moves, wanted: Mask, usable: Mask) -> list[list[int]]:
     return runs
 
 
-def optimum(moves: Moves) -> int:
+def optimum(moves: CoverageGraph) -> int:
     """The fewest steps that make all moves, as a flow: what the plan comes near to."""
     graph = networkx.DiGraph()
     left = np.bincount(moves.source, minlength=moves.positions)
@@ -63,7 +63,7 @@ def test_all_moves_are_made_in_few_steps(seed: int) -> None:
     every = np.ones(moves.number, bool)
     runs = planned(moves, every, every)
     steps, best = sum(map(len, runs)), optimum(moves)
-    assert least(moves) <= best
+    assert least_steps(moves) <= best
     assert best <= steps <= 1.4 * best + 5
 
 
@@ -79,7 +79,7 @@ def test_a_long_way_round_is_several_runs() -> None:
     """A circle of two thousand positions."""
     size = 2000
     around = np.arange(size)
-    moves = Moves(np.arange(size + 1), (around + 1) % size, around, around, np.array([0]))
+    moves = CoverageGraph(np.arange(size + 1), (around + 1) % size, around, around, np.array([0]))
     every = np.ones(size, bool)
     runs = planned(moves, every, every)
     assert len(runs) > 3

@@ -10,7 +10,7 @@ from quorate.checkers.code.histories import check_history, explaining, kernel, n
 from quorate.checkers.code.histories.history import History
 from quorate.checkers.code.histories.limits import Budget
 from quorate.checkers.code.histories.models import MODELS
-from quorate.checkers.code.histories.search import Search
+from quorate.checkers.code.histories.search import LinearizationSearch
 from quorate.tests.checkers.code.histories.brute_force import has_order
 from quorate.tests.checkers.code.histories.generated import OPERATIONS, history, mutated
 from quorate.tests.depth import by_depth
@@ -31,9 +31,9 @@ def verdicts(events, name, *, asking=True):
     operations = [one for one in paired.operations if one.outcome != "fail"]
     cells, found = model.cells(operations, BUDGET), {}
     if asking or cells is None:
-        found["asking"] = Search(model, operations, None, BUDGET).run()
+        found["asking"] = LinearizationSearch(model, operations, None, BUDGET).run()
     if cells is not None:
-        found["native"] = Search(model, operations, cells, BUDGET).run()
+        found["native"] = LinearizationSearch(model, operations, cells, BUDGET).run()
     if (conflict := model.quickly(operations, cells, BUDGET)) is not None:
         found["fast"] = not conflict.operations
     return found
@@ -169,7 +169,9 @@ def test_sequential_consistency(model):
 
 def test_the_kernel_stays_within_its_arrays(monkeypatch):
     """CPython runs the kernel's source on the same arrays, and checks every index."""
-    monkeypatch.setattr(native, "load", lambda: native.Kernel(kernel.advance, kernel.descend, None))
+    monkeypatch.setattr(
+        native, "load", lambda: native.LinearizabilityKernel(kernel.advance, kernel.descend, None)
+    )
     monkeypatch.setattr(search, "_PATIENCE", -1000)
     monkeypatch.setattr(search, "_address", lambda words: words)
     for model in OPERATIONS:

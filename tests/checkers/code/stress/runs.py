@@ -7,25 +7,27 @@ import time
 from pathlib import Path
 from tempfile import mkdtemp
 
-from quorate.checkers.code.stress.run import Outcome, Setup, run
-from quorate.checkers.code.stress.schedule import Fault
+from quorate.checkers.code.stress.run import StressRunResult, StressSettings, run
+from quorate.checkers.code.stress.schedule import ScheduledFault
 from quorate.cli.catalog.targets import find_target, with_settings
 
 NODES = "n1", "n2", "n3"
 
 
-def crash(node: str, at: float, lasts: float = 0.2, *, torn: bool = False) -> Fault:
-    return Fault(round(at * 100), "crash", at, lasts, (node,), torn=torn)
+def crash(node: str, at: float, lasts: float = 0.2, *, torn: bool = False) -> ScheduledFault:
+    return ScheduledFault(round(at * 100), "crash", at, lasts, (node,), torn=torn)
 
 
-def isolate(node: str, at: float, lasts: float) -> Fault:
+def isolate(node: str, at: float, lasts: float) -> ScheduledFault:
     links = [(a, b) for a in NODES for b in NODES if (a == node) != (b == node)]
-    return Fault(round(at * 100), "partition", at, lasts, (node,), tuple(links))
+    return ScheduledFault(round(at * 100), "partition", at, lasts, (node,), tuple(links))
 
 
-def strike(name, faults, seconds, *settings, maelstrom=None, workload=None, flaws=()) -> Outcome:
+def strike(
+    name, faults, seconds, *settings, maelstrom=None, workload=None, flaws=()
+) -> StressRunResult:
     target = with_settings(find_target(name, maelstrom, workload), settings, flaws)
-    setup = Setup(target, 0, time.monotonic() + 600)
+    setup = StressSettings(target, 0, time.monotonic() + 600)
     for longer in (0, 2, 8, 30):
         found = run(setup, faults, Path(mkdtemp(dir=".")), seconds + longer)
         if found.violated or not found.nothing:
@@ -33,11 +35,11 @@ def strike(name, faults, seconds, *settings, maelstrom=None, workload=None, flaw
     raise AssertionError(found.nothing)
 
 
-def troubles(found: Outcome) -> list:
+def troubles(found: StressRunResult) -> list:
     return [*["violated"] * found.violated, *found.exits, *found.notes]
 
 
-def events(outcome: Outcome) -> list[dict]:
+def events(outcome: StressRunResult) -> list[dict]:
     return [json.loads(line) for line in outcome.history.read_text().splitlines()]
 
 

@@ -14,9 +14,9 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.code.stress.maelstrom import DEFINITE, Router, grid
-from quorate.checkers.code.stress.run import Setup, _Run, run
-from quorate.checkers.code.stress.schedule import Fault
+from quorate.checkers.code.stress.maelstrom import DEFINITE, MaelstromRouter, grid
+from quorate.checkers.code.stress.run import StressSettings, _StressRun, run
+from quorate.checkers.code.stress.schedule import ScheduledFault
 from quorate.cli.catalog.targets import find_target, with_settings
 from quorate.tests.checkers.code.stress.runs import crash, isolate, strike, troubles
 from quorate.tests.depth import when_deep
@@ -25,7 +25,7 @@ pytestmark = pytest.mark.usefixtures("quorate")
 NODE = shlex.join([sys.executable, "-IS", str(Path(__file__).with_name("node.py"))])
 CLONE = Path(os.environ.get("QUORATE_MAELSTROM", "none")).absolute()
 needs_clone = pytest.mark.skipif(not CLONE.exists(), reason="QUORATE_MAELSTROM names no clone")
-LOSS = Fault(1, "loss", 0, math.inf, amount=0.3)
+LOSS = ScheduledFault(1, "loss", 0, math.inf, amount=0.3)
 
 
 def struck(words, workload, faults=(LOSS,), patience=60):
@@ -69,8 +69,10 @@ def test_a_system_that_never_comes_back_has_shown_nothing():
 
 
 def test_nodes_that_had_no_time_to_agree_have_shown_nothing(monkeypatch):
-    calm = _Run._calm
-    monkeypatch.setattr(_Run, "_calm", lambda self, _: calm(self, time.monotonic() + 0.5))
+    recover = _StressRun._recover
+    monkeypatch.setattr(
+        _StressRun, "_recover", lambda self, _: recover(self, time.monotonic() + 0.5)
+    )
     found = once_only(f"{NODE} silent", "broadcast", [], 0.4, ["rate=1000", "patience=60"])
     assert found.nothing
     assert not found.violated
@@ -78,7 +80,7 @@ def test_nodes_that_had_no_time_to_agree_have_shown_nothing(monkeypatch):
 
 def once_only(command, workload, faults, seconds, settings):
     target = with_settings(find_target(None, command, workload), settings, ())
-    return run(Setup(target, 0, time.monotonic() + 600), faults, Path(), seconds)
+    return run(StressSettings(target, 0, time.monotonic() + 600), faults, Path(), seconds)
 
 
 def test_a_restarted_node_is_greeted_again():
@@ -93,7 +95,7 @@ def test_a_line_that_is_no_message(quorate):
 
 
 def test_messages_are_lost_overtaken_and_cut_off():
-    router, arrived = Router(["n1", "n2"], 0, print), []
+    router, arrived = MaelstromRouter(["n1", "n2"], 0, print), []
     router._deliver = lambda message: arrived.append(message["body"])
 
     async def send(fault):
@@ -108,8 +110,8 @@ def test_messages_are_lost_overtaken_and_cut_off():
     try:
         assert 100 < len(router.run(send(LOSS))) < 180
         assert not router.run(send(isolate("n1", 0, 1)))
-        assert len(router.run(send(Fault(1, "duplicate", 0, 1, amount=0.3)))) > 220
-        router.run(send(Fault(1, "slow", 0, 1, amount=0.3)))
+        assert len(router.run(send(ScheduledFault(1, "duplicate", 0, 1, amount=0.3)))) > 220
+        router.run(send(ScheduledFault(1, "slow", 0, 1, amount=0.3)))
         assert arrived != sorted(arrived) == [*range(200)]
     finally:
         router.close()

@@ -10,14 +10,14 @@ import pytest
 
 from quorate.checkers.code.stress.calls import HOST
 from quorate.checkers.code.stress.processes import socket_between
-from quorate.checkers.code.stress.proxies import Proxies
-from quorate.checkers.code.stress.schedule import Fault
+from quorate.checkers.code.stress.proxies import ProxyNetwork
+from quorate.checkers.code.stress.schedule import ScheduledFault
 
 
 @pytest.fixture(params=["n1", None])
 def link(request):
     """The proxies, and both ends of a connection from n1 to n2."""
-    proxies = Proxies(lambda port, remote: "n1" if socket_between(port, remote) else None)
+    proxies = ProxyNetwork(lambda port, remote: "n1" if socket_between(port, remote) else None)
     with closing(proxies), socket.create_server((HOST, 0)) as server:
         port = proxies.port(request.param, "n2", server.getsockname()[1])
         with socket.create_connection((HOST, port), 30) as near, server.accept()[0] as far:
@@ -36,7 +36,7 @@ def is_quiet(end):
 
 def test_a_cut_holds_one_direction_until_it_heals(link):
     proxies, near, far = link
-    cut = Fault(1, "one_way", 0, 1, ("n1",), (("n1", "n2"),))
+    cut = ScheduledFault(1, "one_way", 0, 1, ("n1",), (("n1", "n2"),))
     proxies.run(proxies.switch(cut, on=True))
     near.sendall(b"a")
     near.shutdown(socket.SHUT_WR)
@@ -49,7 +49,9 @@ def test_a_cut_holds_one_direction_until_it_heals(link):
 
 def test_a_delay(link):
     proxies, near, far = link
-    proxies.run(proxies.switch(Fault(1, "delay", 0, 1, links=(("n2", "n1"),), amount=99), on=True))
+    proxies.run(
+        proxies.switch(ScheduledFault(1, "delay", 0, 1, links=(("n2", "n1"),), amount=99), on=True)
+    )
     far.sendall(b"b")
     near.sendall(b"a")
     assert far.recv(1) == b"a"

@@ -10,8 +10,8 @@ from statistics import mean
 import pytest
 
 from quorate.checkers.code.stress import search
-from quorate.checkers.code.stress.nemesis import Struck
-from quorate.checkers.code.stress.run import Outcome, Setup
+from quorate.checkers.code.stress.nemesis import InjectedFault
+from quorate.checkers.code.stress.run import StressRunResult, StressSettings
 from quorate.checkers.code.stress.schedule import CLIENTS, USUAL, draw, only, packed
 from quorate.cli.catalog.targets import find_target
 from quorate.harness.simulation import Faults
@@ -58,14 +58,16 @@ def test_shrinking(needed, misses, tmp_path, monkeypatch):
         faults = [*takewhile(lambda one: one.number <= 12, faults)]
         seen.append(numbers := {one.number for one in faults})
         fails = needed <= numbers and (len(seen) == 1 or seen.count(numbers) > misses)
-        return Outcome(folder, complaints=["wrong"] * fails, struck=[Struck(x, 0) for x in faults])
+        return StressRunResult(
+            folder, complaints=["wrong"] * fails, injected=[InjectedFault(x, 0) for x in faults]
+        )
 
     monkeypatch.setattr(search, "run", run)
-    setup = Setup(find_target("raft", None, None), 0, time.monotonic() + 600)
+    setup = StressSettings(find_target("raft", None, None), 0, time.monotonic() + 600)
     found = search.search(setup, tmp_path)
     assert {one.number for one in found.faults} == needed
     assert found.minimal
     assert [*tmp_path.iterdir()] == [found.shrunk.folder]
     seen.clear()
-    late = search.search(Setup(setup.target, 0, time.monotonic()), tmp_path)
+    late = search.search(StressSettings(setup.target, 0, time.monotonic()), tmp_path)
     assert (len(late.faults), late.minimal, late.runs) == (12, False, 1)

@@ -134,7 +134,7 @@ def test_torn_writes_cost_a_correct_log_nothing():
         assert not troubles(found)
         if noticed := (found.folder / "n1.log").read_text().count("torn"):
             break
-    assert 0 < noticed <= sum(one.torn for one in found.struck)  # A cut may fall between lines.
+    assert 0 < noticed <= sum(one.torn for one in found.injected)  # A cut may fall between lines.
 
 
 def test_a_run_ends_at_its_limit_and_says_if_it_showed_nothing(quorate):

@@ -8,8 +8,12 @@ from pathlib import Path
 import pytest
 
 from quorate.checkers.code.stress import Place
-from quorate.checkers.code.stress.loopback import NotLoopback, confined, require_text
-from quorate.checkers.code.stress.places import Listing
+from quorate.checkers.code.stress.loopback import (
+    NonLoopbackAddress,
+    confined,
+    require_loopback_text,
+)
+from quorate.checkers.code.stress.templates import NodeListTemplate
 from quorate.cli.catalog.targets import built_in_targets, find_target
 from quorate.implementations.raft.options import Flaw
 from quorate.tests.docs.test_pages import DOCS
@@ -85,10 +89,10 @@ def test_the_built_in_targets_can_be_read(name):
 
 def test_addresses_in_texts():
     for text in ("0.0.0.0:1", "[::]:1", "[2001:db8::1]", "a.invalid:{port.x}", "tcp://u@invalid"):
-        with pytest.raises(NotLoopback):
-            require_text(text, "")
+        with pytest.raises(NonLoopbackAddress):
+            require_loopback_text(text, "")
     for text in ("127.0.0.2:1", "[::1]:1", "http://localhost/", "http://{host}", "a-1.2.3.4.jar"):
-        require_text(text, "")
+        require_loopback_text(text, "")
 
 
 @pytest.mark.parametrize(
@@ -103,13 +107,19 @@ def test_the_sockets_of_a_client(event):
     """These are the events that Python raises before it uses a socket; none is used here."""
     with confined():
         sys.audit("socket.connect", None, ("127.0.0.1", 80))
-        with pytest.raises(NotLoopback):
+        with pytest.raises(NonLoopbackAddress):
             sys.audit(*event)
     sys.audit(*event)
 
 
 def test_a_node_reaches_the_others_through_proxies():
-    places, lists = [], {"peers": Listing("{node}={port.p}"), "all": Listing("{index}", "all", ",")}
+    places, lists = (
+        [],
+        {
+            "peers": NodeListTemplate("{node}={port.p}"),
+            "all": NodeListTemplate("{index}", "all", ","),
+        },
+    )
     for group, index in (("n", 1), ("n", 2), ("n", 3), ("db", 2)):
         name, values = f"{group}{index}", {**lists, "flaw": []}
         where = name, group, index, Path(), {"p": index}, name, places

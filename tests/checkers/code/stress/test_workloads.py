@@ -9,7 +9,11 @@ import pytest
 from quorate.checkers.code.histories import check_history
 from quorate.checkers.code.histories.history import NEVER, Operation
 from quorate.checkers.code.stress import Call, Refused
-from quorate.checkers.code.stress.workloads import Broadcast, Counter, Registers
+from quorate.checkers.code.stress.workloads import (
+    BroadcastWorkload,
+    CounterWorkload,
+    RegisterWorkload,
+)
 from quorate.cli.catalog.targets import find_target
 from quorate.implementations.leader_election.stress import Leaders
 
@@ -25,11 +29,11 @@ def done(f, value, call, end, result=None, key=None):
 def test_a_write_is_lost_if_all_nodes_have_an_older_one(seen, lost):
     writes = [done("write", 3, 0, NEVER), done("write", 1, 1, 2), done("cas", (1, 2), 3, 4)]
     last = {f"n{at}": [done("read", None, 8, 9, one)] for at, one in enumerate(seen)}
-    assert Registers().lost(writes, last) == [writes[one] for one in lost]
+    assert RegisterWorkload().lost(writes, last) == [writes[one] for one in lost]
 
 
 def test_registers_write_no_value_twice_and_use_few_keys():
-    workload, values, keys = Registers(), [], set()
+    workload, values, keys = RegisterWorkload(), [], set()
     workload.has = frozenset({"cas"})
     clients = [workload.calls(number, Random(number)) for number in range(3)]
     for step in range(6000):
@@ -38,11 +42,11 @@ def test_registers_write_no_value_twice_and_use_few_keys():
         keys.add(call.key)
         values += call.arguments[1:][-1:]
     assert len(values) == len({*values}) > 2000
-    assert {one.key for one in workload.last()} == keys == {*range(Registers.KEYS)}
+    assert {one.key for one in workload.last()} == keys == {*range(RegisterWorkload.KEYS)}
 
 
 def test_the_answers_of_a_register():
-    answer = Registers().answer
+    answer = RegisterWorkload().answer
     assert [answer(Call("read"), one) for one in (b"17", "17", "x", None)] == [17, 17, "x", None]
     with pytest.raises(Refused):
         answer(Call("cas"), False)
@@ -53,34 +57,47 @@ def test_the_answers_of_a_register():
 @pytest.mark.parametrize("said", ["0", b"0\n", "False", b"false", {"ok": False}, (False, 7)])
 def test_a_cas_that_may_have_failed_is_no_success(said):
     with pytest.raises((Refused, ValueError)):
-        Registers().answer(Call("cas"), said)
+        RegisterWorkload().answer(Call("cas"), said)
 
 
 def test_numbers_as_text_and_missing_data_are_no_violation():
     read = Call("read")
-    assert Registers().answer(read, "17\n") == 17
-    assert [Counter().answer(read, one) for one in (None, "12", b"12", 12)] == [0, 12, 12, 12]
-    assert [Broadcast().answer(read, one) for one in (None, ["1"], {b"2"})] == [[], [1], [2]]
+    assert RegisterWorkload().answer(read, "17\n") == 17
+    assert [CounterWorkload().answer(read, one) for one in (None, "12", b"12", 12)] == [
+        0,
+        12,
+        12,
+        12,
+    ]
+    assert [BroadcastWorkload().answer(read, one) for one in (None, ["1"], {b"2"})] == [
+        [],
+        [1],
+        [2],
+    ]
 
 
 def test_a_counter_never_has_more_than_was_added():
     adds = [done("add", 4, 0, 1), done("add", 2, 3, NEVER), done("add", 5, 8, 9)]
-    wrong = {n for n in range(-1, 9) if [*Counter().wrong([*adds, done("read", None, 2, 4, n)])]}
+    wrong = {
+        n for n in range(-1, 9) if [*CounterWorkload().wrong([*adds, done("read", None, 2, 4, n)])]
+    }
     assert wrong == {-1, 7, 8}
 
 
 def test_a_counter_has_a_sum_that_is_possible():
     adds = [done("add", 4, 0, 1), done("add", 2, 2, NEVER), done("add", 5, 3, NEVER)]
     reads = {str(value): [done("read", None, 8, 9, value)] for value in [*range(14), 6.5, "x"]}
-    wrong = {one.split()[0] for one in Counter().unsettled(adds, reads)}
+    wrong = {one.split()[0] for one in CounterWorkload().unsettled(adds, reads)}
     assert reads.keys() - wrong == {"4", "6", "9", "11"}
 
 
 def test_a_broadcast_need_not_arrive_unless_it_was_acknowledged():
     sent = [done("broadcast", 1, 0, 1), done("broadcast", 2, 2, NEVER)]
     reads = {name: [done("read", None, 8, 9, x)] for name, x in {"a": (1,), "b": (2, 7)}.items()}
-    assert [*Broadcast().unsettled(sent, reads)] == ["b lacks 1 acknowledged message, such as 1"]
-    (wrong,) = Broadcast().wrong([*sent, *reads["a"], *reads["b"]])
+    assert [*BroadcastWorkload().unsettled(sent, reads)] == [
+        "b lacks 1 acknowledged message, such as 1"
+    ]
+    (wrong,) = BroadcastWorkload().wrong([*sent, *reads["a"], *reads["b"]])
     assert "message 7" in wrong
 
 
@@ -103,5 +120,5 @@ def test_a_leader_that_is_slow_to_answer_may_still_be_followed():
 
 def test_reads_of_missing_keys_test_nothing():
     history = [done("read", None, 0, 1), done("write", 1, 2, 3), done("read", None, 4, NEVER)]
-    assert Registers().untested(history)
-    assert not Registers().untested([*history, done("read", None, 5, 6, 1)])
+    assert RegisterWorkload().untested(history)
+    assert not RegisterWorkload().untested([*history, done("read", None, 5, 6, 1)])

@@ -7,8 +7,8 @@ from dataclasses import replace
 
 import pytest
 
-from quorate.checkers.code.validation import sharing
-from quorate.checkers.code.validation.steps import Steps
+from quorate.checkers.code.validation import persistent
+from quorate.checkers.code.validation.steps import CompiledActions
 from quorate.language.evaluation.evaluator import Evaluator
 from quorate.language.ir.nodes import SpecIR
 from quorate.language.values.core import State
@@ -36,13 +36,13 @@ def reached(evaluator: Evaluator) -> Iterator[tuple[State, list[Transition]]]:
 
 def plain_state(state: State) -> State:
     """A state as every engine speaks it."""
-    return tuple(map(sharing.plain, state))
+    return tuple(map(persistent.plain, state))
 
 
 def outcome(step: Transition) -> tuple[Label, object]:
     """A step with its target in plain form; of a trap, its kind."""
     label, target = step.label, step.target
-    named = tuple((name, sharing.plain(value)) for name, value in label.parameters)
+    named = tuple((name, persistent.plain(value)) for name, value in label.parameters)
     told = replace(label, parameters=named, choices=plain_state(label.choices))
     return told, target.kind if isinstance(target, Trap) else plain_state(target)
 
@@ -50,21 +50,21 @@ def outcome(step: Transition) -> tuple[Label, object]:
 def agree(ir: SpecIR) -> int:
     """Compare all steps out of some states; how many there were."""
     universe = Universe.of(ir)
-    evaluator, steps = Evaluator(ir, universe), Steps(ir, universe)
+    evaluator, steps = Evaluator(ir, universe), CompiledActions(ir, universe)
     count = 0
     for state, expected in reached(evaluator):
-        here = tuple(map(sharing.shared, state))
+        here = tuple(map(persistent.shared, state))
         assert steps.plain(here) == state
         found = [
             step
             for action in ir.actions
             for binding in evaluator.bindings(action.name, state)
-            for step in steps.taken(here, action.name, tuple(map(sharing.shared, binding)))
+            for step in steps.taken(here, action.name, tuple(map(persistent.shared, binding)))
         ]
         assert list(map(outcome, found)) == list(map(outcome, expected))
         for step in found:
             if isinstance(step.target, tuple):  # the same state, in the same form
-                same = tuple(map(sharing.shared, plain_state(step.target)))
+                same = tuple(map(persistent.shared, plain_state(step.target)))
                 assert (step.target, hash(step.target)) == (same, hash(same))
         count += len(found)
     return count
@@ -72,5 +72,5 @@ def agree(ir: SpecIR) -> int:
 
 @pytest.mark.parametrize("many", [64, 1], ids=["as they are", "all collections shared"])
 def test_generated_specs_take_the_same_steps(many: int, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(sharing, "MANY", many)
+    monkeypatch.setattr(persistent, "MANY", many)
     assert sum(agree(random_spec(seed)) for seed in range(SEEDS)) > 25 * SEEDS

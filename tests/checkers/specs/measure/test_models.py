@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.specs.measure.figures import Figure
+from quorate.checkers.specs.measure.figures import MetricValue
 from quorate.cli.catalog import registry
 from quorate.cli.running.measure import for_report
 from quorate.reports.measures import text_of
@@ -51,9 +51,9 @@ def test_a_manifest_has_rates_and_questions_for_the_command_and_the_report(quora
 
 
 def test_only_known_digits_are_shown():
-    assert text_of(Figure(0.123456711, 0.123456712)) == "0.1234567"
-    assert text_of(Figure(0.12341, 0.12346)) == "0.123"
-    assert text_of(Figure(0.1, 0.2)) == "0.1 to 0.2"
+    assert text_of(MetricValue(0.123456711, 0.123456712)) == "0.1234567"
+    assert text_of(MetricValue(0.12341, 0.12346)) == "0.123"
+    assert text_of(MetricValue(0.1, 0.2)) == "0.1 to 0.2"
 
 
 LISTED = [

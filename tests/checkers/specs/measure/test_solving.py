@@ -8,16 +8,18 @@ import pytest
 from scipy import sparse
 
 from quorate.checkers.specs.measure.solving import elimination, passage, stationary
-from quorate.checkers.specs.measure.solving.elimination import Unsolved
-from quorate.checkers.specs.measure.solving.passage import Passage
-from quorate.checkers.specs.measure.solving.process import Process, Reward
+from quorate.checkers.specs.measure.solving.elimination import UnsolvableChain
+from quorate.checkers.specs.measure.solving.passage import FirstPassageTime
+from quorate.checkers.specs.measure.solving.process import MarkovProcess, RewardStructure
 from quorate.tests.checkers.specs.measure import twin
 from quorate.tests.depth import by_depth, when_deep
 
 
 def process_of(rates, size):
     source, target = np.array(list(rates)).T
-    return Process(source, target, np.array([*map(float, rates.values())]), np.zeros(size, bool), 0)
+    return MarkovProcess(
+        source, target, np.array([*map(float, rates.values())]), np.zeros(size, bool), 0
+    )
 
 
 @pytest.mark.parametrize("seed", range(by_depth(12, 300)))
@@ -28,7 +30,7 @@ def test_each_state_of_a_stiff_chain_lies_in_its_narrow_interval(seed, dense, mo
     rates = twin.stiff_rates(seed, 10)
     process = process_of(rates, 10)
     for state, exact in twin.steady(rates, range(10)).items():
-        low, high = process.ratio(Reward(np.arange(10) == state), Reward(1.0))
+        low, high = process.ratio(RewardStructure(np.arange(10) == state), RewardStructure(1.0))
         assert low <= exact <= high <= low * (1 + 1e-11)
 
 
@@ -52,7 +54,7 @@ def test_iteration_keeps_rare_faults_beside_quick_messages(seed, monkeypatch):
     faults = [({(0, 1): Fraction(1, 2592000), (1, 0): Fraction(1, 120 + n)}, 2) for n in range(5)]
     messages = [({(0, 1): 1000 + n, (1, 2): 900, (2, 0): 2000}, 3) for n in range(4)]
     rates, exact = product([*faults, *messages, (twin.stiff_rates(seed, 3), 3)])
-    assert not elimination.Reduced(rates, np.ones(len(exact)), 0).exact
+    assert not elimination.ReducedSystem(rates, np.ones(len(exact)), 0).exact
     found = stationary.stationary(rates)
     total = found.times.sum()
     assert exact.min() < 1e-20
@@ -62,7 +64,7 @@ def test_iteration_keeps_rare_faults_beside_quick_messages(seed, monkeypatch):
 
 def test_a_solver_that_is_wrong_gives_no_figure(monkeypatch):
     monkeypatch.setattr(elimination, "inverse", lambda rates, leak: np.eye(len(leak)))
-    with pytest.raises(Unsolved):
+    with pytest.raises(UnsolvableChain):
         stationary.stationary(process_of(twin.stiff_rates(3, 10), 10).rates)
 
 
@@ -71,7 +73,9 @@ def test_a_long_queue_neither_overflows_nor_underflows(up):
     size = 3000
     rates = {(i, i + 1): up for i in range(size - 1)} | {(i + 1, i): 1 for i in range(size - 1)}
     third = np.arange(size) == (3 if up < 1 else size - 4)
-    assert process_of(rates, size).ratio(Reward(third), Reward(1.0)).low == pytest.approx(0.999e-9)
+    assert process_of(rates, size).ratio(
+        RewardStructure(third), RewardStructure(1.0)
+    ).low == pytest.approx(0.999e-9)
 
 
 @pytest.mark.parametrize("seed", range(by_depth(3, 60)))
@@ -79,7 +83,7 @@ def test_a_long_queue_neither_overflows_nor_underflows(up):
 def test_the_probability_by_a_time(seed, time, monkeypatch):
     monkeypatch.setattr(passage, "_QUICK", 1e6)
     rates, states = twin.stiff_rates(seed, 6), np.arange(6)
-    runs = Passage(process_of(rates, 6), states >= 0, 1.0 * (states == 0), [states == 5])
+    runs = FirstPassageTime(process_of(rates, 6), states >= 0, 1.0 * (states == 0), [states == 5])
     ((low, high),) = runs.by(time)
     assert low <= twin.left_by(rates, range(5), time)[0] <= high <= low * (1 + 1e-6)
 
@@ -88,7 +92,7 @@ def test_the_probability_by_a_time(seed, time, monkeypatch):
 def test_a_percentile(seed, monkeypatch):
     monkeypatch.setattr(passage, "_QUICK", 1e6)
     rates, states = twin.stiff_rates(seed, 6), np.arange(6)
-    runs = Passage(process_of(rates, 6), states >= 0, 1.0 * (states == 0), [states == 5])
+    runs = FirstPassageTime(process_of(rates, 6), states >= 0, 1.0 * (states == 0), [states == 5])
     low, high = runs.quantile(0.9, float(twin.mean_times(rates, range(5))[0]), 0.0)
     before, after = (twin.left_by(rates, range(5), one)[0] for one in (low, high))
     assert before - 1e-12 <= 0.9 <= after + 1e-12

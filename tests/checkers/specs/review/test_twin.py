@@ -9,10 +9,10 @@ import pytest
 from quorate.checkers.result import PropertyVerdict
 from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.mutation.specs import mistakes
-from quorate.checkers.specs.review.bench import Bench, Mutant
 from quorate.checkers.specs.review.engine import review
-from quorate.checkers.specs.review.hunting import Effort
-from quorate.checkers.specs.review.result import Worth
+from quorate.checkers.specs.review.result import ClaimStrength
+from quorate.checkers.specs.review.reviewer import InstanceReviewer, MutantName
+from quorate.checkers.specs.review.violations import CheckBudget
 from quorate.cli.catalog.registry import find
 from quorate.cli.judging.reviewing import subject_of
 from quorate.language.evaluation.evaluator import Evaluator
@@ -108,7 +108,7 @@ def twins(request, tmp_path):
         wrong = violated(instance.ir, instance.universe)
         claims = tuple(name for name in case.claims if name not in wrong)
         expected = {
-            Mutant(one.kind, one.span): violated(ir, instance.universe) - wrong
+            MutantName(one.kind, one.span): violated(ir, instance.universe) - wrong
             for one in mistakes(instance.ir)
             if (ir := one.made_in(instance.ir))
         }
@@ -119,7 +119,7 @@ def twins(request, tmp_path):
 def test_the_schema_the_solver_and_the_verdicts_agree_with_plain_searches(twins):
     subject, expected = twins
     (case,) = subject.cases
-    bench, effort = Bench(subject, case), Effort(10_000, math.inf)
+    bench, effort = InstanceReviewer(subject, case), CheckBudget(10_000, math.inf)
     assert len(bench.baseline(effort).cheap) > len(expected) * 0.8
     for mutant, broken in expected.items():
         catch = bench.hunt(mutant, case.claims, effort)
@@ -128,7 +128,10 @@ def test_the_schema_the_solver_and_the_verdicts_agree_with_plain_searches(twins)
         assert not any(name in expected.get(one, ()) for one in bench.keeping(name) or ())
     tested = set().union(*expected.values())
     found = {one.claim: one.worth for one in review(subject, time_limit=600).ratings}
-    assert found == {name: Worth.TESTED if name in tested else Worth.EMPTY for name in case.claims}
+    assert found == {
+        name: ClaimStrength.TESTED if name in tested else ClaimStrength.EMPTY
+        for name in case.claims
+    }
 
 
 RUNS = """
@@ -158,8 +161,8 @@ def test_the_schema_judges_progress_and_deadlock_as_a_check_of_each_mutant(seed,
         subject = subject_of(find(str(tmp_path / "drawn.py")), set_=["nodes=2"])
         claims = ("rises", "moves", "returns", "deadlock")
         case = replace(subject.cases[0], claims=claims, symmetry=bool(seed % 2))
-        instance, bench = subject.build(case.parameters, ()), Bench(subject, case)
-        bench.baseline(Effort(10_000, math.inf))
+        instance, bench = subject.build(case.parameters, ()), InstanceReviewer(subject, case)
+        bench.baseline(CheckBudget(10_000, math.inf))
         seen = set()
         possible = [one for one in mistakes(instance.ir) if one.made_in(instance.ir)]
         for one in possible[:: by_depth(4, 1)]:
@@ -170,7 +173,9 @@ def test_the_schema_judges_progress_and_deadlock_as_a_check_of_each_mutant(seed,
             ]
             verdicts = results[0].properties | results[1].properties
             broken = {name for name in claims if verdicts[name] is PropertyVerdict.VIOLATED}
-            catch = bench.hunt(Mutant(one.kind, one.span), claims, Effort(10_000, math.inf))
+            catch = bench.hunt(
+                MutantName(one.kind, one.span), claims, CheckBudget(10_000, math.inf)
+            )
             assert (catch.violated, catch.kept) == (broken, set(claims) - broken), one
             seen.add(frozenset(broken))
         assert len(seen) > by_depth(1, 0)

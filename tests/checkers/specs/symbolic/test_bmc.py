@@ -15,7 +15,7 @@ import z3
 from quorate.benchmarks.agreement import Agreed, compare, instance_of, lengths, main
 from quorate.checkers.errors import InternalDisagreement
 from quorate.checkers.result import CheckResult, PropertyVerdict, Query, Verdict
-from quorate.checkers.specs.confirmation import Confirmation
+from quorate.checkers.specs.confirmation import TraceConfirmer
 from quorate.checkers.specs.symbolic import bmc
 from quorate.checkers.specs.symbolic.bmc import search
 from quorate.checkers.specs.symbolic.induction import prove
@@ -169,7 +169,7 @@ def test_a_refinement_is_not_for_this_engine() -> None:
 def test_what_the_reference_does_not_confirm_is_our_bug(monkeypatch: pytest.MonkeyPatch) -> None:
     model = find("distributed-lock")
     instance, _ = instance_of(model, model.instance("keeps-lock"))
-    monkeypatch.setattr(Confirmation, "holds", lambda *_: True)
+    monkeypatch.setattr(TraceConfirmer, "holds", lambda *_: True)
     with pytest.raises(InternalDisagreement, match=r"bmc says that .* is False in a state"):
         search(instance, max_depth=5)
 

@@ -59,7 +59,7 @@ class Hosts:
 
 @pytest.fixture(autouse=True)
 def _without_ray(monkeypatch):
-    monkeypatch.setattr(connection, "joined", lambda _: contextlib.nullcontext())
+    monkeypatch.setattr(connection, "connect", lambda _: contextlib.nullcontext())
     monkeypatch.setattr(team, "Actors", Hosts)
     monkeypatch.setattr(part, "object_code", functools.cache(part.object_code))
 

@@ -19,7 +19,7 @@ Parameters = Mapping[str, Setting]
 
 
 @dataclass(frozen=True)
-class Case:
+class ReviewedInstance:
     """An instance that is meant to hold. `states` is an estimate, for the order of the work.
 
     `accepted` has the claims that may be empty, with the reasons. `broken` has the flaws that are
@@ -37,7 +37,7 @@ class Case:
 
 
 @dataclass(frozen=True)
-class Option:
+class ReviewedParameter:
     """A parameter. `values` are those of a bool or an enumeration; a number has none.
 
     `bases` names the models that this one extends and that have it too: their reviews cover it.
@@ -58,7 +58,7 @@ class Option:
 
 
 @dataclass(frozen=True)
-class Subject:
+class ReviewedModel:
     """A model under review.
 
     1. `build` translates the spec with parameters and flaws. It raises UsageError or SpecErrors.
@@ -74,9 +74,9 @@ class Subject:
     name: str
     build: Callable[[Parameters, tuple[str, ...]], Instance]
     allows: Callable[[Parameters], bool]
-    cases: tuple[Case, ...]
+    cases: tuple[ReviewedInstance, ...]
     flaws: Mapping[str, frozenset[str]] = field(default_factory=dict)
-    options: tuple[Option, ...] = ()
+    options: tuple[ReviewedParameter, ...] = ()
     settings: tuple[Parameters, ...] = ()
     environment: frozenset[str] = frozenset()
     inherited: frozenset[str] = frozenset()

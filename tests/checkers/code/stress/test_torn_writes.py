@@ -7,7 +7,7 @@ from random import Random
 
 import pytest
 
-from quorate.checkers.code.stress.tearing import SECTOR, Tear
+from quorate.checkers.code.stress.torn_writes import SECTOR, TornWrite
 
 OLD = b"acknowledged\n" * 100
 
@@ -20,7 +20,7 @@ def log(tmp_path):
 
 def test_an_append_is_cut_inside(log):
     for seed in range(3):
-        old, tear = log.read_bytes(), Tear(log.parent, "l*")
+        old, tear = log.read_bytes(), TornWrite(log.parent, "l*")
         log.write_bytes(old + b"abc")
         assert tear.apply(Random(seed))
         assert log.read_bytes() in (old + b"a", old + b"ab")
@@ -31,7 +31,7 @@ def test_room_that_was_reserved_keeps_whole_sectors(log):
     sizes = set()
     for seed in range(5):
         log.write_bytes(OLD.ljust(size, b"\0"))
-        tear = Tear(log.parent, "log")
+        tear = TornWrite(log.parent, "log")
         log.write_bytes((OLD + b"x" * 1000).ljust(size, b"\0"))
         assert tear.apply(Random(seed))
         assert log.stat().st_size == size
@@ -51,7 +51,7 @@ def test_room_that_was_reserved_keeps_whole_sectors(log):
 )
 def test_a_header_is_never_left_without_the_data_that_was_synced_before_it(log, old, new):
     log.write_bytes(old)
-    tear = Tear(log.parent, "log")
+    tear = TornWrite(log.parent, "log")
     log.write_bytes(new)
     assert not tear.apply(Random(0))
     assert log.read_bytes() == new
@@ -59,7 +59,7 @@ def test_a_header_is_never_left_without_the_data_that_was_synced_before_it(log, 
 
 @pytest.mark.parametrize("change", ["nothing", "another file", "replaced", "shortened"])
 def test_other_changes_are_left_alone(log, change):
-    tear, other = Tear(log.parent, "log"), log.with_name("snapshot")
+    tear, other = TornWrite(log.parent, "log"), log.with_name("snapshot")
     text = {"nothing": OLD, "shortened": OLD[:9]}.get(change, OLD + b"more")
     if change in ("another file", "replaced"):
         other.write_bytes(text)

@@ -34,7 +34,7 @@ def stamps(folder: Path) -> dict[Path, Stamp]:
     return found
 
 
-class Tear:
+class TornWrite:
     """The files of a node as they were when it was paused and silenced."""
 
     def __init__(self, folder: Path, pattern: str) -> None:

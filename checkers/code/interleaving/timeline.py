@@ -21,7 +21,7 @@ from ....harness.scheduling.threads import Thread
 _KEPT = 5000
 
 
-class Row(NamedTuple):
+class TimelineRow(NamedTuple):
     """A line that a task or thread has reached; or, without `who`, a delay or a fault.
 
     `depth` counts the calls between the first row of that stretch and this one.
@@ -46,11 +46,11 @@ def told(decision: Decision, subject: str) -> str:
     return f"{subject} for {time}" if time else subject
 
 
-class Table:
+class TimelineRecorder:
     """The last rows of a run. A stretch between two waits has a row for each call that moved."""
 
     def __init__(self, loop: Loop) -> None:
-        self.rows: deque[Row] = deque(maxlen=_KEPT)
+        self.rows: deque[TimelineRow] = deque(maxlen=_KEPT)
         self.open = True
         self._loop, self._scheduler = loop, loop.scheduler
         self._moved: set[FrameType] = set()
@@ -110,12 +110,14 @@ class Table:
             shown if self.open and not self._scheduler.calm else ()
         ):
             file, text = frame.f_code.co_filename, _source(frame, line)
-            self.rows.append(Row(began - self._scheduler.began, who, file, line, text, depth))
+            self.rows.append(
+                TimelineRow(began - self._scheduler.began, who, file, line, text, depth)
+            )
         self._moved, self._last = set(), None
 
     def _decided(self, decision: Decision, subject: str) -> None:
         time = self._scheduler.now - self._scheduler.began
-        self.rows.append(Row(time, "", "", 0, told(decision, subject)))
+        self.rows.append(TimelineRow(time, "", "", 0, told(decision, subject)))
 
 
 _BLOCKS = "with ", "async with ", "finally"  # their lines run again when the block is left
@@ -125,7 +127,7 @@ def _source(frame: FrameType, line: int) -> str:
     return linecache.getline(frame.f_code.co_filename, line or 0).strip()[:200]
 
 
-def table_lines(rows: Sequence[Row], width: int, most: int = 60) -> Iterator[str]:
+def table_lines(rows: Sequence[TimelineRow], width: int, most: int = 60) -> Iterator[str]:
     """The rows as text. Of a long run, those around the delays and at the end."""
     marks = [at for at, one in enumerate(rows) if not one.who][: most // 6]
     near = {at + step for at in marks for step in range(-2, 3)}
@@ -145,6 +147,6 @@ def table_lines(rows: Sequence[Row], width: int, most: int = 60) -> Iterator[str
         yield text if len(text) <= width else f"{text[: width - 1]}…"
 
 
-def _cells(row: Row, *, with_file: bool) -> tuple[str, str, str]:
+def _cells(row: TimelineRow, *, with_file: bool) -> tuple[str, str, str]:
     where = place(row.file, row.line) if with_file and row.who else str(row.line or "")
     return ("", "", where) if row.depth else (f"{row.time:.3f}", row.who[-32:], where)

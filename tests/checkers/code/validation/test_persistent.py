@@ -4,7 +4,14 @@ from __future__ import annotations
 
 from random import Random
 
-from quorate.checkers.code.validation.sharing import MANY, LargeSet, LongSeq, plain, settled, shared
+from quorate.checkers.code.validation.persistent import (
+    MANY,
+    LargeSet,
+    LongSeq,
+    plain,
+    settled,
+    shared,
+)
 from quorate.language.values.core import FrozenMap, order_key
 
 

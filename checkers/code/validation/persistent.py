@@ -32,7 +32,7 @@ _MASK = (1 << 61) - 1
 _FACTOR = 1_000_003
 
 
-class _Places:
+class _PositionIndex:
     """An index of a list that only grows, so that `in` need not walk it."""
 
     def __init__(self) -> None:
@@ -57,7 +57,7 @@ class LongSeq(Sequence[Value]):
     __slots__ = ("_items", "_marks", "_places", "_start", "_stop")
 
     def __init__(
-        self, items: list[Value], start: int, stop: int, marks: list[int], places: _Places
+        self, items: list[Value], start: int, stop: int, marks: list[int], places: _PositionIndex
     ) -> None:
         self._items = items
         self._start = start
@@ -69,7 +69,7 @@ class LongSeq(Sequence[Value]):
     def of(cls, items: Iterable[Value]) -> LongSeq:
         """A sequence of its own."""
         own = list(items)
-        return cls(own, 0, len(own), [0], _Places())
+        return cls(own, 0, len(own), [0], _PositionIndex())
 
     def __len__(self) -> int:
         return self._stop - self._start
@@ -143,7 +143,7 @@ def _fold(items: Iterable[Value]) -> int:
     return mark
 
 
-class _Trie:
+class _HashTrie:
     """Keys with values, and the sum of their hashes, which a change adjusts.
 
     States that are possible at once mostly differ elsewhere, and an event changes all of them
@@ -200,7 +200,7 @@ class _Trie:
         return key in self._items
 
     def __eq__(self, other: object) -> bool:
-        if not isinstance(other, _Trie):
+        if not isinstance(other, _HashTrie):
             return NotImplemented
         if self._items is other._items:
             return True
@@ -215,12 +215,12 @@ def _mark(item: tuple[Value, Value]) -> int:
     return hash(item) * _FACTOR & _MASK
 
 
-class LargeSet(_Trie, AbstractSet[Value]):
+class LargeSet(_HashTrie, AbstractSet[Value]):
     """A set of more than `MANY` elements."""
 
     __slots__ = ()
-    __eq__ = _Trie.__eq__
-    __hash__ = _Trie.__hash__
+    __eq__ = _HashTrie.__eq__
+    __hash__ = _HashTrie.__hash__
 
     @classmethod
     def _from_iterable(cls, it: Iterable[Value]) -> Any:
@@ -230,12 +230,12 @@ class LargeSet(_Trie, AbstractSet[Value]):
         return repr(frozenset(self))
 
 
-class LargeMap(_Trie, Mapping[Value, Value]):
+class LargeMap(_HashTrie, Mapping[Value, Value]):
     """A map with more than `MANY` keys."""
 
     __slots__ = ()
-    __eq__ = _Trie.__eq__
-    __hash__ = _Trie.__hash__
+    __eq__ = _HashTrie.__eq__
+    __hash__ = _HashTrie.__hash__
 
     def __getitem__(self, key: Value) -> Value:
         return self._items[key]
@@ -276,7 +276,7 @@ def settled(value: Value) -> Value:
 
 def without(collection: Value, gone: Iterable[Value]) -> Value:
     """A set or a bag without some elements that are there."""
-    if isinstance(collection, _Trie):
+    if isinstance(collection, _HashTrie):
         for element in gone:
             collection = collection.without(element)
         return settled(collection)

@@ -27,28 +27,35 @@ from ..explorer.queries.variants import Ground
 from ..mutation.schema import Schema
 from ..mutation.specs import Mistake, mistakes, mistakes_at
 from ..opinion.verdict import under_python
-from .coverage import Probes, Site
-from .hunting import Catch, Effort, GraphHunter, Hunter, SafetyHunter, safety_claims
+from .coverage import CoverageProbes, Site
+from .inputs import DEADLOCK, TOGETHER, Parameters, ReviewedInstance, ReviewedModel
 from .premises import premise_of
-from .subject import DEADLOCK, TOGETHER, Case, Parameters, Subject
+from .violations import (
+    CheckBudget,
+    KillReport,
+    LivenessBugFinder,
+    SafetyBugFinder,
+    ViolationFinder,
+    safety_claims,
+)
 
 _PROOF = 3.0  # seconds for one question to the solver
 _UNPACKED = 5_000  # states; one takes up to a millisecond
 
 
-class Mutant(NamedTuple):
+class MutantName(NamedTuple):
     """The name of a mistake, which is the same in all instances."""
 
     kind: str
     span: Span
 
 
-Version = Mutant | str
+Version = MutantName | str
 """A wrong version of the spec: a mutant, or a flaw by its name."""
 
 
 @dataclass(frozen=True)
-class Baseline:
+class BaselineCheck:
     """The check of an instance as it is.
 
     `holding` are the claims that hold, and `idle` says of a claim why it demands nothing. `failed`
@@ -64,21 +71,21 @@ class Baseline:
     states: int = 0
     taken: Mapping[str, int] = field(default_factory=dict)
     places: Mapping[str, Span | None] = field(default_factory=dict)
-    mutants: tuple[Mutant, ...] = ()
-    cheap: frozenset[Mutant] = frozenset()
+    mutants: tuple[MutantName, ...] = ()
+    cheap: frozenset[MutantName] = frozenset()
     compiled: bool = True
     symmetric: bool = False
     rooms: Mapping[Key, int] = field(default_factory=dict)
 
 
-class Bench:
+class InstanceReviewer:
     """The steps of the review of one instance."""
 
-    def __init__(self, subject: Subject, case: Case) -> None:
+    def __init__(self, subject: ReviewedModel, case: ReviewedInstance) -> None:
         self._subject, self._case = subject, case
-        self.base = Baseline()  # to be set for a process that has not run the check
+        self.base = BaselineCheck()  # to be set for a process that has not run the check
         self._flawed: dict[str, Instance | None] = {}
-        self._hunters: dict[type[Hunter], Hunter | None] = {}  # of the schema
+        self._hunters: dict[type[ViolationFinder], ViolationFinder | None] = {}  # of the schema
         self._counts: tuple[object, ...] = ()
 
     @cached_property
@@ -88,13 +95,13 @@ class Bench:
         return instance
 
     @cached_property
-    def _mistakes(self) -> dict[Mutant, Mistake]:
+    def _mistakes(self) -> dict[MutantName, Mistake]:
         """The mistakes outside the bounds and the environment, which define the instance."""
         ir = self._instance.ir
         bounds = tuple(one for one in find((ir.start, ir.actions), Require) if one.beyond)
         fixed = {one for node in parts_of(bounds) for one in mistakes_at(node)}
         found = [one for one in mistakes(ir) if one.span.file not in self._subject.environment]
-        return {Mutant(one.kind, one.span): one for one in found if one not in fixed}
+        return {MutantName(one.kind, one.span): one for one in found if one not in fixed}
 
     @cached_property
     def _schema(self) -> Schema:
@@ -104,7 +111,7 @@ class Bench:
     def _woven(self) -> Instance:
         return self._instance.edited(lambda _: self._schema.ir)
 
-    def _hunter(self, kind: type[Hunter]) -> Hunter | None:
+    def _hunter(self, kind: type[ViolationFinder]) -> ViolationFinder | None:
         if kind not in self._hunters:
             self._hunters[kind] = None
             with suppress(SpecErrors):
@@ -112,13 +119,17 @@ class Bench:
                 self._hunters[kind] = self._made(kind, self._woven, claims)
         return self._hunters[kind]
 
-    def _made(self, kind: type[Hunter], instance: Instance, claims: Sequence[str]) -> Hunter:
+    def _made(
+        self, kind: type[ViolationFinder], instance: Instance, claims: Sequence[str]
+    ) -> ViolationFinder:
         return kind(instance, claims, symmetry=self._case.symmetry, any_order=self.base.symmetric)
 
-    def _by_hunter(self, claims: Sequence[str]) -> dict[type[Hunter], list[str]]:
-        safety, found = safety_claims(self._instance.ir), dict[type[Hunter], list[str]]()
+    def _by_hunter(self, claims: Sequence[str]) -> dict[type[ViolationFinder], list[str]]:
+        safety, found = safety_claims(self._instance.ir), dict[type[ViolationFinder], list[str]]()
         for name in claims:
-            found.setdefault(SafetyHunter if name in safety else GraphHunter, []).append(name)
+            found.setdefault(SafetyBugFinder if name in safety else LivenessBugFinder, []).append(
+                name
+            )
         return found
 
     def _claim(self, name: str) -> Property | None:
@@ -126,7 +137,7 @@ class Bench:
 
     # The instance itself
 
-    def baseline(self, effort: Effort) -> Baseline:
+    def baseline(self, effort: CheckBudget) -> BaselineCheck:
         """Check the claims and look for their premises. Raises UsageError, SpecErrors."""
         instance, claims = self._instance, self._case.claims
         probed, premises = instance, {}
@@ -148,7 +159,7 @@ class Bench:
         }
         failed = {one.property: one.message for one in result.violations if one.kind != "sometimes"}
         ir = instance.ir
-        self.base = Baseline(
+        self.base = BaselineCheck(
             holding=tuple(holding),
             idle=idle,
             failed=failed,
@@ -165,7 +176,9 @@ class Bench:
         )
         return self.base
 
-    def _checked(self, instance: Instance, names: Sequence[str], effort: Effort) -> CheckResult:
+    def _checked(
+        self, instance: Instance, names: Sequence[str], effort: CheckBudget
+    ) -> CheckResult:
         properties, deadlock = [name for name in names if name != DEADLOCK], DEADLOCK in names
         if not instance.compiled:
             limits = Limits(effort.states, seconds=effort.seconds)
@@ -191,7 +204,7 @@ class Bench:
     def coverage(self, known: frozenset[Site]) -> tuple[set[Site], set[Site]]:
         """The sites of the model's own code, and those beyond `known` that are seen here."""
         others = self._subject.environment | self._subject.inherited
-        probes = Probes(self._instance)
+        probes = CoverageProbes(self._instance)
         sites = {site for site in probes.names if site[0].file not in others}
         return sites, set() if sites <= known else probes.seen(symmetry=self._case.symmetry)
 
@@ -201,45 +214,55 @@ class Bench:
         """True if a flaw can be switched on, and then makes a difference to the code."""
         return self._version(flaw) is not None
 
-    def hunt(self, version: Version, claims: Sequence[str], effort: Effort) -> Catch:
+    def hunt(self, version: Version, claims: Sequence[str], effort: CheckBudget) -> KillReport:
         """Search a version for violations of claims."""
-        catch = Catch()
+        catch = KillReport()
         for kind, some in self._by_hunter(claims).items():
             try:
                 catch |= self._hunt(kind, version, some, effort)
             except LimitError:
                 pass
             except (SpecErrors, SpecProblem):  # a version that is refused violates nothing
-                catch |= Catch(kept=frozenset(some))
+                catch |= KillReport(kept=frozenset(some))
         return catch
 
     def _hunt(
-        self, kind: type[Hunter], version: Version, claims: Sequence[str], effort: Effort
-    ) -> Catch:
-        number = isinstance(version, Mutant) and self._schema.numbers.get(self._mistakes[version])
+        self,
+        kind: type[ViolationFinder],
+        version: Version,
+        claims: Sequence[str],
+        effort: CheckBudget,
+    ) -> KillReport:
+        number = isinstance(version, MutantName) and self._schema.numbers.get(
+            self._mistakes[version]
+        )
         if number and (hunter := self._hunter(kind)):
             with suppress(OutOfRoom):  # then it gets room of its own
                 return hunter.hunt(claims, effort, number)
         wrong = self._version(version)
         if wrong is None:
-            return Catch(kept=frozenset(claims))
+            return KillReport(kept=frozenset(claims))
         if not wrong.compiled:
             return self._hunt_under_python(wrong, claims, effort)
         return with_room(
             wrong, lambda: self._made(kind, wrong, claims).hunt(claims, effort), effort.seconds
         )
 
-    def _hunt_under_python(self, wrong: Instance, claims: Sequence[str], effort: Effort) -> Catch:
+    def _hunt_under_python(
+        self, wrong: Instance, claims: Sequence[str], effort: CheckBudget
+    ) -> KillReport:
         verdicts = self._checked(wrong, claims, effort).properties
         violated, kept = (
             frozenset(name for name in claims if verdicts.get(name) is verdict)
             for verdict in (PropertyVerdict.VIOLATED, PropertyVerdict.HOLDS)
         )
         hidden = [name for name in claims if name not in violated | kept]
-        more = self._hunt_under_python(wrong, hidden, effort) if violated and hidden else Catch()
-        return Catch(violated, kept) | more
+        more = (
+            self._hunt_under_python(wrong, hidden, effort) if violated and hidden else KillReport()
+        )
+        return KillReport(violated, kept) | more
 
-    def keeping(self, name: str) -> list[Mutant] | None:
+    def keeping(self, name: str) -> list[MutantName] | None:
         """The mutants of the schema that keep a claim by induction, which saves their search.
 
         None if the spec itself does not, or the solver has no answer.
@@ -250,21 +273,23 @@ class Bench:
         found = None if claim is None else breaking(self._woven, claim, _PROOF)
         if found is None:
             return None
-        return [Mutant(one.kind, one.span) for one in numbers if numbers[one] not in found]
+        return [MutantName(one.kind, one.span) for one in numbers if numbers[one] not in found]
 
-    def prove(self, version: Version, claims: Sequence[str]) -> Catch:
+    def prove(self, version: Version, claims: Sequence[str]) -> KillReport:
         """Find the claims that one version keeps by induction, however many states it has."""
         from .proofs import breaking
 
         if (wrong := self._version(version)) is None or not wrong.compiled:
-            return Catch()
+            return KillReport()
         asked = (one for one in wrong.ir.properties if one.name in claims)
-        return Catch(kept=frozenset(c.name for c in asked if breaking(wrong, c, _PROOF) == set()))
+        return KillReport(
+            kept=frozenset(c.name for c in asked if breaking(wrong, c, _PROOF) == set())
+        )
 
     def _version(self, version: Version) -> Instance | None:
         """None if there is no such version, or it is the spec itself."""
         instance = self._instance
-        if isinstance(version, Mutant):
+        if isinstance(version, MutantName):
             mistake = self._mistakes[version]
             wrong = instance.edited(lambda ir: mistake.made_in(ir) or ir)
             return None if wrong.ir is instance.ir else wrong
@@ -286,7 +311,7 @@ class Bench:
 
     # Other parameters
 
-    def differs(self, parameters: Parameters, effort: Effort) -> bool:
+    def differs(self, parameters: Parameters, effort: CheckBudget) -> bool:
         """True if other parameters change a claim, a state or a count of steps.
 
         Raises LimitError if there is no answer within the limits.
@@ -307,7 +332,7 @@ class Bench:
             for symmetry in dict.fromkeys((self._case.symmetry, False))
         )
 
-    def _counted(self, instance: Instance, effort: Effort) -> tuple[object, ...]:
+    def _counted(self, instance: Instance, effort: CheckBudget) -> tuple[object, ...]:
         result = self._checked(instance, (), effort)
         if result.cut_short and (result.distinct_states or 0) < effort.states:
             raise LimitError(result.reason)

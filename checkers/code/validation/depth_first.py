@@ -12,13 +12,13 @@ from dataclasses import dataclass, field
 
 from ....language.values.core import Node, State
 from .log import Event
-from .moves import Moves
+from .moves import LogStepper
 from .order import Cut
-from .renaming import Blocks, Renaming, common, wider, without
+from .renaming import Blocks, NodeSymmetry, common, wider, without
 
 
 @dataclass
-class _Visit:
+class _SearchFrame:
     """A state on the way, and what may come next.
 
     `blocks`: the log cannot go on from here, and not from what these renamings make of the state,
@@ -30,21 +30,21 @@ class _Visit:
     count: int
     blocks: Blocks
     last: Blocks = frozenset()
-    ways: Iterator[tuple[Cut, State]] = field(default_factory=lambda: iter(()))
+    successors: Iterator[tuple[Cut, State]] = field(default_factory=lambda: iter(()))
 
 
-class DepthFirst:
+class DepthFirstLogSearch:
     """One search from the states that are possible at a cut.
 
     Once it has ended, `states` are those found at `cut`, behind `count` events: as far as any way
     leads. Of states that differ in names only, not all are among them.
     """
 
-    def __init__(self, search: Moves, renaming: Renaming) -> None:
+    def __init__(self, search: LogStepper, renaming: NodeSymmetry) -> None:
         self.search = search
         self.renaming = renaming
-        self.cut, self.count = search.ways[0].cut, search.ways[0].count
-        self.states: dict[State, None] = dict.fromkeys(search.ways[0].states)
+        self.cut, self.count = search.trail[0].cut, search.trail[0].count
+        self.states: dict[State, None] = dict.fromkeys(search.trail[0].states)
         self._dead: dict[Cut, dict[Blocks, set[Hashable]]] = {}
         self._next: dict[Cut, tuple[tuple[tuple[Event, Cut], ...], frozenset[Node]]] = {}
 
@@ -53,12 +53,12 @@ class DepthFirst:
         begin = self.cut, self.count
         return any(self._from(self._place(begin[0], s, begin[1])) for s in tuple(self.states))
 
-    def _from(self, place: _Visit) -> bool:
+    def _from(self, place: _SearchFrame) -> bool:
         path = [place]
         while path:
             self.search.watch()
             here = path[-1]
-            step = next(here.ways, None)
+            step = next(here.successors, None)
             if step is None:
                 path.pop()
                 blocks = here.blocks
@@ -77,14 +77,14 @@ class DepthFirst:
                 return True
         return False
 
-    def _place(self, cut: Cut, state: State, count: int) -> _Visit:
+    def _place(self, cut: Cut, state: State, count: int) -> _SearchFrame:
         if count > self.count:
             self.cut, self.count, self.states = cut, count, {}
             self.search.effort = 0
         if cut == self.cut:
             self.states[state] = None
-        place = _Visit(cut, state, count, self.renaming.all)
-        place.ways = self._ways(place)
+        place = _SearchFrame(cut, state, count, self.renaming.all)
+        place.successors = self._successors(place)
         return place
 
     def _known(self, cut: Cut, state: State) -> Blocks | None:
@@ -94,7 +94,7 @@ class DepthFirst:
                 return blocks
         return None
 
-    def _learn(self, place: _Visit, state: State, blocks: Blocks) -> None:
+    def _learn(self, place: _SearchFrame, state: State, blocks: Blocks) -> None:
         """A step led to a state from which the log cannot go on, however these blocks rename it."""
         if place.blocks or place.last:
             if blocks != self.renaming.all:
@@ -102,7 +102,7 @@ class DepthFirst:
             place.blocks = common(place.blocks, blocks)
             place.last = common(place.last, blocks)
 
-    def _ways(self, place: _Visit) -> Iterator[tuple[Cut, State]]:
+    def _successors(self, place: _SearchFrame) -> Iterator[tuple[Cut, State]]:
         """The successors under the next event, first those that need no unlogged step."""
         search = self.search
         if place.cut not in self._next:
@@ -119,7 +119,9 @@ class DepthFirst:
                 for state in self._after(place, event, tuple(reached)):
                     yield cut, state
 
-    def _after(self, place: _Visit, event: Event, states: tuple[State, ...]) -> Iterator[State]:
+    def _after(
+        self, place: _SearchFrame, event: Event, states: tuple[State, ...]
+    ) -> Iterator[State]:
         """The states that an event may lead to; where it changes nothing comes last."""
         if event.before:
             states = self.search.closure(states, event.before)
@@ -135,7 +137,7 @@ class DepthFirst:
         if stays:
             yield place.state
 
-    def _steps(self, place: _Visit, event: Event, state: State) -> Iterator[State]:
+    def _steps(self, place: _SearchFrame, event: Event, state: State) -> Iterator[State]:
         """The targets of the steps that an event may be, but for those that renaming rules out.
 
         Where one step has led nowhere, so do those that differ from it only in the names of nodes

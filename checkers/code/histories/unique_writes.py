@@ -23,7 +23,7 @@ Cell = tuple[int, Any, int, Any]
 _CALL, _ANSWERED = attrgetter("call"), attrgetter("answered")
 
 
-class Conflict(NamedTuple):
+class OrderConflict(NamedTuple):
     """The operations that have no order, whatever the others do; none if there is an order.
 
     They are `closed` if they include all that their answers rest on.
@@ -34,14 +34,16 @@ class Conflict(NamedTuple):
     closed: bool = True
 
 
-def _conflict(*operations: Operation | None, reason: str = "", closed: bool = True) -> Conflict:
+def _conflict(
+    *operations: Operation | None, reason: str = "", closed: bool = True
+) -> OrderConflict:
     found = {one for one in operations if one is not None and one.call >= 0}
-    return Conflict(sorted(found, key=_CALL), reason, closed)
+    return OrderConflict(sorted(found, key=_CALL), reason, closed)
 
 
 def unwritten(
     operations: Sequence[Operation], cells: Sequence[Cell], initial: Any, budget: Budget
-) -> Conflict | None:
+) -> OrderConflict | None:
     """An operation that sees a value before any write of it, if there is one. Values may repeat."""
     written = {initial: -1}
     for one, (_, _, effect, value) in zip(budget.each(operations), cells, strict=True):
@@ -51,20 +53,20 @@ def unwritten(
             return None
     for one, (test, expected, _, _) in zip(budget.each(operations), cells, strict=True):
         if test == IS and written.get(expected, NEVER) > one.answered:
-            return Conflict([one])
+            return OrderConflict([one])
     return None
 
 
 def register(
     operations: Sequence[Operation], cells: Sequence[Cell], initial: Any, budget: Budget
-) -> Conflict | None:
+) -> OrderConflict | None:
     """Reads, writes and compare-and-set, by the zones of Gibbons and Korach.
 
     A write, its reads, the compare-and-set that replaces its value, the reads of that, and so on,
     are adjacent in any order: a block. The blocks can be ordered unless two of them each have an
     operation that is answered before one of the other is called.
     """
-    found = _Register(initial, budget)
+    found = _UniqueWriteChecker(initial, budget)
     writer, first, last = found.writer, found.first, found.last
     for one, (test, expected, effect, value) in zip(budget.each(operations), cells, strict=True):
         if test == IS_NOT or effect == APPEND:
@@ -79,10 +81,10 @@ def register(
             if one.answered < first.setdefault(expected, one).answered:
                 first[expected] = one
     wrong = found.unwritten() or found.link() or found.blocks()
-    return found.with_sources(wrong) if wrong else Conflict()
+    return found.with_sources(wrong) if wrong else OrderConflict()
 
 
-class _Register:
+class _UniqueWriteChecker:
     """The operations by value. The steps of the check return operations that contradict, if any."""
 
     def __init__(self, initial: Any, budget: Budget) -> None:
@@ -144,7 +146,7 @@ class _Register:
                     return *zones[other], early, late
         return ()
 
-    def with_sources(self, wrong: Sequence[Operation]) -> Conflict:
+    def with_sources(self, wrong: Sequence[Operation]) -> OrderConflict:
         """Add the proofs of some operations, and all writes that their values come from."""
         few = {*wrong, *(self._proof[one] for one in wrong if one in self._proof)}
         needs = {x: v for reads in (self.first, self.last) for v, x in reads.items() if x in few}
@@ -157,7 +159,7 @@ class _Register:
         return _conflict(*found)
 
 
-def queue(operations: Sequence[Operation], budget: Budget) -> Conflict | None:
+def queue(operations: Sequence[Operation], budget: Budget) -> OrderConflict | None:
     """A queue, by the four violations of Henzinger, Sezgin and Vafeiadis.
 
     An item comes from nowhere, comes twice, overtakes another, or is there while the queue is
@@ -188,7 +190,7 @@ def queue(operations: Sequence[Operation], budget: Budget) -> Conflict | None:
     until = (leaves[one.value].call if one.value in leaves else NEVER for one in budget.each(stays))
     ends = list(accumulate(until, max))
 
-    def conflict(items: Sequence[Operation], *more: Operation) -> Conflict:
+    def conflict(items: Sequence[Operation], *more: Operation) -> OrderConflict:
         # An open dequeue could take any of the items, were it not for their own dequeues.
         found = [*items, *(taken.get(one.value) for one in items), *more, *opened]
         if rest := [one.answered for one in items if one.value not in taken]:
@@ -207,10 +209,10 @@ def queue(operations: Sequence[Operation], budget: Budget) -> Conflict | None:
             while ends[cover[-1]] < one.answered:
                 cover.append(bisect_left(ends, ends[bisect_left(starts, ends[cover[-1]]) - 1]))
             return conflict([stays[at] for at in cover], one)
-    return Conflict()
+    return OrderConflict()
 
 
-def growing_set(operations: Sequence[Operation], budget: Budget) -> Conflict | None:
+def growing_set(operations: Sequence[Operation], budget: Budget) -> OrderConflict | None:
     """Adds, and reads of the whole set.
 
     Each read has all elements of the next smaller one. That fixes the order of groups: the adds
@@ -251,10 +253,10 @@ def growing_set(operations: Sequence[Operation], budget: Budget) -> Conflict | N
         newest = max(group, key=lambda member: member[0].call)
         if late is None or newest[0].call > late.call:
             late, _, proof = newest
-    return Conflict()
+    return OrderConflict()
 
 
-def _set_conflict(early: Operation, late: Operation, proof: Operation | None) -> Conflict:
+def _set_conflict(early: Operation, late: Operation, proof: Operation | None) -> OrderConflict:
     """`late` must take effect first, though it was called after the answer to `early`."""
     read = proof or late  # It has the element of `late`, and lacks one of `early`.
     if early.f == "add":

@@ -11,13 +11,13 @@ import pytest
 
 from quorate.checkers.code.stress import Call, Endpoint, Refused
 from quorate.checkers.code.stress.calls import HOST
-from quorate.checkers.code.stress.loopback import NotLoopback
-from quorate.checkers.code.stress.web import Request, Web
+from quorate.checkers.code.stress.http_client import HttpRequestTemplate, HttpTemplateClient
+from quorate.checkers.code.stress.loopback import NonLoopbackAddress
 
 REQUESTS = {
-    "read": Request("/{key}", result="kvs.0", missing=[404], refused=[503]),
-    "write": Request("/{key}/{session}/{sequence}/{value}", "PUT", refused=[503]),
-    "session": Request("/session"),
+    "read": HttpRequestTemplate("/{key}", result="kvs.0", missing=[404], refused=[503]),
+    "write": HttpRequestTemplate("/{key}/{session}/{sequence}/{value}", "PUT", refused=[503]),
+    "session": HttpRequestTemplate("/session"),
 }
 
 
@@ -38,7 +38,7 @@ def perform(call, *answers, asked=None, requests=REQUESTS, times=1):
         ports = {"http": server.getsockname()[1]}
         threading.Thread(target=serve, daemon=True).start()
         node = Endpoint("n1", ports, 30, others={"n1": ports}, routes={9: ports["http"]})
-        with closing(Web(requests, "http", node)) as client:
+        with closing(HttpTemplateClient(requests, "http", node)) as client:
             for _ in range(times - 1):
                 client.perform(call)
             return client.perform(call)
@@ -67,12 +67,12 @@ def test_all_else_is_unknown(answer):
 def test_redirections_stay_among_the_nodes():
     there = said(307, headers=f"Location: http://{HOST}:9/x\r\n")
     assert perform(Call("read", 1), there, said(200, '{"kvs": [7]}')) == 7
-    with pytest.raises(NotLoopback):
+    with pytest.raises(NonLoopbackAddress):
         perform(Call("read", 1), there.replace(f"{HOST}:9", "node.invalid:10"))
 
 
 def test_a_refusal_after_a_lost_answer_is_no_failure(monkeypatch):
-    monkeypatch.setattr("quorate.checkers.code.stress.web.time.sleep", lambda _: None)
+    monkeypatch.setattr("quorate.checkers.code.stress.http_client.time.sleep", lambda _: None)
     asked = []
     with pytest.raises(HTTPException):
         perform(Call("write", 1, 5), said(200, "42"), "", *[said(503)] * 4, asked=asked)
@@ -80,6 +80,6 @@ def test_a_refusal_after_a_lost_answer_is_no_failure(monkeypatch):
 
 
 def test_a_client_that_is_its_own_session_uses_no_number_twice():
-    asked, requests = [], {"read": Request("/{client}/{sequence}", missing=[410])}
+    asked, requests = [], {"read": HttpRequestTemplate("/{client}/{sequence}", missing=[410])}
     perform(Call("read", 1), said(410), said(410), asked=asked, requests=requests, times=2)
     assert asked == ["/0/1", "/0/2"]

@@ -12,18 +12,18 @@ from ....language.ir.nodes import Action, Apply, Op, Require, SpecIR
 from ....language.ir.walk import find, state_read, state_written
 from ....support.errors import FileError, abridged
 from ....traces.formatting import show
-from .chain import Chain
+from .chain import MarkovChain
 from .rates import START
 from .solving import clock
 from .solving.elimination import Flags
-from .solving.process import Process
+from .solving.process import MarkovProcess
 
 START_UP = "if the system is like that, list it under [bounds] start_up"
 _BATCH = 256
 
 
 @dataclass(frozen=True)
-class End:
+class ChainBoundary:
     """Nodes from which on the chain says nothing about the system, and the words for them."""
 
     nodes: Flags
@@ -36,7 +36,7 @@ def bound_text(ir: SpecIR, action: str) -> str:
     return f"the bound in {action}" + (f" ({', '.join(sorted(beyond))})" if beyond else "")
 
 
-def declared(chain: Chain, ir: SpecIR, reached: Flags) -> End | None:
+def declared(chain: MarkovChain, ir: SpecIR, reached: Flags) -> ChainBoundary | None:
     """The reached nodes that are behind a `within` or outside the constraint."""
     nodes = chain.bound & reached
     if not nodes.any():
@@ -44,7 +44,7 @@ def declared(chain: Chain, ir: SpecIR, reached: Flags) -> End | None:
     cut = {one.action for one in chain.effects(reached[chain.source]) if one.cut}
     names = [bound_text(ir, one) for one in sorted(cut)]
     names += ["the constraint"] if nodes[: chain.start].any() else []
-    return End(nodes, " or ".join(names))
+    return ChainBoundary(nodes, " or ".join(names))
 
 
 def has_budget(action: Action) -> bool:
@@ -54,7 +54,7 @@ def has_budget(action: Action) -> bool:
     return any(state_read(one) & written for one in tests)
 
 
-def dying(chain: Chain, process: Process, ir: SpecIR) -> list[tuple[Action, Flags]]:
+def dying(chain: MarkovChain, process: MarkovProcess, ir: SpecIR) -> list[tuple[Action, Flags]]:
     """The actions that happen only for a while, each with the lasting parts that lack it."""
     effects, found = chain.mover.effects.items, []
     moving = (chain.source != chain.target) & process.reachable[chain.source]
@@ -67,7 +67,9 @@ def dying(chain: Chain, process: Process, ir: SpecIR) -> list[tuple[Action, Flag
     return found
 
 
-def end_of(chain: Chain, process: Process, ir: SpecIR, notes: list[str]) -> End | None:
+def end_of(
+    chain: MarkovChain, process: MarkovProcess, ir: SpecIR, notes: list[str]
+) -> ChainBoundary | None:
     """The end that a long-run figure would depend on. Raises FileError for several parts.
 
     A budget that is written with `require` shows as an action that dies out. An action of start-up
@@ -79,27 +81,27 @@ def end_of(chain: Chain, process: Process, ir: SpecIR, notes: list[str]) -> End 
     dead = dying(chain, process, ir)
     for action, nodes in dead:
         if has_budget(action):
-            return End(nodes, _after(f"{action.name} never happens"))
+            return ChainBoundary(nodes, _after(f"{action.name} never happens"))
     if len(process.closed(process.reachable)) > 1:
         raise _several_parts(chain, process)
     names = " or ".join(action.name for action, _ in dead)
     late, ever = chain.truth[process.lasting], chain.truth[: chain.start]
     frozen = (late.all(axis=0) & ~ever.all(axis=0)) | (~late.any(axis=0) & ever.any(axis=0))
     if not process.lasting[chain.source].any():
-        return End(
+        return ChainBoundary(
             process.lasting,
             f"a state without steps, where it stops ({_state(chain, process.lasting)})",
         )
     unread = not chain.mover.stepper.instance.compiled
     faults = any(action.kind.is_fault for action, _ in dead)
     if dead and (unread or frozen.any() or faults or _comes_late(chain, process, dead)):
-        return End(process.lasting, _after(f"{names} never happens"))
+        return ChainBoundary(process.lasting, _after(f"{names} never happens"))
     if dead:
         notes.append(f"long-run figures are of the time after the last {names}")
     return _used_up(chain, process, ir, ir.actions) or _without_budget(chain, process, ir)
 
 
-def fault_budget(chain: Chain, process: Process, ir: SpecIR, among: Flags) -> str:
+def fault_budget(chain: MarkovChain, process: MarkovProcess, ir: SpecIR, among: Flags) -> str:
     """Words for a budget of faults that is no `within`, and can be used up among some nodes."""
     stepper, advice = chain.mover.stepper, "write the budget with `within`"
     first = stepper.state(chain.rows[0])
@@ -122,24 +124,26 @@ def _after(stop: str, advice: str = "let the spec forget its budget") -> str:
     return f"a bound after which {stop} again ({advice}; {START_UP})"
 
 
-def _own(chain: Chain, ir: SpecIR, action: Action) -> list[int]:
+def _own(chain: MarkovChain, ir: SpecIR, action: Action) -> list[int]:
     """The variables that an action may both read and change."""
     own = state_written(action.body) & state_read(action.body)
     unread = not chain.mover.stepper.instance.compiled
     return [at for at, one in enumerate(ir.variables) if unread or one.name in own]
 
 
-def _steps_of(chain: Chain, actions: set[str]) -> Flags:
+def _steps_of(chain: MarkovChain, actions: set[str]) -> Flags:
     own = np.array([one.action in actions for one in chain.mover.effects.items])
     steps: Flags = own[chain.effect] & (chain.source != chain.target)
     return steps
 
 
-def _living(chain: Chain, process: Process) -> set[str]:
+def _living(chain: MarkovChain, process: MarkovProcess) -> set[str]:
     return {one.action for one in chain.effects(process.lasting[chain.source])}
 
 
-def _comes_late(chain: Chain, process: Process, dead: list[tuple[Action, Flags]]) -> bool:
+def _comes_late(
+    chain: MarkovChain, process: MarkovProcess, dead: list[tuple[Action, Flags]]
+) -> bool:
     """True if an action that dies out can come after one that goes on."""
     names = {action.name for action, _ in dead}
     steps = _steps_of(chain, _living(chain, process) - names) & process.reachable[chain.source]
@@ -147,7 +151,7 @@ def _comes_late(chain: Chain, process: Process, dead: list[tuple[Action, Flags]]
     return bool(np.isfinite(running[chain.source[_steps_of(chain, names)]]).any())
 
 
-def _changes(chain: Chain, nodes: Flags, among: set[int]) -> Iterator[tuple[str, int]]:
+def _changes(chain: MarkovChain, nodes: Flags, among: set[int]) -> Iterator[tuple[str, int]]:
     """The action and the variable, for each change by a step from some nodes, while any is sought.
 
     Steps are taken anew, since symmetry renames the stored states.
@@ -171,7 +175,9 @@ def _counts(value: object) -> bool:
     return type(value) is int
 
 
-def _used_up(chain: Chain, process: Process, ir: SpecIR, actions: Sequence[Action]) -> End | None:
+def _used_up(
+    chain: MarkovChain, process: MarkovProcess, ir: SpecIR, actions: Sequence[Action]
+) -> ChainBoundary | None:
     """The end of a budget that stops only some steps of an action, such as those that lose.
 
     It shows as a number, or a variable in a guard, that the action changes only for a while.
@@ -192,39 +198,43 @@ def _used_up(chain: Chain, process: Process, ir: SpecIR, actions: Sequence[Actio
         among.discard(at)
     for name, at in _changes(chain, early, among):
         if (name, at) in suspects:
-            return End(process.lasting, _after(f"{name} never changes {ir.variables[at].name}"))
+            return ChainBoundary(
+                process.lasting, _after(f"{name} never changes {ir.variables[at].name}")
+            )
     return None
 
 
-def _without_budget(chain: Chain, process: Process, ir: SpecIR) -> End | None:
+def _without_budget(chain: MarkovChain, process: MarkovProcess, ir: SpecIR) -> ChainBoundary | None:
     """The end of a fault that has a rate, and a budget of 0."""
     rates, happen = chain.mover.rates, {one.action for one in chain.effects(chain.effect >= 0)}
     for action in ir.actions:
-        meant = any(one.value for one in rates.of_action(action)) and not rates.is_start_up(action)
-        if action.kind.is_fault and action.name not in happen and meant and has_budget(action):
+        has_rate = any(one.value for one in rates.of_action(action)) and not rates.is_start_up(
+            action
+        )
+        if action.kind.is_fault and action.name not in happen and has_rate and has_budget(action):
             states = process.reachable & (np.arange(process.size) < chain.start)
             advice = 'if that is meant, its rate is "never"'
-            return End(states, f"a bound at which {action.name} never happens ({advice})")
+            return ChainBoundary(states, f"a bound at which {action.name} never happens ({advice})")
     return None
 
 
-def _state(chain: Chain, nodes: Flags) -> str:
+def _state(chain: MarkovChain, nodes: Flags) -> str:
     stepper = chain.mover.stepper
     state = stepper.state(chain.rows[np.flatnonzero(nodes)[0]])
     both = zip(stepper.instance.ir.variables, state, strict=True)
     return abridged(", ".join(f"{one.name}={show(value)}" for one, value in both), 200)
 
 
-def _several_parts(chain: Chain, process: Process) -> FileError:
+def _several_parts(chain: MarkovChain, process: MarkovProcess) -> FileError:
     rates, parts = chain.mover.rates, process.closed(process.reachable)
     meaning = "so the long run depends on which one a run enters"
     lines = [f"{rates.file}: the chain has {len(parts):,} parts that are never left, {meaning}"]
     for part in parts[:3]:
         nodes = process.part == part
         effect = chain.effects(nodes[chain.target] & ~nodes[chain.source])[0]
-        way = "an initial state is in"
+        start = "an initial state is in"
         if effect.action != START:
-            way = f"{rates.rates[effect.rule].entry.place}: {effect.action} leads into"
-        lines.append(f"  {way} the part with {_state(chain, nodes)}")
+            start = f"{rates.rates[effect.rule].entry.place}: {effect.action} leads into"
+        lines.append(f"  {start} the part with {_state(chain, nodes)}")
     lines.append("  add a step that leads back, or ask with --reach how likely each part is")
     return FileError("\n".join(lines))

@@ -15,7 +15,7 @@ from urllib.parse import quote, urlsplit
 
 from .calls import Call, Endpoint, Refused
 from .loopback import require_host
-from .places import FIELD
+from .templates import FIELD
 
 FIELDS = ("key", "value", "old", "new", "client", "session", "sequence")
 
@@ -24,7 +24,7 @@ _REDIRECTS = _RETRIES = 4
 
 
 @dataclass(frozen=True)
-class Request:
+class HttpRequestTemplate:
     """The template of one operation. A status that is not 2xx, and not listed, says nothing."""
 
     path: str
@@ -44,10 +44,12 @@ class Request:
         return FIELD.findall(" ".join([self.path, self.body or "", *self.headers.values()]))
 
 
-class Web:
+class HttpTemplateClient:
     """One connection, which is kept. Only a request with a `{sequence}` is ever sent twice."""
 
-    def __init__(self, requests: Mapping[str, Request], port: str, node: Endpoint) -> None:
+    def __init__(
+        self, requests: Mapping[str, HttpRequestTemplate], port: str, node: Endpoint
+    ) -> None:
         self._requests, self._node = requests, node
         self._ports = [one[port] for one in node.others.values() if port in one]
         self._link = HTTPConnection(node.host, node.ports[port], timeout=node.timeout)
@@ -79,7 +81,7 @@ class Web:
             self.close()
             raise Refused(f"no session: {error}") from None
 
-    def _again(self, request: Request, values: Mapping[str, Any]) -> Any:
+    def _again(self, request: HttpRequestTemplate, values: Mapping[str, Any]) -> Any:
         """Repeat a request at the other nodes. A refusal says nothing of the first attempt."""
         for _ in range(_RETRIES):
             time.sleep(self._node.timeout / _RETRIES)
@@ -92,7 +94,7 @@ class Web:
         self.close()
         self._link = HTTPConnection(self._node.host, port, timeout=self._node.timeout)
 
-    def _attempt(self, request: Request, values: Mapping[str, Any]) -> Any:
+    def _attempt(self, request: HttpRequestTemplate, values: Mapping[str, Any]) -> Any:
         def fill(template: str, form: Callable[[Any], str]) -> str:
             return FIELD.sub(lambda found: form(values.get(found[1])), template)
 

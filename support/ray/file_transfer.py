@@ -41,7 +41,7 @@ def packed(folders: Iterable[Path]) -> Files:
     size = 0
     for folder in folders:
         for file in (*_sources(folder), *_tracked(folder)):
-            if str(file) in files or is_ours(file):
+            if str(file) in files or is_quorate_file(file):
                 continue
             with contextlib.suppress(OSError):  # if it is needed, the task will say so
                 found = file.stat()
@@ -74,7 +74,7 @@ def _tracked(folder: Path) -> list[Path]:
     return [folder / os.fsdecode(name) for name in listed.split(b"\0") if name]
 
 
-def is_ours(file: Path) -> bool:
+def is_quorate_file(file: Path) -> bool:
     """True for a file of Quorate itself, which every machine has."""
     return any(file.is_relative_to(ROOT / package) for package in PACKAGES)
 
@@ -87,7 +87,7 @@ def _too_large(folder: Path) -> UsageError:
 
 
 @dataclass(frozen=True)
-class Origin:
+class DriverFolders:
     """The driver's folders, as absolute paths."""
 
     current: str
@@ -96,10 +96,10 @@ class Origin:
 
 
 @dataclass(frozen=True)
-class Mirror:
+class WorkerFolders:
     """The copy of an origin on a worker's machine, in the folder `top`."""
 
-    origin: Origin
+    origin: DriverFolders
     top: str
     quorate: str = str(ROOT)
     """The folder in which that machine has Quorate."""
@@ -153,7 +153,7 @@ class Mirror:
 
 def sent(value: Any) -> bytes:
     """Pickle a value so that `received` can translate its paths."""
-    _Pickler(data := io.BytesIO()).dump(value)
+    _PathPickler(data := io.BytesIO()).dump(value)
     return data.getvalue()
 
 
@@ -170,7 +170,7 @@ def received(
     return Unpickler(io.BytesIO(data)).load()
 
 
-class _Pickler(pickle.Pickler):
+class _PathPickler(pickle.Pickler):
     def persistent_id(self, obj: Any) -> tuple[bool, bytes] | None:
         if isinstance(obj, Path) or (type(obj) is str and "/" in obj):
             return isinstance(obj, Path), pickle.dumps(str(obj))

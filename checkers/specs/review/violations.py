@@ -31,24 +31,24 @@ from ..explorer.lowering.claims import Batch, batches
 from ..explorer.reduction import Doubt, Reduction
 from ..explorer.store.space import StoreError
 from ..mutation.schema import SELECTOR
-from .subject import DEADLOCK
+from .inputs import DEADLOCK
 
 _INITIAL = ctypes.CFUNCTYPE(*[ctypes.c_int64] * 4)
 
 
 @dataclass(frozen=True)
-class Catch:
+class KillReport:
     """The claims that a version violates, and those that it certainly does not."""
 
     violated: frozenset[str] = frozenset()
     kept: frozenset[str] = frozenset()
 
-    def __or__(self, other: Catch) -> Catch:
-        return Catch(self.violated | other.violated, self.kept | other.kept)
+    def __or__(self, other: KillReport) -> KillReport:
+        return KillReport(self.violated | other.violated, self.kept | other.kept)
 
 
 @dataclass(frozen=True)
-class Effort:
+class CheckBudget:
     """The limits of a search; `deadline` is a `time.monotonic()`."""
 
     states: int
@@ -69,7 +69,7 @@ def safety_claims(ir: SpecIR) -> set[str]:
     }
 
 
-class Hunter(ABC):
+class ViolationFinder(ABC):
     """Compiled code for some claims of a version, or of all mutants of a schema."""
 
     _lenient: ClassVar[bool]
@@ -103,12 +103,12 @@ class Hunter(ABC):
         )
 
     @abstractmethod
-    def hunt(self, claims: Sequence[str], effort: Effort, mutant: int = 0) -> Catch:
+    def hunt(self, claims: Sequence[str], effort: CheckBudget, mutant: int = 0) -> KillReport:
         """Search until each claim is violated, or to the end. Raises OutOfRoom."""
 
     @contextmanager
     def _searching(
-        self, functions: Functions, goals: Goals, effort: Effort, mutant: int
+        self, functions: Functions, goals: Goals, effort: CheckBudget, mutant: int
     ) -> Iterator[Search]:
         if mutant:
             initial = _INITIAL(self._starting(functions, mutant))
@@ -132,13 +132,13 @@ class Hunter(ABC):
         return initial
 
 
-class SafetyHunter(Hunter):
+class SafetyBugFinder(ViolationFinder):
     """Looks for states and steps that violate claims."""
 
     _lenient = True
 
-    def hunt(self, claims: Sequence[str], effort: Effort, mutant: int = 0) -> Catch:
-        """See `Hunter`."""
+    def hunt(self, claims: Sequence[str], effort: CheckBudget, mutant: int = 0) -> KillReport:
+        """See `ViolationFinder`."""
         left, violated = list(claims), set[str]()
         while left:
             if not set(left) <= {
@@ -148,21 +148,21 @@ class SafetyHunter(Hunter):
             reason, hits = self._search(left, effort, mutant)
             if reason is not Reason.FOUND:
                 kept = left if reason is Reason.COMPLETE else ()
-                return Catch(frozenset(violated), frozenset(kept))
+                return KillReport(frozenset(violated), frozenset(kept))
             named = {name for hit in hits for name in self._failing(hit)}
             if not named:
                 if all(hit.kind is Found.INITIAL_TRAP for hit in hits):
-                    return Catch(frozenset(violated), frozenset(left))
+                    return KillReport(frozenset(violated), frozenset(left))
                 break  # compiled code has met a limit of its own
             if named.isdisjoint(left):
                 # A claim without a value hides the others, even if it is not wanted.
                 self._code = self._compiled(left)
             violated |= named.intersection(left)
             left = [name for name in left if name not in named]
-        return Catch(frozenset(violated))
+        return KillReport(frozenset(violated))
 
     def _search(
-        self, claims: Sequence[str], effort: Effort, mutant: int
+        self, claims: Sequence[str], effort: CheckBudget, mutant: int
     ) -> tuple[Reason, list[SearchHit]]:
         code = self._code
 
@@ -210,7 +210,7 @@ class SafetyHunter(Hunter):
                 yield claim.name
 
 
-class GraphHunter(Hunter):
+class LivenessBugFinder(ViolationFinder):
     """Judges claims of progress, always-possible claims and deadlock.
 
     A version in which a step has no next state has no graph, so it violates none of them.
@@ -226,8 +226,8 @@ class GraphHunter(Hunter):
     def _unbounded(self) -> NativeSpec:
         return compile_quickly(lifted(self._code.native.spec), once=self._once)
 
-    def hunt(self, claims: Sequence[str], effort: Effort, mutant: int = 0) -> Catch:
-        """See `Hunter`."""
+    def hunt(self, claims: Sequence[str], effort: CheckBudget, mutant: int = 0) -> KillReport:
+        """See `ViolationFinder`."""
         try:
             return self._judged(frozenset(claims), effort, mutant)
         except Doubt as doubt:
@@ -237,9 +237,9 @@ class GraphHunter(Hunter):
             vars(self).pop("_unbounded", None)
             return self.hunt(claims, effort, mutant)
         except (ValuelessError, TimeoutError, StoreError):
-            return Catch()
+            return KillReport()
 
-    def _judged(self, claims: frozenset[str], effort: Effort, mutant: int) -> Catch:
+    def _judged(self, claims: frozenset[str], effort: CheckBudget, mutant: int) -> KillReport:
         functions, rest = self._code.functions(), claims - {DEADLOCK}
         if DEADLOCK in claims and self._code.native.bounds:
             functions = replace(functions, unbounded=self._unbounded.addresses["expand"])
@@ -248,10 +248,12 @@ class GraphHunter(Hunter):
                 is_asked = rest and search.figures.generated
                 found = refuted(self._code, search, self._batches, rest) if is_asked else ()
                 violated = frozenset(found)
-                return Catch(violated, claims - violated)
+                return KillReport(violated, claims - violated)
         if any(hit.kind is Found.DEADLOCK for hit in search.findings):
-            return Catch(claims - rest) | (self._judged(rest, effort, mutant) if rest else Catch())
-        return Catch(kept=claims) if any(map(self._fails, search.findings)) else Catch()
+            return KillReport(claims - rest) | (
+                self._judged(rest, effort, mutant) if rest else KillReport()
+            )
+        return KillReport(kept=claims) if any(map(self._fails, search.findings)) else KillReport()
 
     def _fails(self, hit: SearchHit) -> bool:
         """True if a finding is a step without a next state, not a limit. Raises OutOfRoom."""

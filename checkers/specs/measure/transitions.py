@@ -15,13 +15,13 @@ from ....language.values.labels import Label
 from ....support.errors import FileError
 from ..explorer.bfs.expansion import Rows
 from ..explorer.queries.graph import no_next_state
-from .rates import INSTANT, RACE, START, Rates, Rule, facts, matching, words
+from .rates import INSTANT, RACE, START, RateRule, RateTables, facts, matching, words
 from .solving.elimination import Flags, Floats, Ints
-from .steps import Numbering, Step, Stepper
+from .steps import BatchStepper, FirstSeenNumbering, StepDescription
 from .tables import meant
 
 
-class Effect(NamedTuple):
+class RateAndCosts(NamedTuple):
     """All that matters of a step: the number of its rate, or -1, and a cost for each counter."""
 
     action: str
@@ -30,7 +30,7 @@ class Effect(NamedTuple):
     cut: bool = False
 
 
-class Moves(NamedTuple):
+class RatedTransitions(NamedTuple):
     """The steps that can happen, sorted by the position of their state.
 
     A state has instant moves or timed ones, never both. `weight` is the factor on the rate. Moves
@@ -51,13 +51,13 @@ _KNOWN = np.dtype(
 )
 
 
-class Mover:
+class RateAssigner:
     """Turns states into moves. `effects` numbers those seen."""
 
-    def __init__(self, stepper: Stepper, rates: Rates) -> None:
+    def __init__(self, stepper: BatchStepper, rates: RateTables) -> None:
         self.stepper, self.rates = stepper, rates
-        self.effects = Numbering[Effect]()
-        self._bindings = Numbering[Label]()
+        self.effects = FirstSeenNumbering[RateAndCosts]()
+        self._bindings = FirstSeenNumbering[Label]()
         self._known = np.zeros(0, _KNOWN)  # for each step; -1 for what it does not have
         self._chances: dict[bytes, list[float]] = {}
         self._matched: set[int] = set()  # identities of rules
@@ -65,7 +65,7 @@ class Mover:
         self._left_over: set[int] = set()  # identities of tables whose rest was given to a value
         self._facts: dict[str, set[str]] = {}
 
-    def __call__(self, rows: Rows) -> Moves:
+    def __call__(self, rows: Rows) -> RatedTransitions:
         """The moves out of some states. Raises FileError, SpecProblem."""
         source, step, copies, targets = self.stepper(rows)
         new = [self._learned(one) for one in self.stepper.steps.items[len(self._known) :]]
@@ -91,15 +91,17 @@ class Mover:
             weight[begin:end] = self._chances_of(step[begin:end])
         effect, is_open = self._known["effect"][step], (binding >= 0) & (choice < 0)
         group = np.cumsum(begins) - 1
-        moves = Moves(source, effect, weight, targets[kept], group, is_open, hurried[source])
-        return moves if weight.all() else Moves._make(one[weight > 0] for one in moves)
+        moves = RatedTransitions(
+            source, effect, weight, targets[kept], group, is_open, hurried[source]
+        )
+        return moves if weight.all() else RatedTransitions._make(one[weight > 0] for one in moves)
 
-    def _rule(self, rules: Sequence[Rule], label: Label) -> int:
+    def _rule(self, rules: Sequence[RateRule], label: Label) -> int:
         found = matching(rules, label)
         self._matched.update(map(id, found))
         return next((at for at, one in enumerate(rules) if found and one is found[0]), -1)
 
-    def _learned(self, step: Step) -> tuple[int, float, int, int]:
+    def _learned(self, step: StepDescription) -> tuple[int, float, int, int]:
         label, rates = step.label, self.rates
         self._facts.setdefault(label.action, set()).update(
             f"{name}={word}" for one in label.parameters for name, word in facts(*one) if name
@@ -107,7 +109,7 @@ class Mover:
         rule = self._rule(rates.rates, label)
         counted = ((rules, self._rule(rules, label)) for rules in rates.counters.values())
         costs = tuple(rules[at].value if at >= 0 else 0.0 for rules, at in counted)
-        effect = self.effects(Effect(label.action, rule, costs, step.cut))
+        effect = self.effects(RateAndCosts(label.action, rule, costs, step.cut))
         rate = rates.rates[rule].value if rule >= 0 else math.nan
         if not label.choices:
             return effect, rate, -1, -1
@@ -138,7 +140,7 @@ class Mover:
             self._chances[key] = self._shared(rule, made, 0)
         return self._chances[key]
 
-    def _shared(self, rule: Rule, made: Sequence[tuple[Value, ...]], depth: int) -> list[float]:
+    def _shared(self, rule: RateRule, made: Sequence[tuple[Value, ...]], depth: int) -> list[float]:
         """Share a probability of 1 among steps that agree in their first choices."""
         if any(len(one) <= depth for one in made):
             return [1 / len(made)] * len(made)
@@ -154,7 +156,7 @@ class Mover:
         return chances
 
     def _options(
-        self, rule: Rule, table: Mapping[str, float], options: Sequence[Value]
+        self, rule: RateRule, table: Mapping[str, float], options: Sequence[Value]
     ) -> dict[Value, float]:
         offered = self._offered.setdefault(id(rule), set())
         offered.update(word for one in options for word in words(one))
