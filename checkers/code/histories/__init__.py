@@ -1,6 +1,6 @@
 """Linearizability of the histories that clients record, against a built-in model or any spec.
 
-`check` splits a history by key. `deciding` gives each part to `distinct` or else to `search`, which
+`check` splits a history by key. `deciding` gives each part to `unique_writes` or to `search`, which
 drives `kernel`. `explaining` shrinks a "no".
 """
 

@@ -179,7 +179,7 @@ def _owner() -> object:
 
 class _RecordingProxy:
     def __init__(self, client: Any, recording: Callable[..., Any], names: dict[str, str]) -> None:
-        vars(self)["_Wrapped__parts"] = client, recording, names
+        vars(self)["_RecordingProxy__parts"] = client, recording, names
 
     def __getattr__(self, name: str) -> Any:
         client, recording, names = self.__parts

@@ -1,4 +1,4 @@
-"""Python source for expressions over shared values (`sharing.py`), with all bounds checked."""
+"""Python source for expressions over shared values (`persistent.py`), with all bounds checked."""
 
 from __future__ import annotations
 

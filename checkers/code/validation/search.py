@@ -5,7 +5,7 @@ of them on directly, as long as it can; most logs need nothing else. Where no st
 happen, something happened that the log does not say, or in another order: then the way is looked
 for again from earlier and earlier on, with every unlogged step before every event, and at last from
 the start in every order that is allowed. Where too many states are possible at once, one way is
-followed at a time (`depth.py`).
+followed at a time (`depth_first.py`).
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Steps of a spec as Python functions: the semantics of the IR, without the walk over its tree.
 
 The evaluator is the twin that tests compare this with. States hold large collections in shared
-form (`sharing.py`), so a step costs what it changes, whatever the state has grown to.
+form (`persistent.py`), so a step costs what it changes, whatever the state has grown to.
 """
 
 from __future__ import annotations

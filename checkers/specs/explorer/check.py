@@ -16,7 +16,7 @@ from ....support.errors import UsageError
 from ...result import (
     CheckResult,
 )
-from ..capacity import roomy
+from ..capacity import retries_with_capacity
 from .bfs.search import Goals, Limits, Progress, Reason, Search
 from .compiled import Compiled, chosen
 from .evidence import Witness
@@ -177,7 +177,7 @@ class CheckAttempt:
         )
 
 
-@roomy(ENGINE)
+@retries_with_capacity(ENGINE)
 def check(
     instance: Instance,
     *,

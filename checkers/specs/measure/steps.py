@@ -83,7 +83,7 @@ class StepDescription(NamedTuple):
 
 
 class SuccessorBatch(NamedTuple):
-    """Edges: the position of the state, the number of the `StepDescription`, its copies, and the next state.
+    """Edges: the position of the state, the number of the step, its copies, and the next state.
 
     The choices of one binding of an action's parameters are next to each other.
     """
