@@ -15,7 +15,7 @@ from ..checkers.code.conformance import Conformance
 from ..checkers.result import CheckResult, Verdict, Violation
 from ..checkers.specs.growth import keeps_growing
 from ..harness.judgement import Mark
-from ..harness.replaying.coverage import unshown_lines
+from ..harness.lockstep.coverage import unshown_lines
 from ..language.spec import Spec
 from ..reports.findings import findings
 from ..reports.judged import Judged

@@ -26,10 +26,10 @@ from ..traces.formatting import step_text
 from ..traces.partial_states import IGNORE, Named
 from ..traces.trace import OF_RUNS, Outcome, Trace, TraceError
 from .adapter import AnyAdapter, Control, Trusts
-from .awaiting import strict_awaiting
-from .replaying.coverage import Compared, pending_lines, shows_anything, unshown_lines
-from .replaying.fair_runs import Lap
-from .replaying.run import (
+from .coroutines import strict_awaiting
+from .lockstep.coverage import Compared, pending_lines, shows_anything, unshown_lines
+from .lockstep.fair_runs import Lap
+from .lockstep.session_run import (
     LONG_WAIT,
     UNAIMED,
     Apart,
@@ -39,7 +39,7 @@ from .replaying.run import (
     is_passive,
     with_strings,
 )
-from .replaying.torn_steps import crashed, steps_from
+from .lockstep.torn_steps import crashed, steps_from
 
 SPEC = "spec"
 IMPLEMENTATION = "implementation"

@@ -22,8 +22,8 @@ from types import FunctionType, ModuleType
 from typing import Any
 
 from ...harness.adapter import Adapter, Control
-from ...harness.exceptions import told
 from ...harness.log_map import LogMap
+from ...harness.user_errors import told
 from ...language.base.diagnostics import SpecErrors
 from ...language.declare.declarations import ParameterDeclaration, given_name, mark_of, subject_of
 from ...language.declare.flaws import manifest_beside, with_flaws

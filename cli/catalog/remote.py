@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import Any
 
 from ...harness.adapter import Control
-from ...harness.exceptions import Told
+from ...harness.user_errors import Told
 from ...language.values.labels import Label
 from ...support import lifeline
 from ...traces.partial_states import Named

@@ -10,7 +10,7 @@ import sys
 from typing import Any, BinaryIO
 
 from ...harness.adapter import Adapter, NondeterministicStep, StepRefused
-from ...harness.exceptions import told
+from ...harness.user_errors import told
 from ...support.errors import UsageError
 from .registry import find
 from .remote import RemoteError

@@ -12,8 +12,8 @@ from ...support.errors import UsageError
 from ...support.plurals import counted
 from ...traces import itf
 from ...traces.display.fitting import Line
+from ...traces.interchange.matching import broken_earlier, recognised
 from ...traces.interchange.reading import read_foreign
-from ...traces.interchange.recognising import broken_earlier, recognised
 from ...traces.trace import OF_RUNS, TraceMeta
 from ..catalog.layers import select
 from ..catalog.named_code import replay_command

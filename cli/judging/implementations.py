@@ -12,8 +12,8 @@ from typing import Any
 from ...checkers.errors import SpecProblem
 from ...harness.adapter import Control
 from ...harness.judgement import Mark, Reading, of_correct, reading
+from ...harness.lockstep.coverage import pending_lines, unshown_lines
 from ...harness.replay import ReplayResult
-from ...harness.replaying.coverage import pending_lines, unshown_lines
 from ...language.base.diagnostics import SpecErrors
 from ...language.instance import Instance
 from ...language.ir.capacity import RoomLimitError

@@ -17,7 +17,7 @@ from ...checkers.errors import SpecProblem
 from ...checkers.result import PYTHON
 from ...checkers.specs.review.result import ReviewResult
 from ...harness.judgement import of_correct, reading, same_end
-from ...harness.replaying.coverage import unshown_lines
+from ...harness.lockstep.coverage import unshown_lines
 from ...language import Spec
 from ...language.instance import Instance
 from ...language.ir.capacity import RoomLimitError

@@ -13,7 +13,7 @@ from itertools import pairwise
 from types import CodeType
 
 from ...checkers.code.mutation.trials import implementation_modules
-from ...harness.replaying.watching import How, Visit, Watched, watch
+from ...harness.lockstep.line_tracing import How, Visit, Watched, watch
 from ...harness.scheduling.frames import is_own
 from ...language.base.source_maps import original_line
 from ...language.instance import Instance

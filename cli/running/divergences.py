@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING
 
 from rich.text import Text
 
-from ...harness.replaying.coverage import pending_lines, unshown_lines
-from ...harness.replaying.run import STATES_DIFFER, STILL_RUNNING
+from ...harness.lockstep.coverage import pending_lines, unshown_lines
+from ...harness.lockstep.session_run import STATES_DIFFER, STILL_RUNNING
 from ...support.plurals import counted
 from ...traces.differences import Difference
 from ...traces.display.changes import contrast

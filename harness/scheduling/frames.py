@@ -10,7 +10,7 @@ from pathlib import Path
 from types import FrameType
 from typing import Any
 
-from ..exceptions import is_users, place
+from ..user_errors import is_users, place
 
 Line = tuple[FrameType, int]
 IN_PYTHON = "in Python's library"

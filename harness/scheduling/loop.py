@@ -15,7 +15,7 @@ from contextvars import Context
 from select import POLLIN, POLLOUT
 from typing import Any
 
-from ..exceptions import place
+from ..user_errors import place
 from . import threads
 from .faults import Faults
 from .frames import IN_PYTHON, awaiting, function_name, is_own, own, where

@@ -5,12 +5,12 @@ the steps of `models.environment`: deliver, drop, duplicate, time-out, crash, re
 heal. An adapter adds the protocol's own steps, its messages, and the projection of its state.
 """
 
+from .bindings import Meanings
 from .clocks import Clocks
 from .connections import ConnectedSession
 from .detectors import detector_actions
 from .dialing import DialingSession
-from .meanings import Meanings
-from .needs import Need
+from .guarantees import Need
 from .networks import (
     CountingNetwork,
     Envelope,
@@ -20,11 +20,11 @@ from .networks import (
     Network,
     UnorderedNetwork,
 )
+from .partitions import SidedSession
 from .session import CoreSession, InProcess
-from .sides import SidedSession
 from .site import Site, TimerWords, ever
+from .translation import Translation, Wire, Written
 from .vocabulary import Action, Vocabulary, at_first
-from .wire import Translation, Wire, Written
 
 __all__ = [
     "Action",

@@ -7,7 +7,7 @@ from copy import deepcopy
 from typing import Any, TypeVar
 
 from ...support.errors import UsageError
-from ..awaiting import never_ran
+from ..coroutines import never_ran
 
 T = TypeVar("T")
 

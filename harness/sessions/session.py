@@ -20,15 +20,15 @@ from ...support.errors import UsageError
 from ...traces.partial_states import Named
 from ...traces.trace import Setting
 from ..adapter import Control, Running, StepRefused, Tear
+from .bindings import Meanings
 from .clients import Clients
 from .clocks import Clocks
-from .meanings import Meanings
 from .networks import GONE, Envelope, Given, Network, PutsBack, UnorderedNetwork
 from .results import detached, effects_of, require_run
 from .site import Site
 from .torn_steps import Sent, Wrote, tears
+from .translation import Translation
 from .vocabulary import Vocabulary
-from .wire import Translation
 
 N = TypeVar("N", bound=Network)
 T = TypeVar("T")

@@ -14,10 +14,10 @@ from ...language.schema.shape import Shape, variable_attributes
 from ...runtime import contract
 from ...runtime.storage import Log
 from ...support.errors import UsageError
-from .needs import Need
+from .guarantees import Need
 from .networks import Given, Network, UnorderedNetwork
 from .site import TimerWords
-from .wire import Wire, itself
+from .translation import Wire, itself
 
 Action: TypeAlias = Callable[[Any, Given], object] | object
 """The code for a step: an event for its site, or a function of session and step parameters."""

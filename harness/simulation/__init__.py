@@ -6,12 +6,12 @@ translated to the spec's terms by `observe`.
 """
 
 from .faults import NO_FAULTS, Faults
-from .hosted import LINEARIZABLE, RAISES, SETTLES, session_of, settles
-from .observing import observe
+from .observations import observe
 from .projection import Watch
-from .replaying import Failure, Shrinking
+from .schedules import Failure, Shrinking
+from .session import LINEARIZABLE, RAISES, SETTLES, session_of, settles
+from .simulator import Run, simulate
 from .steps import Step
-from .world import Run, simulate
 
 __all__ = [
     "LINEARIZABLE",

@@ -8,7 +8,7 @@ from random import Random
 from ...language.ir.nodes import Kind
 from ..sessions import Need
 from .faults import Faults
-from .hosted import Hosted, Letter
+from .session import Hosted, Letter
 
 FASTEST, USUAL, LATEST, STALEST = 1, 10, 500, 4000
 """The time that a message takes: at least; at most; at most if it is slow; and if it is stale."""

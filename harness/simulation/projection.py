@@ -13,10 +13,10 @@ from ...language.values.universe import Universe
 from ...support.errors import UsageError
 from ...traces.claims.hidden_values import UNSEEN, UnseenError, seen
 from ...traces.partial_states import IGNORE
-from ..exceptions import told
 from ..sessions import Translation, Written
 from ..sessions.results import is_fixed
-from .hosted import Hosted
+from ..user_errors import told
+from .session import Hosted
 
 P = ParamSpec("P")
 T = TypeVar("T")

@@ -17,7 +17,7 @@ from .errors import (
     RemoteError,
     UnknownOutcomeError,
 )
-from .handover import Flawed, hand_over
+from .flawed import Flawed, hand_over
 from .interface import (
     CancelTimer,
     Clock,
@@ -34,8 +34,8 @@ from .interface import (
 )
 from .json_codec import JsonCodec
 from .message_codec import MessageCodec
-from .opening import Setup
 from .persistence import Codec, Journal, RecordLog, decoding, storable
+from .setup import Setup
 
 __all__ = [
     "Core",

@@ -13,9 +13,9 @@ from .errors import LocalError, ProtocolError, RemoteError
 from .interface import Clock, Received, SetTimer, Start, TimedOut
 from .json_codec import JsonCodec
 from .message_codec import MessageCodec
-from .opening import Setup
 from .persistence import Journal, RecordLog
 from .schema import alternatives, brief, checker, conform
+from .setup import Setup
 
 E_co = TypeVar("E_co", covariant=True)
 

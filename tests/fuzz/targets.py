@@ -26,8 +26,8 @@ from quorate.language.values.labels import Label, Trap
 from quorate.support.errors import UsageError
 from quorate.tests.fuzz.everything import Everything
 from quorate.traces import Trace, TraceMeta, itf
+from quorate.traces.interchange.matching import recognised
 from quorate.traces.interchange.reading import read_foreign
-from quorate.traces.interchange.recognising import recognised
 from quorate.traces.itf.document import parse_document
 
 ROOT = Path(__file__).parents[2]

@@ -3,7 +3,7 @@
 from collections import deque
 from itertools import product
 
-from quorate.harness.replaying.coverage import hidden_parts, shows_anything
+from quorate.harness.lockstep.coverage import hidden_parts, shows_anything
 from quorate.language import record
 from quorate.traces.differences import differences
 from quorate.traces.partial_states import IGNORE, any_of

@@ -33,8 +33,8 @@ from quorate.tests.traces.support import (
     values,
 )
 from quorate.traces import Trace, TraceError, TraceMeta
+from quorate.traces.interchange.matching import recognised
 from quorate.traces.interchange.reading import read_foreign
-from quorate.traces.interchange.recognising import recognised
 from quorate.traces.interchange.shiviz import shiviz
 from quorate.traces.interchange.text import parsed
 from quorate.traces.interchange.tlc import Writer, tlc_json

@@ -17,8 +17,8 @@ from quorate.traces.claims.lassos import judge
 from quorate.traces.display.code import as_code
 from quorate.traces.display.mermaid import mermaid
 from quorate.traces.display.render import render_text
+from quorate.traces.interchange.matching import recognised
 from quorate.traces.interchange.reading import read_foreign
-from quorate.traces.interchange.recognising import recognised
 from quorate.traces.interchange.shiviz import shiviz
 from quorate.traces.interchange.tlc import tlc_json
 from quorate.traces.trace import TraceMeta

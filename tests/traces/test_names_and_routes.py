@@ -12,8 +12,8 @@ from quorate.language.values.labels import Label
 from quorate.models.batch import messages
 from quorate.traces.display.events import SYSTEM, events_of
 from quorate.traces.formatting import show_briefly
+from quorate.traces.interchange.matching import recognised
 from quorate.traces.interchange.reading import read_foreign
-from quorate.traces.interchange.recognising import recognised
 from quorate.traces.interchange.values import qualified
 from quorate.traces.trace import Trace, TraceMeta
 

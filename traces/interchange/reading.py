@@ -1,6 +1,6 @@
 """Traces of other tools as JSON: ITF of Apalache and Quint, and TLC's `-dumpTrace json`.
 
-Nothing is typed yet: `recognising.py` finds the spec's states and steps in them.
+Nothing is typed yet: `matching.py` finds the spec's states and steps in them.
 """
 
 from __future__ import annotations

@@ -10,8 +10,8 @@ from dataclasses import dataclass, field, replace
 import numpy as np
 
 from ....harness.adapter import Adapter
-from ....harness.replaying.coverage import Compared
-from ....harness.replaying.run import SHORT_WAIT, Here, Run, Stopped, is_passive
+from ....harness.lockstep.coverage import Compared
+from ....harness.lockstep.session_run import SHORT_WAIT, Here, Run, Stopped, is_passive
 from ....language.values.labels import Label
 from ....support.plurals import counted
 from ....traces.differences import Difference, state_differences

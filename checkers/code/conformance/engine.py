@@ -10,8 +10,8 @@ from itertools import chain, islice
 import numpy as np
 
 from ....harness.adapter import Adapter, Control, Trusts
-from ....harness.awaiting import strict_awaiting
-from ....harness.replaying.run import LONG_WAIT, call_limit
+from ....harness.coroutines import strict_awaiting
+from ....harness.lockstep.session_run import LONG_WAIT, call_limit
 from ....language.instance import Instance
 from ....language.ir.bounds import bounds
 from ....support.plurals import counted

@@ -6,8 +6,8 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import suppress
 from functools import cached_property, lru_cache, partial
 
-from ....harness.replaying.run import BY_ENVIRONMENT, UNAIMED, with_strings
-from ....harness.replaying.torn_steps import crashed
+from ....harness.lockstep.session_run import BY_ENVIRONMENT, UNAIMED, with_strings
+from ....harness.lockstep.torn_steps import crashed
 from ....language.instance import Instance
 from ....language.ir.nodes import Kind, PropertyKind
 from ....language.retries import Growing

@@ -9,7 +9,7 @@ from concurrent.futures import Future, wait
 from contextlib import closing
 from enum import Enum
 
-from ....harness.replaying.run import Here
+from ....harness.lockstep.session_run import Here
 from ....language.base.stack import on_large_stack
 
 _EVERY = 0.1  # polling interval in seconds

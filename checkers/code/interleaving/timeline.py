@@ -12,11 +12,11 @@ from contextlib import contextmanager
 from types import FrameType
 from typing import Any, NamedTuple
 
-from ....harness.exceptions import place
 from ....harness.scheduling.frames import Line, awaiting, is_own, own, stack
 from ....harness.scheduling.loop import Loop, label
 from ....harness.scheduling.schedule import LATE, LOSS, STALL, Decision, duration
 from ....harness.scheduling.threads import Thread
+from ....harness.user_errors import place
 
 _KEPT = 5000
 

@@ -6,8 +6,8 @@ from collections.abc import Collection, Hashable, Sequence
 from dataclasses import dataclass, replace
 from functools import cache
 
+from ....harness.lockstep.coverage import hidden_parts
 from ....harness.replay import ReplayResult, replay
-from ....harness.replaying.coverage import hidden_parts
 from ....language.ir.walk import state_read
 from ....language.retries import with_room
 from ....language.values.core import State

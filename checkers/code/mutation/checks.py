@@ -12,9 +12,9 @@ from typing import Protocol
 import numpy as np
 
 from ....harness.adapter import Adapter
-from ....harness.awaiting import strict_awaiting
+from ....harness.coroutines import strict_awaiting
+from ....harness.lockstep.session_run import Here, Run, Stopped
 from ....harness.replay import follow
-from ....harness.replaying.run import Here, Run, Stopped
 from ....language.instance import Instance
 from ....language.ir.nodes import Span
 from ....traces.trace import Outcome, Setting, Trace, stored

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from ....harness.adapter import AnyAdapter
+from ....harness.lockstep.coverage import Compared, pending_lines, unshown_lines
 from ....harness.replay import ReplayResult, follow
-from ....harness.replaying.coverage import Compared, pending_lines, unshown_lines
 from ....language.instance import Instance
 from ....language.ir.nodes import Property, SpecIR
 from ....language.semantics import Semantics

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ....harness.log_map import Line
-from ....harness.sessions.served import ServedLog
+from ....harness.sessions.served_logs import ServedLog
 
 _MOST_STEPS = 1_000_000
 

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterator
 
 from ....harness.log_map import Line
-from ....harness.sessions.served import LEASE, ServedLog, busiest
+from ....harness.sessions.served_logs import LEASE, ServedLog, busiest
 
 
 class Chunk(ServedLog):

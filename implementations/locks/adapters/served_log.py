@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ....harness.log_map import Line
-from ....harness.sessions.served import LEASE, ServedLog, busiest
+from ....harness.sessions.served_logs import LEASE, ServedLog, busiest
 
 _AT_CLIENT = {"Call": "keep_alive", "Expired": "end_grace"}
 _REQUESTS = {"Lock": "acquire", "Unlock": "release", "Put": "write"}

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from math import factorial, lcm
 
 from ....harness.log_map import Line
-from ....harness.sessions.served import ServedLog, busiest
+from ....harness.sessions.served_logs import ServedLog, busiest
 from ..tokens import Tokens
 
 _DELIVERIES = {

@@ -12,7 +12,7 @@ from typing import Any
 from quorate.harness import sessions
 from quorate.harness.adapter import StepRefused
 from quorate.harness.simulation import Faults, Run
-from quorate.harness.simulation.world import World
+from quorate.harness.simulation.simulator import World
 from quorate.language import Nodes, action, instantiate
 from quorate.models.environment import CrashRestart
 

@@ -17,7 +17,7 @@ from quorate.harness import sessions
 from quorate.harness.adapter import Adapter
 from quorate.harness.simulation import NO_FAULTS, RAISES, Failure, Faults, Run, Shrinking, simulate
 from quorate.harness.simulation.projection import Shown
-from quorate.harness.simulation.replaying import Replay
+from quorate.harness.simulation.schedules import Replay
 from quorate.harness.simulation.steps import text
 from quorate.implementations import raft
 from quorate.implementations.raft.adapter import RaftSession

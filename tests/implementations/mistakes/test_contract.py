@@ -9,12 +9,12 @@ import pytest
 
 from quorate.checkers.code.conformance import Agreement, conform
 from quorate.harness.adapter import Tear
+from quorate.harness.lockstep.torn_steps import is_covered
 from quorate.harness.replay import replay
-from quorate.harness.replaying.torn_steps import is_covered
 from quorate.harness.sessions import Need
 from quorate.harness.sessions.torn_steps import Sent, Wrote, tears
 from quorate.harness.simulation import NO_FAULTS, RAISES, Faults, simulate
-from quorate.harness.simulation.replaying import Replay
+from quorate.harness.simulation.schedules import Replay
 from quorate.harness.simulation.steps import Ask, Deliver, Restart
 from quorate.harness.simulation.workload import struck
 from quorate.language import instantiate

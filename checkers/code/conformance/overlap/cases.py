@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from .....harness.replaying.run import BY_ENVIRONMENT
+from .....harness.lockstep.session_run import BY_ENVIRONMENT
 from .....language.declare.processes import ALL_ENDED, move_of
 from .....language.instance import Instance
 from .....language.retries import Growing

@@ -13,8 +13,8 @@ from itertools import count, takewhile
 from typing import Any, cast
 
 from .....harness.adapter import AnyAdapter, Concurrent, NondeterministicStep, StepRefused
-from .....harness.replaying.run import is_passive
-from .....harness.replaying.scheduled import LATE
+from .....harness.lockstep.scheduled import LATE
+from .....harness.lockstep.session_run import is_passive
 from .....harness.scheduling.loop import Loop
 from .....harness.scheduling.schedule import Schedule
 from .....harness.scheduling.scheduler import Chooser, Ending, Event, Kind

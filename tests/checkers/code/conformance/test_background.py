@@ -11,8 +11,8 @@ import pytest
 
 from quorate.checkers.code.conformance import Agreement, conform
 from quorate.harness import Control, StepRefused, check_adapter
-from quorate.harness.awaiting.background import Background, watching
 from quorate.harness.conformance import walk
+from quorate.harness.coroutines.background import Background, watching
 from quorate.harness.judgement import Mark, of_correct
 from quorate.harness.replay import replay
 from quorate.language import Node, Nodes, Set, Spec, empty, instantiate, request, require, timeout
@@ -105,7 +105,7 @@ def replayed(trace, adapter):
 @pytest.fixture
 def patient(monkeypatch):
     """A slow machine changes no outcome. Waits still end when the work does."""
-    monkeypatch.setattr("quorate.harness.replaying.run.SHORT_WAIT", 5)
+    monkeypatch.setattr("quorate.harness.lockstep.session_run.SHORT_WAIT", 5)
 
 
 RAISING = {

@@ -13,8 +13,8 @@ from quorate.checkers.specs.stateful.findings import Against
 from quorate.checkers.specs.stateful.search import Budget, search
 from quorate.harness import IGNORE, Control, StepRefused, any_of, check_adapter
 from quorate.harness.conformance import walk
+from quorate.harness.lockstep.session_run import ALL_EFFECTS
 from quorate.harness.replay import ReplayResult, replay
-from quorate.harness.replaying.run import ALL_EFFECTS
 from quorate.language import (
     Map,
     Node,

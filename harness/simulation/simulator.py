@@ -17,13 +17,13 @@ from ...language.instance import Instance
 from ...language.ir.nodes import Kind
 from ...support.errors import UsageError
 from ..adapter import Adapter
-from ..exceptions import told
 from ..sessions.clients import Clients
 from ..sessions.results import require_run
+from ..user_errors import told
 from .faults import ALL_FAULTS, NO_FAULTS, Faults
-from .hosted import RAISES, SETTLES, Letter, host, settles
 from .links import Links
 from .projection import Change, Shown, Watch
+from .session import RAISES, SETTLES, Letter, host, settles
 from .steps import WORDS, Ask, Crash, Cut, Deliver, Restart, RunOut, Step, Tick
 from .workload import Asking, struck
 

@@ -19,7 +19,7 @@ from functools import partial, wraps
 from types import FrameType
 from typing import Any
 
-from ..exceptions import is_users, place, told
+from ..user_errors import is_users, place, told
 
 _current: Background | None = None
 _left: weakref.WeakSet[Any] = weakref.WeakSet()

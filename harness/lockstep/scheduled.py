@@ -25,12 +25,12 @@ from ...traces.differences import state_differences
 from ...traces.partial_states import Named
 from ...traces.trace import Setting
 from ..adapter import AnyAdapter, NondeterministicStep, StepRefused
-from ..exceptions import TaskRaised
 from ..scheduling.intercepting import intercepting
 from ..scheduling.loop import Loop
 from ..scheduling.schedule import Schedule, duration
 from ..scheduling.scheduler import Chooser, Kind, Over, Party, Stuck
 from ..scheduling.sessions import PATIENCE, Driver, process_name
+from ..user_errors import TaskRaised
 
 T = TypeVar("T")
 

@@ -23,7 +23,7 @@ from ...traces.formatting import step_text
 from ...traces.partial_states import Named
 from ...traces.trace import Outcome
 from ..adapter import Running
-from .run import BY_ENVIRONMENT, UNAIMED, Run, Stopped
+from .session_run import BY_ENVIRONMENT, UNAIMED, Run, Stopped
 from .torn_steps import steps_from
 
 

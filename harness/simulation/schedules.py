@@ -12,8 +12,8 @@ from ...language.values.universe import Universe
 from ...support.shrinking import fewer
 from ..adapter import Adapter
 from ..sessions import Need
-from .hosted import RAISES, Letter, host, session_of
 from .projection import Shown, Watch
+from .session import RAISES, Letter, host, session_of
 from .steps import Ask, Crash, Deliver, Restart, RunOut, Step, Tick
 from .workload import runs
 

@@ -40,9 +40,9 @@ from ..adapter import (
     Tears,
     foreign,
 )
-from ..awaiting import Waiter, lacks_loop, never_ran, with_loop
-from ..awaiting.background import Background, listed
-from ..exceptions import TaskRaised, told
+from ..coroutines import Waiter, lacks_loop, never_ran, with_loop
+from ..coroutines.background import Background, listed
+from ..user_errors import TaskRaised, told
 from .coverage import Compared
 from .torn_steps import described, is_covered
 

@@ -12,9 +12,9 @@ from ...language.values.labels import Label
 from ...support.errors import UsageError
 from ...traces.trace import Setting, stored
 from ..adapter import Adapter, StepRefused, foreign
-from ..exceptions import told
 from ..sessions import CoreSession, InProcess, Site
 from ..sessions.results import detached, effects_of
+from ..user_errors import told
 from .steps import Ask, Crash, Cut, Deliver, Restart, RunOut, Step, Tick
 
 if TYPE_CHECKING:

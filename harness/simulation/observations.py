@@ -12,8 +12,8 @@ from ...language.values.core import Node, Value
 from ...traces.partial_states import IGNORE, Named
 from ..adapter import Adapter
 from ..observed import Observed
-from .hosted import Hosted, Letter
-from .replaying import Failure, Replay
+from .schedules import Failure, Replay
+from .session import Hosted, Letter
 from .steps import Ask, Crash, Deliver, Restart, RunOut, Step, Tick
 
 

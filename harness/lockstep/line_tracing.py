@@ -17,8 +17,8 @@ from ...traces.differences import state_differences
 from ...traces.partial_states import Named
 from ...traces.trace import Outcome, Trace
 from ..adapter import AnyAdapter
-from ..awaiting import strict_awaiting
-from .run import LONG_WAIT, Apart, Run, Stopped, call_limit, is_passive, with_strings
+from ..coroutines import strict_awaiting
+from .session_run import LONG_WAIT, Apart, Run, Stopped, call_limit, is_passive, with_strings
 
 _STEP_LIMIT = 10.0
 _MOST = 100_000  # lines recorded for one step: the code may poll

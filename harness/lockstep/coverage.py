@@ -10,7 +10,7 @@ from ...language.values.core import Value
 from ...traces.differences import Difference, differences, state_differences
 from ...traces.formatting import record_fields, show
 from ...traces.partial_states import IGNORE, AnyOf, Named
-from ..awaiting.background import listed
+from ..coroutines.background import listed
 
 
 @dataclass
