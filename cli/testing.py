@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 from ..checkers.code.conformance import Conformance
 from ..checkers.result import CheckResult, Verdict, Violation
 from ..checkers.specs.growth import keeps_growing
-from ..harness.judgement import Mark
+from ..harness.judgement import CodeGrade
 from ..harness.lockstep.coverage import unshown_lines
 from ..language.spec import Spec
 from ..reports.findings import findings
@@ -165,7 +165,7 @@ def replayed(paths: Sequence[Path], *, against: str | None, fixed: bool = False)
         loaded = replay.load(path, anywhere=True)
         result = replay.run(loaded, against)
         told = replay.read(loaded, result, against)
-        good = told is not None and told.mark is Mark.GOOD if fixed else result.as_expected
+        good = told is not None and told.mark is CodeGrade.GOOD if fixed else result.as_expected
         if not good:
             wrong += [str(path), *([told.text] if told else []), *result.lines()]
             wrong.append(diagram_text(loaded.trace))

@@ -76,7 +76,7 @@ class Session(Protocol):
 
 
 @runtime_checkable
-class Begins(Protocol):
+class TakesInitialState(Protocol):
     """A session that needs the trace's initial state or its nodes."""
 
     def begin(self, initial: Named) -> None:
@@ -100,7 +100,7 @@ class ListsEffects(Protocol):
 
 
 @dataclass(frozen=True)
-class Tear:
+class TornStep:
     """A crash of a site within a step: it has `sent` these messages, and one record is `unwritten`.
 
     `shown` is the state after its restart. `before` and `after` are the states that a restart can
@@ -116,15 +116,15 @@ class Tear:
 
 
 @runtime_checkable
-class Tears(Protocol):
+class ReportsTornSteps(Protocol):
     """A session that knows the order in which its code writes and sends."""
 
-    def tears(self, crashes: Collection[Label]) -> Iterable[Tear]:
+    def tears(self, crashes: Collection[Label]) -> Iterable[TornStep]:
         """The crashes within the last step, at the sites that these steps of the spec crash."""
 
 
 @dataclass(frozen=True)
-class Running:
+class RunningTimer:
     """A running timer of a site. `shown` is the state that its expiry would lead to."""
 
     site: str
@@ -136,12 +136,12 @@ class Running:
 class HasTimers(Protocol):
     """A session that knows its timers. One that the spec lacks may lead out of a lasso."""
 
-    def running_timers(self) -> Iterable[Running]:
+    def running_timers(self) -> Iterable[RunningTimer]:
         """The timers that are running. Nothing changes."""
 
 
 @runtime_checkable
-class Settles(Protocol):
+class ReportsQuiescence(Protocol):
     """A session with background activity, such as processes, threads or a network.
 
     After the start and after each step, `quiet` is polled until it is true before the state is
@@ -153,7 +153,7 @@ class Settles(Protocol):
 
 
 @runtime_checkable
-class Forks(Protocol):
+class ForkableSession(Protocol):
     """A session that can be copied, so that many steps can be tried from one state.
 
     Without it, the way to that state is driven again for each of them.
@@ -181,12 +181,12 @@ class Adapter(Protocol):
     def start(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> Session:
         """A fresh implementation with the parameters and flaws of a trace, in its initial state.
 
-        A set of nodes is given by its size; `Begins` has the nodes themselves.
+        A set of nodes is given by its size; `TakesInitialState` has the nodes themselves.
         """
 
 
 @runtime_checkable
-class Trusts(Protocol):
+class TrustingAdapter(Protocol):
     """An adapter of something that relies on others to keep to the spec, and cannot refuse."""
 
     @property
@@ -199,7 +199,7 @@ class Trusts(Protocol):
 
 
 @runtime_checkable
-class Concurrent(Protocol):
+class ConcurrentAdapter(Protocol):
     """A scheduled adapter of nodes that handle several events at once, as most servers do."""
 
     @property
@@ -208,7 +208,7 @@ class Concurrent(Protocol):
 
 
 @runtime_checkable
-class WrittenFor(Protocol):
+class DeclaresVariables(Protocol):
     """An adapter that declares its model, so that use with another one can be refused."""
 
     @property
@@ -216,9 +216,9 @@ class WrittenFor(Protocol):
         """Variables that a model must have."""
 
 
-def foreign(adapter: object, variables: Collection[str]) -> str:
+def model_mismatch(adapter: object, variables: Collection[str]) -> str:
     """Explain why an adapter does not fit a model with these variables; empty if it may fit."""
-    if not isinstance(adapter, WrittenFor):
+    if not isinstance(adapter, DeclaresVariables):
         return ""
     missing = [name for name in adapter.variables if name not in variables]
     if not missing:

@@ -12,7 +12,7 @@ from ..traces.trace import Setting
 from .adapter import Control, StepRefused
 
 
-class Direct:
+class DirectAdapter:
     """Steps a class whose methods are called as the actions, and attributes as the variables.
 
     It is made with those of the parameters and flaws that it takes. Methods may be coroutines; one
@@ -27,15 +27,15 @@ class Direct:
         self._make = implementation
         self._refusal = refusal
 
-    def start(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> _Session:
+    def start(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> _DirectSession:
         """An object of the class."""
         taken = inspect.signature(self._make).parameters
         given = {**parameters, **dict.fromkeys(flaws, True)}
         made = self._make(**{name: value for name, value in given.items() if name in taken})
-        return _Session(made, self._refusal)
+        return _DirectSession(made, self._refusal)
 
 
-class _Session:
+class _DirectSession:
     def __init__(self, made: Any, refusal: type[Exception]) -> None:
         self._made = made
         self._refusal = refusal

@@ -14,7 +14,7 @@ from ..traces.trace import Outcome, TraceMeta
 from .replay import ReplayResult
 
 
-class Mark(Enum):
+class CodeGrade(Enum):
     """GOOD: the code behaves correctly. BAD: it does not. OPEN: undecided."""
 
     GOOD = "good"
@@ -23,14 +23,16 @@ class Mark(Enum):
 
 
 @dataclass(frozen=True)
-class Reading:
+class ReplayVerdict:
     """The answer, as a sentence."""
 
-    mark: Mark
+    mark: CodeGrade
     text: str
 
 
-def reading(about: TraceMeta, result: ReplayResult, correct: ReplayResult | None = None) -> Reading:
+def judge_replay(
+    about: TraceMeta, result: ReplayResult, correct: ReplayResult | None = None
+) -> ReplayVerdict:
     """Interpret a replay on code that was started with the trace's flaws.
 
     `correct` is the same replay without them, if the trace has any. Most code has no flaw switches
@@ -39,16 +41,20 @@ def reading(about: TraceMeta, result: ReplayResult, correct: ReplayResult | None
     if correct is None or result.outcome is correct.outcome is Outcome.REPRODUCED:
         return of_correct(about, correct or result)
     if result.outcome is Outcome.REPRODUCED:
-        return Reading(Mark.GOOD, "reproduced, as it should be: the code has the flaw switched on")
+        return ReplayVerdict(
+            CodeGrade.GOOD, "reproduced, as it should be: the code has the flaw switched on"
+        )
     if same_end(result, correct):
         return of_correct(about, correct)
     if result.outcome in _UNTOLD:
         return _untold(result)
     told = "not reproduced, though the flaw is switched on in the code"
-    return Reading(Mark.BAD, f"{told}: it diverges from the flawed design {_place(result)}")
+    return ReplayVerdict(
+        CodeGrade.BAD, f"{told}: it diverges from the flawed design {_place(result)}"
+    )
 
 
-def of_correct(about: TraceMeta, result: ReplayResult, *, accepted: bool = False) -> Reading:
+def of_correct(about: TraceMeta, result: ReplayResult, *, accepted: bool = False) -> ReplayVerdict:
     """Interpret a replay on code with no flaw enabled.
 
     `accepted` means that the correct design is known to violate the property: a limit of the
@@ -59,47 +65,51 @@ def of_correct(about: TraceMeta, result: ReplayResult, *, accepted: bool = False
     reproduced = result.outcome is Outcome.REPRODUCED
     if not about.property:
         if reproduced:
-            return Reading(Mark.GOOD, "the code does what the spec does in every step")
-        return Reading(Mark.BAD, f"the code differs from the spec {_place(result)}")
+            return ReplayVerdict(CodeGrade.GOOD, "the code does what the spec does in every step")
+        return ReplayVerdict(CodeGrade.BAD, f"the code differs from the spec {_place(result)}")
     if reproduced and about.flaws and result.blind:
         told = "reproduced, which proves nothing"
-        return Reading(Mark.OPEN, f"{told}: {result.blind}")
+        return ReplayVerdict(CodeGrade.OPEN, f"{told}: {result.blind}")
     if reproduced and accepted and not about.flaws:
         told = "reproduced, as it should be: a limit of the protocol, and so of the code"
-        return Reading(Mark.GOOD, told)
+        return ReplayVerdict(CodeGrade.GOOD, told)
     if reproduced and result.allowed:
         told = f"the code follows the run to where {about.property} fails"
-        return Reading(Mark.BAD, f"{told}, but so does the design without the flaw")
+        return ReplayVerdict(CodeGrade.BAD, f"{told}, but so does the design without the flaw")
     if reproduced:
         design = "flawed design" if about.flaws else "design"
         told = f"the code has this mistake: it follows the {design} to where {about.property} fails"
-        return Reading(Mark.BAD, told)
+        return ReplayVerdict(CodeGrade.BAD, told)
     if not about.flaws and result.outcome is not Outcome.NOT_REPRODUCED:
-        return Reading(Mark.BAD, f"the code differs from the spec {_place(result)}")
+        return ReplayVerdict(CodeGrade.BAD, f"the code differs from the spec {_place(result)}")
     if result.allowed:
         told = f"the code differs from the spec {_place(result)}"
-        return Reading(Mark.BAD, f"{told}: the design without the flaw takes this step, too")
+        return ReplayVerdict(
+            CodeGrade.BAD, f"{told}: the design without the flaw takes this step, too"
+        )
     told = f"it diverges from the flawed design {_place(result)}"
     if result.outcome is Outcome.NOT_REPRODUCED:
         told = result.reason
-    return Reading(Mark.GOOD, f"the code does not have this mistake: {told}")
+    return ReplayVerdict(CodeGrade.GOOD, f"the code does not have this mistake: {told}")
 
 
 _UNTOLD = (Outcome.INCONCLUSIVE, Outcome.ADAPTER_ERROR, Outcome.DIVERGED_ON_SPEC, Outcome.RAISED)
 """Outcomes that do not tell if the code has the trace's mistake."""
 
 
-def _untold(result: ReplayResult) -> Reading:
+def _untold(result: ReplayResult) -> ReplayVerdict:
     match result.outcome:
         case Outcome.ADAPTER_ERROR:
-            return Reading(Mark.BAD, f"error at step {result.step}: {result.reason}")
+            return ReplayVerdict(CodeGrade.BAD, f"error at step {result.step}: {result.reason}")
         case Outcome.RAISED:
-            return Reading(Mark.BAD, f"the code failed {_place(result)}: {result.reason}")
+            return ReplayVerdict(
+                CodeGrade.BAD, f"the code failed {_place(result)}: {result.reason}"
+            )
         case Outcome.DIVERGED_ON_SPEC:
             told = "the spec no longer has this run, so it says nothing of the code"
-            return Reading(Mark.BAD, f"{told}: {result.reason}")
+            return ReplayVerdict(CodeGrade.BAD, f"{told}: {result.reason}")
         case _:
-            return Reading(Mark.OPEN, f"undecided for the code: {result.reason}")
+            return ReplayVerdict(CodeGrade.OPEN, f"undecided for the code: {result.reason}")
 
 
 def _place(result: ReplayResult) -> str:

@@ -11,7 +11,7 @@ from ..traces.partial_states import Named
 
 
 @dataclass(frozen=True)
-class Observed:
+class ObservedEvent:
     """An event of an implementation. On the spec it may be no step, one, or several.
 
     `kind` and, where they are known, `label` and `message` say with which step it begins; `sent`

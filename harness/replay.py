@@ -17,29 +17,29 @@ from ..language.semantics import Semantics
 from ..language.values.core import State
 from ..language.values.labels import Label, Transition, Trap
 from ..language.values.universe import Universe
-from ..traces.claims.disabled import WhyNot, why_not
-from ..traces.claims.lassos import Loop
-from ..traces.claims.lifted import Lifted
-from ..traces.claims.verification import Shown, shows, variables_read
-from ..traces.differences import Difference, state_differences, unified
+from ..traces.claims.disabled import DisabledReason, why_not
+from ..traces.claims.lassos import LassoCycle
+from ..traces.claims.lifted import LiftedTrace
+from ..traces.claims.verification import ClaimVerdict, variables_read, verify_claim
+from ..traces.differences import FieldDiff, state_differences, unified
 from ..traces.formatting import step_text
 from ..traces.partial_states import IGNORE, Named
 from ..traces.trace import OF_RUNS, Outcome, Trace, TraceError
-from .adapter import AnyAdapter, Control, Trusts
+from .adapter import AnyAdapter, Control, TrustingAdapter
 from .coroutines import strict_awaiting
-from .lockstep.coverage import Compared, pending_lines, shows_anything, unshown_lines
-from .lockstep.fair_runs import Lap
+from .lockstep.coverage import ComparisonCoverage, pending_lines, shows_anything, unshown_lines
+from .lockstep.fair_runs import FairnessProbe
 from .lockstep.session_run import (
     LONG_WAIT,
     UNAIMED,
-    Apart,
-    Run,
-    Stopped,
+    ReplayStopped,
+    SessionRun,
+    ThreadExecutor,
     call_limit,
     is_passive,
     with_strings,
 )
-from .lockstep.torn_steps import crashed, steps_from
+from .lockstep.torn_steps import states_after_crash, steps_from
 
 SPEC = "spec"
 IMPLEMENTATION = "implementation"
@@ -77,15 +77,17 @@ class ReplayResult:
     reason: str
     expected: Outcome
     steps: int
-    differences: tuple[Difference, ...] = ()
-    why_not: WhyNot | None = None
+    differences: tuple[FieldDiff, ...] = ()
+    why_not: DisabledReason | None = None
     control: Control | None = None
     notes: tuple[str, ...] = ()
     allowed: bool = False
     shown: tuple[Named, ...] = field(default=(), repr=False, compare=False)
     blind: str = ""
-    compared: Compared = field(default_factory=Compared, repr=False, compare=False)
-    lifted: Lifted | None = field(default=None, repr=False, compare=False)
+    compared: ComparisonCoverage = field(
+        default_factory=ComparisonCoverage, repr=False, compare=False
+    )
+    lifted: LiftedTrace | None = field(default=None, repr=False, compare=False)
 
     @property
     def as_expected(self) -> bool:
@@ -140,7 +142,7 @@ def replay(
     trace.validate()
     if trace.variables != tuple(variable.name for variable in ir.variables):
         raise TraceError(f"the trace's variables are not those of {ir.name}")
-    ended = _Spec(trace, semantics, ir, universe).replay()
+    ended = _SpecReplay(trace, semantics, ir, universe).replay()
     if ended.outcome is not Outcome.REPRODUCED or adapter is None:
         return ended
     if trace.meta.property_kind == ANYWHERE:
@@ -148,7 +150,7 @@ def replay(
         told = changed(ended, on=IMPLEMENTATION, step=0, label=None, reason=reason)
         return changed(told, outcome=Outcome.INCONCLUSIVE)
     chosen = trace.meta.flaws if flaws is None else flaws
-    code = _Implementation(trace, ir, adapter, judge, step_limit, semantics, universe)
+    code = _CodeReplay(trace, ir, adapter, judge, step_limit, semantics, universe)
     result = code.replay(chosen, LONG_WAIT)
     if result.outcome in _FOLLOWED:
         result = _with_notes(result, pending_lines(result.compared.pending))
@@ -171,14 +173,14 @@ def follow(
 ) -> ReplayResult:
     """Replay on an implementation only: for a trace that is known to be one of the spec."""
     chosen = trace.meta.flaws if flaws is None else flaws
-    return _Implementation(trace, ir, adapter, judge, step_limit).replay(chosen, 0)
+    return _CodeReplay(trace, ir, adapter, judge, step_limit).replay(chosen, 0)
 
 
 # -- on the spec ----------------------------------------------------------------------------------
 
 
 @dataclass(frozen=True)
-class _Spec:
+class _SpecReplay:
     trace: Trace
     semantics: Semantics
     ir: SpecIR
@@ -195,7 +197,7 @@ class _Spec:
             targets = (one.target for one in taken if one.label.is_told_as(label))
             if states[index] not in targets:
                 return self._diverged(index, label, taken)
-        shown = shows(self.trace, self.semantics, self.ir, self.universe)
+        shown = verify_claim(self.trace, self.semantics, self.ir, self.universe)
         return self._ended(_outcome(shown), len(self.trace.labels), shown.reason)
 
     def _ended(self, outcome: Outcome, step: int, reason: str) -> ReplayResult:
@@ -220,8 +222,8 @@ class _Spec:
     def _diverged(self, index: int, label: Label, taken: Sequence[Transition]) -> ReplayResult:
         same = [one.target for one in taken if one.label.is_told_as(label)]
         traps = [one for one in same if isinstance(one, Trap)]
-        found: tuple[Difference, ...] = ()
-        reasons: WhyNot | None = None
+        found: tuple[FieldDiff, ...] = ()
+        reasons: DisabledReason | None = None
         if traps:
             reason = f"the step fails: {traps[0].message}"
         elif same:
@@ -242,7 +244,7 @@ class _Spec:
             why_not=reasons,
         )
 
-    def _nearest(self, index: int, candidates: list[State]) -> tuple[Difference, ...]:
+    def _nearest(self, index: int, candidates: list[State]) -> tuple[FieldDiff, ...]:
         """The differences from the candidate that has the fewest."""
         ours = self.trace.named(index)
         names = self.trace.variables
@@ -250,7 +252,7 @@ class _Spec:
         return min(every, key=len, default=())
 
 
-def _outcome(shown: Shown) -> Outcome:
+def _outcome(shown: ClaimVerdict) -> Outcome:
     match shown.answer:
         case True:
             return Outcome.REPRODUCED
@@ -267,7 +269,7 @@ _OF_WHAT_FOLLOWS = ("always_possible", "deadlock")
 
 
 @dataclass(frozen=True)
-class _Implementation:
+class _CodeReplay:
     trace: Trace
     ir: SpecIR
     adapter: AnyAdapter
@@ -278,8 +280,8 @@ class _Implementation:
 
     def replay(self, flaws: tuple[str, ...], wait: float) -> ReplayResult:
         """Replay, and give the work that is pending after the last step up to `wait` seconds."""
-        calls = Apart(call_limit(self.limit, self.adapter, self.trace.meta.processes))
-        run = Run(
+        calls = ThreadExecutor(call_limit(self.limit, self.adapter, self.trace.meta.processes))
+        run = SessionRun(
             self.adapter,
             self.trace.variables,
             calls,
@@ -301,16 +303,16 @@ class _Implementation:
             return changed(result, outcome=outcome, reason=problem)
         return _with_notes(result, (problem,))
 
-    def _finished(self, run: Run, result: ReplayResult, wait: float) -> ReplayResult:
+    def _finished(self, run: SessionRun, result: ReplayResult, wait: float) -> ReplayResult:
         last = len(self.trace.states) - 1
         try:
             if result.outcome in _FOLLOWED:
                 run.finish(self.trace.named(last), wait, passive=is_passive(self.ir))
-        except Stopped as stopped:
+        except ReplayStopped as stopped:
             return self._ended(stopped.outcome, last, stopped.reason, stopped.differences)
         return result
 
-    def _steps(self, run: Run, flaws: tuple[str, ...]) -> ReplayResult:
+    def _steps(self, run: SessionRun, flaws: tuple[str, ...]) -> ReplayResult:
         trace = self.trace
         shown: Named = {}
         every: list[Named] = []
@@ -323,25 +325,25 @@ class _Implementation:
                     shown = run.step(trace.labels[index - 1], before, after)
                     if index == len(trace.labels) and trace.meta.engine == "conform":
                         self._tear(run, trace.states[index - 1])
-            except Stopped as stopped:
+            except ReplayStopped as stopped:
                 return self._ended(stopped.outcome, index, stopped.reason, stopped.differences)
             every.append(deepcopy(dict(shown)))  # it may be the code that goes on changing it
         if trace.meta.forbidden is not None:
             return self._forbidden(run, trace.meta.forbidden)
         return self._again(run) or changed(self._judged(run, shown, flaws), shown=tuple(every))
 
-    def _again(self, run: Run) -> ReplayResult | None:
+    def _again(self, run: SessionRun) -> ReplayResult | None:
         """Repeat the loop of a lasso, since equal projections can hide a counter. None: agreed."""
         trace = self.trace
         for index in filter(trace.repeats, range(len(trace)) if trace.is_lasso else ()):
             try:
                 run.step(trace.labels[index - 1], trace.named(index - 1), trace.named(index))
-            except Stopped as stopped:
+            except ReplayStopped as stopped:
                 reason = f"the second time around the loop: {stopped.reason}"
                 return self._ended(stopped.outcome, index, reason, stopped.differences)
         return None
 
-    def _for_ever(self, run: Run, shown: Named, last: int) -> ReplayResult:
+    def _for_ever(self, run: SessionRun, shown: Named, last: int) -> ReplayResult:
         """Decide if the code, which has followed a lasso, can stay in its loop in a fair run."""
         trace, adapter = self.trace, self.adapter
         agree = "all steps agree" + ("" if trace.stops else ", twice around the loop")
@@ -351,10 +353,12 @@ class _Implementation:
             reason = f"{agree}, but the adapter does not control what happens by itself"
             return self._agreed(Outcome.INCONCLUSIVE, last, reason)
         evaluator = semantics_of(self.ir, self.universe)
-        trusted = adapter.trusted if isinstance(adapter, Trusts) else ()
+        trusted = adapter.trusted if isinstance(adapter, TrustingAdapter) else ()
         try:
-            Lap(Loop(trace, evaluator, self.ir), run, evaluator, trusted).require_fair()
-        except Stopped as stopped:
+            FairnessProbe(
+                LassoCycle(trace, evaluator, self.ir), run, evaluator, trusted
+            ).require_fair()
+        except ReplayStopped as stopped:
             return self._agreed(stopped.outcome, last, f"{agree}, but {stopped.reason}")
         result = self._equal(run, shown, last)
         if result.outcome is not Outcome.REPRODUCED:
@@ -364,16 +368,16 @@ class _Implementation:
         note = f"progress in what the adapter does not show would be missed: {', '.join(unseen)}"
         return _with_notes(changed(result, reason=reason), (note,) if unseen else ())
 
-    def _tear(self, run: Run, before: State) -> None:
+    def _tear(self, run: SessionRun, before: State) -> None:
         """Try crashes within the last step again: conformance may have found one of them."""
         if (semantics := self.semantics) is not None:
             labels = [label for label, _ in steps_from(before, semantics)]
-            run.tear(labels, lambda: map(self._named, crashed(before, semantics)))
+            run.tear(labels, lambda: map(self._named, states_after_crash(before, semantics)))
 
     def _named(self, state: State) -> Named:
         return dict(zip(self.trace.variables, state, strict=True))
 
-    def _forbidden(self, run: Run, label: Label) -> ReplayResult:
+    def _forbidden(self, run: SessionRun, label: Label) -> ReplayResult:
         """Check if the code still takes the forbidden step after the last state."""
         last = len(self.trace.states) - 1
         state, here = self.trace.states[last], self.trace.named(last)
@@ -383,7 +387,7 @@ class _Implementation:
         targets = [self._named(target) for one, target in steps if one.kind is label.kind]
         try:
             run.attempt(label, here, lambda s: any(not state_differences(t, s) for t in targets))
-        except Stopped as stopped:
+        except ReplayStopped as stopped:
             ended = self._ended(stopped.outcome, last, stopped.reason, stopped.differences)
             return changed(ended, label=label, step=last + 1, steps=last)
         if run.compared.halfway:
@@ -392,7 +396,7 @@ class _Implementation:
         reason = f"all steps agree, and nothing comes of {step_text(label)}, as in the spec"
         return self._agreed(Outcome.REPRODUCED, last, reason)
 
-    def _judged(self, run: Run, shown: Named, flaws: tuple[str, ...]) -> ReplayResult:
+    def _judged(self, run: SessionRun, shown: Named, flaws: tuple[str, ...]) -> ReplayResult:
         """Check the trace's claim on the implementation, after all steps agreed."""
         last, about = len(self.trace.states) - 1, self.trace.meta
         if about.trap is not None:
@@ -407,7 +411,7 @@ class _Implementation:
             return self._for_ever(run, shown, last)
         try:
             told = run.violates(about.property)
-        except Stopped as stopped:
+        except ReplayStopped as stopped:
             return self._agreed(stopped.outcome, last, stopped.reason)
         if told is None and self.judge is not None:
             told = self.judge(shown)
@@ -429,7 +433,7 @@ class _Implementation:
         reason = f"all steps agree, but the implementation does not show {claim}"
         return self._agreed(Outcome.NOT_REPRODUCED, last, reason)
 
-    def _equal(self, run: Run, shown: Named, last: int) -> ReplayResult:
+    def _equal(self, run: SessionRun, shown: Named, last: int) -> ReplayResult:
         """Decide the claim from equal states, if the property's variables are visible."""
         name = self.trace.meta.property
         read = variables_read(name, self.ir) or frozenset(self.trace.variables)
@@ -451,7 +455,7 @@ class _Implementation:
         return changed(self._ended(outcome, last, reason), steps=last)
 
     def _ended(
-        self, outcome: Outcome, index: int, reason: str, found: tuple[Difference, ...] = ()
+        self, outcome: Outcome, index: int, reason: str, found: tuple[FieldDiff, ...] = ()
     ) -> ReplayResult:
         return ReplayResult(
             outcome,

@@ -11,18 +11,18 @@ _CALLERS = [Path(__file__).with_name(one) for one in ("awaiting", "replaying", "
 """Places whose frames only forward an adapter's exceptions."""
 
 
-class TaskRaised(Exception):
+class UnhandledTaskError(Exception):
     """A task, callback or thread of a session has raised, and nobody has handled it."""
 
 
-class Told(Exception):
-    """An exception in another process. Its message is what `told` has made of it there."""
+class RemoteException(Exception):
+    """An exception in another process. Its message is what `error_line` has made of it there."""
 
 
-def told(error: BaseException) -> str:
+def error_line(error: BaseException) -> str:
     """Type, message and place of an exception. The place is the user's, not Python's."""
     message = " ".join(str(error).split())
-    if isinstance(error, Told):
+    if isinstance(error, RemoteException):
         return message
     text = f"{type(error).__name__}: {message}" if message else type(error).__name__
     frames = [f for f in traceback.extract_tb(error.__traceback__) if is_users(f.filename)]

@@ -1,4 +1,4 @@
-"""The parts of a claim of progress that all engines share: cases, duties and assumptions."""
+"""The parts of a claim of progress that all engines share: cases, obligations and assumptions."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from .values.labels import Label
 from .values.universe import Universe
 
 
-class Case(NamedTuple):
+class ClaimInstance(NamedTuple):
     """A claim for one value of each of its parameters."""
 
     arguments: tuple[Value, ...]
@@ -25,7 +25,7 @@ class Case(NamedTuple):
     when: Expr | None
 
 
-class Duty(NamedTuple):
+class FairnessObligation(NamedTuple):
     """One WF or SF formula: a fairness for one binding. `action` is empty unless it is for each."""
 
     fairness: Fairness
@@ -33,17 +33,17 @@ class Duty(NamedTuple):
     values: tuple[Value, ...]
 
 
-def cases(claim: Property, universe: Universe) -> list[Case]:
+def cases(claim: Property, universe: Universe) -> list[ClaimInstance]:
     """The cases of a claim, in canonical order. They may name nodes, and so lack symmetry."""
     if isinstance(claim, OutlinedClaim):
-        return [Case(one, claim.predicate, claim.when) for one in claim.cases]
+        return [ClaimInstance(one, claim.predicate, claim.when) for one in claim.cases]
     found = []
     for binding in product(*(enumerate(values_of(p.type, universe)) for p in claim.parameters)):
         predicate, when = claim.predicate, claim.when
         for parameter, (position, value) in zip(claim.parameters, binding, strict=True):
             literal = _literal(parameter.type, position, value)
             predicate, when = substituted((predicate, when), parameter.name, literal)
-        found.append(Case(tuple(value for _, value in binding), predicate, when))
+        found.append(ClaimInstance(tuple(value for _, value in binding), predicate, when))
     return found
 
 
@@ -53,18 +53,18 @@ def _literal(kind: Type, position: int, value: Value) -> Const:
     return Const(kind, position if isinstance(kind, NodeType) else value)
 
 
-def assumed(spec: SpecIR, claim: Property) -> tuple[Fairness, ...]:
+def assumed_fairness(spec: SpecIR, claim: Property) -> tuple[Fairness, ...]:
     """The fairness that a claim rests on."""
     return tuple(one for one in spec.fairness if one.name in claim.fairness)
 
 
-def duties(fairness: Iterable[Fairness], label: Label) -> list[Duty]:
-    """The duties that a step fulfils, provided that it changes the state."""
+def obligations_met(fairness: Iterable[Fairness], label: Label) -> list[FairnessObligation]:
+    """The obligations that a step fulfils, provided that it changes the state."""
     given = dict(label.parameters)
     return [
-        Duty(one, label.action, tuple(given.values()))
+        FairnessObligation(one, label.action, tuple(given.values()))
         if one.per is None
-        else Duty(one, "", tuple(given[name] for name in one.per))
+        else FairnessObligation(one, "", tuple(given[name] for name in one.per))
         for one in fairness
         if label.action in one.actions
     ]
@@ -74,10 +74,10 @@ def is_budget(spec: SpecIR, claim: Property, action: Action | Label) -> bool:
     """True if a `within` of this action only limits the environment, which need not act at all."""
     name = action.name if isinstance(action, Action) else action.action
     optional = action.kind.is_fault or action.kind is Kind.REQUEST
-    return optional and not any(name in one.actions for one in assumed(spec, claim))
+    return optional and not any(name in one.actions for one in assumed_fairness(spec, claim))
 
 
-def described(fairness: Fairness) -> str:
+def fairness_text(fairness: Fairness) -> str:
     """A fairness in words, as in `weak fairness of restart_node, for each node`."""
     steps = (", " if fairness.per is None else " or ").join(fairness.actions)
     steps = steps or "steps that this instance switches off"
@@ -95,7 +95,7 @@ def is_bound(assumption: str) -> bool:
     return assumption.startswith(_BOUND)
 
 
-def without(spec: SpecIR, assumption: str) -> SpecIR:
+def without_assumption(spec: SpecIR, assumption: str) -> SpecIR:
     """The spec in which no claim rests on one of `assumptions` any more, unless it is a bound."""
 
     def stronger(claim: Property) -> Property:
@@ -110,7 +110,7 @@ def without(spec: SpecIR, assumption: str) -> SpecIR:
 
 def assumptions(spec: SpecIR, claim: Property) -> tuple[str, ...]:
     """The conditions on the runs that a claim is about, in words."""
-    found = [f"{one.name} ({described(one)})" for one in assumed(spec, claim)]
+    found = [f"{one.name} ({fairness_text(one)})" for one in assumed_fairness(spec, claim)]
     found = found or ["no fairness (a run may stop anywhere)"]
     if claim.faults_stop:
         found.append("faults stop")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from ..harness.judgement import Reading
+from ..harness.judgement import ReplayVerdict
 from ..harness.replay import IMPLEMENTATION, PARTED, ReplayResult
 from ..language.ir.nodes import SpecIR
 from ..language.semantics import Semantics
@@ -13,9 +13,9 @@ from ..language.values.core import FrozenBag, Node, Value
 from ..language.values.frozen_dicts import OrderedItems
 from ..language.values.labels import Label
 from ..language.values.universe import Universe
-from ..traces.claims.properties import Truth, truths
-from ..traces.differences import Difference
-from ..traces.display.events import SYSTEM, Event, events_of, lanes, message_text, sent_in
+from ..traces.claims.properties import PropertyValues, property_values
+from ..traces.differences import FieldDiff
+from ..traces.display.events import SYSTEM, DiagramEvent, events_of, lanes, message_text, sent_in
 from ..traces.display.glossary import ANY_STEP
 from ..traces.formatting import move_text, show, sorted_values, step_text
 from ..traces.partial_states import Named
@@ -41,9 +41,9 @@ class Lane:
     agreed: int
     parts: int | None
     reason: str
-    differences: tuple[Difference, ...]
+    differences: tuple[FieldDiff, ...]
     notes: tuple[str, ...]
-    reading: Reading | None = None
+    reading: ReplayVerdict | None = None
     allowed: bool = False
 
     def mark(self, number: int) -> str:
@@ -65,8 +65,8 @@ class Step:
 
     number: int
     text: str
-    event: Event | None
-    changes: tuple[Difference, ...]
+    event: DiagramEvent | None
+    changes: tuple[FieldDiff, ...]
     truth: str
     sent: int | None = None
     move: str = ""
@@ -87,7 +87,7 @@ class Counterexample:
     command: str
     processes: tuple[str, ...]
     nodes: tuple[str, ...]
-    properties: tuple[Truth, ...]
+    properties: tuple[PropertyValues, ...]
     steps: tuple[Step, ...]
     lanes: tuple[Lane, ...]
     trapped: str = ""
@@ -102,14 +102,14 @@ def counterexample(
     ir: SpecIR,
     universe: Universe,
     replays: Mapping[str, ReplayResult],
-    readings: Mapping[str, Reading] | None = None,
+    readings: Mapping[str, ReplayVerdict] | None = None,
 ) -> Counterexample:
     """Prepare a trace for display. `replays` and `readings` are keyed by lane title."""
     labels = list(trace.labels)
     if trace.meta.trap is not None:
         labels.append(trace.meta.trap.label)
     sent, found = sent_in(trace, labels), events_of(trace)
-    properties = truths(trace, semantics, ir, universe)
+    properties = property_values(trace, semantics, ir, universe)
     return Counterexample(
         property=trace.meta.property,
         kind=trace.meta.property_kind,
@@ -134,13 +134,13 @@ def counterexample(
 def _steps(
     trace: Trace,
     labels: Sequence[Label],
-    found: Sequence[Event],
+    found: Sequence[DiagramEvent],
     sent: Sequence[int | None],
-    properties: Sequence[Truth],
+    properties: Sequence[PropertyValues],
 ) -> Iterator[Step]:
     yield Step(0, "", None, tuple(_first(trace.named(0))), _truth(properties, 0))
     for number, (label, event) in enumerate(zip(labels, found, strict=True), start=1):
-        changes: tuple[Difference, ...] = ()
+        changes: tuple[FieldDiff, ...] = ()
         truth = ""
         if number < len(trace):
             changes = tuple(changes_of(trace.named(number - 1), trace.named(number)))
@@ -154,7 +154,7 @@ def _is_map(value: Value) -> bool:
     return isinstance(value, Mapping) and not isinstance(value, FrozenBag | OrderedItems)
 
 
-def _truth(properties: Sequence[Truth], number: int) -> str:
+def _truth(properties: Sequence[PropertyValues], number: int) -> str:
     words = {True: TRUE, False: FALSE, None: NONE}
     return "".join(words[one.values[number]] for one in properties)
 
@@ -181,7 +181,7 @@ def _elements(value: Value) -> tuple[str, ...] | None:
     return None
 
 
-def _first(state: Named) -> Iterator[Difference]:
+def _first(state: Named) -> Iterator[FieldDiff]:
     """The whole state. Where all nodes have the same, their names stand in one pair of brackets."""
     for name, value in state.items():
         held = list(value.values()) if _is_map(value) else []
@@ -195,18 +195,18 @@ def _first(state: Named) -> Iterator[Difference]:
             yield from (_there(*cell) for cell in _cells({name: value}))
 
 
-def _there(name: str, value: Value) -> Difference:
+def _there(name: str, value: Value) -> FieldDiff:
     elements = _elements(value)
     if elements is None:
-        return Difference(name, (), (show(value),))
-    return Difference(name, (), elements, elements=True)
+        return FieldDiff(name, (), (show(value),))
+    return FieldDiff(name, (), elements, elements=True)
 
 
-def changes_of(before: Named, after: Named) -> Iterator[Difference]:
+def changes_of(before: Named, after: Named) -> Iterator[FieldDiff]:
     """The cells of a state that a step changes."""
     old, now = dict(_cells(before)), dict(_cells(after))
     for name in (name for name in old if name not in now):  # a key that a dict has lost
-        yield Difference(name, (show(old[name]),), ())
+        yield FieldDiff(name, (show(old[name]),), ())
     for name, value in now.items():
         if name not in old:
             yield _there(name, value)
@@ -216,11 +216,11 @@ def changes_of(before: Named, after: Named) -> Iterator[Difference]:
             continue
         here, there = _elements(earlier), _elements(value)
         if here is None or there is None:
-            yield Difference(name, (show(earlier),), (show(value),))
+            yield FieldDiff(name, (show(earlier),), (show(value),))
             continue
         gone = tuple(one for one in here if one not in there)
         new = tuple(one for one in there if one not in here)
-        yield Difference(name, gone, new, elements=True)
+        yield FieldDiff(name, gone, new, elements=True)
 
 
 def _nodes(state: Named) -> Iterator[str]:
@@ -230,7 +230,7 @@ def _nodes(state: Named) -> Iterator[str]:
             yield from (show(key) for key in sorted_values(value) if isinstance(key, Node))
 
 
-def _lane(title: str, result: ReplayResult, told: Reading | None) -> Lane:
+def _lane(title: str, result: ReplayResult, told: ReplayVerdict | None) -> Lane:
     parted = result.on == IMPLEMENTATION and result.outcome in PARTED
     return Lane(
         title=title,

@@ -13,7 +13,7 @@ from ..checkers.specs.walking.walker import Walker, Way
 from ..language.declare.processes import ALL_ENDED
 from ..language.values.labels import Trap
 from ..support.files import from_here
-from ..traces.differences import Difference
+from ..traces.differences import FieldDiff
 from ..traces.formatting import show_briefly
 from ..traces.trace import Trace
 from .contents import Glossary
@@ -37,7 +37,7 @@ class Move(NamedTuple):
     name: str
     link: str
     meaning: str
-    changes: tuple[Difference, ...] = ()
+    changes: tuple[FieldDiff, ...] = ()
     violated: tuple[str, ...] = ()
     failure: str = ""
 

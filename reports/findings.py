@@ -8,7 +8,7 @@ from pathlib import Path
 
 from ..checkers.specs.growth import keeps_growing
 from ..support.plurals import counted
-from ..traces.itf.document import Document, read_document
+from ..traces.itf.document import ItfDocument, read_document
 from ..traces.itf.untyped import as_trace
 from ..traces.trace import Trace, TraceError
 from .judged import Judged, SourceLine, Standing
@@ -34,7 +34,7 @@ class ReportedFinding:
     place: SourceLine | None = None
     path: Path | None = None
     open: bool = False
-    in_memory: Document | None = None
+    in_memory: ItfDocument | None = None
 
     @property
     def title(self) -> str:

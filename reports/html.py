@@ -14,7 +14,7 @@ from jinja2 import Environment, FileSystemLoader, StrictUndefined, Template
 from markupsafe import Markup
 
 from ..support.plurals import counted
-from ..traces.differences import Difference
+from ..traces.differences import FieldDiff
 from .charts import Chart, by_depth, by_size
 from .contents import Case, Contents, Protocol, states
 from .counterexample import FALSE, Counterexample, Step
@@ -217,7 +217,7 @@ def _where(step: Step) -> str:
     return f"{event.kind.value} {place}{sent}"
 
 
-def _sort(change: Difference) -> Markup:
+def _sort(change: FieldDiff) -> Markup:
     """The class of a change, which the stepper reads: of elements, or of several keys."""
     several = "g" if re.fullmatch(r"\w+\[\w+( \w+)+\]", change.field) else ""
     names = f"{'s' if change.elements else ''}{several}"

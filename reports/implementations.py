@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from ..harness.judgement import Mark
+from ..harness.judgement import CodeGrade
 from .judged import Judged, Standing
 
 DIFFERENT = ("diverged", "differs")
@@ -39,7 +39,9 @@ class Implementation:
                 return "inconclusive"
             case Standing.SURPRISING if wrong[0].document["verdict"] in DIFFERENT:
                 return "differs from the spec"
-            case Standing.SURPRISING if wrong[0].readings and wrong[0].readings[0].mark is Mark.BAD:
+            case Standing.SURPRISING if (
+                wrong[0].readings and wrong[0].readings[0].mark is CodeGrade.BAD
+            ):
                 return "has a mistake"
             case Standing.SURPRISING:
                 return "is not as expected"

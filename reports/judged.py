@@ -9,8 +9,8 @@ from pathlib import Path
 from typing import Any
 
 from ..checkers.result import EVERY_STATE, premises
-from ..harness.judgement import Reading
-from ..traces.itf.document import Document
+from ..harness.judgement import ReplayVerdict
+from ..traces.itf.document import ItfDocument
 
 
 class Standing(Enum):
@@ -87,14 +87,14 @@ class Judged:
     code: Mapping[str, Sequence[Sequence[SourceLine]]] = field(default_factory=dict)
     described: SourceLine | None = None
     implementation: str = ""
-    readings: tuple[Reading, ...] = ()
+    readings: tuple[ReplayVerdict, ...] = ()
     unsaved: str = ""
-    in_memory: Mapping[str, Document] = field(default_factory=dict)
+    in_memory: Mapping[str, ItfDocument] = field(default_factory=dict)
     roles: Mapping[str, str] = field(default_factory=dict)
     breaks: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
     @property
-    def counterexamples(self) -> Mapping[str, Path | Document]:
+    def counterexamples(self) -> Mapping[str, Path | ItfDocument]:
         """All counterexamples by property, saved or not."""
         return {**self.traces, **self.in_memory}
 

@@ -7,9 +7,9 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..checkers.specs.review.result import FindingKind
-from ..harness.judgement import Mark
+from ..harness.judgement import CodeGrade
 from ..support.plurals import counted
-from ..traces.differences import Difference
+from ..traces.differences import FieldDiff
 from ..traces.trace import Outcome
 from .contents import Case, Protocol
 from .counterexample import Counterexample
@@ -176,7 +176,9 @@ def _undecided(protocol: Protocol, judged: Judged, subject: str) -> str:
 
 def _follows(judged: Judged) -> bool:
     """True if code without flaws follows a counterexample to its end."""
-    mistaken = judged.document.get("verdict") == "mistaken" and judged.readings[0].mark is Mark.BAD
+    mistaken = (
+        judged.document.get("verdict") == "mistaken" and judged.readings[0].mark is CodeGrade.BAD
+    )
     return mistaken and judged.document["without_flaws"]["outcome"] == "reproduced"
 
 
@@ -230,7 +232,7 @@ def _parting(shown: Counterexample) -> str:
     return f": {where}, {', and '.join(values[:2]) or reason}"
 
 
-def _difference(one: Difference) -> str:
+def _difference(one: FieldDiff) -> str:
     ours, theirs = ", ".join(one.left), ", ".join(one.right)
     if one.elements:
         parts = [f"lacks {ours}"] * bool(ours) + [f"also has {theirs}"] * bool(theirs)

@@ -21,7 +21,7 @@ from typing import Any, Protocol
 Clock = Mapping[str, int]
 
 
-class Stream(Protocol):
+class TextStream(Protocol):
     """A writable text stream."""
 
     def write(self, text: str, /) -> object:
@@ -31,7 +31,7 @@ class Stream(Protocol):
 class EventLog:
     """The events of one node, with its vector clock."""
 
-    def __init__(self, node: str, stream: Stream, clock: Clock | None = None) -> None:
+    def __init__(self, node: str, stream: TextStream, clock: Clock | None = None) -> None:
         """After a restart, pass the node's last `clock`: clocks must not go back."""
         self.node = node
         self.clock: dict[str, int] = {node: 0, **(clock or {})}

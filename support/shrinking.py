@@ -8,7 +8,7 @@ from typing import TypeVar
 T = TypeVar("T")
 
 
-def fewer(
+def shrink(
     run: tuple[T, ...], tried: Callable[[tuple[T, ...]], tuple[T, ...] | None]
 ) -> tuple[T, ...]:
     """A run of which no single step can be left out.

@@ -16,7 +16,7 @@ from .partial_states import IGNORE, AnyOf, Named
 
 
 @dataclass(frozen=True)
-class Difference:
+class FieldDiff:
     """A field in which two states differ, with the lines unique to each side.
 
     `field` is a path such as `log[rm1].ballot`. If `elements` is set, the lines are elements of a
@@ -29,7 +29,7 @@ class Difference:
     elements: bool = False
 
 
-def differences(left: Value, right: Value, field: str) -> Iterator[Difference]:
+def differences(left: Value, right: Value, field: str) -> Iterator[FieldDiff]:
     """Yield the differences between `left` and `right`. Only `right` may contain sentinels."""
     if right is IGNORE or left == right or left == as_viewed(right):
         return
@@ -37,20 +37,20 @@ def differences(left: Value, right: Value, field: str) -> Iterator[Difference]:
         case _, AnyOf(values):
             if not any(next(differences(left, one, field), None) is None for one in values):
                 several = " or ".join(show(one) for one in values)
-                yield Difference(field, (show(left),), (several,))
+                yield FieldDiff(field, (show(left),), (several,))
         case FrozenBag(), Mapping():
             yield from _bags(left, right, field)
         case OrderedItems(), OrderedItems() | OrderedDict() if list(left) != list(right):
             shared = [key for key in left if key in right], [key for key in right if key in left]
             by_key = len(left) > FEW and shared[0] == shared[1] and [*_keys(left, right, field)]
-            yield from by_key or [Difference(field, (show(left),), (show(OrderedItems.of(right)),))]
+            yield from by_key or [FieldDiff(field, (show(left),), (show(OrderedItems.of(right)),))]
         case Mapping(), Mapping():
             yield from _keys(left, {as_viewed(key): right[key] for key in right}, field)
         case frozenset(), frozenset() | set():
             right = set(map(as_viewed, right))
             ours, theirs = _apart(sorted_values(left - right), sorted_values(right - left))
             if ours or theirs:
-                yield Difference(field, ours, theirs, elements=True)
+                yield FieldDiff(field, ours, theirs, elements=True)
         case tuple(), tuple() | list() | deque() if len(left) == len(right) and not record_fields(
             right
         ):
@@ -67,10 +67,10 @@ def differences(left: Value, right: Value, field: str) -> Iterator[Difference]:
                 yield from differences(value, getattr(right, name, IGNORE), f"{field}.{name}")
         case _:
             if left != right:
-                yield Difference(field, *_apart([left], [right]))
+                yield FieldDiff(field, *_apart([left], [right]))
 
 
-def state_differences(left: Named, right: Named) -> tuple[Difference, ...]:
+def state_differences(left: Named, right: Named) -> tuple[FieldDiff, ...]:
     """The fields in which two states differ; a variable that `right` leaves out is not compared."""
     return tuple(
         found
@@ -107,7 +107,7 @@ def _parts(value: object) -> Iterator[object]:
         yield from _parts(one)
 
 
-def unified(found: Sequence[Difference], left: str, right: str) -> tuple[str, ...]:
+def unified(found: Sequence[FieldDiff], left: str, right: str) -> tuple[str, ...]:
     """The differences as a unified diff, a hunk for each field; empty where there are none."""
     if not found:
         return ()
@@ -119,28 +119,28 @@ def unified(found: Sequence[Difference], left: str, right: str) -> tuple[str, ..
     return tuple(lines)
 
 
-def _keys(left: Mapping[Value, Value], right: Named, field: str) -> Iterator[Difference]:
+def _keys(left: Mapping[Value, Value], right: Named, field: str) -> Iterator[FieldDiff]:
     for key in sorted_values(left):
         inner = f"{field}[{show(key)}]"
         if key in right:
             yield from differences(left[key], right[key], inner)
         else:
-            yield Difference(inner, (show(left[key]),), ())
+            yield FieldDiff(inner, (show(left[key]),), ())
     for key in sorted_values(one for one in right if one not in left):
         if right[key] is not IGNORE:
-            yield Difference(f"{field}[{show(key)}]", (), (show(right[key]),))
+            yield FieldDiff(f"{field}[{show(key)}]", (), (show(right[key]),))
 
 
-def _spliced(left: Sequence[Value], right: Sequence[Value], field: str) -> Iterator[Difference]:
+def _spliced(left: Sequence[Value], right: Sequence[Value], field: str) -> Iterator[FieldDiff]:
     """The elements of two long sequences that lie between their common start and end."""
     start = _common(left, right)
     end = _common(left[start:][::-1], right[start:][::-1])
     ours, theirs = left[start : len(left) - end], right[start : len(right) - end]
     if not (start or end):
-        yield Difference(field, *_apart([left], [right]))
+        yield FieldDiff(field, *_apart([left], [right]))
         return
-    yield from (Difference(f"{field}[{at}]", (show(v),), ()) for at, v in enumerate(ours, start))
-    yield from (Difference(f"{field}[{at}]", (), (show(v),)) for at, v in enumerate(theirs, start))
+    yield from (FieldDiff(f"{field}[{at}]", (show(v),), ()) for at, v in enumerate(ours, start))
+    yield from (FieldDiff(f"{field}[{at}]", (), (show(v),)) for at, v in enumerate(theirs, start))
 
 
 def _common(left: Sequence[Value], right: Sequence[Value]) -> int:
@@ -150,21 +150,21 @@ def _common(left: Sequence[Value], right: Sequence[Value]) -> int:
     return next(apart, min(len(left), len(right)))
 
 
-def _records(left: Value, right: Value, field: str) -> Iterator[Difference]:
+def _records(left: Value, right: Value, field: str) -> Iterator[FieldDiff]:
     if record_name(left) != record_name(right):
-        yield Difference(field, (show(left),), (show(right),))
+        yield FieldDiff(field, (show(left),), (show(right),))
         return
     theirs = dict(record_fields(right))
     for name, value in record_fields(left):
         yield from differences(value, theirs.get(name, IGNORE), f"{field}.{name}")
 
 
-def _bags(left: Mapping[Value, int], right: Named, field: str) -> Iterator[Difference]:
+def _bags(left: Mapping[Value, int], right: Named, field: str) -> Iterator[FieldDiff]:
     changed = [one for one in {*left, *right} if left.get(one, 0) != right.get(one, 0)]
     ours = tuple(f"{left[one]} x {show(one)}" for one in sorted_values(changed) if one in left)
     theirs = tuple(f"{right[one]} x {show(one)}" for one in sorted_values(changed) if one in right)
     if changed:
-        yield Difference(field, ours, theirs, elements=True)
+        yield FieldDiff(field, ours, theirs, elements=True)
 
 
 def _apart(left: list[Value], right: list[Value]) -> tuple[tuple[str, ...], tuple[str, ...]]:

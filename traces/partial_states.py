@@ -11,7 +11,7 @@ Named = Mapping[str, Value]
 """A state as variable -> value."""
 
 
-class _Ignore:
+class _IgnoreSentinel:
     """The type of `IGNORE`."""
 
     def __repr__(self) -> str:
@@ -21,7 +21,7 @@ class _Ignore:
         return "IGNORE"  # stays a singleton when pickled or copied
 
 
-IGNORE = _Ignore()
+IGNORE = _IgnoreSentinel()
 """Stands for a value that the adapter cannot see: a variable, a map's value or a record's field."""
 
 

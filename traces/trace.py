@@ -94,7 +94,7 @@ class TrapStep:
 
 
 @dataclass(frozen=True)
-class Overlap:
+class StepOverlap:
     """Steps that code has run at the same time, from the state with the index `start`.
 
     The steps of each of the `lanes` follow each other. With `strict`, a forbidden step had to be
@@ -139,7 +139,7 @@ class TraceMeta:
     explored: int | None = None
     forbidden: Label | None = None
     processes: tuple[ProcessTable, ...] = dataclasses.field(default=(), compare=False)
-    overlap: Overlap | None = None
+    overlap: StepOverlap | None = None
     roles: Mapping[str, str] = dataclasses.field(default_factory=dict, compare=False)
 
     def validate(self) -> None:

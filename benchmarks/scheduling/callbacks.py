@@ -16,7 +16,7 @@ from ...checkers.code.interleaving.running import run
 from ...checkers.code.interleaving.strategies import strategy
 from ...harness.scheduling.intercepting import intercepting
 from ...harness.scheduling.schedule import Schedule
-from ...harness.scheduling.scheduler import Chooser
+from ...harness.scheduling.scheduler import DecisionMaker
 
 CLIENTS, ROUNDS, RUNS = 4, 100, 20
 
@@ -90,7 +90,7 @@ def compare(program: Callable[[], Coroutine[Any, Any, None]]) -> None:
     real = rate(lambda _: asyncio.run(program()))
     limits: dict[str, Any] = {"patience": math.inf, "limit": 60}
     with intercepting():
-        shape = run(program, Chooser(Schedule()), **limits).shape
+        shape = run(program, DecisionMaker(Schedule()), **limits).shape
         ours = rate(lambda seed: run(program, strategy(Schedule(seed=seed), shape, 1), **limits))
     print(f"{program.__name__:8} {ours:9,.0f}/s   asyncio {real:9,.0f}/s   {ours / real:.2f} times")
 

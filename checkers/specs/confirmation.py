@@ -19,7 +19,7 @@ from ...language.semantics import Semantics
 from ...language.values.core import State
 from ...language.values.labels import Label, Transition, Trap, Trapped
 from ...traces.claims import lassos
-from ...traces.claims.verification import shows, valueless
+from ...traces.claims.verification import trapping_property, verify_claim
 from ...traces.trace import Trace, TraceMeta, TrapStep, stored
 from ..errors import InternalDisagreement
 from ..result import Violation
@@ -125,7 +125,7 @@ class TraceConfirmer:
 
     def shown(self, trace: Trace) -> Trace:
         """Confirm the claim of a trace. Raises LimitError if the reference cannot decide it."""
-        found = shows(trace, self.reference, self.instance.ir, self.instance.universe)
+        found = verify_claim(trace, self.reference, self.instance.ir, self.instance.universe)
         if found.answer is None:
             raise LimitError(found.reason)
         if not found.answer:
@@ -140,7 +140,7 @@ class TraceConfirmer:
         for before, label, after in zip(run.states[:-1], run.labels, run.states[1:], strict=True):
             if all(step.target != after for step in self.reference.taken(before, label)):
                 raise self.disagreement(f"{label} is a step of a lasso", before)
-        found = lassos.judge(trace, self.reference, self.instance.ir, self.instance.universe)
+        found = lassos.judge_lasso(trace, self.reference, self.instance.ir, self.instance.universe)
         if not found.answer:
             raise self.disagreement(f"{trace.claim}, but {found.reason}", run.last)
         trace = replace(trace, meta=replace(trace.meta, note=found.note))
@@ -182,7 +182,9 @@ class TraceConfirmer:
     def _valueless(self, state: State, after: State | None) -> tuple[str, Trap] | None:
         """Find the first property, constraint or mapping that traps."""
         universe = self.instance.universe
-        return valueless(self.reference, universe, self.properties, self.refinements, state, after)
+        return trapping_property(
+            self.reference, universe, self.properties, self.refinements, state, after
+        )
 
     def trace(self, run: ReferenceRun, name: str, kind: str, trap: TrapStep | None = None) -> Trace:
         """The run as a trace about a property."""

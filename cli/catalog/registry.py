@@ -23,7 +23,7 @@ from typing import Any
 
 from ...harness.adapter import Adapter, Control
 from ...harness.log_map import LogMap
-from ...harness.user_errors import told
+from ...harness.user_errors import error_line
 from ...language.base.diagnostics import SpecErrors
 from ...language.declare.declarations import ParameterDeclaration, given_name, mark_of, subject_of
 from ...language.declare.flaws import manifest_beside, with_flaws
@@ -251,7 +251,7 @@ class Model:
         try:
             made = adapter() if isinstance(adapter, type | FunctionType) else adapter
         except Exception as error:  # noqa: BLE001 - the user's code raises anything
-            raise UsageError(f"{name}: {told(error)}") from None
+            raise UsageError(f"{name}: {error_line(error)}") from None
         if not callable(getattr(made, "start", None)) or not hasattr(made, "control"):
             raise UsageError(f"{name}: an adapter has `control` and `start(parameters, flaws)`")
         if not isinstance(made.control, Control):

@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import Any
 
 from ...harness.adapter import Control
-from ...harness.user_errors import Told
+from ...harness.user_errors import RemoteException
 from ...language.values.labels import Label
 from ...support import lifeline
 from ...traces.partial_states import Named
@@ -28,7 +28,7 @@ GRACE = 2.0
 """Seconds that the other process has to end by itself."""
 
 
-class RemoteError(Told):
+class RemoteError(RemoteException):
     """The remote adapter raised an exception, or its process ended."""
 
 

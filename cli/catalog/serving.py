@@ -10,7 +10,7 @@ import sys
 from typing import Any, BinaryIO
 
 from ...harness.adapter import Adapter, NondeterministicStep, StepRefused
-from ...harness.user_errors import told
+from ...harness.user_errors import error_line
 from ...support.errors import UsageError
 from .registry import find
 from .remote import RemoteError
@@ -64,7 +64,7 @@ def serve(model: str, name: str, calls: BinaryIO, answers: BinaryIO) -> None:
             if isinstance(error, StepRefused):
                 error.partly = getattr(raised, "partly", False)
         except Exception as raised:  # noqa: BLE001 - the adapter's code raises anything
-            error = RemoteError(told(raised))
+            error = RemoteError(error_line(raised))
         pickle.dump((answer, error), answers)
         answers.flush()
 

@@ -24,7 +24,7 @@ from ...support.files import write_whole
 from ...traces.display.mermaid import mermaid
 from ...traces.interchange.shiviz import shiviz
 from ...traces.interchange.tlc import tlc_json
-from ...traces.itf.document import Document, read_document
+from ...traces.itf.document import ItfDocument, read_document
 from ...traces.itf.files import is_untyped
 from ...traces.itf.untyped import as_trace
 from ...traces.trace import Trace
@@ -226,7 +226,7 @@ def export_trace(path: Path, to: str, out: Path | None, model: str | None = None
     return Status.HOLDS if output.write_text(text) else Status.USAGE
 
 
-def _shown(document: Document, path: Path, *, typed: bool) -> Trace:
+def _shown(document: ItfDocument, path: Path, *, typed: bool) -> Trace:
     """Read a trace, without types if it no longer matches its spec."""
     if typed:
         with contextlib.suppress(UsageError, SpecErrors):

@@ -12,7 +12,7 @@ from ...support.errors import UsageError
 from ...support.plurals import counted
 from ...traces import itf
 from ...traces.display.fitting import Line
-from ...traces.interchange.matching import broken_earlier, recognised
+from ...traces.interchange.matching import broken_earlier, match_trace
 from ...traces.interchange.reading import read_foreign
 from ...traces.trace import OF_RUNS, TraceMeta
 from ..catalog.layers import select
@@ -63,7 +63,7 @@ def import_trace(path: Path, model: Model, settings: Settings, out: Path | None)
     instance = require_same(model, build(model, settings.parameters, settings.flaws))
     parameters = stored(instance.parameters)
     meta = TraceMeta(model.name, note=f"written by {foreign.tool}", processes=instance.processes)
-    trace = with_room(instance, lambda: recognised(foreign, instance, meta))
+    trace = with_room(instance, lambda: match_trace(foreign, instance, meta))
     words = ["quorate", "import", str(path), "--model", model.name]
     command = shlex.join([*words, *instance_options(settings, parameters)])
     trace = sign(trace, model, settings, parameters, command)

@@ -99,10 +99,12 @@ def describe(model: Model) -> dict[str, Any]:
 def _fairness(model: Model) -> list[dict[str, str]]:
     from ...language.compiler.declarations.fairness import as_written
     from ...language.declare.temporal import fairness_of
-    from ...language.progress import described
+    from ...language.progress import fairness_text
 
     found = fairness_of(model.spec).items()
-    return [{"name": name, "text": described(as_written(name, one))} for name, (one, _) in found]
+    return [
+        {"name": name, "text": fairness_text(as_written(name, one))} for name, (one, _) in found
+    ]
 
 
 def _protocol(manifest: Manifest) -> str:

@@ -8,7 +8,7 @@ from typing import Annotated, Any
 
 import typer
 
-from ...harness.judgement import Mark, Reading
+from ...harness.judgement import CodeGrade, ReplayVerdict
 from ...harness.replay import ReplayResult
 from ...language.base.diagnostics import SpecErrors
 from ...support.errors import UsageError
@@ -125,10 +125,12 @@ def _document(
     return {"traces": documents, "against": against, "status": int(status)}
 
 
-def _status_if_fixed(result: ReplayResult, told: Reading | None) -> Status:
+def _status_if_fixed(result: ReplayResult, told: ReplayVerdict | None) -> Status:
     """The exit status of a replay on code that must be free of the trace's mistake."""
     if result.outcome is Outcome.ADAPTER_ERROR:
         return Status.USAGE
-    if told is None or told.mark is Mark.OPEN:  # None: it ended on the spec, before the code ran
+    if (
+        told is None or told.mark is CodeGrade.OPEN
+    ):  # None: it ended on the spec, before the code ran
         return Status.INCONCLUSIVE
-    return Status.HOLDS if told.mark is Mark.GOOD else Status.VIOLATED
+    return Status.HOLDS if told.mark is CodeGrade.GOOD else Status.VIOLATED

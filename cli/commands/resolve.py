@@ -33,13 +33,13 @@ def command(
     """Commit or roll back prepared transactions, where the nodes' logs determine the outcome."""
     output = JsonOutput(json)
     with needing_the_runtime("postgres"):
-        from ...runtime.postgres.resolve import Outcome, resolve
+        from ...runtime.postgres.resolve import Resolution, resolve
 
         found = asyncio.run(resolve(database, data or (), dry_run=dry_run))
     outcomes = [one.outcome for one in found]
-    left = outcomes.count(Outcome.IN_DOUBT) + outcomes.count(Outcome.CONTRADICTION)
+    left = outcomes.count(Resolution.IN_DOUBT) + outcomes.count(Resolution.CONTRADICTION)
     status = Status.INCONCLUSIVE if left else Status.HOLDS
-    status = Status.VIOLATED if Outcome.CONTRADICTION in outcomes else status
+    status = Status.VIOLATED if Resolution.CONTRADICTION in outcomes else status
     if not output.on_stdout:
         done = f"{len(found) - left} {'can be ' * dry_run}resolved, {left} left"
         each = [f"database {x.database}  {x.gid}\n  {x.outcome.value}: {x.reason}" for x in found]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Annotated
 
-from ...runtime.node.config import USUAL_TIMEOUT, Config
+from ...runtime.node.config import USUAL_TIMEOUT, NodeConfig
 from ..running.serving import (
     ProtocolArgument,
     SettingOption,
@@ -40,7 +40,7 @@ def command(
     """Run one node of a protocol, until SIGTERM or Ctrl-C."""
     given = {**locals(), "set": set_}
     with needing_the_runtime():
-        config = Config.parse(protocol, given)
+        config = NodeConfig.parse(protocol, given)
         from ...runtime.node.process import serve
 
         serve(config)

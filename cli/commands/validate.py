@@ -26,7 +26,7 @@ from ...language.instance import Instance
 from ...support.errors import UsageError
 from ...support.plurals import counted
 from ...support.suggestions import unknown
-from ...traces.claims.lassos import unjudged
+from ...traces.claims.lassos import finite_runs_note
 from ...traces.display.fitting import Line
 from ...traces.trace import Setting
 from ..catalog.layers import select
@@ -218,7 +218,7 @@ def _not_checked(report: ValidationReport) -> list[str]:
     said = [f"the order by {one.value} (--order {one.value})" for one in found.unused]
     if found.untold:
         said.append(f"variables that the log never shows: {', '.join(found.untold)}")
-    return said + unjudged(report.instance.ir)
+    return said + finite_runs_note(report.instance.ir)
 
 
 def _lines(report: ValidationReport) -> Iterator[Line]:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from ...language.instance import Instance
 from ...reports.judged import SourceLine
-from ...traces.display.events import derive
+from ...traces.display.events import infer_event
 from ...traces.trace import Trace
 from ..catalog.registry import Model
 from ..running.causes import Cause, cause_of
@@ -53,7 +53,7 @@ def raced_lines(
     start = trace.meta.overlap.start if trace.meta.overlap else 0
     found: list[tuple[SourceLine, ...]] = [()] * start
     for label in trace.labels[start:]:
-        own = [one for one in rows if derive(label).target in one.who] or rows
+        own = [one for one in rows if infer_event(label).target in one.who] or rows
         lines = dict.fromkeys(SourceLine(relative(x.file), x.line, x.text) for x in own)
         found.append(tuple(lines)[-_MOST:])
     return tuple(found)

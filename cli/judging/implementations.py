@@ -11,7 +11,7 @@ from typing import Any
 
 from ...checkers.errors import SpecProblem
 from ...harness.adapter import Control
-from ...harness.judgement import Mark, Reading, of_correct, reading
+from ...harness.judgement import CodeGrade, ReplayVerdict, judge_replay, of_correct
 from ...harness.lockstep.coverage import pending_lines, unshown_lines
 from ...harness.replay import ReplayResult
 from ...language.base.diagnostics import SpecErrors
@@ -21,7 +21,7 @@ from ...reports.judged import Judged, SourceLine, Standing
 from ...support.errors import UsageError
 from ...support.plurals import counted
 from ...traces.display.glossary import roles_of
-from ...traces.itf.document import Document
+from ...traces.itf.document import ItfDocument
 from ...traces.trace import Outcome, Trace
 from ..cache.verdicts import code_key, keep_answer, kept, source_of
 from ..catalog.manifest import ImplementationEntry, InstanceEntry, Manifest
@@ -49,7 +49,7 @@ class CodeCase:
     manifest: Manifest
     entry: InstanceEntry
     code: ImplementationEntry
-    trace: Path | Document | None = None
+    trace: Path | ItfDocument | None = None
 
     @property
     def engine(self) -> str:
@@ -152,7 +152,7 @@ def _recalled(case: CodeCase, model: Model, limits: Limits, source: str | None) 
     entry = None if source is None else kept(_key(case, model, limits, source))
     if entry is None:
         return None
-    readings = tuple(Reading(Mark(mark), text) for mark, text in entry["readings"])
+    readings = tuple(ReplayVerdict(CodeGrade(mark), text) for mark, text in entry["readings"])
     return _judged(case, document=entry["document"], readings=readings, cached=True)
 
 
@@ -234,14 +234,14 @@ def _driven(case: CodeCase, model: Model, limits: Limits, trace_dir: Path) -> Ju
 # -- tried on the counterexamples of flaws --------------------------------------------------------
 
 
-def _replayed(case: CodeCase, model: Model, trace: Path | Document) -> Judged:
+def _replayed(case: CodeCase, model: Model, trace: Path | ItfDocument) -> Judged:
     began = time.perf_counter()
     loaded = replay.load(trace, anywhere=True)  # the manifest names the code
     name, about = case.code.name, loaded.trace.meta
     flawed = replay.run(loaded, name)
     correct = replay.run(loaded, f"{name}{CORRECT}") if about.flaws else flawed
     readings = [of_correct(about, correct, accepted=replay.accepted(loaded))]
-    readings += [reading(about, flawed, correct)] if about.flaws else []
+    readings += [judge_replay(about, flawed, correct)] if about.flaws else []
     document: dict[str, Any] = {
         "reason": "",
         "command": replay_command(trace, about.model, name) if isinstance(trace, Path) else "",
@@ -253,8 +253,8 @@ def _replayed(case: CodeCase, model: Model, trace: Path | Document) -> Judged:
     if broken:
         return case.failed(broken[0])
     surprises = tuple(dict.fromkeys(_surprises(case, readings, flawed, correct)))
-    undecided = [one.text for one in readings if one.mark is Mark.OPEN]
-    wrong = any(one.mark is Mark.BAD for one in readings)  # expected or not
+    undecided = [one.text for one in readings if one.mark is CodeGrade.OPEN]
+    wrong = any(one.mark is CodeGrade.BAD for one in readings)  # expected or not
     parts = correct.allowed and correct.outcome is not Outcome.REPRODUCED
     document["fails_without_flaws"] = correct.allowed and not parts
     document["verdict"] = "differs" if parts else "mistaken" if wrong else "correct"
@@ -265,7 +265,7 @@ def _replayed(case: CodeCase, model: Model, trace: Path | Document) -> Judged:
         document=document,
         surprises=surprises,
         traces={name: trace} if surprises and isinstance(trace, Path) else {},
-        in_memory={name: trace} if surprises and isinstance(trace, Document) else {},
+        in_memory={name: trace} if surprises and isinstance(trace, ItfDocument) else {},
         readings=tuple(readings),
         roles=about.roles,
     )
@@ -275,18 +275,18 @@ def _replayed(case: CodeCase, model: Model, trace: Path | Document) -> Judged:
 
 
 def _surprises(
-    case: CodeCase, readings: Sequence[Reading], flawed: ReplayResult, correct: ReplayResult
+    case: CodeCase, readings: Sequence[ReplayVerdict], flawed: ReplayResult, correct: ReplayResult
 ) -> Iterator[str]:
     """Yield the replay outcomes that the manifest does not expect."""
     said, known = _said(case.entry, case.code), case.code.mistakes.get(case.entry.name)
     follows = correct.outcome is Outcome.REPRODUCED
-    if known is not None and not follows and readings[0].mark is Mark.GOOD:
+    if known is not None and not follows and readings[0].mark is CodeGrade.GOOD:
         yield f"{case.code.name} no longer has this mistake, but its manifest lists it: {known}"
-    if (known is None or not follows) and readings[0].mark is Mark.BAD:
+    if (known is None or not follows) and readings[0].mark is CodeGrade.BAD:
         yield readings[0].text
     if said is not None and flawed.outcome.value != said:
         yield f"expected {said} with the flaw, got {flawed.outcome.value}: {flawed.reason}"
-    elif said is None and not follows and readings[-1].mark is Mark.BAD:
+    elif said is None and not follows and readings[-1].mark is CodeGrade.BAD:
         yield readings[-1].text
 
 

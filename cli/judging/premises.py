@@ -22,7 +22,7 @@ from ...language.declare.members import DeclarationErrors
 from ...language.instance import Instance
 from ...language.ir.capacity import LimitError
 from ...language.ir.nodes import Kind
-from ...language.progress import is_bound, without
+from ...language.progress import is_bound, without_assumption
 from ...language.schema.shape import shape_of
 from ...language.settable import with_parameters
 from ...language.spec import Spec
@@ -178,7 +178,7 @@ def _without(
     instance = runnable(model, settings.parameters, ())
     if not instance.compiled:
         raise UsageError("the spec is not compiled")
-    instance = instance.edited(partial(without, assumption=text))
+    instance = instance.edited(partial(without_assumption, assumption=text))
     budget: Any = {"max_states": limits.max_states, "time_limit": limits.time_limit}
     return instance, explore(instance, properties=claims, workers=1, once=True, **budget)
 

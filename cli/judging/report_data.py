@@ -16,7 +16,7 @@ from ...checkers.code.interleaving.timeline import TimelineRow, table_lines
 from ...checkers.errors import SpecProblem
 from ...checkers.result import PYTHON
 from ...checkers.specs.review.result import ReviewResult
-from ...harness.judgement import of_correct, reading, same_end
+from ...harness.judgement import judge_replay, of_correct, same_end
 from ...harness.lockstep.coverage import unshown_lines
 from ...language import Spec
 from ...language.instance import Instance
@@ -30,7 +30,7 @@ from ...reports.listing import Listing, listing
 from ...support.errors import UsageError
 from ...support.plurals import counted
 from ...traces.display.glossary import attribute_meanings, step_kinds, step_meanings, summary
-from ...traces.itf.document import Document
+from ...traces.itf.document import ItfDocument
 from ..catalog.flaws import named, source_of
 from ..catalog.manifest import Manifest
 from ..catalog.registry import Model, from_manifest, manifests
@@ -227,7 +227,7 @@ def _code_of(model: Model, instance: str, judged: Iterable[Judged]) -> str | Non
     return next((name for name in names if name), None)
 
 
-def _shown(trace: Path | Document, implementation: str | None) -> Counterexample:
+def _shown(trace: Path | ItfDocument, implementation: str | None) -> Counterexample:
     """A counterexample, replayed on an implementation if there is one."""
     loaded = replay.load(trace, anywhere=True)  # its code was judged just now
     replays, readings = {}, {}
@@ -238,7 +238,7 @@ def _shown(trace: Path | Document, implementation: str | None) -> Counterexample
             flawed = replay.run(loaded, implementation) if about.flaws else correct
             title = CODE if same_end(flawed, correct) else CORRECT
             if title == CORRECT:
-                replays[FLAWED], readings[FLAWED] = flawed, reading(about, flawed, correct)
+                replays[FLAWED], readings[FLAWED] = flawed, judge_replay(about, flawed, correct)
             replays[title] = correct
             readings[title] = of_correct(about, correct, accepted=replay.accepted(loaded))
     replays = {title: one.along(loaded.trace) for title, one in replays.items()}

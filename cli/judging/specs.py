@@ -17,7 +17,7 @@ from ...language.instance import Instance
 from ...reports.judged import Claim, Judged, SourceLine
 from ...support.errors import UsageError
 from ...traces.display.glossary import roles_of
-from ...traces.itf.document import Document
+from ...traces.itf.document import ItfDocument
 from ..cache.verdicts import (
     Known,
     Question,
@@ -141,7 +141,7 @@ def _meaning(instance: Instance, settings: Settings, source: str | None) -> Mean
     return None if source is None else replace(means, structure=f"{means.structure} {source}")
 
 
-def _not_saved(report: CheckReport) -> dict[str, Document]:
+def _not_saved(report: CheckReport) -> dict[str, ItfDocument]:
     """The unsaved counterexamples by property, so that they can still be replayed."""
     found = {}
     for one in (*report.result.unproved, *report.result.violations):

@@ -13,7 +13,12 @@ from itertools import pairwise
 from types import CodeType
 
 from ...checkers.code.mutation.trials import implementation_modules
-from ...harness.lockstep.line_tracing import How, Visit, Watched, watch
+from ...harness.lockstep.line_tracing import (
+    ExecutedLine,
+    LineEventKind,
+    LineTrace,
+    trace_code_lines,
+)
 from ...harness.scheduling.frames import is_own
 from ...language.base.source_maps import original_line
 from ...language.instance import Instance
@@ -95,7 +100,9 @@ def cause_of(
         return Cause()
     files = {sys.modules[name].__file__ for name in implementation_modules(module)}
     with stdout_is_ours():
-        seen = watch(trace, adapter, instance.ir, flaws, cache(lambda f: f in files or is_own(f)))
+        seen = trace_code_lines(
+            trace, adapter, instance.ir, flaws, cache(lambda f: f in files or is_own(f))
+        )
     steps = [_of_the_code(visits, module.__file__) for visits in seen.visits]
     at, wrong = len(steps), seen
     if trace.meta.flaws and not (seen.has_failed or state_differences(seen.expected, seen.shown)):
@@ -107,7 +114,7 @@ def cause_of(
     )
 
 
-def _flawed_step(trace: Trace, correct: Instance) -> tuple[int, Watched] | None:
+def _flawed_step(trace: Trace, correct: Instance) -> tuple[int, LineTrace] | None:
     """The first step that differs without the flaws: code that follows the trace errs there."""
     semantics = correct.evaluator()
     for at, label in enumerate(trace.labels, start=1):
@@ -116,11 +123,11 @@ def _flawed_step(trace: Trace, correct: Instance) -> tuple[int, Watched] | None:
         if trace.states[at] not in targets:
             right = next((one for one in targets if not isinstance(one, Trap)), before)
             expected = dict(zip(trace.variables, right, strict=True))
-            return at, Watched(label=label, expected=expected, shown=trace.named(at))
+            return at, LineTrace(label=label, expected=expected, shown=trace.named(at))
     return None
 
 
-def _of_the_code(visits: Sequence[Visit], adapter: str | None) -> Sequence[Visit]:
+def _of_the_code(visits: Sequence[ExecutedLine], adapter: str | None) -> Sequence[ExecutedLine]:
     """Leave out the adapter's lines, as far as that leaves any: code may be in the same file."""
     others = [one for one in visits if one.code.co_filename != adapter]
     return (
@@ -128,22 +135,22 @@ def _of_the_code(visits: Sequence[Visit], adapter: str | None) -> Sequence[Visit
     )
 
 
-def _suspect(visits: Sequence[Visit], seen: Watched) -> Visit | None:
+def _suspect(visits: Sequence[ExecutedLine], seen: LineTrace) -> ExecutedLine | None:
     """Choose the line that raised, else the last that wrote to a name that differs.
 
     Else it is the line at which the step went on after an await, or the function that it called.
     """
-    raised = [one for one in visits if one.how is How.RAISED]
+    raised = [one for one in visits if one.how is LineEventKind.RAISED]
     if seen.has_failed and raised:
         return raised[-1]
     fields = [one.field for one in state_differences(seen.expected, seen.shown)]
     if names := {name for field in fields for name in re.findall(r"(?:^|\.)(\w+)", field)}:
         writes = re.compile(_WRITE.format("|".join(f"_?{name}" for name in sorted(names))))
         for one in reversed(visits):
-            if one.how is How.RAN and writes.search(_text(one.code, one.line)):
+            if one.how is LineEventKind.RAN and writes.search(_text(one.code, one.line)):
                 return one
     entries = [one for one in visits if _is_named(one.code)]
-    resumed = [one for one in entries if one.how is How.RESUMED]
+    resumed = [one for one in entries if one.how is LineEventKind.RESUMED]
     if resumed and entries[0] is resumed[0]:
         # Coroutines resume from the outside in.
         return next((a for a, b in pairwise(entries) if b.how is not a.how), entries[-1])
@@ -155,14 +162,14 @@ def _is_named(code: CodeType) -> bool:
     return not code.co_name.startswith(("<", "__"))
 
 
-def _entered(visits: Sequence[Visit]) -> tuple[CodeLine, ...]:
-    entries = (one for one in visits if one.how in (How.CALLED, How.RESUMED))
+def _entered(visits: Sequence[ExecutedLine]) -> tuple[CodeLine, ...]:
+    entries = (one for one in visits if one.how in (LineEventKind.CALLED, LineEventKind.RESUMED))
     return tuple(map(_line, dict.fromkeys(one for one in entries if _is_named(one.code))))
 
 
-def _line(visit: Visit) -> CodeLine:
+def _line(visit: ExecutedLine) -> CodeLine:
     code, number = visit.code, visit.line
-    while visit.how is How.CALLED and _text(code, number).startswith("@"):
+    while visit.how is LineEventKind.CALLED and _text(code, number).startswith("@"):
         number += 1
     file, line = original_line(code.co_filename, number)
     return CodeLine(from_here(file), line, code.co_name, _text(code, number))
@@ -172,7 +179,7 @@ def _text(code: CodeType, line: int) -> str:
     return linecache.getline(code.co_filename, line).strip()
 
 
-def _broken(model: Model, instance: Instance, seen: Watched) -> Iterator[Broken]:
+def _broken(model: Model, instance: Instance, seen: LineTrace) -> Iterator[Broken]:
     """Yield the invariants and claims on steps that hold in the spec, but not in the code."""
     semantics, before = instance.evaluator(), tuple(seen.before.values())
     for item in instance.ir.properties:

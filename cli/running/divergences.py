@@ -13,7 +13,7 @@ from rich.text import Text
 from ...harness.lockstep.coverage import pending_lines, unshown_lines
 from ...harness.lockstep.session_run import STATES_DIFFER, STILL_RUNNING
 from ...support.plurals import counted
-from ...traces.differences import Difference
+from ...traces.differences import FieldDiff
 from ...traces.display.changes import contrast
 from ...traces.display.diagram import sketch
 from ...traces.display.fitting import Line, clipped
@@ -125,7 +125,7 @@ def _values(group: Group, said: str, *, brief: bool = False) -> Iterator[str]:
     return difference_lines(reason, first.differences, brief=brief)
 
 
-def difference_lines(reason: str, found: Sequence[Difference], *, brief: bool) -> Iterator[str]:
+def difference_lines(reason: str, found: Sequence[FieldDiff], *, brief: bool) -> Iterator[str]:
     """The fields in which the code differs, and a reason if it says more than they do."""
     if reason and not (found and reason.startswith(STATES_DIFFER)):
         yield reason

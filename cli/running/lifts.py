@@ -13,7 +13,7 @@ from ...language.instance import Instance
 from ...language.retries import with_room
 from ...support.errors import UsageError
 from ...support.suggestions import unknown
-from ...traces.claims.lifted import Lifted
+from ...traces.claims.lifted import LiftedTrace
 from ...traces.trace import Outcome, Setting, Trace, TraceMeta, stored
 from ..catalog.loading import is_file
 from ..catalog.manifest import LiftEntry, ManifestError
@@ -32,7 +32,7 @@ class Lift:
     target: Model
     implementation: str
 
-    def search(self, trace: Trace, instance: Instance) -> tuple[Lifting, Lifted | str]:
+    def search(self, trace: Trace, instance: Instance) -> tuple[Lifting, LiftedTrace | str]:
         """Lift a trace of an abstract instance. Raises ManifestError, SpecErrors."""
         entry, target = self.entry, self.target
         with _blamed(self.abstract, entry):
@@ -51,7 +51,7 @@ class Lift:
             lifting = Lifting(trace, Chain(concrete, instance, names), entry.ignore)
             with doing(f"lifting the trace to {target.name}"):
                 found = lifting.find(meta, max_states=entry.max_states, detour=entry.detour)
-                if isinstance(found, Lifted) and self._shows_nothing(lifting, found.run):
+                if isinstance(found, LiftedTrace) and self._shows_nothing(lifting, found.run):
                     found = (
                         f"the run that follows the trace is one of {target.name} without flaws "
                         f"too: they act only in a mapping or in {trace.meta.property}, not on code"

@@ -11,18 +11,18 @@ from typing import Any, TypeVar
 
 from ...checkers.code.lifting.engine import Lifting
 from ...harness.adapter import Adapter, Control
-from ...harness.judgement import Reading, of_correct, reading
+from ...harness.judgement import ReplayVerdict, judge_replay, of_correct
 from ...harness.replay import IMPLEMENTATION, PARTED, ReplayResult, follow, replay, unproven
 from ...language.instance import Instance
 from ...language.retries import with_room
 from ...support.errors import UsageError
 from ...traces import itf
-from ...traces.claims.continuation import goes_on, way_out
-from ...traces.claims.lifted import Lifted
+from ...traces.claims.continuation import can_continue, escape_path
+from ...traces.claims.lifted import LiftedTrace
 from ...traces.differences import state_differences
 from ...traces.display.glossary import roles_of
 from ...traces.formatting import step_text
-from ...traces.itf.document import Document, read_document
+from ...traces.itf.document import ItfDocument, read_document
 from ...traces.trace import OF_RUNS, Outcome, Trace, TraceError, TraceMeta
 from ..catalog.named_code import named
 from ..catalog.registry import Model, find
@@ -48,19 +48,19 @@ class Loaded:
     model: Model
     instance: Instance
     trace: Trace
-    searched: dict[str, tuple[Lifting, Lifted | str]] = field(
+    searched: dict[str, tuple[Lifting, LiftedTrace | str]] = field(
         default_factory=dict, init=False, repr=False, compare=False
     )
     """Searches by the name of their lift: one serves the code with and without the flaws."""
 
 
-def load(path: Path | Document, model: str | None = None, *, anywhere: bool = False) -> Loaded:
+def load(path: Path | ItfDocument, model: str | None = None, *, anywhere: bool = False) -> Loaded:
     """Read a trace and build its instance; `model` overrides the model that it names.
 
     Code named only by the trace must belong to this project or to Quorate, unless `anywhere` is
     set. Raises UsageError (TraceError), SpecErrors.
     """
-    document = path if isinstance(path, Document) else read_document(path)
+    document = path if isinstance(path, ItfDocument) else read_document(path)
     path = Path(document.path)
     header = document.required_header()
     try:
@@ -196,7 +196,7 @@ def _blind(trace: Trace, result: ReplayResult, correct: Instance) -> str:
     return unproven(trace, result.shown, semantics)
 
 
-def read(loaded: Loaded, result: ReplayResult, against: str | None) -> Reading | None:
+def read(loaded: Loaded, result: ReplayResult, against: str | None) -> ReplayVerdict | None:
     """Interpret a replay as a verdict on the code; None if the code was not reached.
 
     A second replay without flaws distinguishes a switched-on flaw from a real bug.
@@ -205,7 +205,7 @@ def read(loaded: Loaded, result: ReplayResult, against: str | None) -> Reading |
     if against is None or result.on != IMPLEMENTATION:
         return None
     if about.flaws and not against.endswith(CORRECT):
-        return reading(about, result, run(loaded, f"{against}{CORRECT}"))
+        return judge_replay(about, result, run(loaded, f"{against}{CORRECT}"))
     return of_correct(about, result, accepted=accepted(loaded))
 
 
@@ -255,8 +255,8 @@ def _gone_on(
 
 def _continued(trace: Trace, correct: Instance) -> Trace | None:
     if trace.meta.property_kind in OF_RUNS:
-        return way_out(trace, correct.evaluator(), correct.ir, correct.universe)
-    return goes_on(trace, correct.evaluator(), correct.ir)
+        return escape_path(trace, correct.evaluator(), correct.ir, correct.universe)
+    return can_continue(trace, correct.evaluator(), correct.ir)
 
 
 def status_of(result: ReplayResult) -> Status:
@@ -312,5 +312,5 @@ def files_of(given: Iterable[Path]) -> Iterator[Path]:
         yield from found
 
 
-def _decode(document: Document, instance: Instance) -> Trace:
+def _decode(document: ItfDocument, instance: Instance) -> Trace:
     return with_room(instance, lambda: itf.decode(document, instance.ir, instance.universe))

@@ -9,7 +9,7 @@ from functools import partial
 
 from rich.text import Text
 
-from ...harness.judgement import Mark, Reading
+from ...harness.judgement import CodeGrade, ReplayVerdict
 from ...harness.replay import ALL_AGREE, IMPLEMENTATION, PARTED, ReplayResult
 from ...support.plurals import counted
 from ...traces.display.changes import contrast
@@ -26,7 +26,11 @@ from .causes import cause_of
 from .divergences import cause_lines, difference_lines
 from .replay import Loaded
 
-_STATUS = {Mark.GOOD: Status.HOLDS, Mark.BAD: Status.VIOLATED, Mark.OPEN: Status.INCONCLUSIVE}
+_STATUS = {
+    CodeGrade.GOOD: Status.HOLDS,
+    CodeGrade.BAD: Status.VIOLATED,
+    CodeGrade.OPEN: Status.INCONCLUSIVE,
+}
 _COUNTED = {
     Status.VIOLATED: "did not",
     Status.INCONCLUSIVE: "inconclusive",
@@ -41,7 +45,7 @@ class Replayed:
     loaded: Loaded
     result: ReplayResult
     against: str | None
-    reading: Reading | None
+    reading: ReplayVerdict | None
     status: Status
 
 
@@ -131,7 +135,7 @@ def _cause(replayed: Replayed) -> Iterator[str]:
     """The line at which the code leaves the trace, where that is a fault."""
     loaded, result, reading = replayed.loaded, replayed.result, replayed.reading
     parted = result.outcome in (*PARTED, Outcome.ADAPTER_ERROR) and result.lifted is None
-    if parted and replayed.against and reading is not None and reading.mark is Mark.BAD:
+    if parted and replayed.against and reading is not None and reading.mark is CodeGrade.BAD:
         about = loaded.model, replayed.against, loaded.instance
         yield from cause_lines(cause_of(*about, loaded.trace, loaded.trace.meta.flaws))
 

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from ...support.errors import UsageError
-from ...traces.itf.document import Document, document_of
+from ...traces.itf.document import ItfDocument, document_of
 from ...traces.trace import Setting, Trace
 from ..catalog.manifest import InstanceEntry
 from ..catalog.registry import Model
@@ -64,7 +64,7 @@ def save(
     return saved, "; ".join(problems)
 
 
-def in_memory(trace: Trace, instance: Instance) -> Document:
+def in_memory(trace: Trace, instance: Instance) -> ItfDocument:
     """A counterexample that could not be saved, in a form that another process can replay."""
     from ...traces import itf
 

@@ -12,7 +12,7 @@ from ...checkers.code.histories import Judgement, check_history
 from ...checkers.code.simulation import Judge
 from ...checkers.result import Verdict
 from ...harness.adapter import Adapter
-from ...harness.simulation import LINEARIZABLE, Run, simulate
+from ...harness.simulation import LINEARIZABLE, SimulationResult, simulate
 from ...language.instance import Instance
 from ...support.errors import UsageError
 from ...support.processes import Pool, ProcessDied
@@ -54,7 +54,7 @@ class Cluster:
             instance, model.adapter(against), judge, settle, settle or settings.properties is None
         )
 
-    def run(self, seed: int, events: int, time_limit: float | None = None) -> Run:
+    def run(self, seed: int, events: int, time_limit: float | None = None) -> SimulationResult:
         """Simulate one seed. Deterministic, except that the time limit may end it early."""
         run = simulate(
             self.instance,
@@ -77,12 +77,12 @@ class Cluster:
         """Simulate one seed and summarise the run."""
         run = self.run(seed, events, time_limit)
         known = dict(self.judge.not_judged)
-        asked_for = len(run.steps) if run.calm is None else run.calm
+        asked_for = len(run.steps) if run.fault_free_from is None else run.fault_free_from
         happened = run.happened + Counter({"events after faults": len(run.steps) - asked_for})
         return Tried(seed, asked_for, run.violated, happened, known, frozenset(run.never))
 
 
-def clients_saw(run: Run) -> Judgement | None:
+def clients_saw(run: SimulationResult) -> Judgement | None:
     """The verdict about the history of a run's clients; None if there is none."""
     if run.clients is None or not run.clients.events:
         return None

@@ -25,9 +25,9 @@ from ...harness.simulation import (
     LINEARIZABLE,
     RAISES,
     SETTLES,
-    Failure,
-    Run,
-    Shrinking,
+    FailingSchedule,
+    ScheduleShrinker,
+    SimulationResult,
     observe,
     session_of,
     settles,
@@ -163,7 +163,7 @@ class Simulating:
 
     # Violations
 
-    def _violation(self, run: Run, adapter: Adapter) -> Violation:
+    def _violation(self, run: SimulationResult, adapter: Adapter) -> Violation:
         """Shrink a failing run; report it unshrunk after an interrupt."""
         assert run.violated is not None
         if run.violated == LINEARIZABLE:
@@ -182,16 +182,16 @@ class Simulating:
             return "exception"
         return next(p.kind for p in self.instance.ir.properties if p.name == name).value
 
-    def _shrunk(self, run: Run, adapter: Adapter) -> Violation:
+    def _shrunk(self, run: SimulationResult, adapter: Adapter) -> Violation:
         """Shrink a failing run and convert it to a trace of the spec if possible."""
         assert run.violated is not None
-        shrinking = Shrinking(
+        shrinking = ScheduleShrinker(
             adapter,
             self._built,
             lambda one, name: None if name == RAISES else Judge(one.ir, one.universe, [name]),
         )
         steps = tuple(step for _, step in run.steps)
-        failure = shrinking.shrink(Failure(self.instance, steps, run.violated))
+        failure = shrinking.shrink(FailingSchedule(self.instance, steps, run.violated))
         story = (
             f"seed {run.seed}: {counted(len(steps), 'event')}, of which {len(failure.steps)} matter"
         )
@@ -210,7 +210,7 @@ class Simulating:
         return Violation(run.violated, kind, trace, message)
 
     def _traced(
-        self, shrinking: Shrinking, failure: Failure, adapter: Adapter
+        self, shrinking: ScheduleShrinker, failure: FailingSchedule, adapter: Adapter
     ) -> tuple[Followed, Trace | None]:
         """Map a failure to a run of the spec and its trace.
 
@@ -240,7 +240,9 @@ class Simulating:
             lambda sizes: self._built({**chosen, **sizes}), near, failure.violated, labels
         )
 
-    def _roomy(self, shrinking: Shrinking, failure: Failure, far: Mapping[str, int]) -> Failure:
+    def _roomy(
+        self, shrinking: ScheduleShrinker, failure: FailingSchedule, far: Mapping[str, int]
+    ) -> FailingSchedule:
         """Raise every bound that can be raised without losing the failure."""
         names = list(far)
         for some in (names, *([name] for name in names)):
@@ -313,19 +315,19 @@ def _not_simulated(cluster: Cluster) -> Iterator[str]:
         yield "progress once faults stop: judged without --flaw and --property only"
 
 
-def _unsettled(cluster: Cluster, run: Run) -> Violation:
+def _unsettled(cluster: Cluster, run: SimulationResult) -> Violation:
     """A run that does not settle, with its faults stopped as early as bisection finds."""
     seed, settled = run.seed, 0
-    while run.calm and (middle := (settled + run.calm) // 2) > settled:
+    while run.fault_free_from and (middle := (settled + run.fault_free_from) // 2) > settled:
         shorter = cluster.run(seed, middle)
-        if shorter.violated == SETTLES and (shorter.calm or 0) < run.calm:
+        if shorter.violated == SETTLES and (shorter.fault_free_from or 0) < run.fault_free_from:
             run = shorter
         else:
             settled = middle
-    calm = run.calm or 0
-    lines = [f"seed {seed}: faults stop after {counted(calm, 'event')}, yet {run.unsettled}"]
-    lines += (f"  {at + 1:>3}  {run.steps[at][1]}" for at in range(max(0, calm - SHOWN), calm))
-    lines.append(f"       faults stop; after that, {counted(len(run.steps) - calm, 'event')}")
+    faulty = run.fault_free_from or 0
+    lines = [f"seed {seed}: faults stop after {counted(faulty, 'event')}, yet {run.unsettled}"]
+    lines += (f"  {at + 1:>3}  {run.steps[at][1]}" for at in range(max(0, faulty - SHOWN), faulty))
+    lines.append(f"       faults stop; after that, {counted(len(run.steps) - faulty, 'event')}")
     return Violation(SETTLES, "progress", None, "\n".join(lines))
 
 
@@ -334,7 +336,7 @@ def _reach(followed: Followed) -> float:
     return math.inf if followed.parted is None else followed.parted
 
 
-def _told(failure: Failure, story: str, followed: Followed | None = None) -> str:
+def _told(failure: FailingSchedule, story: str, followed: Followed | None = None) -> str:
     """Describe a failure without a trace: its steps, and where they diverge from the spec."""
     lines = [story]
     for number, step in enumerate(failure.steps):

@@ -12,17 +12,17 @@ from typing import IO
 from rich.cells import cell_len
 from rich.text import Text
 
-from ...traces.display.fitting import Line, Window, all_wrapped, shortened
+from ...traces.display.fitting import Line, TextWindow, all_wrapped, shortened
 from ...traces.display.render import console_for, print_lines
 from .detail import is_quiet, is_verbose
 from .stages import end
 from .status import Status, unread
 
-Part = Line | Callable[[Window], Iterable[Line]]
+Part = Line | Callable[[TextWindow], Iterable[Line]]
 """A piece of a result. A function gets the room that the other pieces leave."""
 
-_USUAL = Window(100, 40)  # of a file or a pipe
-_SMALLEST = Window(40, 20)
+_USUAL = TextWindow(100, 40)  # of a file or a pipe
+_SMALLEST = TextWindow(40, 20)
 _LEAST_ROOM = 8  # lines
 _COLOURS = {Status.HOLDS: "green", Status.VIOLATED: "red", Status.INCONCLUSIVE: "yellow"}
 
@@ -52,13 +52,13 @@ def _laid_out(parts: list[Part], file: IO[str], *, whole: bool) -> list[Text]:
     room, lines = height - sum(map(len, fixed)), []
     for part, found in zip(parts, fixed, strict=True):
         if not isinstance(part, Line):
-            found += all_wrapped(part(Window(width, max(room, _LEAST_ROOM), strict)), width)
+            found += all_wrapped(part(TextWindow(width, max(room, _LEAST_ROOM), strict)), width)
             room -= len(found)
         lines += found
     return shortened(lines, height) if strict and not whole else lines
 
 
-def window(file: IO[str] | None = None) -> Window:
+def window(file: IO[str] | None = None) -> TextWindow:
     """The size of the window: from COLUMNS and LINES, else from the terminal."""
     columns = lines = 0
     with contextlib.suppress(OSError, ValueError):
@@ -66,7 +66,7 @@ def window(file: IO[str] | None = None) -> Window:
     columns, lines = _variable("COLUMNS") or columns, _variable("LINES") or lines
     width, height = columns or _USUAL.width, lines or _USUAL.height
     # Nothing is cut out of a log: its reader cannot run the command again with -v.
-    return Window(max(width, _SMALLEST.width), max(height, _SMALLEST.height), bool(lines))
+    return TextWindow(max(width, _SMALLEST.width), max(height, _SMALLEST.height), bool(lines))
 
 
 def _variable(name: str) -> int:

@@ -20,7 +20,7 @@ from typing import Any, Self, cast
 from ..adapter import Control
 from .background import adopt, watching
 
-__all__ = ["Waiter", "lacks_loop", "never_ran", "strict_awaiting", "with_loop"]
+__all__ = ["AsyncCaller", "lacks_loop", "never_ran", "strict_awaiting", "with_loop"]
 
 _UNAWAITED = "was never awaited"
 _dropped: dict[int, str] = {}
@@ -39,7 +39,7 @@ def never_ran(result: object) -> str:
 
 @contextmanager
 def strict_awaiting(adapter: object = None) -> Iterator[None]:
-    """Make a call of a `Waiter` fail if it drops a coroutine, of which Python only warns.
+    """Make a call of a `AsyncCaller` fail if it drops a coroutine, of which Python only warns.
 
     The background work of sessions is watched meanwhile, for the same reason. For an `adapter` on
     the scheduled loop, the standard library stays intercepted from one session to the next.
@@ -74,7 +74,7 @@ def _require_awaited() -> None:
         raise RuntimeError(warning)
 
 
-class Waiter:
+class AsyncCaller:
     """Calls functions in this thread and awaits their results if necessary.
 
     On exit, tasks that still run are cancelled.

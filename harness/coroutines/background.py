@@ -19,9 +19,9 @@ from functools import partial, wraps
 from types import FrameType
 from typing import Any
 
-from ..user_errors import is_users, place, told
+from ..user_errors import error_line, is_users, place
 
-_current: Background | None = None
+_current: BackgroundTasks | None = None
 _left: weakref.WeakSet[Any] = weakref.WeakSet()
 """Tasks and threads of closed sessions. Closing may be the reason why they raise."""
 _read: weakref.WeakSet[Future[Any]] = weakref.WeakSet()
@@ -29,7 +29,7 @@ _read: weakref.WeakSet[Future[Any]] = weakref.WeakSet()
 _HELPERS = "asyncio.", "concurrent.futures."  # modules whose threads idle between jobs
 
 
-class Background:
+class BackgroundTasks:
     """The background work of one session."""
 
     def __init__(self) -> None:
@@ -90,7 +90,7 @@ class Background:
         failed += [("thread", one._exception) for one in self._jobs if one._exception is not None]
         for kind, error in (*self._errors, *failed):
             if not isinstance(error, self._excused):
-                return f"a {kind} raised {told(error)}"
+                return f"a {kind} raised {error_line(error)}"
         return ""
 
     def excuse(self, kind: type[BaseException]) -> None:
@@ -183,44 +183,44 @@ def _hooked(original: Callable[..., Any], hook: Callable[..., Any]) -> Callable[
     return hooked
 
 
-def _on_future(owner: Background, call: Callable[[], Any], *_: Any) -> Any:
+def _on_future(owner: BackgroundTasks, call: Callable[[], Any], *_: Any) -> Any:
     future = call()
     owner._futures.append(future)
     return future
 
 
-def _on_promise(owner: Background, call: Callable[[], Any], *_: Any) -> Any:
+def _on_promise(owner: BackgroundTasks, call: Callable[[], Any], *_: Any) -> Any:
     """`shield` and its like read the exception of a task, and pass it to a plain future."""
     future = call()
     owner._promises.append(future)
     return future
 
 
-def _on_gather(owner: Background, call: Callable[[], None], future: Any, *_: Any) -> None:
+def _on_gather(owner: BackgroundTasks, call: Callable[[], None], future: Any, *_: Any) -> None:
     """`gather` reads the exceptions of its tasks, and passes the first to a future of its own."""
     call()
     owner._futures.append(future)
 
 
-def _on_chain(owner: Background, call: Callable[[], None], _: Any, future: Any) -> None:
+def _on_chain(owner: BackgroundTasks, call: Callable[[], None], _: Any, future: Any) -> None:
     """An exception that passes between a loop and a thread is read, and goes to another future."""
     call()
     (owner._jobs if isinstance(future, Future) else owner._futures).append(future)
 
 
-def _on_timer(owner: Background, call: Callable[[], Any], *_: Any) -> Any:
+def _on_timer(owner: BackgroundTasks, call: Callable[[], Any], *_: Any) -> Any:
     timer = call()
     owner._timers.append(timer)
     return timer
 
 
-def _on_job(owner: Background, call: Callable[[], Future[Any]], *_: Any) -> Future[Any]:
+def _on_job(owner: BackgroundTasks, call: Callable[[], Future[Any]], *_: Any) -> Future[Any]:
     job = call()
     owner._jobs.append(job)
     return job
 
 
-def _on_read(owner: Background, call: Callable[[], Any], job: Any, *_: Any) -> Any:
+def _on_read(owner: BackgroundTasks, call: Callable[[], Any], job: Any, *_: Any) -> Any:
     try:
         return call()
     finally:
@@ -228,18 +228,18 @@ def _on_read(owner: Background, call: Callable[[], Any], job: Any, *_: Any) -> A
             _read.add(job)
 
 
-def _on_callback_error(owner: Background, *_: Any) -> None:
+def _on_callback_error(owner: BackgroundTasks, *_: Any) -> None:
     """A pool only logs what a callback of one of its jobs raises."""
     if (error := sys.exception()) is not None:
         owner._errors.append(("callback", error))
 
 
-def _on_thread(owner: Background, call: Callable[[], None], thread: threading.Thread) -> None:
+def _on_thread(owner: BackgroundTasks, call: Callable[[], None], thread: threading.Thread) -> None:
     call()
     owner._threads.append(thread)
 
 
-def _on_loop_error(owner: Background, call: Callable[[], None], _: Any, context: Any) -> None:
+def _on_loop_error(owner: BackgroundTasks, call: Callable[[], None], _: Any, context: Any) -> None:
     error = context.get("exception")
     if error is not None and "handle" in context:
         owner._errors.append(("callback", error))
@@ -251,7 +251,7 @@ def _on_loop_error(owner: Background, call: Callable[[], None], _: Any, context:
         call()
 
 
-def _on_thread_error(owner: Background, call: Callable[[], None], raised: Any) -> None:
+def _on_thread_error(owner: BackgroundTasks, call: Callable[[], None], raised: Any) -> None:
     if raised.thread in _left or raised.exc_type is SystemExit:
         call()
     else:
@@ -262,7 +262,7 @@ def _on_thread_error(owner: Background, call: Callable[[], None], raised: Any) -
 
 
 def listed(pending: Iterable[str]) -> str:
-    """Join names from `Background.pending`, each function once with all its lines."""
+    """Join names from `BackgroundTasks.pending`, each function once with all its lines."""
     places: dict[str, list[str]] = {}
     for one in sorted(pending):
         name, _, where = one.partition(" (")
@@ -277,7 +277,7 @@ def _task(task: asyncio.Task[Any]) -> str:
     while (frame := getattr(inner, "cr_frame", None)) is not None:
         frames.append(frame)
         inner = getattr(inner, "cr_await", None)
-    return f"task {_standing(frames) or _name(task.get_coro())}"
+    return f"task {_location(frames) or _name(task.get_coro())}"
 
 
 def _timer(timer: Any) -> str:
@@ -290,13 +290,13 @@ def _thread(thread: threading.Thread) -> str:
     innermost = sys._current_frames().get(thread.ident or 0)
     if innermost is None:
         return ""
-    if found := _standing([frame for frame, _ in traceback.walk_stack(innermost)][::-1]):
+    if found := _location([frame for frame, _ in traceback.walk_stack(innermost)][::-1]):
         return f"thread {found}"
     target = getattr(thread, "function", None) or getattr(thread, "_target", None)
     return "" if target is None or _is_helper(target) else f"thread {_name(target)}"
 
 
-def _standing(frames: list[FrameType]) -> str:
+def _location(frames: list[FrameType]) -> str:
     """The outermost function and the innermost line of the user's code, if there is any."""
     own = [one for one in frames if is_users(one.f_code.co_filename)]
     if not own:

@@ -7,14 +7,14 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from ...language.values.core import Value
-from ...traces.differences import Difference, differences, state_differences
+from ...traces.differences import FieldDiff, differences, state_differences
 from ...traces.formatting import record_fields, show
 from ...traces.partial_states import IGNORE, AnyOf, Named
 from ..coroutines.background import listed
 
 
 @dataclass
-class Compared:
+class ComparisonCoverage:
     """In how many states each variable was compared, and which parts of it were hidden in all."""
 
     times: dict[str, int] = field(default_factory=dict)
@@ -53,9 +53,9 @@ class Compared:
         for name, seen in looked_at.items():
             self.effects[name] = seen or self.effects.get(name, False)
 
-    def differences(self, expected: Named, shown: Named) -> tuple[Difference, ...]:
+    def differences(self, expected: Named, shown: Named) -> tuple[FieldDiff, ...]:
         """As `state_differences`, and takes note."""
-        found: list[Difference] = []
+        found: list[FieldDiff] = []
         for name, value in expected.items():
             theirs = shown.get(name, IGNORE)
             if theirs is IGNORE:
@@ -74,7 +74,7 @@ class Compared:
         if known is None or known:
             self.hidden[name] = hidden if known is None else known & hidden
 
-    def add(self, other: Compared) -> None:
+    def add(self, other: ComparisonCoverage) -> None:
         """Merge another record into this one."""
         self.note_effects(other.effects)
         self.stepped |= other.stepped

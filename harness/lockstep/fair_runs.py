@@ -14,32 +14,32 @@ from ...language.cpython.semantics import CPython
 from ...language.evaluation.evaluator import Evaluator
 from ...language.ir.nodes import Fairness, Kind
 from ...language.ir.walk import state_written
-from ...language.progress import Duty, duties
+from ...language.progress import FairnessObligation, obligations_met
 from ...language.values.core import Node
 from ...language.values.labels import Label, Trap
-from ...traces.claims.lassos import Loop, duties_of
+from ...traces.claims.lassos import LassoCycle, obligations_of
 from ...traces.differences import state_differences
 from ...traces.formatting import step_text
 from ...traces.partial_states import Named
 from ...traces.trace import Outcome
-from ..adapter import Running
-from .session_run import BY_ENVIRONMENT, UNAIMED, Run, Stopped
+from ..adapter import RunningTimer
+from .session_run import BY_ENVIRONMENT, UNAIMED, ReplayStopped, SessionRun
 from .torn_steps import steps_from
 
 
 @dataclass(frozen=True)
-class Lap:
+class FairnessProbe:
     """One more time around a loop, trying the ways out. `trusted` steps are not tried."""
 
-    loop: Loop
-    run: Run
+    loop: LassoCycle
+    run: SessionRun
     evaluator: Evaluator | CPython
     trusted: Collection[str | Kind]
 
     def require_fair(self) -> None:
         """Raise Stopped if the code would leave the loop, or if that cannot be tested."""
         trace, first = self.loop.trace, self.loop.places.start
-        owed: dict[Fairness, dict[Duty, str]] = {}
+        owed: dict[Fairness, dict[FairnessObligation, str]] = {}
         timers: list[str] = []
         for at in self.loop.places:
             for fairness in self.loop.fairness:
@@ -55,34 +55,40 @@ class Lap:
             _require_none(due)
         if timers:
             reason = f"the implementation has under way what the spec lacks: {', '.join(timers)}"
-            raise Stopped(Outcome.INCONCLUSIVE, reason)
+            raise ReplayStopped(Outcome.INCONCLUSIVE, reason)
 
     def _step(self, at: int) -> None:
         trace = self.loop.trace
         try:
             self.run.step(trace.labels[at], trace.named(at), trace.named(at + 1))
-        except Stopped as stopped:  # without `fork`, the attempts may be the cause
+        except ReplayStopped as stopped:  # without `fork`, the attempts may be the cause
             if stopped.outcome is Outcome.RAISED:
                 raise
             reason = f"step {at + 1} fails the third time around: {stopped.reason}"
-            raise Stopped(Outcome.INCONCLUSIVE, reason) from None
+            raise ReplayStopped(Outcome.INCONCLUSIVE, reason) from None
 
-    def _due(self, fairness: Fairness, at: int, so_far: dict[Duty, str] | None) -> dict[Duty, str]:
-        """The unmet duties that the code enables in a state, each with a step of its own in words.
+    def _due(
+        self, fairness: Fairness, at: int, so_far: dict[FairnessObligation, str] | None
+    ) -> dict[FairnessObligation, str]:
+        """The unmet obligations that the code enables in a state, each with its step in words.
 
         `so_far` limits them to those that were enabled in all earlier states of the loop.
         """
         met = self.loop.met(fairness)
 
-        def is_open(duty: Duty) -> bool:
-            return duty not in met and (so_far is None or duty in so_far)
+        def is_open(obligation: FairnessObligation) -> bool:
+            return obligation not in met and (so_far is None or obligation in so_far)
 
-        enabled = duties_of(fairness, self.loop.enabled[at])
-        due = {duty: (so_far or {}).get(duty, "") for duty in enabled if is_open(duty)}
+        enabled = obligations_of(fairness, self.loop.enabled[at])
+        due = {
+            obligation: (so_far or {}).get(obligation, "")
+            for obligation in enabled
+            if is_open(obligation)
+        }
         for label in self._candidates(fairness, at):
-            (duty,) = duties((fairness,), label)
-            if is_open(duty) and duty not in due and self._moves(label, at):
-                due[duty] = f"{step_text(label)} in state {at}"
+            (obligation,) = obligations_met((fairness,), label)
+            if is_open(obligation) and obligation not in due and self._moves(label, at):
+                due[obligation] = f"{step_text(label)} in state {at}"
         return due
 
     def _candidates(self, fairness: Fairness, at: int) -> Iterator[Label]:
@@ -104,25 +110,25 @@ class Lap:
         try:
             here = self.loop.trace.named(at)
             same = run.attempt(label, here, lambda shown: self._is_other(label.kind, at, shown))
-        except Stopped as stopped:
+        except ReplayStopped as stopped:
             if stopped.outcome is Outcome.RAISED:
                 raise
             if stopped.outcome is not Outcome.UNEXPECTED_EFFECT:
                 reason = f"{text} cannot be tried in state {at}: {stopped.reason}"
-                raise Stopped(Outcome.INCONCLUSIVE, reason) from None
+                raise ReplayStopped(Outcome.INCONCLUSIVE, reason) from None
             same, moves = False, True
         finally:
             if run is not self.run:
                 run.close()
         if not moves and label.action in self._invisible:
             reason = f"the adapter does not show what {text} would change"
-            raise Stopped(Outcome.INCONCLUSIVE, reason)
+            raise ReplayStopped(Outcome.INCONCLUSIVE, reason)
         if same or run is not self.run:
             return moves
         if moves and self.loop.trace.stops:
             raise _goes_on(f"{text} in state {at}")
         reason = f"trying {text} changed state {at}; to go on, the session needs a method `fork`"
-        raise Stopped(Outcome.INCONCLUSIVE, reason)
+        raise ReplayStopped(Outcome.INCONCLUSIVE, reason)
 
     @cached_property
     def _invisible(self) -> set[str]:
@@ -154,7 +160,7 @@ class Lap:
             if not (known or any(_is_of(timer, label) for label in cut)):
                 yield f"the timer {timer.name} of {timer.site}"
 
-    def _is_round(self, at: int, timer: Running) -> bool:
+    def _is_round(self, at: int, timer: RunningTimer) -> bool:
         """True if the expiry is one time-out action of the spec, taken once for each peer."""
         trace = self.loop.trace
         rounds: dict[str, list[Label]] = {}
@@ -170,16 +176,18 @@ class Lap:
         return False
 
 
-def _goes_on(step: str) -> Stopped:
+def _goes_on(step: str) -> ReplayStopped:
     """The run is none of the code's. That clears nothing: the step may not lead to the goal."""
-    return Stopped(Outcome.INCONCLUSIVE, f"the implementation, unlike the spec, goes on: {step}")
+    return ReplayStopped(
+        Outcome.INCONCLUSIVE, f"the implementation, unlike the spec, goes on: {step}"
+    )
 
 
-def _require_none(due: dict[Duty, str]) -> None:
+def _require_none(due: dict[FairnessObligation, str]) -> None:
     if due:
         raise _goes_on(next(iter(due.values())))
 
 
-def _is_of(timer: Running, label: Label) -> bool:
+def _is_of(timer: RunningTimer, label: Label) -> bool:
     nodes = [value.name for _, value in label.parameters if isinstance(value, Node)]
     return not nodes or nodes[0] == timer.site

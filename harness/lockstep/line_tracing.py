@@ -18,13 +18,21 @@ from ...traces.partial_states import Named
 from ...traces.trace import Outcome, Trace
 from ..adapter import AnyAdapter
 from ..coroutines import strict_awaiting
-from .session_run import LONG_WAIT, Apart, Run, Stopped, call_limit, is_passive, with_strings
+from .session_run import (
+    LONG_WAIT,
+    ReplayStopped,
+    SessionRun,
+    ThreadExecutor,
+    call_limit,
+    is_passive,
+    with_strings,
+)
 
 _STEP_LIMIT = 10.0
 _MOST = 100_000  # lines recorded for one step: the code may poll
 
 
-class How(Enum):
+class LineEventKind(Enum):
     """The way in which a line was reached."""
 
     CALLED = auto()
@@ -33,23 +41,23 @@ class How(Enum):
     RAISED = auto()
 
 
-class Visit(NamedTuple):
+class ExecutedLine(NamedTuple):
     """A line of a function."""
 
     code: CodeType
     line: int
-    how: How
+    how: LineEventKind
 
 
 @dataclass
-class Watched:
+class LineTrace:
     """The `visits` of each step up to the first that disagrees, and the code's state after it.
 
     `expected` is the spec's state there, and `before` the one from which `label` was taken. `shown`
     is empty if the adapter could not say. `has_failed` is true if the step ended in an exception.
     """
 
-    visits: list[list[Visit]] = field(default_factory=list)
+    visits: list[list[ExecutedLine]] = field(default_factory=list)
     label: Label | None = None
     before: Named = field(default_factory=dict)
     expected: Named = field(default_factory=dict)
@@ -57,26 +65,26 @@ class Watched:
     has_failed: bool = False
 
 
-def watch(
+def trace_code_lines(
     trace: Trace,
     adapter: AnyAdapter,
     ir: SpecIR,
     flaws: tuple[str, ...],
     is_wanted: Callable[[str], bool],
-) -> Watched:
+) -> LineTrace:
     """Follow a trace and its forbidden step, recording lines in the files that are wanted."""
-    tracer, found, outer = _Tracer(is_wanted), Watched(), threading.gettrace()
+    tracer, found, outer = _LineTracer(is_wanted), LineTrace(), threading.gettrace()
     threading.settrace(tracer.entered)  # the session runs in a thread that starts below
-    calls = Apart(call_limit(_STEP_LIMIT, adapter, trace.meta.processes))
+    calls = ThreadExecutor(call_limit(_STEP_LIMIT, adapter, trace.meta.processes))
     texts, processes = with_strings(ir), trace.meta.processes
-    run = Run(adapter, trace.variables, calls, _STEP_LIMIT, texts=texts, processes=processes)
+    run = SessionRun(adapter, trace.variables, calls, _STEP_LIMIT, texts=texts, processes=processes)
     with strict_awaiting(adapter):
         try:
             found.before = found.expected = trace.named(0)
-            with suppress(Stopped):
+            with suppress(ReplayStopped):
                 run.start(trace.meta.parameters, flaws, found.expected)
             _follow(trace, run, tracer, found, passive=is_passive(ir))
-        except Stopped as stopped:
+        except ReplayStopped as stopped:
             found.has_failed = stopped.outcome is not Outcome.UNEXPECTED_EFFECT
         finally:
             tracer.step = None
@@ -86,7 +94,9 @@ def watch(
     return found
 
 
-def _follow(trace: Trace, run: Run, tracer: _Tracer, found: Watched, *, passive: bool) -> None:
+def _follow(
+    trace: Trace, run: SessionRun, tracer: _LineTracer, found: LineTrace, *, passive: bool
+) -> None:
     if not run.has_session:
         return
     found.shown = deepcopy(dict(run.project()))
@@ -119,11 +129,11 @@ def _steps(trace: Trace) -> Iterator[tuple[Label, Named, Named]]:
         yield trace.meta.forbidden, trace.named(-1), trace.named(-1)
 
 
-class _Tracer:
+class _LineTracer:
     """Functions for `sys.settrace` that add to `step` while there is one."""
 
     def __init__(self, is_wanted: Callable[[str], bool]) -> None:
-        self.step: list[Visit] | None = None
+        self.step: list[ExecutedLine] | None = None
         self._is_wanted = is_wanted
         self._raised: object = None
 
@@ -131,18 +141,18 @@ class _Tracer:
         if not self._is_wanted(frame.f_code.co_filename):
             return None
         is_new = frame.f_lineno == frame.f_code.co_firstlineno
-        self._note(frame, How.CALLED if is_new else How.RESUMED)
+        self._note(frame, LineEventKind.CALLED if is_new else LineEventKind.RESUMED)
         return self._within
 
     def _within(self, frame: FrameType, event: str, value: Any) -> Any:
         if event == "line":
-            self._note(frame, How.RAN)
+            self._note(frame, LineEventKind.RAN)
         elif event == "exception" and value[1] is not self._raised:
             self._raised = value[1]  # its callers see it too
             if not isinstance(value[1], StopIteration) and isinstance(value[1], Exception):
-                self._note(frame, How.RAISED)
+                self._note(frame, LineEventKind.RAISED)
         return self._within
 
-    def _note(self, frame: FrameType, how: How) -> None:
+    def _note(self, frame: FrameType, how: LineEventKind) -> None:
         if (step := self.step) is not None and len(step) < _MOST and frame.f_lineno:
-            step.append(Visit(frame.f_code, frame.f_lineno, how))
+            step.append(ExecutedLine(frame.f_code, frame.f_lineno, how))

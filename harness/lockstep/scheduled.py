@@ -26,11 +26,11 @@ from ...traces.partial_states import Named
 from ...traces.trace import Setting
 from ..adapter import AnyAdapter, NondeterministicStep, StepRefused
 from ..scheduling.intercepting import intercepting
-from ..scheduling.loop import Loop
+from ..scheduling.loop import SimulatedLoop
 from ..scheduling.schedule import Schedule, duration
-from ..scheduling.scheduler import Chooser, Kind, Over, Party, Stuck
-from ..scheduling.sessions import PATIENCE, Driver, process_name
-from ..user_errors import TaskRaised
+from ..scheduling.scheduler import AbortKind, Deadlocked, DecisionMaker, RunAborted, TaskGroup
+from ..scheduling.sessions import PATIENCE, SessionDriver, process_name
+from ..user_errors import UnhandledTaskError
 
 T = TypeVar("T")
 
@@ -43,7 +43,7 @@ _learnt = weakref.WeakKeyDictionary[type, dict[str, int]]()
 """For the class of an adapter, the extra moves that last worked for each action."""
 
 
-class _Taken(NamedTuple):
+class _TakenStep(NamedTuple):
     """A step of the spec. Without a label, all processes run freely and must get stuck."""
 
     label: Label | None
@@ -53,17 +53,17 @@ class _Taken(NamedTuple):
 
 
 @dataclass
-class _Attempt:
+class _ReplayAttempt:
     """One session on a loop of its own. `moved` has the extra moves of each step so far."""
 
-    loop: Loop = field(default_factory=lambda: Loop(Chooser(Schedule())))
-    processes: dict[Any, tuple[Party, asyncio.Task[Any]]] = field(default_factory=dict)
+    loop: SimulatedLoop = field(default_factory=lambda: SimulatedLoop(DecisionMaker(Schedule())))
+    processes: dict[Any, tuple[TaskGroup, asyncio.Task[Any]]] = field(default_factory=dict)
     moved: list[int] = field(default_factory=list)
     is_cut: bool = False
     """True if a process was given up on that might still have come to agree."""
 
     def __post_init__(self) -> None:
-        self.driver, self.loop.parks = Driver(self.loop), True
+        self.driver, self.loop.parks = SessionDriver(self.loop), True
         self._chance = random.Random(0).getstate()
 
     def run(self, work: Callable[[], Awaitable[T]]) -> T:
@@ -77,10 +77,10 @@ class _Attempt:
         try:
             with loop.entered():
                 task = self.driver.spawn(working(), "the adapter")
-                with suppress(Over):
+                with suppress(RunAborted):
                     loop.run_until_complete(task)
                     loop.find_unretrieved()
-        except Stuck:
+        except Deadlocked:
             raise NondeterministicStep(f"it waits for ever{self.driver.pending()}") from None
         finally:
             self._chance = random.getstate()
@@ -89,51 +89,51 @@ class _Attempt:
         if ending is None:
             return task.result()  # type: ignore[no-any-return]
         raise (
-            TaskRaised(ending.text)
-            if ending.kind is Kind.RAISED
+            UnhandledTaskError(ending.text)
+            if ending.kind is AbortKind.RAISED
             else NondeterministicStep(ending.text)
         )
 
-    async def steer(self, step: _Taken, extra: int) -> bool:
+    async def steer(self, step: _TakenStep, extra: int) -> bool:
         """Take a step of a process, and then `extra` moves; False if the states do not agree."""
         assert step.move is not None
         key, driver = (step.move.process.name, step.move.arguments), self.driver
         if key not in self.processes:
-            party = Party(process_name(step.move), held=True)
-            self.processes[key] = party, driver.spawn(driver.process(*key), party.name, party)
+            group = TaskGroup(process_name(step.move), held=True)
+            self.processes[key] = group, driver.spawn(driver.process(*key), group.name, group)
             await self.loop.idle()
-        (party, task), limit = self.processes[key], self.loop.time() + PATIENCE
+        (group, task), limit = self.processes[key], self.loop.time() + PATIENCE
         for _ in range(_MOVES):
             agrees = not state_differences(step.after, await driver.shown())
             if agrees and (task.done() or not step.move.ends):
                 break
-            if not await self._move(party, task, step, limit := max(limit, self._own(party))):
+            if not await self._move(group, task, step, limit := max(limit, self._own(group))):
                 return False
         else:
             self.is_cut = True
             return False
         for _ in range(extra):
-            if not await self._move(party, task, step, limit := max(limit, self._own(party))):
+            if not await self._move(group, task, step, limit := max(limit, self._own(group))):
                 return False
             if state_differences(step.after, await driver.shown()):
                 return False
         return True
 
-    def _own(self, party: Party) -> float:
+    def _own(self, group: TaskGroup) -> float:
         """The time at which a long sleep of a process ends; short ones may repeat for ever."""
-        last = max(self.loop.deadlines(party), default=0)
+        last = max(self.loop.deadlines(group), default=0)
         return last + 1 if last > self.loop.scheduler.now + PATIENCE / 2 else 0
 
     async def _move(
-        self, party: Party, task: asyncio.Task[Any], step: _Taken, limit: float
+        self, group: TaskGroup, task: asyncio.Task[Any], step: _TakenStep, limit: float
     ) -> bool:
         """Let a process do one thing: run to its next await, or have a job or a write happen."""
-        while not party.parked:
-            if event := next((e for e in self.loop.scheduler.pending if e.party is party), None):
-                event.party = None
+        while not group.parked:
+            if event := next((e for e in self.loop.scheduler.pending if e.group is group), None):
+                event.group = None
                 break
             before = await self.driver.shown()
-            if task.done() and not self.loop.deadlines(party):
+            if task.done() and not self.loop.deadlines(group):
                 return False
             if not await self.driver.next_timer(limit):
                 return False
@@ -141,16 +141,16 @@ class _Attempt:
                 # Time alone has done it, as when a lease runs out. That must be this very step.
                 return not state_differences(step.after, shown)
         else:
-            self.loop.release(party, 1)
+            self.loop.release(group, 1)
         await self.loop.idle()
         if task.done() and not task.cancelled() and (error := task.exception()):
-            self.loop.raised(party.name, error, handled=True)
+            self.loop.raised(group.name, error, handled=True)
         return True
 
-    def crash(self, step: _Taken, tables: Sequence[ProcessTable]) -> None:
+    def crash(self, step: _TakenStep, tables: Sequence[ProcessTable]) -> None:
         """Kill the processes that another's step has ended or restarted."""
         assert step.label is not None
-        crashes, struck = (
+        crashes, targets = (
             step.label.kind is StepKind.CRASH,
             [one for _, one in step.label.parameters],
         )
@@ -158,7 +158,7 @@ class _Attempt:
         for name, arguments in [one for one in self.processes if one != mover]:
             table = next(one for one in tables if one.name == name)
             was, now = (table.read(one, arguments) for one in (step.before, step.after))
-            is_its = not (struck and arguments) or any(one in struck for one in arguments)
+            is_its = not (targets and arguments) or any(one in targets for one in arguments)
             if was != now or (crashes and is_its and now == table.initial):
                 self.loop.faults.kill(self.processes.pop((name, arguments))[0])
 
@@ -167,15 +167,15 @@ class _Attempt:
         self.let_go()
         tasks = [task for _, task in self.processes.values()]
         await self.driver.finished(tasks)
-        waiting = [party for party, task in self.processes.values() if not task.done()]
+        waiting = [group for group, task in self.processes.values() if not task.done()]
         self.is_cut = any(map(self.loop.deadlines, waiting))  # one polls, and may yet go on
         return bool(waiting) and not self.is_cut
 
     def let_go(self) -> None:
         """Hold no process any longer."""
-        for party, _ in self.processes.values():
-            party.held = False
-            self.loop.release(party, len(party.parked))
+        for group, _ in self.processes.values():
+            group.held = False
+            self.loop.release(group, len(group.parked))
 
     async def wind_up(self) -> None:
         """Close the session, after its processes have been cancelled."""
@@ -195,7 +195,7 @@ class _Attempt:
             self.loop.close()
 
 
-class Scheduled:
+class ScheduledSession:
     """A session with `Control.SCHEDULED`."""
 
     def __init__(
@@ -205,16 +205,18 @@ class Scheduled:
         flaws: tuple[str, ...],
         processes: Sequence[ProcessTable],
     ) -> None:
-        self._start = partial(Driver.start, adapter=adapter, parameters=parameters, flaws=flaws)
+        self._start = partial(
+            SessionDriver.start, adapter=adapter, parameters=parameters, flaws=flaws
+        )
         self._tables = processes
         self._learnt = _learnt.setdefault(type(adapter), {})
-        self._steps: list[_Taken] = []
+        self._steps: list[_TakenStep] = []
         self._initial: Named = {}
         self._first_try: tuple[int, ...] = ()
         self._earlier: Named | None = None
         self._contexts = ExitStack()
         self._contexts.enter_context(intercepting())
-        self._now = _Attempt()
+        self._now = _ReplayAttempt()
         try:
             self._now.run(partial(self._start, self._now.driver))
         except BaseException:
@@ -232,7 +234,7 @@ class Scheduled:
         return lambda: self._now.run(partial(self._now.driver.call, name))
 
     def begin(self, initial: Named) -> None:
-        """See `Begins`."""
+        """See `TakesInitialState`."""
         self._initial = initial
         self._now.run(partial(self._now.driver.begin, initial))
 
@@ -243,7 +245,7 @@ class Scheduled:
 
     def pending(self) -> list[str]:
         """Name the tasks and threads that wait, but for the spec's processes."""
-        steered = tuple(f"{party.name} " for party, _ in self._now.processes.values())
+        steered = tuple(f"{group.name} " for group, _ in self._now.processes.values())
         return [f"task {one}" for one in self._now.loop.waiting() if not one.startswith(steered)]
 
     def linger(self) -> None:
@@ -256,13 +258,13 @@ class Scheduled:
             return self._now.run(partial(self._now.driver.call, "violates", name))  # type: ignore[no-any-return]
         if name != "deadlock" or not self._now.processes:
             return None
-        return self._extended(_Taken(None, {}, {}, None))
+        return self._extended(_TakenStep(None, {}, {}, None))
 
     def apply(self, label: Label, before: Named, after: Named) -> None:
         """See `Session`. A step that does not agree is noticed by the caller."""
         if label.action == ALL_ENDED:
             return
-        step = _Taken(label, before, after, move_of(self._tables, label, after))
+        step = _TakenStep(label, before, after, move_of(self._tables, label, after))
         if self._extended(step):
             return
         if step.move is None:
@@ -281,7 +283,7 @@ class Scheduled:
                 raise NondeterministicStep(f"the states agree only {late} later{pending}; {advice}")
         self._earlier = shown
 
-    def _take(self, step: _Taken, extra: int) -> bool:
+    def _take(self, step: _TakenStep, extra: int) -> bool:
         now = self._now
         now.moved.append(extra)
         if step.label is None:
@@ -293,7 +295,7 @@ class Scheduled:
         shown = now.run(now.driver.shown)
         return not isinstance(shown, Mapping) or not state_differences(step.after, shown)
 
-    def _extended(self, step: _Taken) -> bool:
+    def _extended(self, step: _TakenStep) -> bool:
         """Take one more step, with other choices for the earlier ones if need be."""
         self._steps.append(step)
         if not any(one.move for one in self._steps):
@@ -343,7 +345,7 @@ class Scheduled:
     def _again(self, choices: tuple[int, ...], *, refusing: bool = False) -> int | None:
         """Start anew with these extra moves. Return the step that fails, if one does."""
         self._now.close()
-        now = self._now = _Attempt()
+        now = self._now = _ReplayAttempt()
         now.run(partial(self._start, now.driver))
         now.run(partial(now.driver.begin, self._initial))
         for at, (step, extra) in enumerate(zip(self._steps, choices, strict=True)):

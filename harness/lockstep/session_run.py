@@ -18,36 +18,36 @@ from ...language.ir.types import is_string
 from ...language.ir.walk import types_of
 from ...language.values.labels import Label
 from ...support.plurals import counted
-from ...traces.differences import Difference, first_text, state_differences
+from ...traces.differences import FieldDiff, first_text, state_differences
 from ...traces.formatting import step_text
 from ...traces.partial_states import Named
 from ...traces.trace import Outcome, Setting
 from ..adapter import (
     Adapter,
     AnyAdapter,
-    Begins,
     Control,
-    Forks,
+    ForkableSession,
     HasTimers,
     JudgesProperty,
     ListsEffects,
     NondeterministicStep,
     ReportsEffects,
-    Running,
+    ReportsQuiescence,
+    ReportsTornSteps,
+    RunningTimer,
     Session,
-    Settles,
     StepRefused,
-    Tears,
-    foreign,
+    TakesInitialState,
+    model_mismatch,
 )
-from ..coroutines import Waiter, lacks_loop, never_ran, with_loop
-from ..coroutines.background import Background, listed
-from ..user_errors import TaskRaised, told
-from .coverage import Compared
+from ..coroutines import AsyncCaller, lacks_loop, never_ran, with_loop
+from ..coroutines.background import BackgroundTasks, listed
+from ..user_errors import UnhandledTaskError, error_line
+from .coverage import ComparisonCoverage
 from .torn_steps import described, is_covered
 
 if TYPE_CHECKING:
-    from .scheduled import Scheduled
+    from .scheduled import ScheduledSession
 
 T = TypeVar("T")
 
@@ -71,14 +71,14 @@ _PAUSES = 0.0002, 0.05  # first and longest interval for polling `quiet`, in sec
 _TURNS = 20  # iterations of the event loop that ready tasks get, however short the wait
 
 
-class Stopped(Exception):
+class ReplayStopped(Exception):
     """The run ends here, with this outcome."""
 
     def __init__(
         self,
         outcome: Outcome,
         reason: str,
-        differences: tuple[Difference, ...] = (),
+        differences: tuple[FieldDiff, ...] = (),
         *,
         partly: bool = False,
     ) -> None:
@@ -89,7 +89,7 @@ class Stopped(Exception):
         self.partly = partly
 
 
-class Calls(Protocol):
+class CallExecutor(Protocol):
     """An executor for the methods of a session."""
 
     def __call__(self, what: str, function: Callable[[], T]) -> T:
@@ -106,7 +106,7 @@ class Calls(Protocol):
         """True if the last call has not returned, which blocks further calls."""
 
 
-class Here:
+class InlineExecutor:
     """Makes calls in the current thread. This is fast, but the caller must enforce time limits.
 
     `number` counts the calls, and `doing` describes the latest.
@@ -117,7 +117,7 @@ class Here:
     def __init__(self) -> None:
         self.number = 0
         self.doing = ""
-        self._waiter = Waiter()
+        self._waiter = AsyncCaller()
 
     def __call__(self, what: str, function: Callable[[], T]) -> T:
         """Call it."""
@@ -137,7 +137,7 @@ class Here:
         self._waiter.close()
 
 
-class Apart:
+class ThreadExecutor:
     """Calls in a thread of their own, each with a time limit."""
 
     def __init__(self, time_limit: float) -> None:
@@ -145,7 +145,7 @@ class Apart:
         self._limit = time_limit
         self._calls: queue.SimpleQueue[tuple[Callable[[], Any], Future[Any]] | None]
         self._calls = queue.SimpleQueue()
-        self._waiter = Waiter()
+        self._waiter = AsyncCaller()
         # A daemon: an adapter that never returns must not keep the process from ending.
         threading.Thread(target=_serve, args=(self._calls, self._waiter), daemon=True).start()
 
@@ -158,7 +158,7 @@ class Apart:
             future.cancel()
             self.stuck = not self._answers()
             reason = f"{what} did not return within {counted(self._limit, 'second')}"
-            raise Stopped(Outcome.INCONCLUSIVE, reason)
+            raise ReplayStopped(Outcome.INCONCLUSIVE, reason)
         self.stuck = False
         error = future.exception()
         if error is not None:
@@ -180,41 +180,41 @@ class Apart:
         self._calls.put(None)
 
 
-class Run:
+class SessionRun:
     """One session of an adapter. Methods raise Stopped when the run ends.
 
     The adapter receives copies of values. `patience` is the time to wait after each step for a
-    `Settles` session to become quiet. `compared` records the variables it shows. `texts` are the
-    variables that may hold strings. `background` has the session's tasks, timers and threads;
-    `has_raised` is set once one of them has failed the run, which may be as late as `close`.
-    `processes` are those of the spec, which a session on the scheduled loop has steered.
+    `ReportsQuiescence` session to become quiet. `compared` records the variables it shows. `texts`
+    are the variables that may hold strings. `background` has the session's tasks, timers and
+    threads; `has_raised` is set once one of them has failed the run, which may be as late as
+    `close`. `processes` are those of the spec, which a session on the scheduled loop has steered.
     """
 
     def __init__(
         self,
         adapter: AnyAdapter,
         variables: tuple[str, ...],
-        calls: Calls,
+        calls: CallExecutor,
         patience: float,
-        compared: Compared | None = None,
+        compared: ComparisonCoverage | None = None,
         texts: frozenset[str] = frozenset(),
         processes: Sequence[ProcessTable] = (),
     ) -> None:
         self._texts, self._processes = texts, processes
-        self._scheduled: Scheduled | None = None
-        # `Waiter` awaits coroutines, so asynchronous sessions need no special handling.
+        self._scheduled: ScheduledSession | None = None
+        # `AsyncCaller` awaits coroutines, so asynchronous sessions need no special handling.
         self._adapter = cast(Adapter, adapter)
         self._variables = variables
         self._calls = calls
         self._patience = patience
-        self.compared = Compared() if compared is None else compared
-        self.background = Background()
+        self.compared = ComparisonCoverage() if compared is None else compared
+        self.background = BackgroundTasks()
         self.has_raised = False
         self._session: Session | None = None
         # Protocol checks are slow, so look up the per-step methods once.
-        self._settles: Settles | None = None
+        self._settles: ReportsQuiescence | None = None
         self._reports: ReportsEffects | None = None
-        self._tears: Tears | None = None
+        self._tears: ReportsTornSteps | None = None
         self._lists: ListsEffects | None = None
 
     def _hold(self, session: Any) -> None:
@@ -230,8 +230,8 @@ class Run:
         self, parameters: Mapping[str, Setting], flaws: tuple[str, ...], initial: Named
     ) -> Named:
         """Make the session; its state, which is the initial one."""
-        if reason := foreign(self._adapter, self._variables):
-            raise Stopped(Outcome.ADAPTER_ERROR, reason)
+        if reason := model_mismatch(self._adapter, self._variables):
+            raise ReplayStopped(Outcome.ADAPTER_ERROR, reason)
         self.background.enter()
         own = made = self._calls("start", lambda: self._made(parameters, flaws))
         self.background.keep()
@@ -240,9 +240,9 @@ class Run:
             self._session, own = made, self._scheduled.session
         if missing := [one for one in needed if not callable(getattr(own, one, None))]:
             reason = f"start returned {own!r}, which has no {', '.join(missing)}"
-            raise Stopped(Outcome.ADAPTER_ERROR, reason)
+            raise ReplayStopped(Outcome.ADAPTER_ERROR, reason)
         self._hold(made)
-        begins: Begins | None = _having(made, "begin")
+        begins: TakesInitialState | None = _having(made, "begin")
         if begins is not None:
             self._work("begin", lambda: begins.begin(dict(initial)))
         self._settle("the start")
@@ -251,9 +251,9 @@ class Run:
     def _made(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> Any:
         if self._adapter.control is not Control.SCHEDULED:
             return with_loop(lambda: self._adapter.start(dict(parameters), flaws))
-        from .scheduled import Scheduled
+        from .scheduled import ScheduledSession
 
-        self._scheduled = Scheduled(self._adapter, parameters, flaws, self._processes)
+        self._scheduled = ScheduledSession(self._adapter, parameters, flaws, self._processes)
         return self._scheduled
 
     def step(self, label: Label, before: Named, after: Named) -> Named:
@@ -298,7 +298,7 @@ class Run:
         if found := state_differences(last, self.project()):
             fields = ", ".join(one.field for one in found)
             reason = f"{fields} changed after the step had ended; still pending then: {pending}"
-            raise Stopped(Outcome.UNEXPECTED_EFFECT, reason, found)
+            raise ReplayStopped(Outcome.UNEXPECTED_EFFECT, reason, found)
 
     def tear(self, steps: Iterable[Label], crashed: Callable[[], Iterable[Named]]) -> int:
         """Try crashes between the effects of the last step, and return their number.
@@ -312,26 +312,26 @@ class Run:
         tears = self._calls("tears", lambda: tuple(session.tears(crashes)))
         for tear in tears:
             if not is_covered(tear, crashed()):
-                raise Stopped(Outcome.UNEXPECTED_EFFECT, *described(tear))
+                raise ReplayStopped(Outcome.UNEXPECTED_EFFECT, *described(tear))
         return len(tears)
 
     def attempt(self, label: Label, before: Named, is_allowed: Callable[[Named], bool]) -> bool:
         """Try a step that the spec forbids here. Return True if nothing changed.
 
         Raises Stopped if it leads to a state that is not allowed. A step of several events may end
-        between two of them, where the spec has no state; `Compared.halfway` counts those.
+        between two of them, where the spec has no state; `ComparisonCoverage.halfway` counts those.
         """
         text, partly = step_text(label), False
         try:
             self.take(label, before, before)
-        except Stopped as stopped:
+        except ReplayStopped as stopped:
             if stopped.outcome is not Outcome.STEP_REFUSED:
                 raise
             partly = stopped.partly
             told, anyway = f"it refuses {text}, and changes", " all the same"
             try:
                 shown = self._shown_after(text)
-            except Stopped:
+            except ReplayStopped:
                 if not partly:
                     raise
                 self.compared.halfway[label.action] += 1
@@ -345,20 +345,20 @@ class Run:
                 self.compared.halfway[label.action] += 1
                 return False
             fields = ", ".join(one.field for one in found)
-            raise Stopped(Outcome.UNEXPECTED_EFFECT, f"{told} {fields}{anyway}", found)
+            raise ReplayStopped(Outcome.UNEXPECTED_EFFECT, f"{told} {fields}{anyway}", found)
         effects = self.effects()
         if effects:
             reason = f"the spec does not allow {text} here; it did: {', '.join(effects)}"
-            raise Stopped(Outcome.UNEXPECTED_EFFECT, reason)
+            raise ReplayStopped(Outcome.UNEXPECTED_EFFECT, reason)
         return not found
 
     def _shown_after(self, refused: str) -> Named:
         """The state after a refused step: it was shown before, and nothing may have changed."""
         try:
             return self.project()
-        except Stopped as stopped:
+        except ReplayStopped as stopped:
             reason = f"it refuses {refused}, and then shows no state: {stopped.reason}"
-            raise Stopped(Outcome.UNEXPECTED_EFFECT, reason) from None
+            raise ReplayStopped(Outcome.UNEXPECTED_EFFECT, reason) from None
 
     def effects(self) -> tuple[str, ...]:
         """Return the last step's effects that the spec lacks, if the session reports them."""
@@ -372,16 +372,16 @@ class Run:
         """The implementation's state."""
         shown = self._calls("project", self._given().project)
         if not isinstance(shown, Mapping):
-            raise Stopped(Outcome.ADAPTER_ERROR, f"project returned {shown!r}, not a mapping")
+            raise ReplayStopped(Outcome.ADAPTER_ERROR, f"project returned {shown!r}, not a mapping")
         if unknown := sorted(str(name) for name in shown if name not in self._variables):
-            raise Stopped(
+            raise ReplayStopped(
                 Outcome.ADAPTER_ERROR,
                 f"project gives {', '.join(unknown)}; the spec's variables are "
                 + ", ".join(self._variables),
             )
         return shown
 
-    def running(self) -> tuple[Running, ...]:
+    def running(self) -> tuple[RunningTimer, ...]:
         """The timers that are running, if the session lists them."""
         session: HasTimers | None = _having(self._session, "running_timers")
         if session is None:
@@ -404,13 +404,13 @@ class Run:
     @property
     def forks(self) -> bool:
         """True if the session can be copied."""
-        return isinstance(self._session, Forks)
+        return isinstance(self._session, ForkableSession)
 
-    def fork(self) -> Run:
+    def fork(self) -> SessionRun:
         """A run that goes on by itself from here."""
         session = self._session
-        assert isinstance(session, Forks)
-        copied = Run(
+        assert isinstance(session, ForkableSession)
+        copied = SessionRun(
             self._adapter, self._variables, self._calls, self._patience, self.compared, self._texts
         )
         copied.background.enter()
@@ -431,11 +431,11 @@ class Run:
                 self.compared.note_effects(self._calls("looked_at", self._lists.looked_at))
             if not known:
                 self._require_sound()
-        except Stopped as stopped:
+        except ReplayStopped as stopped:
             return f"closing the session: {stopped.reason}"
         finally:
             self.background.leave()
-            with suppress(Stopped):  # cancelled tasks end now, not within the next session
+            with suppress(ReplayStopped):  # cancelled tasks end now, not within the next session
                 self._wait(0, lambda: False)
         return ""
 
@@ -447,7 +447,7 @@ class Run:
         """Make a call that does work. If it fails, a task that has raised is the likelier cause."""
         try:
             _done(what, self._calls(what, function))
-        except Stopped:
+        except ReplayStopped:
             self._require_sound()
             raise
 
@@ -459,7 +459,7 @@ class Run:
             self._wait(SHORT_WAIT, lambda: not raised())
         if reason := raised():
             self.has_raised = True
-            raise Stopped(Outcome.RAISED, reason)
+            raise ReplayStopped(Outcome.RAISED, reason)
 
     def _wait(self, seconds: float, until: Callable[[], object]) -> bool:
         """Run pending work until a condition holds, or nothing more can happen within the time."""
@@ -482,7 +482,7 @@ class Run:
         return False
 
     def _settle(self, what: str) -> None:
-        """End a step: wait until a `Settles` session is quiet, and look at its background."""
+        """End a step: wait until the session is quiet, and check its background work."""
         if self._settles is not None:
             self._await_quiet(self._settles, what)
         if self._scheduled is not None:
@@ -491,14 +491,14 @@ class Run:
             self._require_sound()
             self.compared.pending.update(self.background.pending())
 
-    def _await_quiet(self, session: Settles, what: str) -> None:
+    def _await_quiet(self, session: ReportsQuiescence, what: str) -> None:
         deadline = time.monotonic() + self._patience
         pause, longest = _PAUSES
         while not (quiet := self._calls("quiet", session.quiet)):
             self._require_sound()
             if time.monotonic() > deadline:
                 reason = f"not quiet within {counted(self._patience, 'second')} after {what}"
-                raise Stopped(Outcome.INCONCLUSIVE, reason + self.still_running())
+                raise ReplayStopped(Outcome.INCONCLUSIVE, reason + self.still_running())
             self._calls.pause(pause)
             pause = min(2 * pause, longest)
         _done("quiet", quiet)
@@ -512,7 +512,7 @@ class Run:
         """Return the state, which agrees. Else, see if it was only read too early."""
         try:
             return self._agreed(expected, self.project(), effects())
-        except Stopped as stopped:
+        except ReplayStopped as stopped:
             running = self.still_running()
             if stopped.outcome is not Outcome.STATE_MISMATCH or self._settles or not running:
                 raise
@@ -520,10 +520,10 @@ class Run:
             late = self._wait(SHORT_WAIT, lambda: not state_differences(expected, self.project()))
             self._require_sound()
             if not late:
-                raise Stopped(stopped.outcome, stopped.reason + running, found) from None
+                raise ReplayStopped(stopped.outcome, stopped.reason + running, found) from None
         advice = "await that work in `apply`, or give the session a method `quiet`"
         reason = f"the states agreed only some time after the step{running}; {advice}"
-        raise Stopped(Outcome.INCONCLUSIVE, reason, found)
+        raise ReplayStopped(Outcome.INCONCLUSIVE, reason, found)
 
     def _agreed(self, expected: Named, shown: Named, effects: tuple[str, ...] = ()) -> Named:
         """Return the projected state. Raises Stopped on a difference or on extra effects."""
@@ -532,10 +532,10 @@ class Run:
             _refuse_text(expected, {n: v for n, v in shown.items() if n not in self._texts})
         if effects:
             reason = f"beyond the spec's step it did: {', '.join(effects)}"
-            raise Stopped(Outcome.UNEXPECTED_EFFECT, reason, found)
+            raise ReplayStopped(Outcome.UNEXPECTED_EFFECT, reason, found)
         if found:
             fields = ", ".join(one.field for one in found)
-            raise Stopped(Outcome.STATE_MISMATCH, f"{STATES_DIFFER}{fields}", found)
+            raise ReplayStopped(Outcome.STATE_MISMATCH, f"{STATES_DIFFER}{fields}", found)
         return shown
 
 
@@ -547,7 +547,7 @@ def _having(session: Any, method: str) -> Any:
 def _done(what: str, result: object) -> None:
     """Raise Stopped if a method returned without running its body, as a generator does."""
     if kind := never_ran(result):
-        raise Stopped(Outcome.ADAPTER_ERROR, f"{what} is a {kind} that is never run")
+        raise ReplayStopped(Outcome.ADAPTER_ERROR, f"{what} is a {kind} that is never run")
 
 
 def call_limit(seconds: float, adapter: AnyAdapter, processes: Sequence[ProcessTable]) -> float:
@@ -574,7 +574,7 @@ def _refuse_text(expected: Named, shown: Named) -> None:
                 f"project gives the text {text!r} in {variable}, not a value of the spec: nodes "
                 "come with the steps and with begin(initial), an enumeration has its members"
             )
-            raise Stopped(Outcome.ADAPTER_ERROR, reason)
+            raise ReplayStopped(Outcome.ADAPTER_ERROR, reason)
 
 
 def _nothing() -> None:
@@ -582,25 +582,25 @@ def _nothing() -> None:
 
 
 def _serve(
-    calls: queue.SimpleQueue[tuple[Callable[[], Any], Future[Any]] | None], waiter: Waiter
+    calls: queue.SimpleQueue[tuple[Callable[[], Any], Future[Any]] | None], waiter: AsyncCaller
 ) -> None:
     with waiter:
         while (call := calls.get()) is not None:
             waiter.serve(*call)
 
 
-def _stopped(what: str, error: BaseException) -> Stopped:
+def _stopped(what: str, error: BaseException) -> ReplayStopped:
     """Translate a session's exception into an outcome."""
     match error:
         case StepRefused():
             reason = str(error) or "no reason given"
-            return Stopped(Outcome.STEP_REFUSED, reason, partly=error.partly)
-        case TaskRaised():
-            return Stopped(Outcome.RAISED, str(error))
+            return ReplayStopped(Outcome.STEP_REFUSED, reason, partly=error.partly)
+        case UnhandledTaskError():
+            return ReplayStopped(Outcome.RAISED, str(error))
         case NondeterministicStep():
-            return Stopped(Outcome.INCONCLUSIVE, f"not under the adapter's control: {error}")
+            return ReplayStopped(Outcome.INCONCLUSIVE, f"not under the adapter's control: {error}")
     # The place tells if it is the adapter's fault or the code's: one line, no traceback.
     advice = "; only methods with `async def` run on the event loop" if lacks_loop(error) else ""
-    return Stopped(
-        Outcome.ADAPTER_ERROR, f"{what.removeprefix(_APPLY)} raised {told(error)}{advice}"
+    return ReplayStopped(
+        Outcome.ADAPTER_ERROR, f"{what.removeprefix(_APPLY)} raised {error_line(error)}{advice}"
     )

@@ -8,10 +8,10 @@ from ...language.ir.nodes import Kind
 from ...language.semantics import Semantics
 from ...language.values.core import State, Value
 from ...language.values.labels import Label, Trap
-from ...traces.differences import Difference, state_differences
+from ...traces.differences import FieldDiff, state_differences
 from ...traces.formatting import show
 from ...traces.partial_states import Named
-from ..adapter import Tear
+from ..adapter import TornStep
 
 
 def steps_from(state: State, semantics: Semantics) -> list[tuple[Label, State]]:
@@ -20,7 +20,7 @@ def steps_from(state: State, semantics: Semantics) -> list[tuple[Label, State]]:
     return [(one.label, one.target) for one in steps if not isinstance(one.target, Trap)]
 
 
-def crashed(state: State, semantics: Semantics) -> Iterator[State]:
+def states_after_crash(state: State, semantics: Semantics) -> Iterator[State]:
     """The states after at most one step and a crash, with and without a restart."""
     for near in dict.fromkeys((state, *(target for _, target in steps_from(state, semantics)))):
         for label, down in steps_from(near, semantics):
@@ -31,29 +31,29 @@ def crashed(state: State, semantics: Semantics) -> Iterator[State]:
                 )
 
 
-def is_covered(tear: Tear, states: Iterable[Named]) -> bool:
+def is_covered(crash: TornStep, states: Iterable[Named]) -> bool:
     """True if the crash is like one before or after the step, or leads to one of these states.
 
     Only the variables that depend on the moment of the crash are compared, and the messages sent.
     """
-    if tear.shown in tear.after or (not tear.sent and tear.shown in tear.before):
+    if crash.shown in crash.after or (not crash.sent and crash.shown in crash.before):
         return True
-    whole = (*tear.before, *tear.after)
-    torn = {n: v for n, v in tear.shown.items() if any(one.get(n) != v for one in whole)}
+    whole = (*crash.before, *crash.after)
+    torn = {n: v for n, v in crash.shown.items() if any(one.get(n) != v for one in whole)}
     return any(
-        not state_differences(state, torn) and all(_has(state, one) for one in tear.sent)
+        not state_differences(state, torn) and all(_has(state, one) for one in crash.sent)
         for state in states
     )
 
 
-def described(tear: Tear) -> tuple[str, tuple[Difference, ...]]:
+def described(crash: TornStep) -> tuple[str, tuple[FieldDiff, ...]]:
     """A crash that the spec lacks, in words, and how it differs from one after the step."""
-    done = f"sent {', '.join(map(show, tear.sent))}" if tear.sent else "written part of the step"
+    done = f"sent {', '.join(map(show, crash.sent))}" if crash.sent else "written part of the step"
     reason = (
-        f"{tear.site} can crash when it has {done}, and before it writes {tear.unwritten}; "
+        f"{crash.site} can crash when it has {done}, and before it writes {crash.unwritten}; "
         "no crash of the spec leaves that state"
     )
-    return reason, state_differences(tear.after[-1], tear.shown)
+    return reason, state_differences(crash.after[-1], crash.shown)
 
 
 def _has(value: Value, message: Value) -> bool:

@@ -11,23 +11,23 @@ from functools import partial
 from types import CoroutineType, FunctionType
 from typing import Any
 
-from .frames import awaiting, is_own, where
-from .schedule import CANCEL, CRASH, PARTITION, RESET, Decision
-from .scheduler import PARTY, Party
-from .sockets import Network
+from .frames import await_stack, innermost_line, is_own
+from .schedule import CANCEL, CRASH, PARTITION, RESET, ScheduleDecision
+from .scheduler import TASK_GROUP, TaskGroup
+from .sockets import SimulatedNetwork
 
 Call = Callable[[], Coroutine[Any, Any, Any]]
 
 
-class Faults:
+class FaultTargets:
     """The possible targets of a run's faults. A host is a task of a named function, with all
     that it starts.
     """
 
-    def __init__(self, network: Network, loop: Any) -> None:
+    def __init__(self, network: SimulatedNetwork, loop: Any) -> None:
         self._network, self._loop, self._scheduler = network, loop, network.scheduler
         self._asked = [one.partition("=")[::2] for one in self._scheduler.chooser.schedule.faults]
-        self._hosts: dict[str, tuple[Party, asyncio.Future[float]]] = {}  # those that are up
+        self._hosts: dict[str, tuple[TaskGroup, asyncio.Future[float]]] = {}  # those that are up
         self._first_life: asyncio.Task[Any] | None = None  # of the host that is being started
         self._cancelled: set[str] = set()
         self._starting = False
@@ -54,8 +54,8 @@ class Faults:
         return self._supervise(call, name, life)
 
     def _live(self, call: Call, name: str) -> Any:
-        party, context = Party(name), copy_context()
-        context.run(PARTY.set, party)
+        group, context = TaskGroup(name), copy_context()
+        context.run(TASK_GROUP.set, group)
         self._starting = True
         life = self._loop.create_task(call(), context=context)
         self._starting, life.label = False, name
@@ -64,45 +64,45 @@ class Faults:
     async def _supervise(self, call: Call, name: str, life: Any) -> Any:
         """Wait for a host, and start it again with the same arguments whenever it has died."""
         while True:
-            party, died = self._hosts[name] = life.party, self._loop.create_future()
+            group, died = self._hosts[name] = life.group, self._loop.create_future()
             try:
                 await asyncio.wait([life, died], return_when=asyncio.FIRST_COMPLETED)
             except asyncio.CancelledError:
-                if party.dead:
+                if group.dead:
                     raise
                 life.cancel()
             finally:
                 self._hosts.pop(name, None)
-            if not party.dead or life.done():
+            if not group.dead or life.done():
                 return await life
             await asyncio.sleep(died.result())
             life = self._live(call, name)
 
-    def kill(self, party: Party) -> None:
-        """Stop a party as `kill -9` does: no `finally` runs, and its sockets are closed."""
-        loop, party.dead, party.held = self._loop, True, False
+    def kill(self, group: TaskGroup) -> None:
+        """Stop a group as `kill -9` does: no `finally` runs, and its sockets are closed."""
+        loop, group.dead, group.held = self._loop, True, False
         loop.parks = True
         for timer in loop._scheduled:
-            if timer._context.get(PARTY) is party:
+            if timer._context.get(TASK_GROUP) is group:
                 timer.cancel()
-        for one in [one for one in self._network.open.values() if one.party is party]:
+        for one in [one for one in self._network.open.values() if one.group is group]:
             loop._remove_reader(one.fileno())
             loop._remove_writer(one.fileno())
             Context().run(one.close)
         for thread in loop.threads.alive.values():
-            if thread.party is party and thread.name == thread.actor:  # a job is a request sent
-                thread.party = Party(party.name, held=True)
+            if thread.group is group and thread.name == thread.actor:  # a job is a request sent
+                thread.group = TaskGroup(group.name, held=True)
 
     def started(self, task: Any, context: Context | None) -> None:
-        """Note the party of a new task."""
-        task.party = PARTY.get() if context is None else context.get(PARTY)
+        """Note the group of a new task."""
+        task.group = TASK_GROUP.get() if context is None else context.get(TASK_GROUP)
         life, self._first_life = self._first_life, None
         if life is not None:  # its supervisor may be cancelled before it begins
             task.add_done_callback(lambda _: life.cancel())
 
     def lives(self, task: Any) -> bool:
         """False for a task of a host that has died."""
-        return task.party is None or not task.party.dead
+        return task.group is None or not task.group.dead
 
     def targets(self, kind: str) -> dict[str, Any]:
         """The tasks, connections or hosts that a fault can strike now, by name."""
@@ -124,13 +124,13 @@ class Faults:
         by_default = (CANCEL, "") in self._asked and is_own(coroutine.cr_code.co_filename)
         return by_default or self._names(coroutine, CANCEL)
 
-    def strike(self, decision: Decision) -> None:
+    def strike(self, decision: ScheduleDecision) -> None:
         """Inject a fault, if its target is there."""
         name, scheduler = decision.target, self._scheduler
         if (target := self.targets(decision.kind).get(name)) is None:
             return
         if decision.kind == CANCEL:
-            text = f"{name} is cancelled ({where(awaiting(target.get_coro()))})"
+            text = f"{name} is cancelled ({innermost_line(await_stack(target.get_coro()))})"
             self._cancelled.add(name)
             target.cancel()
         elif decision.kind == RESET:
@@ -142,8 +142,8 @@ class Faults:
             scheduler.cuts[name] = scheduler.now + decision.seconds
         else:
             text = f"{name} dies, and is down"
-            party, died = self._hosts.pop(name)
-            self.kill(party)
+            group, died = self._hosts.pop(name)
+            self.kill(group)
             died.set_result(decision.seconds)
         scheduler.take(decision, text)
 

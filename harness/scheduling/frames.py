@@ -31,7 +31,7 @@ def _is_foreign(file: str) -> bool:
     return is_users(file) and not (ours or Path(file).parent == _OURS or file.startswith("<"))
 
 
-def awaiting(coroutine: Any) -> list[Line]:
+def await_stack(coroutine: Any) -> list[Line]:
     """The lines at which a suspended coroutine waits, outermost first."""
     found = []
     while (
@@ -42,27 +42,27 @@ def awaiting(coroutine: Any) -> list[Line]:
     return found
 
 
-def stack(frame: FrameType | None) -> list[Line]:
+def thread_stack(frame: FrameType | None) -> list[Line]:
     """The lines of a thread, outermost first."""
     return [] if frame is None else list(traceback.walk_stack(frame))[::-1]
 
 
-def own(lines: Iterable[Line]) -> list[Line]:
+def program_lines(lines: Iterable[Line]) -> list[Line]:
     """The lines of the program itself."""
     return [one for one in lines if is_own(one[0].f_code.co_filename)]
 
 
-def where(lines: list[Line]) -> str:
+def innermost_line(lines: list[Line]) -> str:
     """The innermost line of the program, or else of a library."""
-    found = own(lines) or [one for one in lines if _is_foreign(one[0].f_code.co_filename)]
+    found = program_lines(lines) or [one for one in lines if _is_foreign(one[0].f_code.co_filename)]
     return place(found[-1][0].f_code.co_filename, found[-1][1]) if found else IN_PYTHON
 
 
 def caller() -> str:
     """The program's line that led to this call."""
-    lines = stack(sys._getframe())
+    lines = thread_stack(sys._getframe())
     entered = [at for at, (frame, _) in enumerate(lines) if frame.f_code.co_name == "_run_once"]
-    return where(lines[entered[-1] if entered else 0 :])
+    return innermost_line(lines[entered[-1] if entered else 0 :])
 
 
 def function_name(qualified: str) -> str:

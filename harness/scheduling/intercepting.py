@@ -31,7 +31,7 @@ from typing import Any
 from . import threads
 from .frames import is_own
 from .scheduler import Scheduler, here
-from .sockets import FIRST_FD, End, Socket, is_local
+from .sockets import FIRST_FD, SimulatedSocket, SocketEndpoint, is_local
 
 _MISSING, _HEAP_TYPE = object(), 1 << 9
 _gmtime, _localtime, _gettime = time.gmtime, time.localtime, time.clock_gettime
@@ -90,8 +90,8 @@ def _install() -> None:
         _set(owner, name, _routed(getattr(owner, name), virtual))
     _set(random, "seed", vars(random)["_inst"].seed)
     _set(socket.socket, "__new__", _new_socket)
-    _set(threading, "Lock", threads.Lock)
-    _set(threading, "_allocate_lock", threads.Lock)
+    _set(threading, "Lock", threads.SimulatedLock)
+    _set(threading, "_allocate_lock", threads.SimulatedLock)
     _set(threading, "_CRLock", None)
     functions: dict[Any, Callable[..., Any]] = {
         **_clocks(),
@@ -104,7 +104,7 @@ def _install() -> None:
         socket.gethostbyaddr: lambda s, host: ("localhost", [], [_resolved(s, host, 0)[0][4][0]]),
         socket.socketpair: lambda scheduler, *args: scheduler.network.pair(*args[:2]),
         select.select: _select,
-        select.poll: _Poll,
+        select.poll: _SimulatedPoll,
         asyncio.as_completed: _in_order,
     }
     new = {id(real): _unbound(real, virtual) for real, virtual in functions.items()}
@@ -117,10 +117,14 @@ def _install() -> None:
 
 
 def _unbound(real: Any, virtual: Callable[..., Any]) -> Any:
-    return _routed(real, virtual) if isinstance(real, FunctionType) else _Builtin(real, virtual)
+    return (
+        _routed(real, virtual)
+        if isinstance(real, FunctionType)
+        else _InterceptedBuiltin(real, virtual)
+    )
 
 
-class _Builtin:
+class _InterceptedBuiltin:
     """A routed built-in function. Like that, it does not become a method in a class."""
 
     def __init__(self, real: Any, virtual: Callable[..., Any]) -> None:
@@ -208,7 +212,7 @@ def _replace_locks() -> None:
     modules = [vars(one) for one in [*sys.modules.values()] if type(one) is ModuleType]
     for space in modules:
         if space.get("Lock") is _thread.allocate_lock:  # `from threading import Lock`
-            _put(space, "Lock", threads.Lock)
+            _put(space, "Lock", threads.SimulatedLock)
     spaces = [one for one in modules if is_own(one.get("__file__") or "<")]
     names = {space.get("__name__") for space in spaces}
     inner = (one for space in spaces for one in space.values())
@@ -216,7 +220,7 @@ def _replace_locks() -> None:
     for space in (*spaces, *(_dictionary(one) for one in [*inner])):
         for key, value in [*space.items()]:
             if type(value) in (_thread.LockType, _thread.RLock):
-                wrapped.setdefault(id(value), threads.Lock(value))
+                wrapped.setdefault(id(value), threads.SimulatedLock(value))
             if id(value) in wrapped:
                 _put(space, key, wrapped[id(value)])
 
@@ -285,12 +289,14 @@ def _in_order(_: Scheduler, fs: Any, **options: Any) -> Any:
 
 
 def _new_socket(cls: Any, family: int = -1, type: int = -1, *args: Any, **options: Any) -> Any:  # noqa: A002
-    if (scheduler := here.scheduler) is None or cls is Socket:
+    if (scheduler := here.scheduler) is None or cls is SimulatedSocket:
         return super(socket.socket, cls).__new__(cls)
     if cls is not socket.socket or options.get("fileno", (*args, None, None)[1]) is not None:
         scheduler.escape("it uses a real socket")
     family = socket.AF_INET if family == -1 else family
-    return End(scheduler.network, family, socket.SOCK_STREAM if type == -1 else type).socket()
+    return SocketEndpoint(
+        scheduler.network, family, socket.SOCK_STREAM if type == -1 else type
+    ).socket()
 
 
 def _resolved(scheduler: Scheduler, host: Any, port: Any, *args: Any, **options: Any) -> Any:
@@ -305,7 +311,7 @@ def _resolved(scheduler: Scheduler, host: Any, port: Any, *args: Any, **options:
     return _getaddrinfo(host, port, **given)
 
 
-class _Poll:
+class _SimulatedPoll:
     """`select.poll`, by which libraries ask if an idle connection was closed."""
 
     def __init__(self, scheduler: Scheduler) -> None:
@@ -340,7 +346,7 @@ def _number(fd: Any) -> int:
 
 
 def _select(scheduler: Scheduler, read: Any, write: Any, _: Any, timeout: Any = None) -> Any:
-    poll, lists = _Poll(scheduler), ((read, select.POLLIN), (write, select.POLLOUT))
+    poll, lists = _SimulatedPoll(scheduler), ((read, select.POLLIN), (write, select.POLLOUT))
     for files, flag in lists:
         for one in files:
             poll.register(one, poll.wanted.get(_number(one), 0) | flag)

@@ -17,30 +17,41 @@ from typing import Any
 
 from ..user_errors import place
 from . import threads
-from .faults import Faults
-from .frames import IN_PYTHON, awaiting, function_name, is_own, own, where
+from .faults import FaultTargets
+from .frames import IN_PYTHON, await_stack, function_name, innermost_line, is_own, program_lines
 from .schedule import STALL
-from .scheduler import NEVER, PARTY, Chooser, Ending, Kind, Over, Party, Scheduler, Stuck, here
-from .sockets import FIRST_FD, Network, Socket
+from .scheduler import (
+    NEVER,
+    TASK_GROUP,
+    AbortKind,
+    AbortReason,
+    Deadlocked,
+    DecisionMaker,
+    RunAborted,
+    Scheduler,
+    TaskGroup,
+    here,
+)
+from .sockets import FIRST_FD, SimulatedNetwork, SimulatedSocket
 
 _TURN = 10e-6
 """The time of a turn. It is added in hundreds, and only to a loop that does not rest."""
 _SPINNING = 2000  # turns
 
 
-class Task(asyncio.Task[Any]):
+class DeterministicTask(asyncio.Task[Any]):
     """A task with a name and a hash that are the same in every run."""
 
     label: str
     number: int
-    party: Party | None = None
+    group: TaskGroup | None = None
 
     def __hash__(self) -> int:
         return self.number
 
 
-class _Selector(selectors.SelectSelector):
-    def __init__(self, loop: Loop) -> None:
+class _SimulatedSelector(selectors.SelectSelector):
+    def __init__(self, loop: SimulatedLoop) -> None:
         super().__init__()
         self._loop, self._network = loop, loop.network
         self._keys: dict[int, selectors.SelectorKey] = vars(self)["_fd_to_key"]
@@ -69,21 +80,21 @@ class _Selector(selectors.SelectSelector):
         return found
 
 
-class Loop(asyncio.SelectorEventLoop):
+class SimulatedLoop(asyncio.SelectorEventLoop):
     """One run's loop. It must run within `entered`, while `intercepting`."""
 
     _ready: Any
     _scheduled: list[asyncio.TimerHandle]
     _stopping: bool
 
-    def __init__(self, chooser: Chooser) -> None:
+    def __init__(self, chooser: DecisionMaker) -> None:
         self.scheduler = Scheduler(chooser)
-        self.network = self.scheduler.network = Network(self.scheduler)
-        self.threads = threads.Threads(self.scheduler, self.raised)
-        self.faults = Faults(self.network, self)
-        self.tasks: dict[Task, None] = {}
+        self.network = self.scheduler.network = SimulatedNetwork(self.scheduler)
+        self.threads = threads.ThreadScheduler(self.scheduler, self.raised)
+        self.faults = FaultTargets(self.network, self)
+        self.tasks: dict[DeterministicTask, None] = {}
         """The tasks that are not done."""
-        self._failed = weakref.WeakKeyDictionary[Task, Task | None]()
+        self._failed = weakref.WeakKeyDictionary[DeterministicTask, DeterministicTask | None]()
         self.turns = self.timers = self._made = self._restless = 0
         self.durations: dict[float, None] = {}
         """The times for which timers were set."""
@@ -92,9 +103,9 @@ class Loop(asyncio.SelectorEventLoop):
         self.hidden: object = None
         """A task that only drives the program, and is left out of tables."""
         self.parks = False
-        """True once there is a dead or a held party."""
+        """True once there is a dead or a held group."""
         self._timer_keys: dict[int, str] = {}
-        super().__init__(_Selector(self))
+        super().__init__(_SimulatedSelector(self))
         self.set_debug(False)  # it would read the clock, and so change the run
 
     @contextmanager
@@ -126,7 +137,7 @@ class Loop(asyncio.SelectorEventLoop):
             timer = self._scheduled[0] if self._scheduled else None
             fires = timer is not None and timer.when() <= scheduler.now
             if fires:
-                self.timers += not scheduler.calm
+                self.timers += not scheduler.fault_free
                 scheduler.happened(self._timer_keys[id(timer)])
                 self._decide(scheduler.last, timer=True)
             if self.parks:
@@ -140,7 +151,7 @@ class Loop(asyncio.SelectorEventLoop):
             self._restless *= scheduler.wake_at <= scheduler.now
             try:
                 scheduler.advance(math.inf if timer is None else timer.when())
-            except Stuck:
+            except Deadlocked:
                 if not gc.collect(1):  # a finalizer may yet release something
                     raise
 
@@ -157,7 +168,7 @@ class Loop(asyncio.SelectorEventLoop):
 
     def _decide(self, key: str, *, timer: bool) -> None:
         scheduler = self.scheduler
-        if scheduler.calm or (decision := scheduler.chooser.turn(key, timer)) is None:
+        if scheduler.fault_free or (decision := scheduler.chooser.turn(key, timer)) is None:
             return
         if decision.kind != STALL:
             self.faults.strike(decision)
@@ -167,24 +178,24 @@ class Loop(asyncio.SelectorEventLoop):
 
     def _park(self) -> None:
         for handle in [*self._ready]:
-            party = handle._context.get(PARTY)
+            group = handle._context.get(TASK_GROUP)
             steps = isinstance(getattr(handle._callback, "__self__", None), asyncio.Task)
-            if party is not None and party.passes and steps:
-                party.passes -= 1
-            elif party is not None and (party.dead or (party.held and steps)):
+            if group is not None and group.passes and steps:
+                group.passes -= 1
+            elif group is not None and (group.dead or (group.held and steps)):
                 self._ready.remove(handle)
-                party.parked.append(handle)
+                group.parked.append(handle)
 
-    def release(self, party: Party, most: int) -> None:
-        """Let some of the callbacks that a held party has missed run in the next turn."""
-        released, party.parked = party.parked[:most], party.parked[most:]
-        party.passes += len(released)
+    def release(self, group: TaskGroup, most: int) -> None:
+        """Let some of the callbacks that a held group has missed run in the next turn."""
+        released, group.parked = group.parked[:most], group.parked[most:]
+        group.passes += len(released)
         self._ready.extend(released)
 
-    def deadlines(self, party: Party | None = None) -> list[float]:
-        """The times at which timers fire: all, or those that a party has set."""
+    def deadlines(self, group: TaskGroup | None = None) -> list[float]:
+        """The times at which timers fire: all, or those that a group has set."""
         last, timers = self.scheduler.now + NEVER, list[Any](self._scheduled)
-        timers = [one for one in timers if party is None or one._context.get(PARTY) is party]
+        timers = [one for one in timers if group is None or one._context.get(TASK_GROUP) is group]
         return [one.when() for one in timers if not one.cancelled() and one.when() < last]
 
     # -- asyncio's interface -----------------------------------------------------------------------
@@ -213,12 +224,12 @@ class Loop(asyncio.SelectorEventLoop):
         """Start a task. It is known by its name, or by its function and a number."""
         if self.get_task_factory() is not None or not asyncio.iscoroutine(coro):
             return super().create_task(coro, **options)
-        task = Task.__new__(Task)
+        task = DeterministicTask.__new__(DeterministicTask)
         function = function_name(getattr(coro, "__qualname__", "task"))
         task.number = self._made = self._made + 1
         task.label = self.scheduler.numbered(f"{function}#")
         options["name"] = options.get("name") or f"Task-{task.number}"
-        Task.__init__(task, self.faults.hosted(coro, task.label), loop=self, **options)
+        DeterministicTask.__init__(task, self.faults.hosted(coro, task.label), loop=self, **options)
         task.add_done_callback(self._ended, context=Context())
         self.tasks[task] = None
         self.faults.started(task, options.get("context"))
@@ -235,7 +246,7 @@ class Loop(asyncio.SelectorEventLoop):
         error, task = context.get("exception"), context.get("future") or context.get("task")
         if error is not None and not isinstance(error, asyncio.CancelledError):
             kind = "a future" if asyncio.isfuture(task) else "a callback"
-            self.raised(label(task) if isinstance(task, asyncio.Task) else kind, error)
+            self.raised(task_name(task) if isinstance(task, asyncio.Task) else kind, error)
 
     def add_signal_handler(self, *_: Any) -> None:  # type: ignore[override]
         """Do nothing: no signal arrives in a run, and one that the program sends escapes."""
@@ -254,42 +265,44 @@ class Loop(asyncio.SelectorEventLoop):
         """End the run for an exception. Unless it is `handled`, nobody has retrieved it."""
         while isinstance(error, BaseExceptionGroup):
             error = error.exceptions[0]
-        if isinstance(error, Stuck):
+        if isinstance(error, Deadlocked):
             self.stuck(list(traceback.walk_tb(error.__traceback__)), who)
         elif self.network.fds > FIRST_FD and _has_false_descriptor(error):
-            line = where(list(traceback.walk_tb(error.__traceback__)))
+            line = innermost_line(list(traceback.walk_tb(error.__traceback__)))
             self.scheduler.end(
-                Ending(Kind.ESCAPED, f"it needs a socket's real descriptor ({line})")
+                AbortReason(AbortKind.ESCAPED, f"it needs a socket's real descriptor ({line})")
             )
-        elif not isinstance(error, Over):
+        elif not isinstance(error, RunAborted):
             self.scheduler.end(_described(who, error, handled=handled))
 
     def stuck(self, blocked: list[Any] | None = None, who: str = "") -> None:
         """End a run in which everything waits. An exception is the likelier cause."""
         self.find_unretrieved()
-        first = [f"{who} blocks the loop ({where(blocked)})"] if blocked else []
+        first = [f"{who} blocks the loop ({innermost_line(blocked)})"] if blocked else []
         waiting = (*first, *self.waiting())
-        self.scheduler.end(Ending(Kind.STUCK, "it waits for ever", "waits", waiting))
+        self.scheduler.end(AbortReason(AbortKind.STUCK, "it waits for ever", "waits", waiting))
 
     def find_unretrieved(self) -> None:
         """End the run for a task whose exception nobody read, or whose assertion was dropped."""
         for task in [*self._failed, *filter(_has_raised, self.tasks)]:
-            if task.party is not None and task.party.held:  # its parent has had no chance to ask
+            if task.group is not None and task.group.held:  # its parent has had no chance to ask
                 continue
             unread, error = getattr(task, "_log_traceback", False), task.exception()
             assert error is not None
             if unread:
                 self.call_exception_handler({"message": "", "exception": error, "future": task})
             elif isinstance(error, AssertionError) and not _was_raised_again(task, error):
-                self.raised(label(task), error, handled=True)
+                self.raised(task_name(task), error, handled=True)
 
     def waiting(self) -> list[str]:
         """Describe the unfinished tasks and threads, with the program's line of each."""
         alive = (one for one in self.tasks if not one.done() and self.faults.lives(one))
-        lines = {label(one): awaiting(one.get_coro()) for one in alive}
-        mine = {name: found for name, found in lines.items() if own(found)}
-        mine = mine or {name: one for name, one in lines.items() if where(one) != IN_PYTHON}
-        tasks = [f"{name} ({where(found)})" for name, found in mine.items()]
+        lines = {task_name(one): await_stack(one.get_coro()) for one in alive}
+        mine = {name: found for name, found in lines.items() if program_lines(found)}
+        mine = mine or {
+            name: one for name, one in lines.items() if innermost_line(one) != IN_PYTHON
+        }
+        tasks = [f"{name} ({innermost_line(found)})" for name, found in mine.items()]
         return [*tasks, *self.threads.waiting()]
 
     async def cancel_all(self) -> None:
@@ -306,7 +319,7 @@ class Loop(asyncio.SelectorEventLoop):
 
     def close(self) -> None:
         """End the threads and the tasks that are left, too. What they still do stays in the run."""
-        self.scheduler.end(Ending(Kind.STUCK, "the loop is closed"))
+        self.scheduler.end(AbortReason(AbortKind.STUCK, "the loop is closed"))
         self.threads.end()
         with self.entered():
             for task in list[Any](self.tasks):
@@ -317,7 +330,7 @@ class Loop(asyncio.SelectorEventLoop):
         super().close()
 
 
-def label(task: asyncio.Task[Any]) -> str:
+def task_name(task: asyncio.Task[Any]) -> str:
     """The name by which a task is shown."""
     name = task.get_name()
     return getattr(task, "label", "a task") if name.startswith("Task-") else name
@@ -332,10 +345,12 @@ def _has_false_descriptor(error: BaseException) -> bool:
     if not isinstance(error, OSError) or error.errno != errno.EBADF:
         return False
     frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
-    if not frames or frames[-1].f_globals["__name__"] == Network.__module__:
+    if not frames or frames[-1].f_globals["__name__"] == SimulatedNetwork.__module__:
         return False
     values = (value for frame in frames[-3:] for value in frame.f_locals.values())
-    return any(type(one) is Socket or (type(one) is int and one > FIRST_FD) for one in values)
+    return any(
+        type(one) is SimulatedSocket or (type(one) is int and one > FIRST_FD) for one in values
+    )
 
 
 def _was_raised_again(task: Any, error: BaseException) -> bool:
@@ -343,7 +358,7 @@ def _was_raised_again(task: Any, error: BaseException) -> bool:
     return first is not None and first.tb_frame.f_code is not getattr(task.get_coro(), "cr_code", 0)
 
 
-def _described(who: str, error: BaseException, *, handled: bool) -> Ending:
+def _described(who: str, error: BaseException, *, handled: bool) -> AbortReason:
     lines, kind = list(traceback.walk_tb(error.__traceback__)), type(error).__name__
     causes: list[BaseException] = [error]
     while (cause := causes[-1].__cause__ or causes[-1].__context__) and cause not in causes:
@@ -353,13 +368,15 @@ def _described(who: str, error: BaseException, *, handled: bool) -> Ending:
     except Exception:  # noqa: BLE001 - it is the program's method
         first, more = "", []
     last = lines[-1] if lines else None
-    inner = last and not is_own(last[0].f_code.co_filename) and own(lines)
+    inner = last and not is_own(last[0].f_code.co_filename) and program_lines(lines)
     library = [f"raised in {place(last[0].f_code.co_filename, last[1])}"] if last and inner else []
     text = f"{who} raised {kind}{f': {first[:500]}' if first else ''}"
-    text += f" ({where(lines)})" if lines else ""
+    text += f" ({innermost_line(lines)})" if lines else ""
     text += "" if handled else ", and nobody retrieved it"
     details = (*(line[:200] for line in more[:12]), *library)
     timed_out = not isinstance(error, AssertionError) and any(
         isinstance(one, TimeoutError) for one in causes
     )
-    return Ending(Kind.RAISED, text, f"{kind} {where(lines)}", details, timed_out)
+    return AbortReason(
+        AbortKind.RAISED, text, f"{kind} {innermost_line(lines)}", details, timed_out
+    )

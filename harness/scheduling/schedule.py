@@ -12,7 +12,7 @@ CANCEL, RESET, PARTITION, CRASH, LOSS = FAULTS = "cancel", "reset", "partition",
 
 
 @dataclass(frozen=True)
-class Decision:
+class ScheduleDecision:
     """One delay or fault.
 
     1. `at` names an event, or a turn of the loop by the last event before it. An event is named by
@@ -36,7 +36,7 @@ class Schedule:
     that were asked for, as `KIND` or `KIND=FUNCTION`; they say which tasks are hosts.
     """
 
-    decisions: tuple[Decision, ...] = ()
+    decisions: tuple[ScheduleDecision, ...] = ()
     seed: int = 0
     faults: tuple[str, ...] = ()
     wall: int = field(default_factory=lambda: math.ceil(time.time()))
@@ -56,7 +56,7 @@ class Schedule:
     def read(cls, document: Any) -> Self:
         """The inverse of `document`. Raises ValueError."""
         try:
-            decisions = tuple(Decision(**one) for one in document["decisions"])
+            decisions = tuple(ScheduleDecision(**one) for one in document["decisions"])
             made = cls(**{**document, "decisions": decisions, "faults": (*document["faults"],)})
         except (KeyError, TypeError) as error:
             raise ValueError(f"a field is missing or unknown ({error})") from None

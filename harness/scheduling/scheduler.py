@@ -14,7 +14,7 @@ from random import Random
 from typing import Any, NoReturn
 
 from .frames import caller
-from .schedule import LOSS, Decision, Schedule
+from .schedule import LOSS, Schedule, ScheduleDecision
 
 TICK = 1e-6
 """The time that a reading of the clock takes, so that no two readings are equal."""
@@ -25,7 +25,7 @@ NEVER = 1e9
 _DUE = attrgetter("due")
 
 
-class Kind(Enum):
+class AbortKind(Enum):
     """The ways in which a run ends before its program does."""
 
     RAISED = "raised"
@@ -36,10 +36,10 @@ class Kind(Enum):
 
 
 @dataclass(frozen=True)
-class Ending:
+class AbortReason:
     """The reason why a run was ended. Two with the same `signature` show the same mistake."""
 
-    kind: Kind
+    kind: AbortKind
     text: str
     signature: str = ""
     details: tuple[str, ...] = ()
@@ -49,16 +49,16 @@ class Ending:
     """Further facts, of a program that has judged itself."""
 
 
-class Over(BaseException):
-    """Unwinds a run that has an `Ending`. It is raised again if the program swallows it."""
+class RunAborted(BaseException):
+    """Unwinds a run that has an `AbortReason`. It is raised again if the program swallows it."""
 
 
-class Stuck(BaseException):
+class Deadlocked(BaseException):
     """Everything waits, and no timer or event is pending."""
 
 
 @dataclass(eq=False)
-class Party:
+class TaskGroup:
     """The tasks of a host or of a spec's process.
 
     1. The callbacks of a `dead` one never run. What it has sent still arrives.
@@ -74,11 +74,11 @@ class Party:
     """The number of its callbacks that run though it is held."""
 
 
-PARTY: ContextVar[Party | None] = ContextVar("party", default=None)
+TASK_GROUP: ContextVar[TaskGroup | None] = ContextVar("task group", default=None)
 
 
 @dataclass(eq=False, slots=True)
-class Event:
+class PendingEvent:
     """Something that completes outside the loop: data arrives, or a thread goes on.
 
     Events of one `lane` keep their order. `actor` is the task or connection that priorities go
@@ -90,34 +90,34 @@ class Event:
     text: str
     action: Callable[[], object]
     lane: Hashable = None
-    party: Party | None = None
+    group: TaskGroup | None = None
     ends: tuple[str, ...] = ()
     is_datagram: bool = False
     due: float = 0.0
     turns: int = 0
 
 
-class Chooser:
+class DecisionMaker:
     """Takes the decisions of a run: here, those that its schedule lists."""
 
     def __init__(self, schedule: Schedule) -> None:
         self.schedule = schedule
         self._listed = {one.at: one for one in schedule.decisions}
 
-    def event(self, event: Event, /) -> Decision | None:
+    def event(self, event: PendingEvent, /) -> ScheduleDecision | None:
         """The delay or loss of an event."""
         return self._listed.get(event.key)
 
-    def turn(self, key: str, timer: bool, /) -> Decision | None:
+    def turn(self, key: str, timer: bool, /) -> ScheduleDecision | None:
         """The stall or fault before a turn of the loop. With `timer`, one is about to fire."""
         return self._listed.get(key)
 
 
-class _Local(threading.local):
+class _CurrentScheduler(threading.local):
     scheduler: Scheduler | None = None
 
 
-here = _Local()
+here = _CurrentScheduler()
 """`here.scheduler` is set in the threads of a run. Elsewhere, all intercepted calls are real."""
 
 
@@ -127,14 +127,14 @@ class Scheduler:
     network: Any
     """The sockets, which are built on the scheduler."""
 
-    def __init__(self, chooser: Chooser) -> None:
+    def __init__(self, chooser: DecisionMaker) -> None:
         self.chooser = chooser
         self.now = self.began = float(chooser.schedule.monotonic)
         self.entropy = Random(f"{chooser.schedule.seed} {chooser.schedule.wall}")
-        self.ending: Ending | None = None
-        self.taken: list[tuple[Decision, str]] = []
+        self.ending: AbortReason | None = None
+        self.taken: list[tuple[ScheduleDecision, str]] = []
         """The decisions so far, each with a description."""
-        self.pending: list[Event] = []
+        self.pending: list[PendingEvent] = []
         self.events = self.digest = 0
         """The number of events, and a hash of their order and turns."""
         self.last, self.since = "start", 0
@@ -143,13 +143,13 @@ class Scheduler:
         """The hosts that are cut off, and until when."""
         self.watches: dict[Callable[[], float], None] = {}
         """Called in every pass, for the threads that wait. Each gives its deadline."""
-        self.note: Callable[[Decision, str], None] = lambda decision, text: None
+        self.note: Callable[[ScheduleDecision, str], None] = lambda decision, text: None
         """Is told of each decision at once."""
-        self.calm = False
+        self.fault_free = False
         """While it is set, there are no decisions, and events are not counted."""
         self.wake_at = math.inf
         """The time at which the next event completes, as of the last pass."""
-        self._fresh: list[Event] = []
+        self._fresh: list[PendingEvent] = []
         self._counts: Counter[str] = Counter()
 
     def time(self) -> float:
@@ -162,11 +162,11 @@ class Scheduler:
         self._counts[name] += 1
         return f"{name}{self._counts[name]}"
 
-    def issue(self, event: Event) -> None:
+    def issue(self, event: PendingEvent) -> None:
         """Begin an event. It completes in the next pass at the earliest."""
         self._fresh.append(event)
 
-    def take(self, decision: Decision, text: str) -> None:
+    def take(self, decision: ScheduleDecision, text: str) -> None:
         """Record a decision."""
         self.taken.append((decision, text))
         self.note(decision, text)
@@ -188,19 +188,19 @@ class Scheduler:
         else:
             self.wake_at = math.inf
         if self.ending is not None:
-            raise Over
+            raise RunAborted
 
-    def _due(self) -> list[Event]:
+    def _due(self) -> list[PendingEvent]:
         wake_at = min([watch() for watch in tuple(self.watches)]) if self.watches else math.inf
         fresh, self._fresh, now = self._fresh, [], self.now
         self.pending += filter(self._decide, fresh)
-        due, left = list[Event](), list[Event]()
+        due, left = list[PendingEvent](), list[PendingEvent]()
         ahead: dict[Hashable, float] = {}  # by lane, when the last event completed
         for event in self.pending:
             if self.cuts:
                 event.due = max(event.due, 0, *(self.cuts.get(end, 0) for end in event.ends))
             before = ahead[lane] if (lane := event.lane or event) in ahead else 0
-            if before == math.inf or (event.party is not None and event.party.held):
+            if before == math.inf or (event.group is not None and event.group.held):
                 ahead[lane] = math.inf
                 left.append(event)
             elif event.due > now or event.turns:
@@ -214,10 +214,10 @@ class Scheduler:
         self.pending, self.wake_at = left, wake_at
         return due
 
-    def _decide(self, event: Event) -> bool:
+    def _decide(self, event: PendingEvent) -> bool:
         """Give a new event its time; False if it is lost."""
         event.due = self.now
-        if self.calm:
+        if self.fault_free:
             return True
         self.events += 1
         if (decision := self.chooser.event(event)) is not None:
@@ -233,15 +233,15 @@ class Scheduler:
         """Let time pass after a pass, until the next event or the deadline. Raises Stuck."""
         until = min(self.wake_at, deadline)
         if until > self.now + NEVER:
-            raise Stuck
+            raise Deadlocked
         if until > self.now:
             self.now = until + SLACK
 
-    def end(self, ending: Ending) -> None:
+    def end(self, ending: AbortReason) -> None:
         """Have the run end at the next pass. The first reason stays."""
         self.ending = self.ending or ending
 
     def escape(self, what: str) -> NoReturn:
         """End the run because the program does something that cannot be scheduled."""
-        self.end(Ending(Kind.ESCAPED, f"{what} ({caller()})"))
-        raise Over
+        self.end(AbortReason(AbortKind.ESCAPED, f"{what} ({caller()})"))
+        raise RunAborted

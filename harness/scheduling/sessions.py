@@ -15,20 +15,20 @@ from ...traces.formatting import show
 from ...traces.partial_states import Named
 from ...traces.trace import Setting
 from ..adapter import AnyAdapter, NondeterministicStep, StepRefused
-from .frames import awaiting, where
-from .loop import Loop
-from .scheduler import PARTY, Party
+from .frames import await_stack, innermost_line
+from .loop import SimulatedLoop
+from .scheduler import TASK_GROUP, TaskGroup
 
 PATIENCE = 600.0
 """Virtual seconds after which a step counts as blocked, unless a longer timer is running."""
 
 
-class Driver:
+class SessionDriver:
     """Calls the methods of one session, and knows when all that they caused has been done."""
 
     session: Any = None
 
-    def __init__(self, loop: Loop) -> None:
+    def __init__(self, loop: SimulatedLoop) -> None:
         self.loop = loop
 
     async def start(
@@ -83,11 +83,11 @@ class Driver:
         return f"; still running: {waiting}" if waiting else ""
 
     def spawn(
-        self, coroutine: Coroutine[Any, Any, Any], name: str, party: Party | None = None
+        self, coroutine: Coroutine[Any, Any, Any], name: str, group: TaskGroup | None = None
     ) -> asyncio.Task[Any]:
         """Start a task under a name."""
         context = copy_context()
-        context.run(PARTY.set, party)
+        context.run(TASK_GROUP.set, group)
         task: Any = self.loop.create_task(coroutine, context=context)
         task.label = name
         return task  # type: ignore[no-any-return]
@@ -111,7 +111,7 @@ class Driver:
         task = self.spawn(self.call("apply", label, dict(before), dict(after)), label.action)
         await self.finished([task])
         if not task.done():
-            line = where(awaiting(task.get_coro()))
+            line = innermost_line(await_stack(task.get_coro()))
             task.cancel()
             await self.loop.idle()
             raise StepRefused(f"it waits for ever ({line})")

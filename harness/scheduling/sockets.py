@@ -16,8 +16,8 @@ from typing import Any, NoReturn
 
 from .frames import caller
 from .schedule import LOSS
-from .scheduler import Event, Party, Scheduler, here
-from .threads import actor, party, wait
+from .scheduler import PendingEvent, Scheduler, TaskGroup, here
+from .threads import actor, group, wait
 
 FIRST_FD = 1 << 24
 """Above any real descriptor."""
@@ -47,21 +47,21 @@ def shown(address: Any) -> str:
     return f"{address[0]}:{address[1]}" if isinstance(address, tuple) else str(address)
 
 
-class Network:
+class SimulatedNetwork:
     """The open sockets of a run."""
 
     def __init__(self, scheduler: Scheduler) -> None:
         self.scheduler = scheduler
-        self.open: dict[int, End] = {}
-        self.bound: dict[tuple[int, Any], End] = {}
-        self.stirred: dict[int, End] = {}
+        self.open: dict[int, SocketEndpoint] = {}
+        self.bound: dict[tuple[int, Any], SocketEndpoint] = {}
+        self.stirred: dict[int, SocketEndpoint] = {}
         """The sockets that may be ready, in the order in which they became so."""
         self.refused: dict[Any, str] = {}
         """By port or path, the address and line that dialled it; empty once it has been bound."""
         self.files: list[str] = []
         self.fds, self.ports = FIRST_FD, 40_000
 
-    def at(self, kind: int, address: Any) -> End | None:
+    def at(self, kind: int, address: Any) -> SocketEndpoint | None:
         """The socket that gets what is sent to an address."""
         if not isinstance(address, tuple):
             return self.bound.get((kind, address))
@@ -76,20 +76,20 @@ class Network:
 
     def pair(self, family: int = socket.AF_UNIX, kind: int = socket.SOCK_STREAM) -> tuple[Any, Any]:
         """`socket.socketpair`."""
-        one, other = End(self, family, kind), End(self, family, kind)
+        one, other = SocketEndpoint(self, family, kind), SocketEndpoint(self, family, kind)
         one.peer, other.peer, one.remote, other.remote = other, one, "", ""
         one.is_pair = other.is_pair = True
         return one.socket(), other.socket()
 
 
-class Socket(socket.socket):
-    """The program's handle of an `End`, without a descriptor. Dropping it closes that."""
+class SimulatedSocket(socket.socket):
+    """The program's handle of a `SocketEndpoint`, without a descriptor. Dropping it closes that."""
 
     proto = 0
-    _end: End
+    _end: SocketEndpoint
 
     def __init__(self, *_: Any, **__: Any) -> None:
-        """Nothing: see `End.socket`."""
+        """Nothing: see `SocketEndpoint.socket`."""
 
     family = property(lambda self: socket.AddressFamily(self._end.family))
     type = property(lambda self: socket.SocketKind(self._end.kind))
@@ -109,21 +109,21 @@ class Socket(socket.socket):
         return f"<socket {self._end.name}>"
 
 
-class End:
+class SocketEndpoint:
     """One end of a stream, or a datagram socket. `home` is its side of a partition."""
 
-    def __init__(self, network: Network, family: int, kind: int, name: str = "") -> None:
+    def __init__(self, network: SimulatedNetwork, family: int, kind: int, name: str = "") -> None:
         kind &= 0xF
         scheduler = network.scheduler
         if family not in (*_ANY, socket.AF_UNIX) or kind > socket.SOCK_DGRAM:
             scheduler.escape("it opens a socket that is neither TCP, UDP nor a Unix socket")
         self.network, self.family, self.kind = network, family, kind
         self.name = name or scheduler.numbered(f"{actor()} socket ")
-        self.party: Party | None = party()
-        self.home = self.party.name if self.party else ""
+        self.group: TaskGroup | None = group()
+        self.home = self.group.name if self.group else ""
         self.local: Any = None
         self.remote: Any = None
-        self.peer: End | None = None
+        self.peer: SocketEndpoint | None = None
         self._listens = self._connecting = self._eof = self._shut = self._broken = False
         self.is_pair = False
         self._finished = False  # the peer has sent all
@@ -136,7 +136,7 @@ class End:
 
     def socket(self) -> Any:
         """The handle. It has those methods of this class that a real socket has."""
-        made: Any = Socket()
+        made: Any = SimulatedSocket()
         made._end, made._io_refs, made._closed = self, 0, False
         return made
 
@@ -155,22 +155,22 @@ class End:
     def _stir(self) -> None:
         self.network.stirred[self._fd] = self
 
-    def _transfer(self, text: str, to: End | None, action: Callable[[], object]) -> None:
+    def _transfer(self, text: str, to: SocketEndpoint | None, action: Callable[[], object]) -> None:
         if self.is_pair:  # it wakes a loop or a thread, and stands for no network
             action()
             return
         self._sent += 1
         key, stream = f"{self.name} #{self._sent}", self.kind == socket.SOCK_STREAM
-        event = Event(
+        event = PendingEvent(
             key, self.name.removesuffix(" peer"), f"{text} from {self.name} arrives", action
         )
         lossy = not stream and LOSS in self.network.scheduler.chooser.schedule.faults
         event.lane, event.is_datagram = None if lossy else self, not stream
-        event.party = party()
+        event.group = group()
         event.ends = (self.home, to.home) if to is not None and to.home != self.home else ()
         self.network.scheduler.issue(event)
 
-    def _arrived(self, data: bytes, sender: End) -> None:
+    def _arrived(self, data: bytes, sender: SocketEndpoint) -> None:
         if self._fd < 0 and not self._broken:
             self._broken = True
             self._transfer("a reset", sender, sender.reset)
@@ -307,9 +307,9 @@ class End:
         if listener is None or not listener._listens:
             self._error = errno.ECONNREFUSED
         elif self._fd >= 0:
-            other = End(self.network, self.family, self.kind, f"{self.name} peer")
+            other = SocketEndpoint(self.network, self.family, self.kind, f"{self.name} peer")
             other.local, other.remote, other.peer = target, self._source(), self
-            other.party, other.home = listener.party, listener.home
+            other.group, other.home = listener.group, listener.home
             self.remote, self.peer = target, other
             listener._queue.append(other)
             listener._stir()
@@ -481,6 +481,6 @@ def _forwarded(method: Callable[..., Any]) -> Callable[..., Any]:
     return lambda handle, *args, **options: method(handle._end, *args, **options)
 
 
-for _name in (vars(End).keys() & dir(socket.socket)) - {"close"}:
+for _name in (vars(SocketEndpoint).keys() & dir(socket.socket)) - {"close"}:
     if not _name.startswith("_"):
-        setattr(Socket, _name, _forwarded(getattr(End, _name)))
+        setattr(SimulatedSocket, _name, _forwarded(getattr(SocketEndpoint, _name)))

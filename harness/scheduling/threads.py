@@ -18,44 +18,47 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 from typing import Any
 
-from .frames import caller, function_name, is_own, stack, where
-from .scheduler import PARTY, Event, Party, Scheduler, here
+from .frames import caller, function_name, innermost_line, is_own, thread_stack
+from .scheduler import TASK_GROUP, PendingEvent, Scheduler, TaskGroup, here
 
 _start, _join = threading.Thread.start, threading.Thread.join
 _submit, _clock = ThreadPoolExecutor.submit, time.monotonic
 _BLOCKED = 0.9  # seconds
 
 
-class _Local(threading.local):
-    threads: Threads
-    thread: Thread | None = None
+class _CurrentThread(threading.local):
+    threads: ThreadScheduler
+    thread: ScheduledThread | None = None
 
 
-local = _Local()
+local = _CurrentThread()
 """The threads of this thread's run, and this one among them unless it runs the loop."""
 
 
-class Threads:
+class ThreadScheduler:
     """The threads of a run. `started` has the lines at which the program began its own."""
 
     def __init__(self, scheduler: Scheduler, raised: Callable[[str, BaseException], None]) -> None:
         self.scheduler, self.raised = scheduler, raised
-        self.alive: dict[threading.Thread, Thread] = {}
+        self.alive: dict[threading.Thread, ScheduledThread] = {}
         self.jobs: list[Future[Any]] = []
         self.started: dict[str, None] = {}
-        self.running: Thread | None = None
+        self.running: ScheduledThread | None = None
         self.pooling = self.ended = False
         self.hook = threading.excepthook
         self.blocked = ""
         """A thread that has waited in real time, as for the lock of a database."""
-        self.around: Callable[[Thread, Callable[[], None]], None] = lambda _, run: run()
+        self.around: Callable[[ScheduledThread, Callable[[], None]], None] = lambda _, run: run()
         """Wraps each stretch that a thread runs."""
 
     def waiting(self) -> list[str]:
         """Describe the threads that are in the middle of something."""
         frames = sys._current_frames()
         busy = (one for one in self.alive.values() if one.name)
-        return [f"{t.name} ({where(stack(frames.get(t.real.ident or 0)))})" for t in busy]
+        return [
+            f"{t.name} ({innermost_line(thread_stack(frames.get(t.real.ident or 0)))})"
+            for t in busy
+        ]
 
     def end(self) -> None:
         """Unwind the threads that are left, unless one of them does not yield."""
@@ -66,12 +69,12 @@ class Threads:
         log.disabled = disabled
 
 
-class Thread:
+class ScheduledThread:
     """A scheduled thread. A thread of a pool has a `name` only while it has a job."""
 
-    def __init__(self, threads: Threads, real: threading.Thread, name: str) -> None:
+    def __init__(self, threads: ThreadScheduler, real: threading.Thread, name: str) -> None:
         self.threads, self.real, self.name, self.actor = threads, real, name, name
-        self.party: Party | None = party() if name else None
+        self.group: TaskGroup | None = group() if name else None
         self._go, self._back, self._done = _thread.allocate_lock(), _thread.allocate_lock(), False
         self._go.acquire()
         self._back.acquire()
@@ -124,13 +127,13 @@ class Thread:
     def later(self, doing: str, *, acts: bool = True) -> None:
         """Have it resumed by an event. An idle thread of a pool needs none.
 
-        It is held with its party only if it `acts` then, rather than report to the loop.
+        It is held with its group only if it `acts` then, rather than report to the loop.
         """
         scheduler = self.threads.scheduler
         if self.name:
             key, text = scheduler.numbered(f"{self.name} step "), f"{self.name} {doing}"
             scheduler.issue(
-                Event(key, self.actor, text, self.resume, party=self.party if acts else None)
+                PendingEvent(key, self.actor, text, self.resume, group=self.group if acts else None)
             )
         else:
             self.resume()
@@ -145,14 +148,14 @@ class Thread:
         """Have it resumed once a condition holds, or at a deadline."""
         scheduler = self.threads.scheduler
 
-        def look() -> float:
+        def poll() -> float:
             if scheduler.now < deadline and not until():
                 return deadline
-            del scheduler.watches[look]
+            del scheduler.watches[poll]
             self.later("goes on")
             return scheduler.now
 
-        scheduler.watches[look] = None
+        scheduler.watches[poll] = None
 
 
 def wait(scheduler: Scheduler, until: Callable[[], object], timeout: float | None) -> bool:
@@ -182,9 +185,9 @@ def actor() -> str:
     return "callback"
 
 
-def party() -> Party | None:
-    """The party of the task or thread that runs."""
-    return PARTY.get() if local.thread is None else local.thread.party
+def group() -> TaskGroup | None:
+    """The group of the task or thread that runs."""
+    return TASK_GROUP.get() if local.thread is None else local.thread.group
 
 
 @contextmanager
@@ -197,14 +200,14 @@ def _really() -> Iterator[None]:
 
 
 def start(scheduler: Scheduler, real: threading.Thread) -> None:
-    """`Thread.start`."""
+    """`ScheduledThread.start`."""
     threads, name = local.threads, ""
     if not threads.pooling:
         target = getattr(real, "_target", None) or type(real)
         name = function_name(getattr(target, "__qualname__", "thread"))
         name = scheduler.numbered(f"thread {name}#")
         threads.started[caller()] = None
-    thread, body = Thread(threads, real, name), real.run
+    thread, body = ScheduledThread(threads, real, name), real.run
     real.run = lambda: thread.run(body)  # type: ignore[method-assign]
     with _really():
         _start(real)
@@ -213,7 +216,7 @@ def start(scheduler: Scheduler, real: threading.Thread) -> None:
 
 
 def join(scheduler: Scheduler, real: threading.Thread, timeout: float | None = None) -> None:
-    """`Thread.join`."""
+    """`ScheduledThread.join`."""
     if real in (alive := local.threads.alive):
         wait(scheduler, lambda: real not in alive, timeout)
     elif real.is_alive():
@@ -226,13 +229,13 @@ def submit(
     scheduler: Scheduler, pool: Any, function: Callable[..., Any], /, *args: Any, **options: Any
 ) -> Future[Any]:
     """`ThreadPoolExecutor.submit`. The pool's own code keeps its order and its size."""
-    threads, owner, side = local.threads, actor(), party()
+    threads, owner, side = local.threads, actor(), group()
     name = scheduler.numbered(f"{owner} job ")
 
     def job() -> Any:
         thread = local.thread
         assert thread is not None
-        thread.name, thread.actor, thread.party = name, owner, side
+        thread.name, thread.actor, thread.group = name, owner, side
         try:
             thread.pause("runs")
             return function(*args, **options)
@@ -253,7 +256,7 @@ def submit(
     return future
 
 
-class Lock:
+class SimulatedLock:
     """`threading.Lock`, which waits in virtual time within a run. It may wrap an older lock."""
 
     def __init__(self, real: Any = None) -> None:

@@ -5,50 +5,50 @@ the steps of `models.environment`: deliver, drop, duplicate, time-out, crash, re
 heal. An adapter adds the protocol's own steps, its messages, and the projection of its state.
 """
 
-from .bindings import Meanings
-from .clocks import Clocks
+from .bindings import ValueBindings
+from .clocks import DriftingClocks
 from .connections import ConnectedSession
 from .detectors import detector_actions
 from .dialing import DialingSession
-from .guarantees import Need
+from .guarantees import NetworkGuarantee
 from .networks import (
     CountingNetwork,
     Envelope,
     FifoNetwork,
-    Given,
     GrowingNetwork,
     Network,
+    StepArguments,
     UnorderedNetwork,
 )
-from .partitions import SidedSession
+from .partitions import PartitionedSession
 from .session import CoreSession, InProcess
-from .site import Site, TimerWords, ever
-from .translation import Translation, Wire, Written
+from .site import NodeUnderTest, TimerEffects, ever
+from .translation import MappedSequence, ValueTranslator, Wire
 from .vocabulary import Action, Vocabulary, at_first
 
 __all__ = [
     "Action",
-    "Clocks",
+    "DriftingClocks",
     "ConnectedSession",
     "CoreSession",
     "CountingNetwork",
     "DialingSession",
     "Envelope",
     "FifoNetwork",
-    "Given",
+    "StepArguments",
     "GrowingNetwork",
     "InProcess",
-    "Meanings",
-    "Need",
+    "ValueBindings",
+    "NetworkGuarantee",
     "Network",
-    "SidedSession",
-    "Site",
-    "TimerWords",
-    "Translation",
+    "PartitionedSession",
+    "NodeUnderTest",
+    "TimerEffects",
+    "ValueTranslator",
     "UnorderedNetwork",
     "Vocabulary",
     "Wire",
-    "Written",
+    "MappedSequence",
     "at_first",
     "detector_actions",
     "ever",

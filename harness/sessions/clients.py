@@ -5,10 +5,10 @@ from __future__ import annotations
 from bisect import bisect_right
 from typing import Any
 
-from .site import Site
+from .site import NodeUnderTest
 
 
-class Clients:
+class ClientHistory:
     """Turns events into calls and effects into answers. Each call is a process of its own."""
 
     model = "key-value"
@@ -17,7 +17,7 @@ class Clients:
     def __init__(self) -> None:
         self.events: list[dict[str, Any]] = []
 
-    def see(self, site: Site, event: Any, effects: tuple[Any, ...]) -> None:
+    def see(self, site: NodeUnderTest, event: Any, effects: tuple[Any, ...]) -> None:
         """Note an event, None for a recovery, with those of its effects that are carried out."""
         raise NotImplementedError
 
@@ -34,7 +34,7 @@ class Clients:
         self.events.append(self.events[call] | {"type": kind, "value": value})
 
 
-class CountingClients(Clients):
+class CounterHistory(ClientHistory):
     """The clients of a replicated log whose state machine counts the commands that it executes."""
 
     model = "counter"
@@ -44,12 +44,12 @@ class CountingClients(Clients):
         self._machines: dict[str, tuple[object, int]] = {}
         self._positions, self._snapshots = [0], [0]
 
-    def count(self, site: Site) -> int:
+    def count(self, site: NodeUnderTest) -> int:
         """The state of a site's machine. It is lost with the core, as in a crash or with a disk."""
         core, count = self._machines.get(site.name, (None, 0))
         return count if core is site.core else 0
 
-    def execute(self, site: Site, position: int) -> int:
+    def execute(self, site: NodeUnderTest, position: int) -> int:
         """Let a site execute the command at a position of the log. Returns the new count."""
         count = self.count(site) + 1
         self._machines[site.name] = site.core, count
@@ -58,7 +58,7 @@ class CountingClients(Clients):
             self._snapshots.append(count)
         return count
 
-    def restore(self, site: Site, position: int) -> None:
+    def restore(self, site: NodeUnderTest, position: int) -> None:
         """Give a site the state of a snapshot: that of the first site to get to the position."""
         at = bisect_right(self._positions, position) - 1
         self._machines[site.name] = site.core, self._snapshots[at]

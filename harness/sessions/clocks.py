@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 
 
 @dataclass
-class Clocks:
+class DriftingClocks:
     """A time that goes on in ticks, and clocks that each may have missed some of them."""
 
     now: int = 0

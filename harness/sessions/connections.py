@@ -7,7 +7,7 @@ from typing import ClassVar
 
 from ...language.ir.nodes import Kind
 from ...traces.trace import Setting
-from .networks import FifoNetwork, Given
+from .networks import FifoNetwork, StepArguments
 from .session import CoreSession
 
 
@@ -29,7 +29,7 @@ class ConnectedSession(CoreSession[FifoNetwork]):
             for peer in self.names[:position]:
                 self.connect(name, peer)
 
-    def step(self, given: Given) -> None:
+    def step(self, given: StepArguments) -> None:
         """Take the step of `self.label`. A drop breaks the connection and reopens it."""
         if self.label.kind is Kind.DROP:
             ends = given["sender"].name, given["to"].name

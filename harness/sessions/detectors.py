@@ -7,7 +7,7 @@ from functools import partial
 from typing import Any
 
 from ..adapter import StepRefused
-from .networks import Given
+from .networks import StepArguments
 from .session import CoreSession
 from .vocabulary import Action
 
@@ -21,7 +21,7 @@ def detector_actions(suspected: _Event, trusted: _Event) -> dict[str, Action]:
     With `unprompted=("suspect",)`, a simulation has a detector that is late but never errs.
     """
 
-    def err(session: CoreSession[Any], given: Given) -> None:
+    def err(session: CoreSession[Any], given: StepArguments) -> None:
         _report(suspected, session, given, up=True)
         session.common["mistakes"] += 1
 
@@ -32,7 +32,7 @@ def detector_actions(suspected: _Event, trusted: _Event) -> dict[str, Action]:
     }
 
 
-def _report(event: _Event, session: CoreSession[Any], given: Given, *, up: bool) -> None:
+def _report(event: _Event, session: CoreSession[Any], given: StepArguments, *, up: bool) -> None:
     name = given["node"].name
     if session.sites[name].up != up:
         raise StepRefused(f"{name} is {'down' if up else 'up'}")

@@ -7,9 +7,9 @@ from typing import Any, ClassVar
 
 from ...language.ir.nodes import Kind
 from ...traces.trace import Setting
-from .networks import FifoNetwork, Given
+from .networks import FifoNetwork, StepArguments
 from .session import CoreSession
-from .site import Site
+from .site import NodeUnderTest
 
 
 class DialingSession(CoreSession[FifoNetwork]):
@@ -29,14 +29,14 @@ class DialingSession(CoreSession[FifoNetwork]):
         self.open: set[frozenset[str]] = set()
         super().__init__(parameters, flaws)
 
-    def step(self, given: Given) -> None:
+    def step(self, given: StepArguments) -> None:
         """Take the step of `self.label`. A drop breaks a connection."""
         if self.label.kind is Kind.DROP:
             self.sever(given["node"].name, given["peer"].name)
         else:
             super().step(given)
 
-    def carry_out_one(self, site: Site, effect: Any) -> None:
+    def carry_out_one(self, site: NodeUnderTest, effect: Any) -> None:
         """Open and close connections, besides the usual effects."""
         if isinstance(effect, self.opens):
             self.open.add(frozenset((site.name, effect.peer)))
@@ -61,7 +61,7 @@ class DialingSession(CoreSession[FifoNetwork]):
         """A message needs an open connection."""
         return frozenset((sender, to)) in self.open
 
-    def peers(self, site: Site) -> list[str]:
+    def peers(self, site: NodeUnderTest) -> list[str]:
         """The other ends of a site's connections."""
         return [peer for peer in self.names if self.reaches(site.name, peer)]
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from enum import Enum
 
 
-class Need(Enum):
+class NetworkGuarantee(Enum):
     """A guarantee that cores need of their network. The value names the faults that it excludes.
 
     A simulation keeps the guarantees that a vocabulary lists, and breaks all others.

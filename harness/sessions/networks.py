@@ -17,7 +17,7 @@ from .site import has
 
 T = TypeVar("T")
 
-Given = Mapping[str, Value]
+StepArguments = Mapping[str, Value]
 """The parameters of a step, or of a spec."""
 
 
@@ -47,19 +47,19 @@ class Network(Protocol):
     """
 
     @classmethod
-    def of(cls, parameters: Given) -> Self:
+    def of(cls, parameters: StepArguments) -> Self:
         """An empty network, for a spec with these parameters."""
 
     def send(self, envelope: Envelope) -> None:
         """Put a message into the network."""
 
-    def receive(self, given: Given) -> Envelope:
+    def receive(self, given: StepArguments) -> Envelope:
         """The message that arrives; in flight no more, unless this network duplicates."""
 
-    def lose(self, given: Given) -> None:
+    def lose(self, given: StepArguments) -> None:
         """Take a message out that never arrives."""
 
-    def duplicate(self, given: Given) -> None:
+    def duplicate(self, given: StepArguments) -> None:
         """Make another copy of a message."""
 
     def lose_where(self, lost: Callable[[Envelope], bool]) -> None:
@@ -70,7 +70,7 @@ class Network(Protocol):
 
 
 @runtime_checkable
-class PutsBack(Protocol):
+class UndoableNetwork(Protocol):
     """A network that can undo `receive`, where a core refuses the message."""
 
     def put_back(self, envelope: Envelope) -> None:
@@ -94,7 +94,7 @@ class UnorderedNetwork:
         return copied
 
     @classmethod
-    def of(cls, parameters: Given) -> Self:
+    def of(cls, parameters: StepArguments) -> Self:
         """An empty one; it duplicates if a parameter of that name is true."""
         return cls(duplicating=parameters.get("duplicating", False))
 
@@ -102,7 +102,7 @@ class UnorderedNetwork:
         """See `Network`. Of two messages with the same image, the first is kept."""
         self._flying.setdefault(envelope.image, envelope)
 
-    def receive(self, given: Given) -> Envelope:
+    def receive(self, given: StepArguments) -> Envelope:
         """See `Network`."""
         envelope = _named(self._flying, given)
         if not self._duplicating:
@@ -110,14 +110,14 @@ class UnorderedNetwork:
         return envelope
 
     def put_back(self, envelope: Envelope) -> None:
-        """See `PutsBack`."""
+        """See `UndoableNetwork`."""
         self._flying[envelope.image] = envelope
 
-    def lose(self, given: Given) -> None:
+    def lose(self, given: StepArguments) -> None:
         """See `Network`."""
         del self._flying[_named(self._flying, given).image]
 
-    def duplicate(self, given: Given) -> None:
+    def duplicate(self, given: StepArguments) -> None:
         """Refused: a set has no copies."""
         raise StepRefused(f"no second copy of {given['message']} fits into a set")
 
@@ -144,7 +144,7 @@ class GrowingNetwork(UnorderedNetwork):
     """All messages that were ever sent, as in specs in which none goes away."""
 
     @classmethod
-    def of(cls, parameters: Given) -> Self:
+    def of(cls, parameters: StepArguments) -> Self:
         """An empty one."""
         return cls(duplicating=True)
 
@@ -160,7 +160,7 @@ class CountingNetwork:
         self._flying: dict[Value, list[Envelope]] = {}
 
     @classmethod
-    def of(cls, parameters: Given) -> Self:
+    def of(cls, parameters: StepArguments) -> Self:
         """An empty one."""
         return cls()
 
@@ -168,7 +168,7 @@ class CountingNetwork:
         """See `Network`."""
         self._flying.setdefault(envelope.image, []).append(envelope)
 
-    def receive(self, given: Given) -> Envelope:
+    def receive(self, given: StepArguments) -> Envelope:
         """See `Network`."""
         copies = _named(self._flying, given)
         oldest = copies.pop(0)
@@ -177,14 +177,14 @@ class CountingNetwork:
         return oldest
 
     def put_back(self, envelope: Envelope) -> None:
-        """See `PutsBack`."""
+        """See `UndoableNetwork`."""
         self._flying.setdefault(envelope.image, []).insert(0, envelope)
 
-    def lose(self, given: Given) -> None:
+    def lose(self, given: StepArguments) -> None:
         """See `Network`."""
         self.receive(given)
 
-    def duplicate(self, given: Given) -> None:
+    def duplicate(self, given: StepArguments) -> None:
         """See `Network`."""
         copies = _named(self._flying, given)
         copies.append(copies[0])
@@ -211,7 +211,7 @@ class FifoNetwork:
         self._channels: dict[tuple[str, str], list[Envelope]] = {}
 
     @classmethod
-    def of(cls, parameters: Given) -> Self:
+    def of(cls, parameters: StepArguments) -> Self:
         """Empty channels."""
         return cls()
 
@@ -219,7 +219,7 @@ class FifoNetwork:
         """See `Network`."""
         self._channels.setdefault((envelope.sender, envelope.to), []).append(envelope)
 
-    def receive(self, given: Given) -> Envelope:
+    def receive(self, given: StepArguments) -> Envelope:
         """See `Network`. Refused too where `given` names a message that is not the oldest."""
         channel = self._channel(given)
         if "message" in given and channel[0].image != given["message"]:
@@ -227,14 +227,14 @@ class FifoNetwork:
         return channel.pop(0)
 
     def put_back(self, envelope: Envelope) -> None:
-        """See `PutsBack`."""
+        """See `UndoableNetwork`."""
         self._channels[envelope.sender, envelope.to].insert(0, envelope)
 
-    def lose(self, given: Given) -> None:
+    def lose(self, given: StepArguments) -> None:
         """Take the oldest message of a channel out."""
         self._channel(given).pop(0)
 
-    def duplicate(self, given: Given) -> None:
+    def duplicate(self, given: StepArguments) -> None:
         """Put another copy of the oldest message of a channel behind it."""
         channel = self._channel(given)
         channel.insert(0, channel[0])
@@ -253,7 +253,7 @@ class FifoNetwork:
         """A channel in the spec, the oldest message first."""
         return tuple(envelope.image for envelope in self._channels.get((sender, to), ()))
 
-    def _channel(self, given: Given) -> list[Envelope]:
+    def _channel(self, given: StepArguments) -> list[Envelope]:
         sender, to = given["sender"].name, given["to"].name
         channel = self._channels.get((sender, to))
         if not channel:
@@ -261,7 +261,7 @@ class FifoNetwork:
         return channel
 
 
-def _named(flying: Mapping[Value, T], given: Given) -> T:
+def _named(flying: Mapping[Value, T], given: StepArguments) -> T:
     """Look up the message that a step names, or refuse the step."""
     if given["message"] not in flying:
         raise StepRefused(f"{given['message']} is not in flight")

@@ -13,7 +13,7 @@ from .session import CoreSession
 N = TypeVar("N", bound=Network)
 
 
-class SidedSession(CoreSession[N]):
+class PartitionedSession(CoreSession[N]):
     """Sites on two sides, for specs in which a step of the kind partition takes one to the other.
 
     Messages are lost between the sides, and to or from a site that is down, including those already

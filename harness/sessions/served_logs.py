@@ -20,7 +20,7 @@ _STAMPS = {"event", "node", "time", "write", "heard"}
 """A line with only these keys is the runtime's own, and no step of a core."""
 
 
-class ServedLog:
+class ServedLogMap:
     """Turns the lines of all nodes, in the order of their times, into the steps of a spec.
 
     A subclass sees all lines in its constructor, and then each in `steps`. Messages stay in the

@@ -19,15 +19,15 @@ from ...runtime.storage import Log, MemoryLog
 from ...support.errors import UsageError
 from ...traces.partial_states import Named
 from ...traces.trace import Setting
-from ..adapter import Control, Running, StepRefused, Tear
-from .bindings import Meanings
-from .clients import Clients
-from .clocks import Clocks
-from .networks import GONE, Envelope, Given, Network, PutsBack, UnorderedNetwork
+from ..adapter import Control, RunningTimer, StepRefused, TornStep
+from .bindings import ValueBindings
+from .clients import ClientHistory
+from .clocks import DriftingClocks
+from .networks import GONE, Envelope, Network, StepArguments, UndoableNetwork, UnorderedNetwork
 from .results import detached, effects_of, require_run
-from .site import Site
-from .torn_steps import Sent, Wrote, tears
-from .translation import Translation
+from .site import NodeUnderTest
+from .torn_steps import MessageSent, RecordWritten, torn_steps_of
+from .translation import ValueTranslator
 from .vocabulary import Vocabulary
 
 N = TypeVar("N", bound=Network)
@@ -46,13 +46,13 @@ class CoreSession(Generic[N]):
     """
 
     vocabulary: ClassVar[Vocabulary]
-    clients_seen: ClassVar[type[Clients] | None] = None
+    clients_seen: ClassVar[type[ClientHistory] | None] = None
     """Records what clients see in a simulation, which then checks that it is linearizable."""
 
     def __init__(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> None:
         """A site for each node, under its name, and for each of the others; all are up."""
         words = self.vocabulary
-        self.translation = Translation.of(words.spec, parameters, words.number, words.name)
+        self.translation = ValueTranslator.of(words.spec, parameters, words.number, words.name)
         words.require_steps(self.translation.shape)
         self.parameters = self.translation.shape.parameters
         """Those of the spec, its defaults included: enumerations as members, node sets as such."""
@@ -60,8 +60,8 @@ class CoreSession(Generic[N]):
         self.names = self.translation.names(*self.vocabulary.sites)
         self.network: N = cast(N, self.vocabulary.network.of(self.parameters))
         self.isolated: set[str] = set()
-        self.clocks = Clocks()
-        self.meanings = Meanings()
+        self.clocks = DriftingClocks()
+        self.meanings = ValueBindings()
         """Bindings of the spec's opaque values."""
         self.common: dict[str, Any] = {}
         """Variables that are of no site by itself; see `share`."""
@@ -73,7 +73,7 @@ class CoreSession(Generic[N]):
         """The effects of all cores in this step so far."""
         self.chronicle: list[tuple[str, Any]] = []
         """The (site, event or effect) pairs of all sites, oldest first."""
-        self._outputs: dict[str, list[Wrote | Sent]] = {}
+        self._outputs: dict[str, list[RecordWritten | MessageSent]] = {}
         """The records and messages of each site in this step, in order."""
         self._unused: set[type] = set()
         """The classes of effects and messages that the session itself did nothing with."""
@@ -83,7 +83,9 @@ class CoreSession(Generic[N]):
         self._spoilt = False
         """True if a core changed the state at an event that it refused, late in such a step."""
         every = (*self.vocabulary.others, *self.names)
-        self.sites = {name: Site(name, self.create(name), read=self._read) for name in every}
+        self.sites = {
+            name: NodeUnderTest(name, self.create(name), read=self._read) for name in every
+        }
         if words.begin is not None:
             for name in self.names:
                 self.feed(name, words.begin)
@@ -113,7 +115,7 @@ class CoreSession(Generic[N]):
         """
         raise StepRefused(f"{name} cannot be restarted: this adapter has no recovery")
 
-    def share(self, site: Site) -> Mapping[str, Any]:
+    def share(self, site: NodeUnderTest) -> Mapping[str, Any]:
         """One site's entries in the variables that are maps of nodes.
 
         Defining this instead of `state` makes simulation much faster, since only the site that
@@ -125,8 +127,8 @@ class CoreSession(Generic[N]):
     def state(self) -> Mapping[str, Any]:
         """The state in the spec's variables, but in the cores' own values: all shares together.
 
-        Values are converted to the spec's types by `Translation.value`. Variables that are omitted
-        or IGNORE are not compared, except those that `environment` supplies.
+        Values are converted to the spec's types by `ValueTranslator.value`. Variables that are
+        omitted or IGNORE are not compared, except those that `environment` supplies.
         """
         shown: dict[str, Any] = {}
         for name in self.names:
@@ -174,28 +176,30 @@ class CoreSession(Generic[N]):
         """Hook for releasing resources."""
 
     def looked_at(self) -> Mapping[str, bool]:
-        """See `traces.adapter.ListsEffects`. An adapter with its own `carry_out_one` sees all."""
+        """See `harness.adapter.ListsEffects`. An adapter with its own `carry_out_one` sees all."""
         if type(self).carry_out_one is not CoreSession.carry_out_one:
             return {}
         return {kind.__name__: issubclass(kind, tuple(self._read)) for kind in self._unused}
 
-    def tears(self, crashes: Collection[Label]) -> Iterator[Tear]:
-        """See `traces.adapter.Tears`."""
+    def tears(self, crashes: Collection[Label]) -> Iterator[TornStep]:
+        """See `harness.adapter.ReportsTornSteps`."""
         for name, done in self._outputs.items():
-            if Wrote in map(type, done[1:]) and any(self._hits(one, name) for one in crashes):
+            if RecordWritten in map(type, done[1:]) and any(
+                self._hits(one, name) for one in crashes
+            ):
                 restarted = partial(self._restarted, name)
                 with suppress(StepRefused):  # it never restarts, so its log does not matter
-                    yield from tears(name, done, self.sites[name].log, restarted)
+                    yield from torn_steps_of(name, done, self.sites[name].log, restarted)
 
-    def running_timers(self) -> Iterator[Running]:
-        """See `traces.adapter.HasTimers`."""
+    def running_timers(self) -> Iterator[RunningTimer]:
+        """See `harness.adapter.HasTimers`."""
         for name, site in self.sites.items():
             for key in sorted(site.timers, key=str):
                 copied = self.fork()
                 copied.label = Label("", Kind.TIMEOUT)
                 with suppress(StepRefused, self.vocabulary.refusal):
                     copied.run_out(name, key)
-                yield Running(name, str(key), copied.project())
+                yield RunningTimer(name, str(key), copied.project())
 
     def _hits(self, crash: Label, name: str) -> bool:
         try:
@@ -238,11 +242,11 @@ class CoreSession(Generic[N]):
         self.taken[label.kind] += 1
 
     @property
-    def given(self) -> Given:
+    def given(self) -> StepArguments:
         """The parameters of the step that is being taken."""
         return dict(self.label.parameters)
 
-    def step(self, given: Given) -> None:
+    def step(self, given: StepArguments) -> None:
         """Take the step of `self.label`: from the table, or as the environment does."""
         action = self.vocabulary.actions.get(self.label.action)
         if callable(action):
@@ -271,12 +275,12 @@ class CoreSession(Generic[N]):
             case Kind.INTERNAL | Kind.REQUEST:
                 raise LookupError(f"the adapter has no action {self.label.action!r}")
 
-    def concerned(self, given: Given) -> str:
+    def concerned(self, given: StepArguments) -> str:
         """The site that takes a step: the first that is named among its parameters."""
         named = (value.name for value in given.values() if isinstance(value, Node))
         return next((n for n in named if n in self.sites), *self.vocabulary.others[:1])
 
-    def receive(self, given: Given, to: str = "") -> None:
+    def receive(self, given: StepArguments, to: str = "") -> None:
         """Deliver the message that a step names.
 
         `to` overrides the addressee, for specs in which any node may read a message.
@@ -288,7 +292,7 @@ class CoreSession(Generic[N]):
         try:
             self.feed(to or envelope.to, event)
         except (StepRefused, self.vocabulary.refusal):
-            if isinstance(self.network, PutsBack):
+            if isinstance(self.network, UndoableNetwork):
                 self.network.put_back(envelope)
             raise
 
@@ -390,7 +394,7 @@ class CoreSession(Generic[N]):
             return self.project()
         return None
 
-    def carry_out(self, site: Site, effects: tuple[Any, ...]) -> None:
+    def carry_out(self, site: NodeUnderTest, effects: tuple[Any, ...]) -> None:
         """Carry out effects in order, then feed the application's answers to the core."""
         site.history.extend(effects)
         self.chronicle.extend((site.name, effect) for effect in effects)
@@ -399,7 +403,7 @@ class CoreSession(Generic[N]):
         for effect in effects:
             rest = self.persist(site, (effect,))
             if not rest or vars(site.log) != vars(log):
-                self._outputs.setdefault(site.name, []).append(Wrote(effect, log))
+                self._outputs.setdefault(site.name, []).append(RecordWritten(effect, log))
                 log = site.log.copy()
             for one in rest:
                 self.carry_out_one(site, one)
@@ -411,7 +415,7 @@ class CoreSession(Generic[N]):
                     raise StepRefused(f"{site.name} asks, and this step has no answer: {effect}")
                 self.feed(site.name, event)
 
-    def persist(self, site: Site, effects: tuple[Any, ...]) -> tuple[Any, ...]:
+    def persist(self, site: NodeUnderTest, effects: tuple[Any, ...]) -> tuple[Any, ...]:
         """Write the records among some effects to a site's log, and return the rest."""
         words = self.vocabulary
         if words.journal is not None:
@@ -424,7 +428,7 @@ class CoreSession(Generic[N]):
             raise UsageError(f"{site.name} writes a record: the vocabulary needs `persist`")
         return effects
 
-    def carry_out_one(self, site: Site, effect: Any) -> None:
+    def carry_out_one(self, site: NodeUnderTest, effect: Any) -> None:
         """Send a message, start or stop a timer; nothing for other effects but to remember them."""
         if isinstance(effect, self.vocabulary.send):
             sent = cast(Any, effect)
@@ -438,7 +442,7 @@ class CoreSession(Generic[N]):
         else:
             self._unused.add(type(effect))
 
-    def observe(self, site: Site) -> None:
+    def observe(self, site: NodeUnderTest) -> None:
         """Hook called after each event, for recording history that the effects do not show."""
 
     def send(self, sender: str, to: str, message: Any) -> None:
@@ -447,7 +451,7 @@ class CoreSession(Generic[N]):
         if image is None:
             self._unused.add(type(message))
         elif self.reaches(sender, to):
-            self._outputs.setdefault(sender, []).append(Sent(image))
+            self._outputs.setdefault(sender, []).append(MessageSent(image))
             self.network.send(Envelope(sender, to, message, image))
 
     def reaches(self, sender: str, to: str) -> bool:
@@ -475,17 +479,17 @@ class CoreSession(Generic[N]):
             effects_of(core.handle(event))
         return core
 
-    def each(self, value: Callable[[Site], Any], *, of: str = "") -> dict[Node, Any]:
+    def each(self, value: Callable[[NodeUnderTest], Any], *, of: str = "") -> dict[Node, Any]:
         """A map: a value for every node that is a site; `of`, for those of one node set."""
         names = self.translation.names(of) if of else self.names
         return {self.translation.nodes[name]: value(self.sites[name]) for name in names}
 
-    def each_and(self, other: str, **values: Callable[[Site], Any]) -> dict[str, Any]:
+    def each_and(self, other: str, **values: Callable[[NodeUnderTest], Any]) -> dict[str, Any]:
         """Maps as variables, and the value of a site that is no node as `OTHER_VARIABLE`."""
         alone = {f"{other}_{name}": value(self.sites[other]) for name, value in values.items()}
         return {name: self.each(value) for name, value in values.items()} | alone
 
-    def each_field(self, value: Callable[[Site], Any], **defaults: Any) -> dict[str, Any]:
+    def each_field(self, value: Callable[[NodeUnderTest], Any], **defaults: Any) -> dict[str, Any]:
         """Variables that are maps of the fields of an object; the default where it has no such.
 
         `value` is called for the nodes that the variable is about; for all if it is no map.
@@ -517,13 +521,13 @@ class InProcess:
 
     @property
     def variables(self) -> tuple[str, ...]:
-        """See `traces.adapter.WrittenFor`."""
+        """See `harness.adapter.DeclaresVariables`."""
         words: Vocabulary | None = getattr(self.session, "vocabulary", None)
         return () if words is None else words.variables
 
     @property
     def trusted(self) -> tuple[str | Kind, ...]:
-        """See `traces.adapter.Trusts`."""
+        """See `harness.adapter.TrustingAdapter`."""
         words: Vocabulary | None = getattr(self.session, "vocabulary", None)
         actions = self.assumed if words is None else (*words.once, *self.assumed)
         return (*actions, Kind.TIMEOUT) if self.synchronous else actions

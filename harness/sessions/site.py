@@ -14,7 +14,7 @@ T = TypeVar("T")
 
 
 @dataclass(frozen=True)
-class TimerWords:
+class TimerEffects:
     """The effects that start and stop a timer, and the event of its expiry.
 
     `ran_out` is called with the key that identifies the timer at its site. That is the effect's
@@ -45,7 +45,7 @@ def has(message: Any, values: Mapping[str, Any]) -> bool:
 
 
 @dataclass
-class Site:
+class NodeUnderTest:
     """A core with its log and its timers.
 
     Invariants: 1. A site that is down has no timers and no memory. 2. `history` has all events and
@@ -72,7 +72,7 @@ class Site:
     read: set[type] = field(default_factory=set)
     """The classes of effects and messages that the adapter has asked for; copies share it."""
 
-    def __deepcopy__(self, memo: dict[int, Any]) -> Site:
+    def __deepcopy__(self, memo: dict[int, Any]) -> NodeUnderTest:
         """An independent copy with the same history."""
         for one in (*self.history, *self.outbox):
             memo[id(one)] = one
@@ -82,7 +82,7 @@ class Site:
         for name in ("timers", "memory", "first", "history", "outbox"):
             copied[name] = copy(copied[name])
         copied["journal"] = None  # another log, another journal
-        return Site(**copied)
+        return NodeUnderTest(**copied)
 
     @property
     def running(self) -> Any:
@@ -112,6 +112,6 @@ class Site:
         return tuple(one for one in self.outbox if isinstance(one, kind) and has(one, fields))
 
 
-def ever(kind: type[Any], name: str) -> Callable[[Site], set[Any]]:
+def ever(kind: type[Any], name: str) -> Callable[[NodeUnderTest], set[Any]]:
     """A function of sites: all values that a field of the events or effects of a class ever had."""
     return lambda site: {getattr(one, name) for one in site.past(kind)}

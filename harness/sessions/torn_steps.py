@@ -8,35 +8,35 @@ from typing import Any, NamedTuple
 from ...language.values.core import Value
 from ...runtime.storage import MemoryLog
 from ...traces.partial_states import Named
-from ..adapter import Tear
+from ..adapter import TornStep
 
 
-class Wrote(NamedTuple):
+class RecordWritten(NamedTuple):
     """A site has written a record; `log` is a copy from just before."""
 
     effect: Any
     log: MemoryLog
 
 
-class Sent(NamedTuple):
+class MessageSent(NamedTuple):
     """A site has sent a message that the spec has."""
 
     image: Value
 
 
-def tears(
+def torn_steps_of(
     name: str,
-    done: Sequence[Wrote | Sent],
+    done: Sequence[RecordWritten | MessageSent],
     last: MemoryLog,
     restarted: Callable[[MemoryLog], Named],
-) -> Iterator[Tear]:
+) -> Iterator[TornStep]:
     """The crashes within a step that may differ from a crash before or after it.
 
     `done` is the site's part of the step, `last` its log afterwards; `restarted` gives the state
     after a restart from a log. A crash before the first record or message is one before the step.
     A crash after the last record is one after the step, whose other messages never arrive.
     """
-    writes = [(at, one) for at, one in enumerate(done) if isinstance(one, Wrote)]
+    writes = [(at, one) for at, one in enumerate(done) if isinstance(one, RecordWritten)]
     if not writes or writes[-1][0] == 0:
         return
     first = writes[0][1].log
@@ -44,9 +44,9 @@ def tears(
     if first.durable() == last.durable() and last.unforced() > first.unforced():
         after = (*before, *after)  # nothing was forced: a later crash may lose the whole step
     for at, write in writes:
-        sent = tuple(one.image for one in done[:at] if isinstance(one, Sent))
+        sent = tuple(one.image for one in done[:at] if isinstance(one, MessageSent))
         for log in _survivors(write.log) if at else ():
-            yield Tear(name, repr(write.effect), sent, restarted(log), before, after)
+            yield TornStep(name, repr(write.effect), sent, restarted(log), before, after)
 
 
 def _survivors(log: MemoryLog) -> Iterator[MemoryLog]:

@@ -50,7 +50,7 @@ def itself(value: Any) -> Any:
     return value
 
 
-class Growing(Protocol):
+class TrackedSequence(Protocol):
     """A sequence that tracks its changes, so that readers need not compare it in full."""
 
     @property
@@ -64,7 +64,7 @@ class Growing(Protocol):
         """The items but for the first `start` of them."""
 
 
-class Written:
+class MappedSequence:
     """A growing sequence, of which the adapter writes each item by itself.
 
     So a simulation need not write a long log again for every entry that is appended to it.
@@ -72,7 +72,9 @@ class Written:
 
     __slots__ = ("items", "revision", "write")
 
-    def __init__(self, items: Growing, write: Callable[[Iterable[Any]], tuple[Value, ...]]) -> None:
+    def __init__(
+        self, items: TrackedSequence, write: Callable[[Iterable[Any]], tuple[Value, ...]]
+    ) -> None:
         """The sequence as it is now."""
         self.items, self.write, self.revision = items, write, items.revision
 
@@ -87,17 +89,17 @@ def _translation(
     parameters: tuple[tuple[str, Any], ...],
     number: Callable[[Any], int],
     name: Callable[[Any], Any],
-) -> Translation:
+) -> ValueTranslator:
     """Cached, since thousands of sessions share the same parameters."""
     given = dict(parameters)
     for one in parameter_attributes(spec):
         if isinstance(given.get(one.name), str):
             given[one.name] = one.annotation[given[one.name].upper()]
-    return Translation(shape_of(spec, given), number, name)
+    return ValueTranslator(shape_of(spec, given), number, name)
 
 
 @dataclass(frozen=True)
-class Translation:
+class ValueTranslator:
     """Converts a core's values to the types of a spec instance."""
 
     shape: Shape
@@ -113,11 +115,11 @@ class Translation:
         parameters: Mapping[str, Setting | Enum],
         number: Callable[[Any], int] = int,
         name: Callable[[Any], Any] = itself,
-    ) -> Translation:
+    ) -> ValueTranslator:
         """For a spec with the parameters of a trace, where enumerations go by member name."""
         return _translation(cast(Any, spec), tuple(parameters.items()), number, name)
 
-    def __deepcopy__(self, memo: object) -> Translation:
+    def __deepcopy__(self, memo: object) -> ValueTranslator:
         """Copies of a session share their translation."""
         return self
 
@@ -210,7 +212,7 @@ class Translation:
         def convert(value: Any) -> Value:
             if value is IGNORE:
                 return value
-            if isinstance(value, Written):
+            if isinstance(value, MappedSequence):
                 return value.image()
             if isinstance(value, AnyOf):
                 return AnyOf(tuple(map(convert, value.values)))

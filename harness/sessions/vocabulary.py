@@ -14,12 +14,12 @@ from ...language.schema.shape import Shape, variable_attributes
 from ...runtime import contract
 from ...runtime.storage import Log
 from ...support.errors import UsageError
-from .guarantees import Need
-from .networks import Given, Network, UnorderedNetwork
-from .site import TimerWords
+from .guarantees import NetworkGuarantee
+from .networks import Network, StepArguments, UnorderedNetwork
+from .site import TimerEffects
 from .translation import Wire, itself
 
-Action: TypeAlias = Callable[[Any, Given], object] | object
+Action: TypeAlias = Callable[[Any, StepArguments], object] | object
 """The code for a step: an event for its site, or a function of session and step parameters."""
 
 _DEFAULT: Any = object()
@@ -30,7 +30,7 @@ def at_first(event: Callable[..., Any]) -> Action:
     return lambda self, given: self.feed(self.concerned(given), event(*list(given.values())[1:]))
 
 
-class Journal(Protocol):
+class JournalWriter(Protocol):
     """Writes to the log of a site, from its start to its crash."""
 
     def write(self, effects: tuple[Any, ...], /) -> tuple[Any, ...]:
@@ -41,7 +41,7 @@ class Journal(Protocol):
 class Vocabulary:
     """Maps a spec's steps and messages to the events and effects of the cores.
 
-    The defaults are the classes of `implementations.contract`. A vocabulary that gives `send`
+    The defaults are the classes of `runtime.contract`. A vocabulary that gives `send`
     describes its cores in full: it has no `timers` and no `accusation` unless it gives those too.
     """
 
@@ -61,15 +61,15 @@ class Vocabulary:
     """The event that a message came, made of sender and message."""
     persist: Callable[[tuple[Any, ...], Log], tuple[Any, ...]] | None = None
     """Writes the records among some effects to a log, and returns the other effects."""
-    journal: Callable[[Log], Journal] | None = None
+    journal: Callable[[Log], JournalWriter] | None = None
     """Creates a stateful writer for a log, as an alternative to `persist`."""
     refusal: type[Exception] = contract.ProtocolError
     """The exception that cores raise for an impossible event."""
     accusation: type[Exception] | None = _DEFAULT
     """The refusal of a message that no correct peer sends. Between correct cores, a failure."""
-    needs: tuple[Need, ...] = ()
+    needs: tuple[NetworkGuarantee, ...] = ()
     """The guarantees that the cores need of their network; by default none."""
-    timers: TimerWords | None = _DEFAULT
+    timers: TimerEffects | None = _DEFAULT
     """None where the spec's time-outs are not the ends of timers that cores set."""
     clock: Callable[[int], Any] | None = None
     """Creates the event that reports a clock's time; None if the cores use no clock."""
@@ -85,7 +85,7 @@ class Vocabulary:
     """Actions that a simulation asks for though they are no requests: time-outs without a timer."""
     once: tuple[str, ...] = ()
     """Steps that are asked for once only: a transaction has a name, and does not begin again."""
-    answers: Mapping[type, Callable[[Any, Given], Any]] = field(default_factory=dict)
+    answers: Mapping[type, Callable[[Any, StepArguments], Any]] = field(default_factory=dict)
     """Immediate answers to effects: functions from session and step parameters to an event.
 
     Returning None refuses the step: the core should not have asked.
@@ -96,7 +96,11 @@ class Vocabulary:
     def __post_init__(self) -> None:
         """Fill in the defaults that depend on `send`."""
         on_contract = self.send is _DEFAULT
-        usual = {"send": contract.Send, "timers": TimerWords(), "accusation": contract.RemoteError}
+        usual = {
+            "send": contract.Send,
+            "timers": TimerEffects(),
+            "accusation": contract.RemoteError,
+        }
         for name, value in usual.items():
             if getattr(self, name) is _DEFAULT:
                 object.__setattr__(self, name, value if on_contract else None)

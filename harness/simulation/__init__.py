@@ -1,16 +1,16 @@
 """Deterministic simulation of a cluster of sans-IO cores: any that an adapter describes.
 
-`simulate` runs it in virtual time. One seeded scheduler picks events and faults, and a `Watch`
-judges each step. A failing schedule can be replayed without the seed, minimised by `Shrinking`, and
-translated to the spec's terms by `observe`.
+`simulate` runs it in virtual time. One seeded scheduler picks events and faults, and a
+`StepMonitor` judges each step. A failing schedule can be replayed without the seed, minimised by
+`ScheduleShrinker`, and translated to the spec's terms by `observe`.
 """
 
 from .faults import NO_FAULTS, Faults
 from .observations import observe
-from .projection import Watch
-from .schedules import Failure, Shrinking
+from .projection import StepMonitor
+from .schedules import FailingSchedule, ScheduleShrinker
 from .session import LINEARIZABLE, RAISES, SETTLES, session_of, settles
-from .simulator import Run, simulate
+from .simulator import SimulationResult, simulate
 from .steps import Step
 
 __all__ = [
@@ -18,12 +18,12 @@ __all__ = [
     "NO_FAULTS",
     "RAISES",
     "SETTLES",
-    "Failure",
+    "FailingSchedule",
     "Faults",
-    "Run",
-    "Shrinking",
+    "SimulationResult",
+    "ScheduleShrinker",
     "Step",
-    "Watch",
+    "StepMonitor",
     "observe",
     "session_of",
     "settles",

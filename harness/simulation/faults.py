@@ -7,7 +7,7 @@ from dataclasses import dataclass, fields, replace
 from random import Random
 from typing import ClassVar
 
-from ..sessions import Need
+from ..sessions import NetworkGuarantee
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -60,16 +60,16 @@ class Faults:
             changed[one.name] = min(getattr(self, one.name) * factor, most)
         return replace(self, **changed)
 
-    def keeping(self, needs: Iterable[Need]) -> Faults:
+    def keeping(self, needs: Iterable[NetworkGuarantee]) -> Faults:
         """These faults without those that a network contract excludes."""
         return replace(self, **{name: 0.0 for need in needs for name in _EXCLUDED[need]})
 
 
 _EXCLUDED = {
-    Need.ORDER: ("stale",),
-    Need.NO_COPIES: ("duplicate",),
-    Need.NO_LOSS: ("loss", "partition", "one_way"),
-    Need.BOUNDED_DELAY: ("slow", "stale"),
+    NetworkGuarantee.ORDER: ("stale",),
+    NetworkGuarantee.NO_COPIES: ("duplicate",),
+    NetworkGuarantee.NO_LOSS: ("loss", "partition", "one_way"),
+    NetworkGuarantee.BOUNDED_DELAY: ("slow", "stale"),
 }
 
 ALL_FAULTS = Faults(stale=0.02)

@@ -6,15 +6,15 @@ from collections.abc import Callable
 from random import Random
 
 from ...language.ir.nodes import Kind
-from ..sessions import Need
+from ..sessions import NetworkGuarantee
 from .faults import Faults
-from .session import Hosted, Letter
+from .session import SentMessage, SimulatedSessionMixin
 
 FASTEST, USUAL, LATEST, STALEST = 1, 10, 500, 4000
 """The time that a message takes: at least; at most; at most if it is slow; and if it is stale."""
 
 
-class Links:
+class SimulatedLinks:
     """The links between all sites.
 
     `plan` schedules a letter's arrival, or a call, at a time; `count` counts a fault by name.
@@ -22,21 +22,21 @@ class Links:
 
     def __init__(
         self,
-        session: Hosted,
+        session: SimulatedSessionMixin,
         faults: Faults,
         random: Random,
-        plan: Callable[[int, Letter | Callable[[], None]], None],
+        plan: Callable[[int, SentMessage | Callable[[], None]], None],
         count: Callable[[str], None],
     ) -> None:
         self.faults = faults
         self.severed: set[tuple[str, str]] = set()
         self._session, self._random, self._plan, self._count = session, random, plan, count
-        self._ordered = Need.ORDER in session.vocabulary.needs
+        self._ordered = NetworkGuarantee.ORDER in session.vocabulary.needs
         self._last: dict[tuple[str, str], int] = {}
         """The latest arrival that is planned on each link."""
-        self._held: dict[tuple[str, str, type], list[Letter]] = {}
+        self._held: dict[tuple[str, str, type], list[SentMessage]] = {}
 
-    def send(self, letter: Letter, now: int) -> None:
+    def send(self, letter: SentMessage, now: int) -> None:
         """Put a message on its way."""
         chance = self._random.random
         if self._held:
@@ -50,20 +50,20 @@ class Links:
         else:
             self._carry(letter, now)
 
-    def passes(self, letter: Letter) -> bool:
+    def passes(self, letter: SentMessage) -> bool:
         """False for a message that a partition stops."""
         if letter[:2] in self.severed:
             self._fail("messages lost", Kind.PARTITION)
             return False
         return True
 
-    def copy(self, letter: Letter, now: int) -> bool:
+    def copy(self, letter: SentMessage, now: int) -> bool:
         """Maybe leave a copy of an arriving message on its way; true if so."""
         chance = self._random.random
         if chance() >= self.faults.duplicate:
             return False
         self._count("messages duplicated")
-        if self._ordered or Need.BOUNDED_DELAY in self._session.vocabulary.needs:
+        if self._ordered or NetworkGuarantee.BOUNDED_DELAY in self._session.vocabulary.needs:
             self._plan(now - 1, letter)  # ahead of all that is due now
         elif self.faults.stale and chance() < 0.5:
             self._hold(letter, now)
@@ -71,7 +71,7 @@ class Links:
             self._carry(letter, now)
         return True
 
-    def _carry(self, letter: Letter, now: int) -> None:
+    def _carry(self, letter: SentMessage, now: int) -> None:
         slow = self._random.random() < self.faults.slow
         if slow:
             self._fail("messages late", Kind.DROP)  # to a site that waits for it, it is lost
@@ -80,7 +80,7 @@ class Links:
             arrival = self._last[letter[:2]] = max(arrival, self._last.get(letter[:2], 0))
         self._plan(arrival, letter)
 
-    def _hold(self, letter: Letter, now: int) -> None:
+    def _hold(self, letter: SentMessage, now: int) -> None:
         """Keep a message back for many rounds; every second one may leave by `_overtake`."""
         self._fail("messages stale", Kind.DROP)
         arrival = now + self._random.randint(USUAL, STALEST)
@@ -97,7 +97,7 @@ class Links:
 
         self._plan(arrival, release)
 
-    def _overtake(self, letter: Letter, now: int) -> None:
+    def _overtake(self, letter: SentMessage, now: int) -> None:
         """Release an old message just ahead of a new one of its class: it may be taken for that."""
         held = self._held.get((*letter[:2], type(letter.message)))
         if held and held[0] != letter and self._random.random() < 0.5:

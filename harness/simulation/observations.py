@@ -11,15 +11,15 @@ from ...language.ir.types import BagType, MapType, NodeType, RecordType, SetType
 from ...language.values.core import Node, Value
 from ...traces.partial_states import IGNORE, Named
 from ..adapter import Adapter
-from ..observed import Observed
-from .schedules import Failure, Replay
-from .session import Hosted, Letter
-from .steps import Ask, Crash, Deliver, Restart, RunOut, Step, Tick
+from ..observed import ObservedEvent
+from .schedules import FailingSchedule, ScheduleReplay
+from .session import SentMessage, SimulatedSessionMixin
+from .steps import ClockStep, CrashStep, DeliveryStep, RequestStep, RestartStep, Step, TimeoutStep
 
 
-def observe(failure: Failure, adapter: Adapter) -> tuple[Named, list[Observed]]:
+def observe(failure: FailingSchedule, adapter: Adapter) -> tuple[Named, list[ObservedEvent]]:
     """The cluster's initial state, and an observation for each step."""
-    replay = Replay(failure.instance, adapter)
+    replay = ScheduleReplay(failure.instance, adapter)
     session, start = replay.session, _shown(replay.session)
     seen = []
     for step in failure.steps:
@@ -29,32 +29,32 @@ def observe(failure: Failure, adapter: Adapter) -> tuple[Named, list[Observed]]:
     return start, seen
 
 
-def _observed(session: Hosted, step: Step, sent: frozenset[Value]) -> Observed:
+def _observed(session: SimulatedSessionMixin, step: Step, sent: frozenset[Value]) -> ObservedEvent:
     shown = _shown(session)
     match step:
-        case Deliver(sender, to, message):
-            image = _image(session, Letter(sender, to, message))
-            return Observed(str(step), Kind.DELIVER, shown, message=image, sent=sent)
-        case Ask(label):
-            return Observed(str(step), label.kind, shown, label=label, sent=sent)
-        case RunOut():
-            return Observed(str(step), Kind.TIMEOUT, shown, sent=sent)
-        case Crash():
-            return Observed(str(step), Kind.CRASH, shown)
-        case Restart():
-            return Observed(str(step), Kind.RESTART, shown, sent=sent)
-        case Tick():
-            return Observed(str(step), Kind.INTERNAL, shown, sent=sent)
+        case DeliveryStep(sender, to, message):
+            image = _image(session, SentMessage(sender, to, message))
+            return ObservedEvent(str(step), Kind.DELIVER, shown, message=image, sent=sent)
+        case RequestStep(label):
+            return ObservedEvent(str(step), label.kind, shown, label=label, sent=sent)
+        case TimeoutStep():
+            return ObservedEvent(str(step), Kind.TIMEOUT, shown, sent=sent)
+        case CrashStep():
+            return ObservedEvent(str(step), Kind.CRASH, shown)
+        case RestartStep():
+            return ObservedEvent(str(step), Kind.RESTART, shown, sent=sent)
+        case ClockStep():
+            return ObservedEvent(str(step), Kind.INTERNAL, shown, sent=sent)
 
 
-def _image(session: Hosted, letter: Letter) -> Value:
+def _image(session: SimulatedSessionMixin, letter: SentMessage) -> Value:
     """A message as the spec writes it; None where the spec has none like it."""
     with suppress(LookupError, AttributeError):
         return session.image(*letter)
     return None
 
 
-def _shown(session: Hosted) -> Named:
+def _shown(session: SimulatedSessionMixin) -> Named:
     """The state, without messages in flight: the simulation has those.
 
     Crashed sites are ignored: specs show either their old state or their recovered one.

@@ -11,12 +11,12 @@ from ...language.ir.types import BoolType, IntType, MapType, NodeType, Type
 from ...language.values.core import Value
 from ...language.values.universe import Universe
 from ...support.errors import UsageError
-from ...traces.claims.hidden_values import UNSEEN, UnseenError, seen
+from ...traces.claims.hidden_values import UNSEEN, HiddenValueError, with_placeholders
 from ...traces.partial_states import IGNORE
-from ..sessions import Translation, Written
+from ..sessions import MappedSequence, ValueTranslator
 from ..sessions.results import is_fixed
-from ..user_errors import told
-from .session import Hosted
+from ..user_errors import error_line
+from .session import SimulatedSessionMixin
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -36,12 +36,12 @@ def _asks_adapter(ask: Callable[P, T]) -> Callable[P, T]:
         except UsageError:
             raise
         except (Exception, SystemExit) as error:
-            raise UsageError(f"the adapter does not show its state: {told(error)}") from error
+            raise UsageError(f"the adapter does not show its state: {error_line(error)}") from error
 
     return asked
 
 
-class Watch(Protocol):
+class StepMonitor(Protocol):
     """Judges a run after each step."""
 
     @property
@@ -54,22 +54,23 @@ class Watch(Protocol):
         """The state in which a run begins: the property that it violates, if any.
 
         Both are kept up: `before` is the state before the last step. Values are as
-        `traces.claims.hidden_values.seen` has them, of the nodes of `universe`.
+        `traces.claims.hidden_values.with_placeholders` has them, of the nodes of `universe`.
         """
 
     def judge(self, changes: list[Change]) -> str | None:
         """After a step that changed these: a property that is violated now. The list is its own."""
 
 
-class Shown:
+class ProjectedState:
     """The watched variables of a cluster.
 
-    `now` is the state at the last `look`, and `before` the previous one. With `Hosted.by_shares`,
-    only the sites that acted are read, and only changes are translated.
+    `now` is the state at the last `refresh`, and `before` the previous one. With
+    `SimulatedSessionMixin.by_shares`, only the sites that acted are read, and only changes are
+    translated.
     """
 
     @_asks_adapter
-    def __init__(self, session: Hosted, variables: Collection[str]) -> None:
+    def __init__(self, session: SimulatedSessionMixin, variables: Collection[str]) -> None:
         known = session.translation.shape.variables
         wanted = [name for name in known if name in variables]
         self._session = session
@@ -96,12 +97,12 @@ class Shown:
                 f"the adapter shows {', '.join(unknown)}; the spec's variables are "
                 + ", ".join(known)
             )
-        self.now = {name: _apart(seen(shown.get(name, IGNORE))) for name in wanted}
+        self.now = {name: _apart(with_placeholders(shown.get(name, IGNORE))) for name in wanted}
         self.before = {name: _apart(value) for name, value in self.now.items()}
         self._behind: list[Change] = []
 
     @_asks_adapter
-    def look(self, touched: Iterable[str]) -> list[Change]:
+    def refresh(self, touched: Iterable[str]) -> list[Change]:
         """Update the state after these sites acted, and return the changes."""
         for variable, node, kept in self._behind:
             if node is None:
@@ -114,7 +115,7 @@ class Shown:
         if self._own:
             for name in touched:
                 if name in self._shares:
-                    self._look_at(name, changes)
+                    self._refresh_site(name, changes)
         if self._common:
             common, commons = self._session.common, self._commons
             for variable in self._common:
@@ -129,13 +130,13 @@ class Shown:
         self._behind = list(changes)
         return changes
 
-    def _look_at(self, name: str, changes: list[Change]) -> None:
+    def _refresh_site(self, name: str, changes: list[Change]) -> None:
         """Compare a site's share with its previous one."""
         known, share = self._shares[name], self._session.share(self._session.sites[name])
         node = self._session.translation.nodes[name].index
         for variable, read in self._own:
             new, old = share[variable], known[variable]
-            if type(new) is Written:
+            if type(new) is MappedSequence:
                 if new.items is not old.items or new.revision != old.revision:
                     image = self.now[variable][node]
                     length, kept = len(image), _rewrite(image, new, old)
@@ -156,7 +157,7 @@ class Shown:
 
     def _compare(self, variable: str, value: Any, changes: list[Change]) -> None:
         """Compare a variable, key by key where it is a map."""
-        new, old = seen(value), self.now[variable]
+        new, old = with_placeholders(value), self.now[variable]
         if isinstance(new, list) and isinstance(old, list):
             for node, one in enumerate(new):
                 if _differ(one, old[node]):
@@ -171,11 +172,11 @@ def _is_map(kind: Type) -> TypeGuard[MapType]:
     return isinstance(kind, MapType) and isinstance(kind.key, NodeType)
 
 
-def reader(kind: Type, translation: Translation) -> Callable[[Any], Any]:
-    """A function equivalent to `seen` of a translated value, with fast paths."""
+def reader(kind: Type, translation: ValueTranslator) -> Callable[[Any], Any]:
+    """A function equivalent to `with_placeholders` of a translated value, with fast paths."""
 
     def translated(value: Any) -> Any:
-        return seen(translation.value(kind, value))
+        return with_placeholders(translation.value(kind, value))
 
     match kind:
         case BoolType() | IntType():
@@ -197,13 +198,13 @@ def reader(kind: Type, translation: Translation) -> Callable[[Any], Any]:
 
 
 def _apart(value: Any) -> Any:
-    """Copy a value as deeply as `look` modifies it."""
+    """Copy a value as deeply as `refresh` modifies it."""
     if not isinstance(value, list):
         return value if value is UNSEEN else copy(value)
     return [list(one) if isinstance(one, tuple | list) else one for one in value]
 
 
-def _rewrite(image: list[Value], new: Written, old: Written) -> int:
+def _rewrite(image: list[Value], new: MappedSequence, old: MappedSequence) -> int:
     """Bring the image of a sequence up to date; how many of its first elements are as before."""
     if new.items is old.items:
         kept = new.items.unchanged_since(old.revision)
@@ -233,5 +234,5 @@ def _differ(new: Any, old: Any) -> bool:
         return list(new) != old
     try:
         return bool(new != old)
-    except UnseenError:  # An entry is hidden in only one of them.
+    except HiddenValueError:  # An entry is hidden in only one of them.
         return True

@@ -9,35 +9,37 @@ from typing import Any
 from ...language.instance import Instance
 from ...language.values.core import Node, Value
 from ...language.values.universe import Universe
-from ...support.shrinking import fewer
+from ...support.shrinking import shrink
 from ..adapter import Adapter
-from ..sessions import Need
-from .projection import Shown, Watch
-from .session import RAISES, Letter, host, session_of
-from .steps import Ask, Crash, Deliver, Restart, RunOut, Step, Tick
+from ..sessions import NetworkGuarantee
+from .projection import ProjectedState, StepMonitor
+from .session import RAISES, SentMessage, host, session_of
+from .steps import ClockStep, CrashStep, DeliveryStep, RequestStep, RestartStep, Step, TimeoutStep
 from .workload import runs
 
 Resized = Callable[[Mapping[str, int]], Instance]
 """The instance with other sizes of its node sets."""
 
 
-class Replay:
+class ScheduleReplay:
     """A cluster that follows a given schedule and skips impossible steps.
 
     A message that is not on its way is replaced by the last one of its class between the same two
     sites: with less happening before, it may say something else.
     """
 
-    def __init__(self, instance: Instance, adapter: Adapter, watch: Watch | None = None) -> None:
+    def __init__(
+        self, instance: Instance, adapter: Adapter, watch: StepMonitor | None = None
+    ) -> None:
         """A cluster that has just started."""
         self.session = host(adapter, instance)
         self.taken: list[Step] = []
-        self.letters: list[Letter] = []
+        self.letters: list[SentMessage] = []
         """The messages in flight. They stay until a step delivers them."""
-        self.sent: tuple[Letter, ...] = ()
+        self.sent: tuple[SentMessage, ...] = ()
         """The messages that the last step sent."""
         self._watch = watch
-        self._shown = Shown(self.session, watch.variables if watch else ())
+        self._shown = ProjectedState(self.session, watch.variables if watch else ())
         self.violated: str | None = None
         if watch is not None:
             universe = self.session.translation.shape.universe
@@ -59,30 +61,30 @@ class Replay:
                 self.taken.append(found)
                 self.violated = RAISES
                 return True
-            if not session.touched and not (changes := self._shown.look((session.fed,))):
+            if not session.touched and not (changes := self._shown.refresh((session.fed,))):
                 return False
-        if isinstance(found, Deliver):
+        if isinstance(found, DeliveryStep):
             self._arrived(found)
         self.taken.append(found)
         self._collect()
-        changes = changes or self._shown.look(session.touched)
+        changes = changes or self._shown.refresh(session.touched)
         if changes and self._watch is not None:
             self.violated = self._watch.judge(changes)
         return True
 
-    def _arrived(self, step: Deliver) -> None:
+    def _arrived(self, step: DeliveryStep) -> None:
         """Take a message off its way. On a link that keeps the order, older ones are lost."""
-        at = self.letters.index(Letter(step.sender, step.to, step.message))
+        at = self.letters.index(SentMessage(step.sender, step.to, step.message))
         if not step.again:
             del self.letters[at]
-        if Need.ORDER in self.session.vocabulary.needs:
+        if NetworkGuarantee.ORDER in self.session.vocabulary.needs:
             self.letters[:at] = [one for one in self.letters[:at] if one[:2] != step[:2]]
 
     def _fitting(self, step: Step) -> Step | None:
         """The step as it can be taken here; None if it cannot."""
         sites = self.session.sites
         match step:
-            case Deliver(sender, to, message):
+            case DeliveryStep(sender, to, message):
                 if to not in sites or not sites[to].up:
                     return None
                 if (sender, to, message) in self.letters:
@@ -90,13 +92,13 @@ class Replay:
                 between = [x for x in self.letters if x[:2] == (sender, to)]
                 alike = [x.message for x in between if type(x.message) is type(message)]
                 return step._replace(message=alike[-1]) if alike else None
-            case RunOut(site, timer):
+            case TimeoutStep(site, timer):
                 return step if site in sites and timer in sites[site].timers else None
-            case Restart(site):
+            case RestartStep(site):
                 return step if site in sites and not sites[site].up else None
-            case Crash(site) | Tick(site):
+            case CrashStep(site) | ClockStep(site):
                 return step if site in sites and sites[site].up else None
-            case Ask():
+            case RequestStep():
                 return step
 
     def _collect(self) -> None:
@@ -107,7 +109,7 @@ class Replay:
 
 
 @dataclass(frozen=True)
-class Failure:
+class FailingSchedule:
     """A schedule after which a property is violated."""
 
     instance: Instance
@@ -116,7 +118,7 @@ class Failure:
 
 
 @dataclass(frozen=True)
-class Shrinking:
+class ScheduleShrinker:
     """Makes a failure smaller: fewer steps, nodes, values and faults, and the same violation.
 
     `watch` makes a judge of one property of an instance, None for `RAISES`.
@@ -124,24 +126,26 @@ class Shrinking:
 
     adapter: Adapter
     resized: Resized
-    watch: Callable[[Instance, str], Watch | None]
+    watch: Callable[[Instance, str], StepMonitor | None]
 
-    def shrink(self, failure: Failure) -> Failure:
+    def shrink(self, failure: FailingSchedule) -> FailingSchedule:
         """The smallest failure that leaving out one thing after another leads to."""
         found = self.tried(failure) or failure
-        if {Need.NO_LOSS, Need.BOUNDED_DELAY} & set(session_of(self.adapter).vocabulary.needs):
+        if {NetworkGuarantee.NO_LOSS, NetworkGuarantee.BOUNDED_DELAY} & set(
+            session_of(self.adapter).vocabulary.needs
+        ):
             return found  # leaving out a delivery would break the contract
         while True:
             before = found
-            for one in (self._fewer_steps, self._fewer_nodes, self._fewer_faults):
+            for one in (self._shrink_steps, self._shrink_nodes, self._shrink_faults):
                 found = one(found)
             if _size(found) >= _size(before):
                 return found
 
-    def tried(self, failure: Failure) -> Failure | None:
+    def tried(self, failure: FailingSchedule) -> FailingSchedule | None:
         """The failure as it happens here, up to the violation; None if that does not come."""
         judge = self.watch(failure.instance, failure.violated)
-        replay = Replay(failure.instance, self.adapter, judge)
+        replay = ScheduleReplay(failure.instance, self.adapter, judge)
         for step in failure.steps:
             if replay.violated is not None:
                 break
@@ -150,14 +154,14 @@ class Shrinking:
             return None
         return replace(failure, steps=tuple(replay.taken))
 
-    def _fewer_steps(self, failure: Failure) -> Failure:
+    def _shrink_steps(self, failure: FailingSchedule) -> FailingSchedule:
         def tried(steps: tuple[Step, ...]) -> tuple[Step, ...] | None:
             found = self.tried(replace(failure, steps=steps))
             return None if found is None else found.steps
 
-        return replace(failure, steps=fewer(failure.steps, tried))
+        return replace(failure, steps=shrink(failure.steps, tried))
 
-    def _fewer_nodes(self, failure: Failure) -> Failure:
+    def _shrink_nodes(self, failure: FailingSchedule) -> FailingSchedule:
         """Leave out a node with all that it does, or have another stand for it."""
         nodes = failure.instance.universe.nodes
         for sort in nodes:
@@ -170,18 +174,20 @@ class Shrinking:
                     failure = smaller
         return failure
 
-    def _without(self, failure: Failure, sort: str, index: int, size: int) -> Failure | None:
+    def _without(
+        self, failure: FailingSchedule, sort: str, index: int, size: int
+    ) -> FailingSchedule | None:
         try:
             instance = self.resized({**_sizes(failure.instance), sort: size})
         except ValueError:
             return None
         hosted = runs(session_of(self.adapter).vocabulary, sort)
         before, after = failure.instance.universe, instance.universe
-        renaming = _Renaming(before, after, sort, index, hosted)
+        renaming = _NodeRenaming(before, after, sort, index, hosted)
         steps = tuple(one for step in failure.steps if (one := renaming.step(step)) is not None)
-        return self.tried(Failure(instance, steps, failure.violated))
+        return self.tried(FailingSchedule(instance, steps, failure.violated))
 
-    def _fewer_faults(self, failure: Failure) -> Failure:
+    def _shrink_faults(self, failure: FailingSchedule) -> FailingSchedule:
         """Do without copies, crashes within steps, and writes that survive them."""
         for at, step in reversed(list(enumerate(failure.steps))):
             for simpler in _simpler(step):
@@ -192,7 +198,7 @@ class Shrinking:
 
 
 @dataclass(frozen=True)
-class _Renaming:
+class _NodeRenaming:
     """Steps of a cluster that lacks one node: those behind it move up, and so do their names."""
 
     before: Universe
@@ -205,17 +211,17 @@ class _Renaming:
     def step(self, step: Step) -> Step | None:
         """The step without the node; None where it is the node's own."""
         match step:
-            case Ask(label):
+            case RequestStep(label):
                 values = [(name, self._value(value)) for name, value in label.parameters]
                 if any(value is _GONE for _, value in values):
                     return None
                 return step._replace(label=replace(label, parameters=tuple(values)), answer=None)
-            case Deliver(sender, to):
+            case DeliveryStep(sender, to):
                 one, other = self._name(sender), self._name(to)
                 if one is None or other is None:
                     return None
                 return step._replace(sender=one, to=other)
-            case Crash(site) | Restart(site) | RunOut(site) | Tick(site):
+            case CrashStep(site) | RestartStep(site) | TimeoutStep(site) | ClockStep(site):
                 name = self._name(site)
                 return None if name is None else step._replace(site=name)
 
@@ -245,7 +251,7 @@ def _sizes(instance: Instance) -> dict[str, int]:
     return {name: len(nodes) for name, nodes in instance.universe.nodes.items()}
 
 
-def _size(failure: Failure) -> tuple[int, int, int]:
+def _size(failure: FailingSchedule) -> tuple[int, int, int]:
     """Faults count first: a crash within a step, which specs lack, is worse than a step more."""
     faults = sum(1 for step in failure.steps for _ in _simpler(step))
     return faults, len(failure.steps), sum(_sizes(failure.instance).values())
@@ -253,7 +259,7 @@ def _size(failure: Failure) -> tuple[int, int, int]:
 
 def _simpler(step: Step) -> Iterator[tuple[Step, ...]]:
     """Replacements for a step in which less goes wrong."""
-    if isinstance(step, Crash):
+    if isinstance(step, CrashStep):
         if step.kept:
             yield (step._replace(kept=0),)
         return
@@ -261,18 +267,18 @@ def _simpler(step: Step) -> Iterator[tuple[Step, ...]]:
         whole = step._replace(cut=None)
         yield (whole,)
         for site in _sites(step):
-            crash = Crash(site, step.cut.kept)
-            for after in ((crash,), (crash, Restart(site))):
+            crash = CrashStep(site, step.cut.kept)
+            for after in ((crash,), (crash, RestartStep(site))):
                 yield after
                 yield whole, *after
         if step.cut.kept:
             yield (step._replace(cut=step.cut._replace(kept=0)),)
-    if isinstance(step, Deliver) and step.again:
+    if isinstance(step, DeliveryStep) and step.again:
         yield (step._replace(again=False),)
 
 
 def _sites(step: Step) -> list[str]:
     """The sites at which a step may take place."""
-    if isinstance(step, Ask):
+    if isinstance(step, RequestStep):
         return [one.name for _, one in step.label.parameters if isinstance(one, Node)]
-    return [step.to if isinstance(step, Deliver) else step.site]
+    return [step.to if isinstance(step, DeliveryStep) else step.site]

@@ -11,17 +11,26 @@ from ...language.ir.nodes import Kind
 from ...language.values.labels import Label
 from ...support.errors import UsageError
 from ...traces.trace import Setting, stored
-from ..adapter import Adapter, StepRefused, foreign
-from ..sessions import CoreSession, InProcess, Site
+from ..adapter import Adapter, StepRefused, model_mismatch
+from ..sessions import CoreSession, InProcess, NodeUnderTest
 from ..sessions.results import detached, effects_of
-from ..user_errors import told
-from .steps import Ask, Crash, Cut, Deliver, Restart, RunOut, Step, Tick
+from ..user_errors import error_line
+from .steps import (
+    ClockStep,
+    CrashPoint,
+    CrashStep,
+    DeliveryStep,
+    RequestStep,
+    RestartStep,
+    Step,
+    TimeoutStep,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Hashable, Iterable
 
 
-class Letter(NamedTuple):
+class SentMessage(NamedTuple):
     """A message that a site has sent."""
 
     sender: str
@@ -37,11 +46,11 @@ LINEARIZABLE = "clients-see-linearizable"
 """In place of a property: the history of the clients is not linearizable."""
 
 
-class Crashed(Exception):
+class MidStepCrash(Exception):
     """A site has crashed between two effects: the rest of the step does not happen."""
 
 
-class Hosted(CoreSession[Any]):
+class SimulatedSessionMixin(CoreSession[Any]):
     """Mixin that puts an adapter's session under the control of a simulation.
 
     `sent` collects messages, `started` the (site, key) pairs of new timers, and `touched` the sites
@@ -50,7 +59,7 @@ class Hosted(CoreSession[Any]):
 
     def __init__(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> None:
         """The sites start, as in every session."""
-        self.sent: list[Letter] = []
+        self.sent: list[SentMessage] = []
         self.started: list[tuple[str, Hashable]] = []
         self.touched: dict[str, None] = {}
         self.fed = ""
@@ -60,9 +69,9 @@ class Hosted(CoreSession[Any]):
         self.answered: Label | None = None
         self.crashed: str | None = None
         """The site that has crashed in the last step."""
-        self.strikes: Callable[[str, tuple[Any, ...]], Cut | None] | None = None
+        self.strikes: Callable[[str, tuple[Any, ...]], CrashPoint | None] | None = None
         """Decides if a site crashes among the effects of an event, in steps that have no cut."""
-        self.cut: Cut | None = None
+        self.cut: CrashPoint | None = None
         """The crash within the last step. It counts the effects of all events of the step."""
         self._done = 0
         self.records: set[type] = set()
@@ -87,14 +96,14 @@ class Hosted(CoreSession[Any]):
         """Take a step. Raises StepRefused, or the core's error, if it is impossible."""
         self.crashed = self.answered = self.cut = self._event = None
         self._writing = False
-        if isinstance(step, Crash):
+        if isinstance(step, CrashStep):
             self.fail(step.site, step.kept)
             return
         self.cut, self._done = step.cut, 0
         self.answers = (step.answer,) if step.answer else answers
         try:  # noqa: SIM105 - `suppress` is slower, and this runs for every event
             self._take(step)
-        except Crashed:
+        except MidStepCrash:
             pass
 
     def is_refusal(self, step: Step, error: BaseException) -> bool:
@@ -105,29 +114,31 @@ class Hosted(CoreSession[Any]):
         """
         if isinstance(error, UsageError):
             raise error
-        if self._writing or isinstance(step, Crash | Restart):
+        if self._writing or isinstance(step, CrashStep | RestartStep):
             return isinstance(error, StepRefused)
         words = self.vocabulary
-        if isinstance(step, Deliver) and isinstance(error, words.accusation or ()):
+        if isinstance(step, DeliveryStep) and isinstance(error, words.accusation or ()):
             return bool(self.flaws)
         return isinstance(error, (StepRefused, words.refusal))
 
-    def _take(self, step: Deliver | RunOut | Ask | Restart | Tick) -> None:
-        if type(step) is Deliver:  # most steps are
+    def _take(
+        self, step: DeliveryStep | TimeoutStep | RequestStep | RestartStep | ClockStep
+    ) -> None:
+        if type(step) is DeliveryStep:  # most steps are
             self.feed(step.to, self.vocabulary.received(step.sender, detached(step.message)))
             return
         match step:
-            case RunOut(site, timer):
+            case TimeoutStep(site, timer):
                 self.run_out(site, timer)
-            case Ask(label):
+            case RequestStep(label):
                 self.label = label
-                with suppress(Crashed):
+                with suppress(MidStepCrash):
                     self.step(self.given)
                 self.taken[label.kind] += 1
-            case Restart(site):
+            case RestartStep(site):
                 self.taken[Kind.RESTART] += 1
                 self.restart(site)
-            case Tick(site, shows):
+            case ClockStep(site, shows):
                 if (ahead := shows - self.clocks.now) > 0:  # the other clocks stay as they are
                     self.clocks.now = shows
                     self.clocks.missed.update(dict.fromkeys(self.sites, ahead))
@@ -159,7 +170,7 @@ class Hosted(CoreSession[Any]):
         if site.outbox:
             site.outbox.clear()
 
-    def carry_out(self, site: Site, effects: tuple[Any, ...]) -> None:
+    def carry_out(self, site: NodeUnderTest, effects: tuple[Any, ...]) -> None:
         """Each effect completely before the next, unless the site crashes between two."""
         self.touched[site.name] = None
         cut, no_records = self._cut_among(site.name, effects), self._no_records
@@ -183,13 +194,13 @@ class Hosted(CoreSession[Any]):
                 self.carry_out_one(site, one)
         if cut is not None:
             self.fail(site.name, cut.kept)
-            raise Crashed
+            raise MidStepCrash
         self._writing = False
         self.observe(site)
         if self.vocabulary.answers:
             self._answer(site, effects)
 
-    def _cut_among(self, name: str, effects: tuple[Any, ...]) -> Cut | None:
+    def _cut_among(self, name: str, effects: tuple[Any, ...]) -> CrashPoint | None:
         """The crash among the effects of one event, counted from the first of them."""
         before = self._done
         self._done += len(effects)
@@ -199,7 +210,7 @@ class Hosted(CoreSession[Any]):
             return None
         return self.cut._replace(effects=self.cut.effects - before)
 
-    def _answer(self, site: Site, effects: tuple[Any, ...]) -> None:
+    def _answer(self, site: NodeUnderTest, effects: tuple[Any, ...]) -> None:
         """Answer a core's questions, each by the first candidate step that has an answer."""
         for effect in effects:
             answer = self.vocabulary.answers.get(type(effect))
@@ -215,11 +226,11 @@ class Hosted(CoreSession[Any]):
                     self.feed(site.name, event)
                     break
 
-    def carry_out_one(self, site: Site, effect: Any) -> None:
+    def carry_out_one(self, site: NodeUnderTest, effect: Any) -> None:
         """Carry out an effect, and report new timers to the scheduler."""
         if self._is_plain and type(effect) is self.vocabulary.send:  # most effects are
             sent = cast(Any, effect)
-            self.sent.append(Letter(site.name, sent.to, detached(sent.message)))
+            self.sent.append(SentMessage(site.name, sent.to, detached(sent.message)))
             return
         super().carry_out_one(site, effect)
         timers = self.vocabulary.timers
@@ -228,7 +239,7 @@ class Hosted(CoreSession[Any]):
 
     def send(self, sender: str, to: str, message: Any) -> None:
         """The simulation carries messages, those too that the spec leaves out."""
-        self.sent.append(Letter(sender, to, message))
+        self.sent.append(SentMessage(sender, to, message))
 
 
 def session_of(adapter: Adapter) -> type[CoreSession[Any]]:
@@ -247,18 +258,18 @@ def settles(adapter: Adapter) -> bool:
     return session_of(adapter).unsettled is not CoreSession.unsettled
 
 
-def host(adapter: Adapter, instance: Instance) -> Hosted:
+def host(adapter: Adapter, instance: Instance) -> SimulatedSessionMixin:
     """The cluster of an adapter, with the parameters and flaws of an instance of its spec.
 
     Raises UsageError where it has no cores, or is of another spec.
     """
     session = session_of(adapter)
-    if reason := foreign(adapter, [variable.name for variable in instance.ir.variables]):
+    if reason := model_mismatch(adapter, [variable.name for variable in instance.ir.variables]):
         raise UsageError(reason)
-    kind = type(f"Simulated{session.__name__}", (Hosted, session), {})
+    kind = type(f"Simulated{session.__name__}", (SimulatedSessionMixin, session), {})
     try:
-        return cast(Hosted, kind(stored(instance.parameters), instance.flaws))
+        return cast(SimulatedSessionMixin, kind(stored(instance.parameters), instance.flaws))
     except (StepRefused, UsageError) as refused:
         raise UsageError(f"the implementation does not start: {refused}") from refused
     except (Exception, SystemExit) as error:
-        raise UsageError(f"the implementation does not start: {told(error)}") from error
+        raise UsageError(f"the implementation does not start: {error_line(error)}") from error

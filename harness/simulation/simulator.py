@@ -17,15 +17,25 @@ from ...language.instance import Instance
 from ...language.ir.nodes import Kind
 from ...support.errors import UsageError
 from ..adapter import Adapter
-from ..sessions.clients import Clients
+from ..sessions.clients import ClientHistory
 from ..sessions.results import require_run
-from ..user_errors import told
+from ..user_errors import error_line
 from .faults import ALL_FAULTS, NO_FAULTS, Faults
-from .links import Links
-from .projection import Change, Shown, Watch
-from .session import RAISES, SETTLES, Letter, host, settles
-from .steps import WORDS, Ask, Crash, Cut, Deliver, Restart, RunOut, Step, Tick
-from .workload import Asking, struck
+from .links import SimulatedLinks
+from .projection import Change, ProjectedState, StepMonitor
+from .session import RAISES, SETTLES, SentMessage, host, settles
+from .steps import (
+    WORDS,
+    ClockStep,
+    CrashPoint,
+    CrashStep,
+    DeliveryStep,
+    RequestStep,
+    RestartStep,
+    Step,
+    TimeoutStep,
+)
+from .workload import RequestGenerator, fault_targets
 
 SHORTEST = 100
 """The shortest default duration of a timer; the longest is twice that."""
@@ -36,7 +46,7 @@ PIECE = 1000
 """The number of events between checks of the time limit."""
 QUIET = 5000
 """A run ends after this much time without activity."""
-CALM, CALM_EVENTS = 100_000, 100_000
+FAULT_FREE, FAULT_FREE_EVENTS = 100_000, 100_000
 """The time and the events that a cluster has to settle in, once faults have stopped."""
 LULL = 2000
 """The time without faults after which clients first rest, and the length of that rest."""
@@ -44,7 +54,7 @@ RARE = 0.2
 """The chance of a crash in the first step of its kind, as a share of `Faults.within`."""
 
 
-class Timer(NamedTuple):
+class ScheduledTimeout(NamedTuple):
     """A scheduled expiry. It is outdated if the timer was restarted with another `number`."""
 
     site: str
@@ -53,7 +63,7 @@ class Timer(NamedTuple):
 
 
 @dataclass
-class Run:
+class SimulationResult:
     """The result of a simulation. A violation, if any, follows the last step."""
 
     seed: int
@@ -67,43 +77,57 @@ class Run:
     """Counts of steps and faults, by kind."""
     never: set[str] = field(default_factory=set)
     """The steps of the spec that have to be asked for, and were not taken."""
-    calm: int | None = None
+    fault_free_from: int | None = None
     """The number of steps before faults stopped; None if they did not."""
     unsettled: str = ""
     """The work that stayed open after that, with `SETTLES`."""
-    clients: Clients | None = None
+    clients: ClientHistory | None = None
     """The history of the clients, if the session records one."""
+
+    @property
+    def calm(self) -> int | None:
+        """The earlier name of `fault_free_from`."""
+        return self.fault_free_from
 
     def log(self) -> str:
         """One line for each event. The same seed gives the same bytes."""
         return "".join(f"{time:>8}  {step}\n" for time, step in self.steps)
 
 
-class World:
+class ClusterSimulator:
     """A cluster with its network and its queue of future events."""
 
     def __init__(
-        self, instance: Instance, adapter: Adapter, seed: int, faults: Faults, watch: Watch | None
+        self,
+        instance: Instance,
+        adapter: Adapter,
+        seed: int,
+        faults: Faults,
+        watch: StepMonitor | None,
     ) -> None:
         """A cluster that has just started. Raises UsageError where the adapter has no cores."""
-        self.run = Run(seed)
+        self.run = SimulationResult(seed)
         self._random = Random(seed)
         self._session = host(adapter, instance)
         self.run.clients = self._session.client_history
         faults = faults.keeping(self._session.vocabulary.needs)
-        self._links = Links(self._session, faults, self._random, self._plan_at, self._count)
+        self._links = SimulatedLinks(
+            self._session, faults, self._random, self._plan_at, self._count
+        )
         universe = self._session.translation.shape.universe
-        self._asking = Asking(instance.ir, universe, self._session.vocabulary)
+        self._asking = RequestGenerator(instance.ir, universe, self._session.vocabulary)
         self.run.never = self._asking.never
         if getattr(adapter, "simulated", None):  # its cores take the other steps by themselves
             self.run.never &= set(self._session.vocabulary.actions)
-        self._crashing = struck(Kind.CRASH, instance.ir, universe, self._session.vocabulary)
-        self._returning = struck(Kind.RESTART, instance.ir, universe, self._session.vocabulary)
+        self._crashing = fault_targets(Kind.CRASH, instance.ir, universe, self._session.vocabulary)
+        self._returning = fault_targets(
+            Kind.RESTART, instance.ir, universe, self._session.vocabulary
+        )
         self._watch = watch
-        self._shown = Shown(self._session, watch.variables if watch else ())
+        self._shown = ProjectedState(self._session, watch.variables if watch else ())
         if watch is not None:
             self.run.violated = watch.begin(self._shown.now, self._shown.before, universe)
-        self._now = self._number = self._calm_since = 0
+        self._now = self._number = self._fault_free_since = 0
         self._until = QUIET
         self._agenda: list[tuple[int, int, Any]] = []
         self._timers: dict[tuple[str, Hashable], int] = {}
@@ -120,7 +144,7 @@ class World:
         self._plan(ASKED_EVERY, self._ask)
         self._follow()
 
-    def go_on(self, events: int) -> Run:
+    def go_on(self, events: int) -> SimulationResult:
         """Run until there are `events` steps in total, or a property is violated.
 
         It ends earlier where nothing happens any more for a long time.
@@ -135,17 +159,17 @@ class World:
     def settle(self) -> None:
         """Stop all faults, and go on until no work is open. Sites that are down restart."""
         run = self.run
-        run.calm, until = len(run.steps), self._now + CALM
+        run.fault_free_from, until = len(run.steps), self._now + FAULT_FREE
         self._links.faults, self._session.strikes = NO_FAULTS, None
         self._links.severed.clear()
-        self._calm_since = self._now
+        self._fault_free_since = self._now
         while run.violated is None and (work := self._open_work()):
             # A restart that the adapter refuses is no step, but ends the wait for that site.
             before = len(run.steps), len(self._restarting)
             while (len(run.steps), len(self._restarting)) == before and self._now < until:
                 self._next()
             stuck = (len(run.steps), len(self._restarting)) == before
-            if stuck or before[0] - run.calm >= CALM_EVENTS:
+            if stuck or before[0] - run.fault_free_from >= FAULT_FREE_EVENTS:
                 if down := [name for name, site in self._session.sites.items() if not site.up]:
                     work += f" (down for good: {', '.join(down)})"
                 run.violated, run.unsettled = run.violated or SETTLES, work
@@ -156,7 +180,7 @@ class World:
             require_run(self._session.close())  # type: ignore[func-returns-value]
         except (Exception, SystemExit) as error:
             if self.run.violated is None:
-                raise UsageError(f"closing the session: {told(error)}") from error
+                raise UsageError(f"closing the session: {error_line(error)}") from error
 
     def _open_work(self) -> str:
         if self._restarting:
@@ -164,51 +188,53 @@ class World:
         try:
             return self._session.unsettled()
         except (Exception, SystemExit) as error:
-            raise UsageError(f"the adapter's `unsettled` fails: {told(error)}") from error
+            raise UsageError(f"the adapter's `unsettled` fails: {error_line(error)}") from error
 
     def _next(self) -> None:
         due, _, what = heappop(self._agenda)
         if due > self._now:
             self._now = due
-        if type(what) is Letter:
+        if type(what) is SentMessage:
             self._arrive(what)
-        elif type(what) is Timer:
+        elif type(what) is ScheduledTimeout:
             self._run_out(what)
         else:
             what()
 
     # Scheduled events
 
-    def _arrive(self, letter: Letter) -> None:
+    def _arrive(self, letter: SentMessage) -> None:
         if self._links.passes(letter) and self._session.sites[letter.to].up:
-            self._take(letter.to, Deliver(*letter, self._links.copy(letter, self._now)))
+            self._take(letter.to, DeliveryStep(*letter, self._links.copy(letter, self._now)))
 
-    def _run_out(self, timer: Timer) -> None:
+    def _run_out(self, timer: ScheduledTimeout) -> None:
         site, key, number = timer
         if self._timers[site, key] == number and key in self._session.sites[site].timers:
-            self._take(site, RunOut(site, key))
+            self._take(site, TimeoutStep(site, key))
 
     def _ask(self) -> None:
         """Offer a random request to one site after another, until one accepts it."""
         # Requests that keep interrupting each other (two proposers) get a pause in the end.
-        pause = 1 if self.run.calm is None else self._random.choice((1, 1, 8))
+        pause = 1 if self.run.fault_free_from is None else self._random.choice((1, 1, 8))
         idle = self._now - (self._until - QUIET)  # ask less often while all is refused
         self._plan(max(pause * ASKED_EVERY, min(idle, QUIET) // 16), self._ask)
-        calm = 0 if self.run.calm is None else self._now - self._calm_since
-        if calm >= LULL and self._session.vocabulary.clock:  # a core may only wait for its clock
+        fault_free = 0 if self.run.fault_free_from is None else self._now - self._fault_free_since
+        if (
+            fault_free >= LULL and self._session.vocabulary.clock
+        ):  # a core may only wait for its clock
             self._read_clock(self._random.choice(list(self._session.sites)))
         # Under steady load some work is always open. So clients rest, each time for longer.
-        rest = (calm // LULL).bit_length() % 2
+        rest = (fault_free // LULL).bit_length() % 2
         for site, label in self._asking.ask(self._random):
             if self.run.violated or (rest and label.kind is Kind.REQUEST):
                 return
-            if (not site or self._session.sites[site].up) and self._take(site, Ask(label)):
+            if (not site or self._session.sites[site].up) and self._take(site, RequestStep(label)):
                 self._asking.served(site)
                 return
 
     def _restart(self, site: str) -> None:
         self._restarting.discard(site)
-        self._take(site, Restart(site))
+        self._take(site, RestartStep(site))
 
     # Faults
 
@@ -222,7 +248,7 @@ class World:
             if chance() < faults.within:
                 self._doomed.add(site)
             elif self._session.sites[site].up:
-                self._take(site, Crash(site, self._kept()))
+                self._take(site, CrashStep(site, self._kept()))
         if chance() < faults.partition * DISTURBED_EVERY / 1000:
             side = {name for name in names if chance() < 0.5}
             apart = [(a, b) for a in names for b in names if (a in side) != (b in side)]
@@ -238,7 +264,7 @@ class World:
         severed.update(links)
         self._plan(self._random.randint(50, 1000), lambda: severed.difference_update(links))
 
-    def _strikes(self, site: str, effects: tuple[Any, ...]) -> Cut | None:
+    def _strikes(self, site: str, effects: tuple[Any, ...]) -> CrashPoint | None:
         """The crash between two effects, if there is one.
 
         Crashes by the clock hit heartbeats. So steps are also struck by how rare their effects are,
@@ -251,11 +277,11 @@ class World:
         chance = self._links.faults.within / self._shapes[shape]
         later = [at for at, kind in enumerate(shape) if kind in self._session.records][1:]
         if later and self._random.random() < chance:
-            return Cut(self._random.choice(later), self._kept())
+            return CrashPoint(self._random.choice(later), self._kept())
         if site not in self._doomed and self._random.random() >= RARE * chance:
             return None
         self._doomed.discard(site)
-        return Cut(self._random.randrange(1, len(effects)), self._kept())
+        return CrashPoint(self._random.randrange(1, len(effects)), self._kept())
 
     def _kept(self) -> int:
         return self._random.randint(1, 3) if self._random.random() < self._links.faults.torn else 0
@@ -276,7 +302,7 @@ class World:
         """Take a step and judge the new state. Returns False if a core refuses it."""
         session = self._session
         words = session.vocabulary
-        if words.clock is not None and site and not isinstance(step, Tick | Crash):
+        if words.clock is not None and site and not isinstance(step, ClockStep | CrashStep):
             self._read_clock(site)
             if self.run.violated is not None:
                 return False
@@ -288,15 +314,15 @@ class World:
         except (Exception, SystemExit) as error:  # noqa: BLE001 - the user's code raises anything
             if not session.is_refusal(step, error):
                 self._record(step)
-                self.run.violated, self.run.raised = RAISES, told(error)
+                self.run.violated, self.run.raised = RAISES, error_line(error)
                 return True
             # A core that changes its state and then refuses has taken a step.
             if not session.touched and not (changes := self._despite_refusal(step)):
-                self._count("messages refused" if type(step) is Deliver else "steps refused")
+                self._count("messages refused" if type(step) is DeliveryStep else "steps refused")
                 return False
         self._record(step)
         self._follow()
-        changes = changes or self._shown.look(session.touched)
+        changes = changes or self._shown.refresh(session.touched)
         if changes and self._watch is not None:
             self.run.violated = self._watch.judge(changes)
         return True
@@ -307,17 +333,19 @@ class World:
         Most requests are refused, and a look after each doubles the time of a run. A change that
         is passed over here is judged with the site's next step.
         """
-        kind = step.label.action if type(step) is Ask else type(getattr(step, "message", step))
+        kind = (
+            step.label.action if type(step) is RequestStep else type(getattr(step, "message", step))
+        )
         self._refusals[kind] += 1
         if self._refusals[kind].bit_count() > 1:
             return []
-        return self._shown.look((self._session.fed,))
+        return self._shown.refresh((self._session.fed,))
 
     def _record(self, step: Step) -> None:
         """Keep a step as it can be taken again."""
         session, run = self._session, self.run
         run.happened[WORDS[type(step)]] += 1
-        if not isinstance(step, Crash):
+        if not isinstance(step, CrashStep):
             if session.cut is not None:
                 step = step._replace(cut=session.cut)
                 self._count("crashes within a step")
@@ -328,13 +356,15 @@ class World:
             self._restarting.add(site)
             self._plan(self._random.randint(10, 500), lambda: self._restart(site))
         run.steps.append((self._now, step))
-        if session.sent or not isinstance(step, Crash | Restart):  # idle sites may crash for ever
+        if session.sent or not isinstance(
+            step, CrashStep | RestartStep
+        ):  # idle sites may crash for ever
             self._until = self._now + QUIET
 
     def _read_clock(self, site: str) -> None:
         shows = int(self._now * self._rates[site])
         if shows > self._session.clocks.shows(site):
-            self._take(site, Tick(site, shows))
+            self._take(site, ClockStep(site, shows))
 
     def _follow(self) -> None:
         """Schedule the messages and timers of the last step."""
@@ -347,7 +377,7 @@ class World:
             assert words is not None
             self.run.never -= self._asking.timed
             length = words.lasts.get(key) or SHORTEST + int(chance() * SHORTEST)
-            self._plan(length / self._rates[site], Timer(site, key, self._number + 1))
+            self._plan(length / self._rates[site], ScheduledTimeout(site, key, self._number + 1))
             self._timers[site, key] = self._number
         session.started.clear()
 
@@ -371,10 +401,10 @@ def simulate(
     seed: int,
     events: int,
     faults: Faults | None = None,
-    watch: Watch | None = None,
+    watch: StepMonitor | None = None,
     time_limit: float | None = None,
     settle: bool = False,
-) -> Run:
+) -> SimulationResult:
     """Simulate the cluster of an adapter, with the parameters and flaws of an instance of its spec.
 
     The run ends after `events` steps, at a violation found by `watch`, or soon after `time_limit`
@@ -384,7 +414,7 @@ def simulate(
     Raises UsageError where the adapter has no sans-IO cores, or does not show their state.
     """
     chosen = ALL_FAULTS.some(Random(f"faults of {seed}")) if faults is None else faults
-    world = World(instance, adapter, seed, chosen, watch)
+    world = ClusterSimulator(instance, adapter, seed, chosen, watch)
     until = math.inf if time_limit is None else time.perf_counter() + time_limit
     length = 0
     while length < events and length <= len(world.run.steps) and time.perf_counter() <= until:

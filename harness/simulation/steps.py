@@ -14,7 +14,7 @@ from typing import Any, NamedTuple, TypeAlias
 from ...language.values.labels import Label
 
 
-class Cut(NamedTuple):
+class CrashPoint(NamedTuple):
     """A crash within a step, after `effects` effects; `kept` unforced writes survive."""
 
     effects: int
@@ -24,14 +24,14 @@ class Cut(NamedTuple):
         return f", crashes after {self.effects} effects{_kept(self.kept)}"
 
 
-class Deliver(NamedTuple):
+class DeliveryStep(NamedTuple):
     """A message arrives. `again`: a copy of it stays on its way."""
 
     sender: str
     to: str
     message: Any
     again: bool = False
-    cut: Cut | None = None
+    cut: CrashPoint | None = None
     answer: Label | None = None
     """The spec's step that determines the application's answer to the core."""
 
@@ -41,30 +41,30 @@ class Deliver(NamedTuple):
         return what + _ending(self)
 
 
-class RunOut(NamedTuple):
+class TimeoutStep(NamedTuple):
     """A timer of a site runs out."""
 
     site: str
     timer: Hashable
-    cut: Cut | None = None
+    cut: CrashPoint | None = None
     answer: Label | None = None
 
     def __str__(self) -> str:
         return f"{self.site} times out  {text(self.timer)}{_ending(self)}"
 
 
-class Ask(NamedTuple):
+class RequestStep(NamedTuple):
     """A client or operator requests a step of the spec."""
 
     label: Label
-    cut: Cut | None = None
+    cut: CrashPoint | None = None
     answer: Label | None = None
 
     def __str__(self) -> str:
         return f"{text(self.label)}{_ending(self)}"
 
 
-class Crash(NamedTuple):
+class CrashStep(NamedTuple):
     """A site crashes. Only the first `kept` of its unforced writes survive."""
 
     site: str
@@ -74,41 +74,41 @@ class Crash(NamedTuple):
         return f"{self.site} crashes{_kept(self.kept)}"
 
 
-class Restart(NamedTuple):
+class RestartStep(NamedTuple):
     """A site starts again from its log."""
 
     site: str
-    cut: Cut | None = None
+    cut: CrashPoint | None = None
     answer: Label | None = None
 
     def __str__(self) -> str:
         return f"{self.site} restarts{_ending(self)}"
 
 
-class Tick(NamedTuple):
+class ClockStep(NamedTuple):
     """A site reads the time `shows` on its clock."""
 
     site: str
     shows: int
-    cut: Cut | None = None
+    cut: CrashPoint | None = None
     answer: Label | None = None
 
     def __str__(self) -> str:
         return f"{self.site} reads {self.shows} on its clock{_ending(self)}"
 
 
-Step: TypeAlias = Deliver | RunOut | Ask | Crash | Restart | Tick
+Step: TypeAlias = DeliveryStep | TimeoutStep | RequestStep | CrashStep | RestartStep | ClockStep
 
 
 WORDS: dict[type, str] = {
-    Deliver: "messages delivered",
-    RunOut: "time-outs",
-    Ask: "requests",
-    Crash: "crashes",
-    Restart: "restarts",
-    Tick: "looks at a clock",
+    DeliveryStep: "messages delivered",
+    TimeoutStep: "time-outs",
+    RequestStep: "requests",
+    CrashStep: "crashes",
+    RestartStep: "restarts",
+    ClockStep: "looks at a clock",
 }
-"""The label of each step class in `Run.happened`."""
+"""The label of each step class in `SimulationResult.happened`."""
 
 
 def text(value: Any) -> str:
@@ -130,7 +130,7 @@ def text(value: Any) -> str:
     return repr(value)
 
 
-def _ending(step: Deliver | RunOut | Ask | Restart | Tick) -> str:
+def _ending(step: DeliveryStep | TimeoutStep | RequestStep | RestartStep | ClockStep) -> str:
     answered = f", answered as in {text(step.answer)}" if step.answer else ""
     return answered + (str(step.cut) if step.cut else "")
 

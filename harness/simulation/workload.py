@@ -28,7 +28,7 @@ Pick = Callable[[Random], Value]
 _ASKED = Kind.REQUEST, Kind.INTERNAL
 
 
-class Asking:
+class RequestGenerator:
     """Generates requests, and the application's answers to a core.
 
     It draws from the spec's requests and internal steps that the vocabulary has an action for. The
@@ -120,7 +120,7 @@ class Asking:
         return None
 
 
-def struck(kind: Kind, ir: SpecIR, universe: Universe, words: Vocabulary) -> set[str]:
+def fault_targets(kind: Kind, ir: SpecIR, universe: Universe, words: Vocabulary) -> set[str]:
     """The sites that the spec crashes, or restarts: see `CoreSession.concerned`.
 
     A step that names no site and has an action of the adapter may mean any of the `others`; or any

@@ -4,6 +4,6 @@ from . import flaws as flaws
 from .core import Master, Worker
 from .executor import Executor
 from .lineage import Lineage, Stage, Task
-from .scheduler import Patience, Scheduler
+from .scheduler import Scheduler, WaitTimes
 
-__all__ = ["Executor", "Lineage", "Master", "Patience", "Scheduler", "Stage", "Task", "Worker"]
+__all__ = ["Executor", "Lineage", "Master", "WaitTimes", "Scheduler", "Stage", "Task", "Worker"]

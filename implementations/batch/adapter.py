@@ -16,7 +16,7 @@ from .messages import Assign, Attempt, FetchFailed, Finished, Lost, Rename, Run
 
 
 @dataclass(frozen=True)
-class Split:
+class InputSplit:
     """The data that a source task produces."""
 
     task: Task
@@ -24,11 +24,11 @@ class Split:
 
 
 @dataclass(frozen=True)
-class File:
+class OutputFile:
     """The output of an attempt."""
 
     writer: Attempt
-    data: frozenset[Split]
+    data: frozenset[InputSplit]
 
 
 def _assign(session: BatchSession, given: Mapping[str, Any]) -> None:
@@ -51,9 +51,9 @@ class BatchSession(sessions.CoreSession[sessions.UnorderedNetwork]):
 
     def __init__(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> None:
         super().__init__(parameters, flaws)
-        self.private: dict[Attempt, File] = {}
+        self.private: dict[Attempt, OutputFile] = {}
         self.shared: set[Attempt] = set()
-        self.output: dict[Task, File] = {}
+        self.output: dict[Task, OutputFile] = {}
 
     def create(self, name: str) -> Master | Worker:
         """The master, or a worker."""
@@ -75,7 +75,7 @@ class BatchSession(sessions.CoreSession[sessions.UnorderedNetwork]):
             stages.append(Stage(size, narrow=parents) if narrow else Stage(size, wide=parents))
         return Lineage(tuple(stages))
 
-    def carry_out_one(self, site: sessions.Site, effect: Any) -> None:
+    def carry_out_one(self, site: sessions.NodeUnderTest, effect: Any) -> None:
         """Read and write files."""
         match effect:
             case Run():
@@ -83,7 +83,7 @@ class BatchSession(sessions.CoreSession[sessions.UnorderedNetwork]):
             case Rename(attempt):
                 self.output[attempt.task] = self.private[attempt]
             case Truncate(attempt):
-                self.output[attempt.task] = File(attempt, frozenset())
+                self.output[attempt.task] = OutputFile(attempt, frozenset())
             case _:
                 super().carry_out_one(site, effect)
 
@@ -95,8 +95,10 @@ class BatchSession(sessions.CoreSession[sessions.UnorderedNetwork]):
             return FetchFailed(attempt, first if first in dead else min(dead))
         data = {split for one in run.inputs for split in self.private[one].data}
         if not run.inputs:
-            data.add(Split(attempt.task, None if self.parameters["deterministic"] else attempt))
-        self.private[attempt] = File(attempt, frozenset(data))
+            data.add(
+                InputSplit(attempt.task, None if self.parameters["deterministic"] else attempt)
+            )
+        self.private[attempt] = OutputFile(attempt, frozenset(data))
         if run.shared:
             self.shared.add(attempt)
         return Finished(attempt)

@@ -16,7 +16,7 @@ from ...runtime.contract import (
     RemoteError,
     Send,
     Setup,
-    hand_over,
+    switch_to_flawed,
 )
 from .lineage import Lineage, Task
 from .messages import (
@@ -41,7 +41,7 @@ class Master(BaseCore[Send[Run | Commit]]):
     interface = Interface(messages=Run | Commit | Outcome, requests=Assign | Lost)
 
     def __init__(self, lineage: Lineage, flaws: Iterable[str] = ()) -> None:
-        hand_over(self, flaws)
+        switch_to_flawed(self, flaws)
         self.lineage = lineage
         self.in_progress: set[Attempt] = set()
         self.completed: dict[Task, Attempt] = {}
@@ -170,7 +170,7 @@ class Worker(BaseCore[object]):
     interface = Interface(messages=Run | Commit | Outcome, requests=Finished | FetchFailed)
 
     def __init__(self, flaws: Iterable[str] = ()) -> None:
-        hand_over(self, flaws)
+        switch_to_flawed(self, flaws)
         self.finished: set[Attempt] = set()
 
     def report(self) -> dict[str, Any]:

@@ -13,7 +13,7 @@ from ...runtime.contract import (
     RemoteError,
     Send,
     Setup,
-    hand_over,
+    switch_to_flawed,
 )
 from .core import MASTER, Worker
 from .messages import Alive, Attempt, FetchFailed, Finished, Message, Order, Ping, Report
@@ -28,7 +28,7 @@ class Executor(BaseCore[object]):
     interface = Interface(messages=Message, requests=Finished | FetchFailed)
 
     def __init__(self, flaws: tuple[str, ...] = ()) -> None:
-        hand_over(self, flaws)
+        switch_to_flawed(self, flaws)
         self.worker = Worker(flaws)
         self._running: dict[Attempt, int] = {}
         self._reports: dict[int, Report] = {}

@@ -25,7 +25,7 @@ from .messages import Attempt, FetchFailed, Finished, Rename, Run
 
 
 @dataclass(frozen=True)
-class Plan:
+class JobPlan:
     """A job with a map stage for each file, and one reduce stage."""
 
     job: Job

@@ -19,25 +19,25 @@ from ...runtime.contract import Persist, ProtocolError, Received, Send, SetTimer
 from ...runtime.storage import Log, MemoryLog, SqliteLog, StorageError
 from .jobs import JOBS, compare, parse, part
 from .messages import Assign, Commit, Fence, Joined, Lost, Order
-from .plan import Plan
-from .scheduler import CODEC, TICK, Patience, Scheduler
+from .plan import JobPlan
+from .scheduler import CODEC, TICK, Scheduler, WaitTimes
 
 TICKS_A_SECOND = 4
 MAX_DEATHS = 8
 """Deaths of workers, besides the planned ones, after which a job is given up."""
 
 
-class Cluster:
+class WorkerPool:
     """The scheduler's driver. It replaces each worker that dies or hangs."""
 
     def __init__(
         self,
-        plan: Plan,
+        plan: JobPlan,
         kill: int = 0,
         *,
         hang: int = 0,
         log: Log | None = None,
-        patience: Patience | None = None,
+        patience: WaitTimes | None = None,
     ) -> None:
         """Go on with the job in `log`, if it has one.
 
@@ -49,7 +49,7 @@ class Cluster:
         self.workers: dict[str, tuple[BaseProcess, Connection]] = {}
         self.counts: Counter[str] = Counter()
         self._senders: dict[str, ThreadPoolExecutor] = {}
-        self._struck: set[str] = set()
+        self._faulted: set[str] = set()
         self._due = 0.0
 
     def run(self, workers: int) -> None:
@@ -134,9 +134,9 @@ class Cluster:
             sending.add_done_callback(lambda _: process.kill())
 
     def _strikes(self, name: str, fault: str, planned: int) -> bool:
-        if name in self._struck or self.counts[fault] == planned:
+        if name in self._faulted or self.counts[fault] == planned:
             return False
-        self._struck.add(name)
+        self._faulted.add(name)
         self.counts[fault] += 1
         return True
 
@@ -151,11 +151,11 @@ def _run(given: Namespace) -> Counter[str]:
         note.write_text(job)
     elif not note.is_file() or note.read_text() != job:
         raise FileNotFoundError(f"{given.output} has no unfinished run of this job on these files")
-    plan = Plan(JOBS[given.job], given.files, given.partitions, given.output, scratch)
+    plan = JobPlan(JOBS[given.job], given.files, given.partitions, given.output, scratch)
     silence, deadline = (one * TICKS_A_SECOND for one in (given.silence, given.deadline))
     with SqliteLog(scratch / "log") as log:
-        patience = Patience(TICKS_A_SECOND, silence, deadline)
-        cluster = Cluster(plan, given.kill, hang=given.hang, log=log, patience=patience)
+        patience = WaitTimes(TICKS_A_SECOND, silence, deadline)
+        cluster = WorkerPool(plan, given.kill, hang=given.hang, log=log, patience=patience)
         cluster.run(given.workers)
     for partition in range(given.partitions):
         part(given.output, partition).stat()  # it may have been deleted between two runs

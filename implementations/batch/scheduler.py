@@ -61,7 +61,7 @@ TICK = "tick"
 
 
 @dataclass(frozen=True)
-class Patience:
+class WaitTimes:
     """Waiting times in ticks of the timer. Safety depends on none of them."""
 
     straggler: int = 4
@@ -77,7 +77,7 @@ class Patience:
 
 
 @dataclass
-class _Pending:
+class _PendingOrder:
     order: Order
     age: int = 0
     failure: FetchFailed | None = None
@@ -99,15 +99,15 @@ class Scheduler(BaseCore[object]):
         self,
         lineage: Lineage,
         records: Iterable[Record] = (),
-        patience: Patience | None = None,
+        patience: WaitTimes | None = None,
         flaws: Iterable[str] = (),
     ) -> None:
         """Recover from `records`. The driver then carries out the effects of `start`."""
         self.master = Master(lineage, flaws)
-        self.patience = patience or Patience()
+        self.patience = patience or WaitTimes()
         self.workers: dict[str, int] = {}
         """The number of ticks since each worker's last sign of life."""
-        self._pending: dict[Attempt, _Pending] = {}
+        self._pending: dict[Attempt, _PendingOrder] = {}
         self._orders = 0
         for record in records:
             try:
@@ -125,7 +125,7 @@ class Scheduler(BaseCore[object]):
 
     @classmethod
     def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
-        return cls(setup.fill(Lineage), records, setup.fill(Patience), setup.flaws), ()
+        return cls(setup.fill(Lineage), records, setup.fill(WaitTimes), setup.flaws), ()
 
     def _start(self) -> Sequence[object]:
         return self.start()
@@ -171,7 +171,7 @@ class Scheduler(BaseCore[object]):
         # An attempt's name is no protection against old copies: a later backup may reuse it.
         self._orders += 1
         order = Order(self._orders, body)
-        self._pending[body.attempt] = _Pending(order)
+        self._pending[body.attempt] = _PendingOrder(order)
         return order
 
     def _take(self, number: int, outcome: Outcome) -> list[object]:

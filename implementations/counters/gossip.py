@@ -18,7 +18,7 @@ from ...runtime.contract import (
     SetTimer,
     Setup,
     TimedOut,
-    hand_over,
+    switch_to_flawed,
 )
 from ...runtime.contract import Start as Start
 
@@ -107,7 +107,7 @@ class Replica(BaseCore[object]):
 
         Never start from an older copy of the log: start empty instead.
         """
-        hand_over(self, flaws)
+        switch_to_flawed(self, flaws)
         self.peers = tuple(peer for peer in peers if peer != name)
         *_, last = Snapshot(0, self._identity(name, nonce), PNCounter()), *records
         self._slot, self.identity, self.counter = last.slot, last.identity, last.counter

@@ -8,24 +8,24 @@ from dataclasses import dataclass
 from ...runtime.contract import Inspect
 from ...runtime.node.config import ConfigError, Settings
 from ...runtime.node.node import Node
-from ...runtime.node.request import Elsewhere, HttpError, Request
+from ...runtime.node.request import ForwardRequest, HttpError, Request
 from ...runtime.node.service import Service, route
 from . import gossip, shared
 
 
 @dataclass(frozen=True)
-class _Settings(Settings):
+class _CounterSettings(Settings):
     shared: bool = False
 
 
-class Counter(Service):
+class CounterService(Service):
     """With gossip any node answers alone. The shared counter is linearizable."""
 
-    settings_type = _Settings
+    settings_type = _CounterSettings
 
     def __init__(self, node: Node) -> None:
         super().__init__(node)
-        assert isinstance(node.settings, _Settings)
+        assert isinstance(node.settings, _CounterSettings)
         self._is_shared = node.settings.shared
         self._turn = asyncio.Lock()
         if not self._is_shared:
@@ -45,7 +45,7 @@ class Counter(Service):
         """Get the `value`."""
         keeper = self.node.cores.get("server" if self._is_shared else "")
         if keeper is None:
-            raise Elsewhere(self.node.founders[0])
+            raise ForwardRequest(self.node.founders[0])
         return {"value": (await keeper.ask(Inspect()))["value"]}
 
     @route("POST", "/counter")
@@ -60,4 +60,4 @@ class Counter(Service):
             return {"value": (await self._client.ask(shared.Add(amount))).value}
 
 
-service = Counter
+service = CounterService

@@ -21,7 +21,7 @@ from ...runtime.contract import (
     SetTimer,
     Setup,
     TimedOut,
-    hand_over,
+    switch_to_flawed,
 )
 
 RETRY = "retry"
@@ -95,7 +95,7 @@ class Server(BaseCore[object]):
 
     def __init__(self, records: Iterable[Record] = (), flaws: Iterable[str] = ()) -> None:
         """Recover from the records of the log, oldest first."""
-        hand_over(self, flaws)
+        switch_to_flawed(self, flaws)
         writes = [one for one in records if isinstance(one, Written)]
         self.value = writes[-1].value if writes else 0
         self.last = {one.client: one for one in writes}

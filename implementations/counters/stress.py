@@ -9,7 +9,7 @@ from ...checkers.code.stress import Call, Calls, Operation
 from ...checkers.code.stress.workloads import CounterWorkload
 
 
-class Increments(CounterWorkload):
+class IncrementWorkload(CounterWorkload):
     """Additions of 1, as in the spec. Each returns the new value."""
 
     def calls(self, client: int, random: Random) -> Calls:

@@ -10,12 +10,12 @@ from typing import Any
 
 from ...harness import sessions
 from ...harness.adapter import StepRefused
-from ...harness.sessions.networks import Given
+from ...harness.sessions.networks import StepArguments
 from ...models.gfs.spec import Gfs
 from ...runtime.contract import Clock, Codec, Received, Send, TimedOut
 from ...runtime.storage import Log
 from . import CODEC, Assign, Backup, Chunkserver, Client, Damaged, Master, Options, handle_of
-from .chunkserver import Lease
+from .chunkserver import PrimaryLease
 from .events import PULSE, SendData
 from .messages import (
     Clone,
@@ -37,7 +37,7 @@ PATH = "file"
 HANDLE = handle_of(PATH, 0)
 
 
-class _Records(Codec[Any]):
+class _RecordCodec(Codec[Any]):
     """The operation log in its real format; a chunkserver's records never leave this process."""
 
     def to_entry(self, record: Any) -> tuple[str, bytes]:
@@ -47,7 +47,7 @@ class _Records(Codec[Any]):
         return CODEC.from_entry(key, entry) if key else pickle.loads(entry)
 
 
-RECORDS = _Records()
+RECORDS = _RecordCodec()
 
 
 def disk_after(records: Iterable[Any]) -> tuple[list[Replica], dict[str, bytes]]:
@@ -142,7 +142,7 @@ class GfsSession(sessions.CoreSession[sessions.UnorderedNetwork]):
             self.sites[name].log = self.sites["backup"].log.copy()
         super().restart(name)
 
-    def carry_out_one(self, site: sessions.Site, effect: Any) -> None:
+    def carry_out_one(self, site: sessions.NodeUnderTest, effect: Any) -> None:
         """Read the data of a message from the site's records."""
         if isinstance(effect, SendData):
             effect = filled(effect, _disk(site.log)[1])
@@ -155,7 +155,7 @@ class GfsSession(sessions.CoreSession[sessions.UnorderedNetwork]):
             if self.sites[name].up:
                 self.feed(name, Clock(self.clocks.shows(name)))
 
-    def assign(self, given: Given) -> None:
+    def assign(self, given: StepArguments) -> None:
         """Begin a round with the given members, or with all servers."""
         members = [one.name for one in given["members"]] if "members" in given else self.names
         self.feed("master", Assign(HANDLE, given["primary"].name, frozenset(members)))
@@ -197,9 +197,9 @@ class GfsSession(sessions.CoreSession[sessions.UnorderedNetwork]):
             if one.offset is not None
         ]
 
-    def share(self, site: sessions.Site) -> Mapping[str, Any]:
+    def share(self, site: sessions.NodeUnderTest) -> Mapping[str, Any]:
         """A chunkserver's replica and lease."""
-        replica, lease = site.core.replica(HANDLE), site.core.leases.get(HANDLE, Lease())
+        replica, lease = site.core.replica(HANDLE), site.core.leases.get(HANDLE, PrimaryLease())
         left = max(lease.until - site.core.now, 0)
         return {
             "version": replica.version,
@@ -233,7 +233,7 @@ class GfsSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         }
 
 
-class SteadySession(GfsSession):
+class DriftFreeSession(GfsSession):
     """For simulations, whose random choice of slow clocks would exceed the drift."""
 
     def pass_time(self, slow: Iterable[str]) -> None:
@@ -241,4 +241,6 @@ class SteadySession(GfsSession):
         super().pass_time(())
 
 
-adapter = sessions.InProcess(GfsSession, simulated=SteadySession, assumed=("tick", "re_replicate"))
+adapter = sessions.InProcess(
+    GfsSession, simulated=DriftFreeSession, assumed=("tick", "re_replicate")
+)

@@ -23,7 +23,7 @@ Record = Clone | HasVersion | Mutation | Damaged | Collect
 _VERSION = "1:"
 
 
-class _Codec(Codec[Record]):
+class _ChunkCodec(Codec[Record]):
     """The key is the handle, after the version of this format."""
 
     form = MessageCodec(Record)
@@ -41,7 +41,7 @@ class _Codec(Codec[Record]):
         return record
 
 
-_CODEC = _Codec()
+_CODEC = _ChunkCodec()
 
 
 class ChunkLog:

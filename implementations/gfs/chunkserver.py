@@ -19,7 +19,7 @@ from ...runtime.contract import (
     SetTimer,
     Setup,
     TimedOut,
-    hand_over,
+    switch_to_flawed,
 )
 from .chunk_log import ChunkLog
 from .events import PULSE, Damaged, Opened, SendData
@@ -47,7 +47,7 @@ from .options import Options
 
 
 @dataclass
-class Lease:
+class PrimaryLease:
     """A primary's volatile state for one version of a chunk.
 
     Invariants: 1. `until` counts from before the master's grant. 2. `pending` is the mutation of
@@ -82,10 +82,10 @@ class Chunkserver(BaseCore[object]):
 
         The incarnation is `now`, until `Opened` gives one that does not depend on the clock.
         """
-        hand_over(self, options.flaws)
+        switch_to_flawed(self, options.flaws)
         self.options, self.now = options, now
         self.replicas = {one.handle: one for one in replicas}
-        self.leases: dict[str, Lease] = {}
+        self.leases: dict[str, PrimaryLease] = {}
         self.incarnation = now
         self.collected: dict[str, int] = {}  # the versions of the replicas that this run deleted
 
@@ -165,7 +165,7 @@ class Chunkserver(BaseCore[object]):
     def _accept(self, message: Grant | Extended) -> None:
         if not self._has(message.handle, message.version):
             return
-        lease = self.leases.setdefault(message.handle, Lease())
+        lease = self.leases.setdefault(message.handle, PrimaryLease())
         if isinstance(message, Grant):
             lease.granted, lease.secondaries = True, message.secondaries
         elif self.is_primary(message.handle) and message.number == lease.extensions:
@@ -225,7 +225,7 @@ class Chunkserver(BaseCore[object]):
             effects += self._change(replace(old, version=version, intact=True), record)
             # A repeated message must not start the count again: the grant may be older than it.
             if message.leads:
-                self.leases[handle] = Lease(self.now + self._trusted_ticks())
+                self.leases[handle] = PrimaryLease(self.now + self._trusted_ticks())
         if self._has(handle, version):
             effects.append(Send(self.options.master, answer))
             for to in message.targets:
@@ -268,7 +268,7 @@ class Chunkserver(BaseCore[object]):
             lease.awaited.discard(sender)
         return self._advance(message.handle)
 
-    def _may_reply(self, lease: Lease) -> bool:
+    def _may_reply(self, lease: PrimaryLease) -> bool:
         return not lease.awaited
 
     def _advance(self, handle: str) -> list[object]:

@@ -25,7 +25,7 @@ from .options import Options
 
 
 @dataclass
-class _Call:
+class _PendingCall:
     asked: Append | Read
     index: int
     tries: int = 0
@@ -41,7 +41,7 @@ class Client(BaseCore[object]):
 
     def __init__(self, options: Options) -> None:
         self.options = options
-        self.calls: dict[str, _Call] = {}
+        self.calls: dict[str, _PendingCall] = {}
 
     def report(self) -> dict[str, Any]:
         """The number of open requests."""
@@ -60,9 +60,9 @@ class Client(BaseCore[object]):
                     raise LocalError(
                         f"{len(data)} bytes: allowed is 1 to {self.options.chunk_size}"
                     )
-                return self._locate(self.calls.setdefault(request, _Call(event, 0)))
+                return self._locate(self.calls.setdefault(request, _PendingCall(event, 0)))
             case Read(request, _, index, offset, size) if min(index, offset, size) >= 0:
-                return self._locate(self.calls.setdefault(request, _Call(event, index)))
+                return self._locate(self.calls.setdefault(request, _PendingCall(event, index)))
             case TimedOut(str(request)) if request in self.calls:
                 return self._locate(self.calls[request])
             case Received(_, Located() | Pushed() | Fetched() as answer):
@@ -82,12 +82,12 @@ class Client(BaseCore[object]):
         del self.calls[str(key)]
         return [CancelTimer(key)]
 
-    def _locate(self, call: _Call) -> list[object]:
+    def _locate(self, call: _PendingCall) -> list[object]:
         asked, call.locating = call.asked, True
         locate = Locate(asked.request, asked.path, call.index, isinstance(asked, Append))
         return [Send(self.options.master, locate), SetTimer(asked.request)]
 
-    def _answered(self, call: _Call, answer: Located | Pushed | Fetched) -> list[object]:
+    def _answered(self, call: _PendingCall, answer: Located | Pushed | Fetched) -> list[object]:
         asked, request = call.asked, answer.request
         match answer:
             case Located(version=0):

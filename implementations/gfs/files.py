@@ -124,8 +124,8 @@ class ChunkFiles:
                 self._write(handle, offset, data)
             case Damaged(handle):
                 self._paths[handle].touch()  # the version must stay even if the file is gone
-                aside = self._path(handle, self._version(handle), ".damaged")
-                self._move(handle, self._paths[handle], aside)
+                quarantined = self._path(handle, self._version(handle), ".damaged")
+                self._move(handle, self._paths[handle], quarantined)
             case Collect(handle):
                 self._remove(handle)
 

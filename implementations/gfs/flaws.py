@@ -6,8 +6,8 @@ from dataclasses import replace
 from enum import StrEnum, auto
 
 from ...runtime.contract import Flawed
-from .chunkserver import Chunkserver, Lease
-from .master import Chunk, Master
+from .chunkserver import Chunkserver, PrimaryLease
+from .master import ChunkState, Master
 from .messages import Mutation
 
 
@@ -26,15 +26,15 @@ class Flaw(StrEnum):
 class FlawedMaster(Master, Flawed, of=Master):
     """A master with G02, G04 or G05."""
 
-    def _readable(self, chunk: Chunk) -> int:
+    def _readable(self, chunk: ChunkState) -> int:
         version = super()._readable(chunk)
         return min(version, 1) if self.has(Flaw.NO_CHUNK_VERSION) else version
 
-    def _base(self, chunk: Chunk) -> int:
+    def _base(self, chunk: ChunkState) -> int:
         version = super()._base(chunk)
         return min(version, 1) if self.has(Flaw.RECOVERY_PICKS_STALE) else version
 
-    def _commit(self, chunk: Chunk) -> list[object]:
+    def _commit(self, chunk: ChunkState) -> list[object]:
         effects = super()._commit(chunk)
         return effects + (self._grant(chunk) if self.has(Flaw.VERSION_BUMPED_AFTER_GRANT) else [])
 
@@ -46,7 +46,7 @@ class FlawedChunkserver(Chunkserver, Flawed, of=Chunkserver):
         whole = self.has(Flaw.TWO_PRIMARIES_BY_SKEW)
         return self.options.lease if whole else super()._trusted_ticks()
 
-    def _may_reply(self, lease: Lease) -> bool:
+    def _may_reply(self, lease: PrimaryLease) -> bool:
         return self.has(Flaw.ACK_BEFORE_ALL_REPLICAS) or super()._may_reply(lease)
 
     def _may_store(self, handle: str, incarnation: int) -> bool:

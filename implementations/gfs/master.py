@@ -19,7 +19,7 @@ from ...runtime.contract import (
     SetTimer,
     Setup,
     TimedOut,
-    hand_over,
+    switch_to_flawed,
 )
 from .events import PULSE, Assign, LetExpire
 from .messages import (
@@ -42,7 +42,7 @@ from .operation_log import CODEC, OperationLog, handle_of
 from .options import Options
 
 
-class Stage(Enum):
+class LeaseStage(Enum):
     """The master's place in the round that leads to a lease."""
 
     IDLE = "idle"
@@ -52,7 +52,7 @@ class Stage(Enum):
 
 
 @dataclass
-class Chunk:
+class ChunkState:
     """The master's volatile knowledge of a chunk.
 
     Invariants: 1. Only a round has `members`, and `primary` is one of them. 2. No round begins
@@ -62,7 +62,7 @@ class Chunk:
     handle: str
     expires: int = 0
     primary: str = ""
-    stage: Stage = Stage.IDLE
+    stage: LeaseStage = LeaseStage.IDLE
     members: frozenset[str] = frozenset()
     reported: dict[str, int] = field(default_factory=dict)
     addressed: dict[str, int] = field(default_factory=dict)  # the last round's incarnations
@@ -84,10 +84,10 @@ class Master(BaseCore[object]):
 
     def __init__(self, options: Options, records: Iterable[Entry], now: int) -> None:
         """Start from the log, or from a copy of the backup's. Carry out `start()` next."""
-        hand_over(self, options.flaws)
+        switch_to_flawed(self, options.flaws)
         self.options, self.now = options, now
         self.log = OperationLog(records)
-        self.chunks = {one: Chunk(one, now + options.lease) for one in self.log.entries}
+        self.chunks = {one: ChunkState(one, now + options.lease) for one in self.log.entries}
         self.incarnations: dict[str, int] = {}
         self._heard: dict[str, int] = {}
         self._load: dict[str, int] = {}
@@ -166,7 +166,7 @@ class Master(BaseCore[object]):
         index = self._last[asked.path] = max(asked.index, last)
         handle = handle_of(asked.path, index)
         if handle not in self.chunks:
-            self.chunks[handle] = Chunk(handle)
+            self.chunks[handle] = ChunkState(handle)
             return self.log.write(Entry(asked.path, index)) + self._place(self.chunks[handle])
         chunk = self.chunks[handle]
         if chunk.primary and self.now < chunk.expires:
@@ -176,21 +176,21 @@ class Master(BaseCore[object]):
 
     # Versions (4.5)
 
-    def _entry(self, chunk: Chunk) -> Entry:
+    def _entry(self, chunk: ChunkState) -> Entry:
         return self.log.entries[chunk.handle]
 
-    def _holders(self, chunk: Chunk, version: int) -> set[str]:
+    def _holders(self, chunk: ChunkState, version: int) -> set[str]:
         return {server for server, has in chunk.reported.items() if has >= version}
 
-    def current(self, chunk: Chunk) -> set[str]:
+    def current(self, chunk: ChunkState) -> set[str]:
         """The servers whose replicas are known not to be stale."""
         return self._holders(chunk, self._entry(chunk).version)
 
-    def _readable(self, chunk: Chunk) -> int:
+    def _readable(self, chunk: ChunkState) -> int:
         """The lowest version that a client may read."""
         return self._entry(chunk).version
 
-    def _base(self, chunk: Chunk) -> int:
+    def _base(self, chunk: ChunkState) -> int:
         """The lowest version of a primary, which is the source of clones."""
         return self._entry(chunk).version
 
@@ -235,7 +235,7 @@ class Master(BaseCore[object]):
                 effects += self._place(chunk)
         return effects
 
-    def _place(self, chunk: Chunk) -> list[object]:
+    def _place(self, chunk: ChunkState) -> list[object]:
         """Begin a round if possible, with the current replicas and then the emptiest servers."""
         holders = self._holders(chunk, self._base(chunk))
         ranked = sorted(self._alive(), key=lambda s: (s not in holders, self._load[s], s))
@@ -248,7 +248,7 @@ class Master(BaseCore[object]):
 
     # The round
 
-    def _objection(self, chunk: Chunk, primary: str, members: frozenset[str]) -> str:
+    def _objection(self, chunk: ChunkState, primary: str, members: frozenset[str]) -> str:
         if self.now < chunk.expires:
             return f"a lease may last until {chunk.expires}"
         if primary not in members or chunk.reported.get(primary, 0) < self._base(chunk):
@@ -257,16 +257,18 @@ class Master(BaseCore[object]):
             return f"a lease needs {self.options.min_replicas} replicas"
         return ""
 
-    def _begin_round(self, chunk: Chunk, primary: str, members: frozenset[str]) -> list[object]:
-        chunk.stage, chunk.primary, chunk.members = Stage.ISSUING, primary, members
+    def _begin_round(
+        self, chunk: ChunkState, primary: str, members: frozenset[str]
+    ) -> list[object]:
+        chunk.stage, chunk.primary, chunk.members = LeaseStage.ISSUING, primary, members
         chunk.addressed = {server: self.incarnations.get(server, 0) for server in members}
         entry = self._entry(chunk)
         return self.log.write(replace(entry, issued=entry.issued + 1)) + self._ask(chunk)
 
-    def _ask(self, chunk: Chunk) -> list[object]:
+    def _ask(self, chunk: ChunkState) -> list[object]:
         """Send the requests of the round's stage, for the first time or again."""
         entry, handle = self._entry(chunk), chunk.handle
-        if chunk.stage is not Stage.RAISING:
+        if chunk.stage is not LeaseStage.RAISING:
             return [Send(self.options.backup, entry), SetTimer(handle)]
         others, current = chunk.members - {chunk.primary}, self.current(chunk)
         targets = tuple(sorted(others - current))
@@ -282,10 +284,10 @@ class Master(BaseCore[object]):
         if chunk is None or entry != self._entry(chunk):
             return []
         chunk.backed = entry.version
-        if chunk.stage is Stage.ISSUING:
-            chunk.stage = Stage.RAISING
+        if chunk.stage is LeaseStage.ISSUING:
+            chunk.stage = LeaseStage.RAISING
             return self._ask(chunk)
-        return self._grant(chunk) if chunk.stage is Stage.COMMITTING else []
+        return self._grant(chunk) if chunk.stage is LeaseStage.COMMITTING else []
 
     def _note(self, server: str, replica: Replica) -> list[object]:
         chunk = self.chunks.get(replica.handle)
@@ -298,20 +300,20 @@ class Master(BaseCore[object]):
             return self._end_round(chunk) if needed and server in chunk.members else []
         chunk.reported[server] = max(chunk.reported.get(server, 0), replica.version)
         raised = all(chunk.reported.get(one) == issued for one in chunk.members)
-        return self._commit(chunk) if chunk.stage is Stage.RAISING and raised else []
+        return self._commit(chunk) if chunk.stage is LeaseStage.RAISING and raised else []
 
-    def _commit(self, chunk: Chunk) -> list[object]:
-        chunk.stage, entry = Stage.COMMITTING, self._entry(chunk)
+    def _commit(self, chunk: ChunkState) -> list[object]:
+        chunk.stage, entry = LeaseStage.COMMITTING, self._entry(chunk)
         return self.log.write(replace(entry, version=entry.issued)) + self._ask(chunk)
 
-    def _grant(self, chunk: Chunk) -> list[object]:
+    def _grant(self, chunk: ChunkState) -> list[object]:
         chunk.expires = self.now + self.options.lease
         secondaries = tuple(sorted(chunk.members - {chunk.primary}))
         grant = Grant(chunk.handle, self._entry(chunk).version, secondaries)
         chunk.extensible = grant.version
         return [Send(chunk.primary, grant), *self._end_round(chunk)]
 
-    def _extend(self, chunk: Chunk, primary: str, asked: Extend) -> list[object]:
+    def _extend(self, chunk: ChunkState, primary: str, asked: Extend) -> list[object]:
         """Extend a running lease, unless a repair has to wait for its end."""
         running = asked.version == chunk.extensible and self.now < chunk.expires
         if not running or len(self.current(chunk)) < self.options.replicas:
@@ -319,6 +321,6 @@ class Master(BaseCore[object]):
         chunk.expires = self.now + self.options.lease
         return [Send(primary, Extended(chunk.handle, asked.version, asked.number))]
 
-    def _end_round(self, chunk: Chunk) -> list[object]:
-        chunk.stage, chunk.members = Stage.IDLE, frozenset()
+    def _end_round(self, chunk: ChunkState) -> list[object]:
+        chunk.stage, chunk.members = LeaseStage.IDLE, frozenset()
         return [CancelTimer(chunk.handle)]

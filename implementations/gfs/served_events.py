@@ -9,7 +9,7 @@ from zlib import crc32
 
 from ...runtime.contract import Persist, Start
 from .chunkserver import Chunkserver
-from .master import Chunk, Master
+from .master import ChunkState, Master
 from .messages import Clone, Entry, Grant, Locate, Mutation, NewVersion, Pushed, Replica, Written
 from .operation_log import Backup, handle_of
 
@@ -18,14 +18,14 @@ Line = dict[str, Any]
 
 def describer(core: object) -> Callable[[Any, Sequence[Any]], Iterable[Line]]:
     """The function from a core's event and its effects to lines."""
-    if isinstance(core, NotingMaster):
+    if isinstance(core, LoggingMaster):
         return core.describe
     if isinstance(core, Chunkserver):
         return partial(_at_chunkserver, core)
     return _at_backup if isinstance(core, Backup) else lambda *_: ()
 
 
-class NotingMaster(Master):
+class LoggingMaster(Master):
     """A master that notes its steps, since one event may concern many chunks."""
 
     _lines: tuple[Line, ...] = ()
@@ -39,12 +39,14 @@ class NotingMaster(Master):
             return [{"event": "Start", **times, "upkeep": upkeep}]
         return lines
 
-    def _line(self, event: str, chunk: Chunk, **fields: object) -> None:
+    def _line(self, event: str, chunk: ChunkState, **fields: object) -> None:
         entry = self._entry(chunk)
         log = {"issued": entry.issued, "version": entry.version}
         self._lines += ({"event": event, "chunk": chunk.handle, "log": log, **fields},)
 
-    def _begin_round(self, chunk: Chunk, primary: str, members: frozenset[str]) -> list[object]:
+    def _begin_round(
+        self, chunk: ChunkState, primary: str, members: frozenset[str]
+    ) -> list[object]:
         effects = super()._begin_round(chunk, primary, members)
         self._line("Round", chunk, primary=primary, members=members)
         return effects

@@ -22,11 +22,11 @@ _DEFAULTS = {"chunk_size": 1 << 20, "lease": 3000, "drift": 750, "dead_after": 1
 
 
 @dataclass(frozen=True)
-class _Record:
+class _AppendBody:
     data: str
 
 
-class Files(Service):
+class FileService(Service):
     """Appends take effect at least once, and a read sees all that ended before it."""
 
     def __init__(self, node: Node) -> None:
@@ -48,7 +48,7 @@ class Files(Service):
         if 2 * self._client.core.options.chunk_size > node.settings.max_message_bytes:
             raise ConfigError("max_message_bytes must be twice the chunk_size, for clones")
         if node.name == master:
-            node.host(served_events.NotingMaster, part="master", options=options)
+            node.host(served_events.LoggingMaster, part="master", options=options)
         if node.name == backup:
             node.host(Backup, part="backup", options=options)
         self._master = master
@@ -67,7 +67,7 @@ class Files(Service):
     @route("POST", "/files/{*}")
     async def append(self, request: Request, path: str) -> object:
         """Append the text `data` as a record, and get its `chunk` and `offset` in bytes."""
-        data = request.read(_Record).data.encode()
+        data = request.read(_AppendBody).data.encode()
         done = await self._client.ask(Append(secrets.token_hex(8), path, data))
         return {"chunk": done.index, "offset": done.offset}
 
@@ -84,4 +84,4 @@ class Files(Service):
         return {"data": done.data.decode(errors="replace")}
 
 
-service = Files
+service = FileService

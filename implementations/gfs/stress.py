@@ -12,7 +12,7 @@ from ...checkers.code.stress import Call, Calls, JsonClient, Operation, Workload
 _CALLS_PER_FILE = 400
 
 
-class Client(JsonClient):
+class GfsStressClient(JsonClient):
     """A record is a number in brackets."""
 
     def append(self, file: int, number: int) -> object:
@@ -25,7 +25,7 @@ class Client(JsonClient):
         return [(one.start(), int(one[1])) for one in re.finditer(r"\[(\d+)\]", data)]
 
 
-class Appends(Workload):
+class AppendWorkload(Workload):
     """A read must show each record that was acknowledged before it, at its offset."""
 
     needs = ("append", "read")

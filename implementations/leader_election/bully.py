@@ -23,7 +23,7 @@ from ...runtime.contract import (
     Setup,
     Start,
     TimedOut,
-    hand_over,
+    switch_to_flawed,
 )
 
 CHECK = "check"
@@ -115,7 +115,7 @@ class Elector(BaseCore[object]):
         flaws: Iterable[str] = (),
     ) -> None:
         """`nodes` lists all nodes from the lowest to the highest, the same at each of them."""
-        hand_over(self, flaws)
+        switch_to_flawed(self, flaws)
         ranks = tuple(nodes)
         if name not in ranks or len(set(ranks)) < len(ranks):
             raise LocalError(f"the nodes {ranks} must be distinct, and include {name!r}")

@@ -27,7 +27,7 @@ class Heartbeat:
     """Message: the sender is running."""
 
 
-class Monitored(BaseCore[object]):
+class HeartbeatElector(BaseCore[object]):
     """An elector that needs only `Start`, messages and timers. Its detector can err."""
 
     interface = Interface(

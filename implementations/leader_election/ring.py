@@ -16,7 +16,7 @@ from ...runtime.contract import (
     SetTimer,
     Setup,
     TimedOut,
-    hand_over,
+    switch_to_flawed,
 )
 from ...runtime.contract import Start as Start
 
@@ -56,7 +56,7 @@ class Process(BaseCore[object]):
         flaws: Iterable[str] = (),
     ) -> None:
         """The initiator with the highest number wins; the other processes only relay."""
-        hand_over(self, flaws)
+        switch_to_flawed(self, flaws)
         self.name, self.successor = name, successor
         self.token = Token(number, name)
         self.initiator = self.standing = initiator

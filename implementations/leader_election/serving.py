@@ -8,20 +8,20 @@ from typing import Any
 
 from ...runtime.contract import Inspect, Received, Start, TimedOut
 from ...runtime.node.config import Settings
-from ...runtime.node.driver import Hosted, Line
+from ...runtime.node.driver import HostedCore, Line
 from ...runtime.node.node import Node
 from ...runtime.node.request import HttpError, Request
 from ...runtime.node.service import Service, route
-from .heartbeats import Monitored
+from .heartbeats import HeartbeatElector
 from .ring import Process
 
 
 @dataclass(frozen=True)
-class _Settings(Settings):
+class _ElectionSettings(Settings):
     ring: bool = False
 
 
-class _Monitored(Monitored):
+class _LoggingElector(HeartbeatElector):
     """Notes the elector's events, without the detector's news that changes nothing."""
 
     lines: tuple[Line, ...] = ()
@@ -46,21 +46,21 @@ class _Monitored(Monitored):
         return lines
 
 
-class Election(Service):
+class ElectionService(Service):
     """The node whose name sorts last leads. The bully's takes over from one that is silent."""
 
-    settings_type = _Settings
+    settings_type = _ElectionSettings
 
     def __init__(self, node: Node) -> None:
         super().__init__(node)
-        assert isinstance(node.settings, _Settings)
-        self._hosted: Hosted[Any]
+        assert isinstance(node.settings, _ElectionSettings)
+        self._hosted: HostedCore[Any]
         if node.settings.ring:
             self.require_flaws("duplicate_ids", "no_comparison", "lost_token")
             self._hosted = node.host(Process)
         else:
             self.require_flaws("bully_async", "bully_no_recovery_check", "leader_without_epoch")
-            self._hosted = node.host(_Monitored, options={"patience": 10, **node.options})
+            self._hosted = node.host(_LoggingElector, options={"patience": 10, **node.options})
             self._hosted.describe = self._hosted.core.describe
 
     def is_ready(self) -> bool:
@@ -76,4 +76,4 @@ class Election(Service):
         return report
 
 
-service = Election
+service = ElectionService

@@ -1,4 +1,4 @@
-"""Locks as sans-IO cores on `implementations.contract`.
+"""Locks as sans-IO cores on `runtime.contract`.
 
 Chubby: a `Client` talks to a `Master`, which runs alone or within each `Replica` of a Raft cluster.
 A `FileServer` checks the tokens of writes. The modules `service` and `distributed` have the cores

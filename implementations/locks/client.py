@@ -18,7 +18,7 @@ from ...runtime.contract import (
     Setup,
     TimedOut,
     UnknownOutcomeError,
-    hand_over,
+    switch_to_flawed,
 )
 from .application import Acquired, Connect, Lock, Put, Status, Unlock
 from .clock import advanced
@@ -54,7 +54,7 @@ class Client(BaseCore[object]):
 
     def __init__(self, cell: Iterable[str], options: Options, *, now: int = 0) -> None:
         """`cell` names the replicas, or the single master."""
-        hand_over(self, options.flaws)
+        switch_to_flawed(self, options.flaws)
         self.cell, self.options, self.now = tuple(cell), options, now
         self.status = Status.OPENING
         self.session = 0

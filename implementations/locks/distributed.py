@@ -19,7 +19,7 @@ from ...runtime.contract import (
     SetTimer,
     Setup,
     TimedOut,
-    hand_over,
+    switch_to_flawed,
 )
 
 RETRY = "retry"
@@ -70,7 +70,7 @@ class Host(BaseCore[object]):
         self, name: str, first: str, records: Iterable[State] = (), flaws: Iterable[str] = ()
     ) -> None:
         """All hosts name the same `first` holder. The driver then carries out `resume()`."""
-        hand_over(self, flaws)
+        switch_to_flawed(self, flaws)
         self.name = name
         *_, self.state = State(held=name == first), *records
 

@@ -18,7 +18,7 @@ from ...runtime.contract import (
     RemoteError,
     Send,
     Setup,
-    hand_over,
+    switch_to_flawed,
 )
 
 
@@ -67,7 +67,7 @@ class FileServer(BaseCore[object]):
         self, records: Iterable[File] = (), *, sequencers: bool = True, flaws: Iterable[str] = ()
     ) -> None:
         """Start from the stored records."""
-        hand_over(self, flaws)
+        switch_to_flawed(self, flaws)
         self.sequencers = sequencers
         self.files = {file.write.lock: file for file in records}
 

@@ -18,7 +18,7 @@ from ...runtime.contract import (
     SetTimer,
     Setup,
     TimedOut,
-    hand_over,
+    switch_to_flawed,
 )
 from .clock import advanced
 from .database import CODEC, Change, Database, LockState, Session
@@ -27,7 +27,7 @@ from .options import Options
 
 
 @dataclass(frozen=True)
-class Delay:
+class LockDelayTimer:
     """The timer of a lock-delay. That of a lease is its `Session`."""
 
     lock: str
@@ -41,17 +41,17 @@ class Master(BaseCore[object]):
 
     interface = Interface(
         messages=Request | Answer,
-        timers=Session | Delay,
+        timers=Session | LockDelayTimer,
         clock=True,
         journal=CODEC.journal,
     )
 
     def __init__(self, options: Options, changes: Iterable[Change] = (), *, now: int = 0) -> None:
         """Load the stored records. The driver then carries out `take_over()`."""
-        hand_over(self, options.flaws)
+        switch_to_flawed(self, options.flaws)
         self.options, self.now = options, now
         self.database = Database(changes)
-        self.deadlines: dict[Session | Delay, int] = {}
+        self.deadlines: dict[Session | LockDelayTimer, int] = {}
 
     def take_over(self) -> list[object]:
         """Extend leases and delays to the most that an earlier master can have set (2.9)."""
@@ -104,11 +104,11 @@ class Master(BaseCore[object]):
             return []
         return self._update([replace(lock, waiting=(*lock.waiting, session))])
 
-    def _check(self, timer: Session | Delay) -> list[object]:
+    def _check(self, timer: Session | LockDelayTimer) -> list[object]:
         if self.now < self.deadlines[timer]:
             return [SetTimer(timer)]
         del self.deadlines[timer]
-        if isinstance(timer, Delay):
+        if isinstance(timer, LockDelayTimer):
             return self._update([replace(self.database.lock(timer.lock), delayed=False)])
         return self._update(
             [self._without(one, timer) for one in self.database.locks_of(timer)], timer
@@ -123,7 +123,7 @@ class Master(BaseCore[object]):
         """Store changed locks, after granting those that are free to the first in their queue."""
         effects: list[object] = []
         for at, lock in enumerate(locks):
-            if lock.delayed and Delay(lock.name) not in self.deadlines:
+            if lock.delayed and LockDelayTimer(lock.name) not in self.deadlines:
                 effects.append(self._delay(lock))
             if lock.holder is None and not lock.delayed and lock.waiting:
                 first, token = lock.waiting[0], lock.generation + 1
@@ -139,9 +139,9 @@ class Master(BaseCore[object]):
         self.deadlines[session] = self.now + self.options.lease
         return SetTimer(session)
 
-    def _delay(self, lock: LockState) -> SetTimer[Delay]:
-        self.deadlines[Delay(lock.name)] = self.now + self._delay_ticks()
-        return SetTimer(Delay(lock.name))
+    def _delay(self, lock: LockState) -> SetTimer[LockDelayTimer]:
+        self.deadlines[LockDelayTimer(lock.name)] = self.now + self._delay_ticks()
+        return SetTimer(LockDelayTimer(lock.name))
 
     def _delay_ticks(self) -> int:
         return self.options.lock_delay

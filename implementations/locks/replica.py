@@ -22,7 +22,7 @@ from ...runtime.contract import (
 from .. import raft
 from .clock import advanced
 from .database import CODEC, Database, Session
-from .master import Delay, Master
+from .master import LockDelayTimer, Master
 from .messages import Answer, Request
 from .options import Options
 
@@ -32,7 +32,7 @@ _RAFT = raft.Options(
 
 
 @dataclass
-class _Replies:
+class _DeferredReplies:
     """Messages that wait until the log is applied up to `index`, and a majority has `confirmed`."""
 
     sends: list[object]
@@ -52,7 +52,7 @@ class Replica(BaseCore[object]):
     interface = Interface(
         messages=raft.Message | Request | Answer,
         receives=raft.Message | Request,
-        timers=raft.Timer | Session | Delay,
+        timers=raft.Timer | Session | LockDelayTimer,
         clock=True,
         journal=raft.Journal,
     )
@@ -67,7 +67,7 @@ class Replica(BaseCore[object]):
         self._term: int | None = None
         """The term in which it leads."""
         self._reads = 0
-        self._replies: dict[int, _Replies] = {}
+        self._replies: dict[int, _DeferredReplies] = {}
 
     @classmethod
     def recover(
@@ -118,7 +118,7 @@ class Replica(BaseCore[object]):
                 return self._tell_raft(event) + self._tell_master(event)
             case Received(_, message) if isinstance(message, Request):
                 return self._tell_master(event)
-            case TimedOut(Session() | Delay()):
+            case TimedOut(Session() | LockDelayTimer()):
                 return self._tell_master(event)
             case Received() | TimedOut():
                 return self._tell_raft(event)
@@ -137,7 +137,7 @@ class Replica(BaseCore[object]):
 
     def _confirm(self, sends: list[object]) -> list[object]:
         self._reads += 1
-        self._replies[self._reads] = _Replies(sends, self.raft.last_index)
+        self._replies[self._reads] = _DeferredReplies(sends, self.raft.last_index)
         return self._tell_raft(raft.ReadRequest(self._reads))
 
     def _tell_raft(self, event: raft.Event) -> list[object]:

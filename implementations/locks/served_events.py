@@ -17,7 +17,7 @@ from .replica import Replica
 Line = dict[str, Any]
 
 
-class NotingReplica(Replica):
+class LoggingReplica(Replica):
     """Notes the steps of its master, and the entries that it applies as leader.
 
     A master runs ahead of the log, so its step counts only if the entry is applied somewhere.
@@ -57,7 +57,7 @@ class NotingReplica(Replica):
         return effects
 
 
-class NotingClient(Client):
+class LoggingClient(Client):
     """Describes the events that it has not ignored or refused."""
 
     def describe(self, event: Any, effects: Sequence[Any]) -> Iterator[Line]:

@@ -23,7 +23,7 @@ from ...runtime.contract import (
     SetTimer,
     Setup,
     TimedOut,
-    hand_over,
+    switch_to_flawed,
 )
 from .application import Acquired, Lock, Put, Unlock
 from .files import Write, Written
@@ -92,7 +92,7 @@ class Service(BaseCore[object]):
         flaws: Iterable[str] = (),
     ) -> None:
         """Load the stored records. The driver then carries out `resume()`."""
-        hand_over(self, flaws)
+        switch_to_flawed(self, flaws)
         *_, self.state = State(), *records
         self.policy = policy
         self.lease: Lease | None = None

@@ -14,13 +14,13 @@ from typing import Any
 
 from ...runtime.contract import Inspect, Start
 from ...runtime.node.config import ConfigError, Settings
-from ...runtime.node.driver import Hosted
+from ...runtime.node.driver import HostedCore
 from ...runtime.node.node import Node
-from ...runtime.node.request import Elsewhere, HttpError, Request
+from ...runtime.node.request import ForwardRequest, HttpError, Request
 from ...runtime.node.service import Service, route
 from .application import Connect, Lock, Put, Status, Unlock
 from .files import FileServer
-from .served_events import NotingClient, NotingReplica, at_file_server
+from .served_events import LoggingClient, LoggingReplica, at_file_server
 
 _FLAWS = (
     "no_fencing", "token_not_persisted", "grant_after_wait_without_lease_check", "no_lock_delay",
@@ -29,19 +29,19 @@ _FLAWS = (
 
 
 @dataclass(frozen=True)
-class _Settings(Settings):
+class _LockSettings(Settings):
     max_sessions: int = 256
 
 
 @dataclass(frozen=True)
-class _Text:
+class _FileBody:
     data: str
 
 
-class Locks(Service):
+class LockService(Service):
     """A grant comes with a token, by which the file server refuses earlier holders."""
 
-    settings_type = _Settings
+    settings_type = _LockSettings
 
     def __init__(self, node: Node) -> None:
         super().__init__(node)
@@ -50,7 +50,7 @@ class Locks(Service):
             raise ConfigError("a cell has fixed members: no node can join")
         node.require_same_founders()
         options = {"lease": 4000, "drift": 1000, "election_timeout": 500, **node.options}
-        self._replica = node.host(NotingReplica, options=options)
+        self._replica = node.host(LoggingReplica, options=options)
         self._replica.describe = self._replica.timed(self._replica.core.describe)
         if node.name == node.founders[0]:
             files = node.host(FileServer, part="files", options={})
@@ -77,11 +77,11 @@ class Locks(Service):
     async def open(self, _: Request) -> object:
         """Open a `session`. It ends unless it is used within each lease."""
         node, times = self.node, self._replica.core.options
-        assert isinstance(node.settings, _Settings)
+        assert isinstance(node.settings, _LockSettings)
         if len(self._used) >= node.settings.max_sessions:
             raise HttpError(503, "this node has max_sessions sessions")
         part, options = f"_{secrets.token_hex(8)}", {"lease": times.lease, "drift": times.drift}
-        client = node.host(NotingClient, part=part, nodes=node.founders, options=options)
+        client = node.host(LoggingClient, part=part, nodes=node.founders, options=options)
         client.describe, client.on_effect = client.timed(client.core.describe), self._wake
         self._used[part] = monotonic()
         client.step(Start())
@@ -124,7 +124,7 @@ class Locks(Service):
     @route("PUT", "/sessions/{}/files/{*}")
     async def write(self, request: Request, session: str, lock: str) -> object:
         """Write the text `data` to the file of a lock that the session holds."""
-        put = Put(lock, f"{self.node.founders[0]}/files", request.read(_Text).data)
+        put = Put(lock, f"{self.node.founders[0]}/files", request.read(_FileBody).data)
         written = await self._client(session).ask(put)
         if not written.accepted:
             raise HttpError(409, f"the token {written.token} is stale")
@@ -134,15 +134,15 @@ class Locks(Service):
     async def read(self, _: Request, lock: str) -> object:
         """Get a file's `data`, and the `token` with which it was written."""
         if (files := self.node.cores.get("files")) is None:
-            raise Elsewhere(self.node.founders[0])
+            raise ForwardRequest(self.node.founders[0])
         file = files.core.files.get(lock)
         await files.ask(Inspect())  # The file may not be durable yet.
         return {"data": file and file.write.data, "token": file.write.token if file else 0}
 
-    def _client(self, session: str) -> Hosted[NotingClient]:
+    def _client(self, session: str) -> HostedCore[LoggingClient]:
         name, _, secret = session.rpartition("_")
         if name in self.node.config.peers:
-            raise Elsewhere(name)
+            raise ForwardRequest(name)
         part = f"_{secret}"
         if part not in self._used or self.node.cores[part].core.status is Status.EXPIRED:
             raise HttpError(410, "the session has ended")
@@ -167,4 +167,4 @@ class Locks(Service):
             timer.cancel()
 
 
-service = Locks
+service = LockService

@@ -9,7 +9,7 @@ from typing import Any
 from ...checkers.code.stress import Call, Calls, Endpoint, JsonClient, Operation, Refused, Workload
 
 
-class Client(JsonClient):
+class LockStressClient(JsonClient):
     """Keeps one session for as long as it lasts. Each call returns a token."""
 
     def __init__(self, node: Endpoint) -> None:
@@ -40,7 +40,7 @@ class Client(JsonClient):
             raise
 
 
-class Turns(Workload):
+class LockWorkload(Workload):
     """Clients take turns. A lease can end at any time, so only tokens order the holders."""
 
     needs = ("acquire", "write", "release")

@@ -1,7 +1,7 @@
 """Multi-Paxos as a sans-IO core: a replicated log with a leader; events in, effects out.
 
 Each process creates one `Replica` with `Replica.recover`, and drives it as described in
-`implementations.contract`. The application executes each `Execute`, takes a `Checkpoint` now and
+`runtime.contract`. The application executes each `Execute`, takes a `Checkpoint` now and
 then, and answers clients.
 
 Network: messages may be lost, duplicated, reordered and delayed without limit, across restarts too;
@@ -33,7 +33,7 @@ from ..paxos.messages import Ballot
 from . import flaws as flaws  # registers the flawed variants
 from .effects import Effect, Execute, Repeated, Restore, Unavailable
 from .events import Checkpoint, Event, Submit, TakeOver, Timer
-from .leadership import Leadership
+from .leadership import LeaderState
 from .ledger import Ledger
 from .messages import (
     Accept,
@@ -72,7 +72,7 @@ __all__ = [
     "Replica",
     "Role",
     "Ledger",
-    "Leadership",
+    "LeaderState",
     "Options",
     "Flaw",
     # events

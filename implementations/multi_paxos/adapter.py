@@ -17,7 +17,7 @@ from ...harness.adapter import StepRefused
 from ...models.paxos import multi as spec
 from ...runtime.storage import Log
 from .. import multi_paxos as core
-from .adapters.cluster import Cluster
+from .adapters.cluster import MultiPaxosCluster
 
 LEADERS = tuple(f"leader{ballot}" for ballot in range(4))
 UNSPECIFIED = (core.Refused, core.Chosen, core.Heartbeat, core.Behind, core.Snapshot, core.Forward)
@@ -97,11 +97,11 @@ class MultiPaxosSession(sessions.CoreSession[sessions.GrowingNetwork]):
         }
 
 
-def executed(replica: sessions.Site) -> list[core.Command | None]:
+def executed(replica: sessions.NodeUnderTest) -> list[core.Command | None]:
     """The commands that a replica has executed, with None for no-ops."""
     ledger = replica.core.ledger
     commands = {one.slot: one.command for one in replica.past(core.Execute)}
     return [commands.get(slot) for slot in sorted(ledger.chosen) if slot <= ledger.executed]
 
 
-adapter = sessions.InProcess(MultiPaxosSession, simulated=Cluster)
+adapter = sessions.InProcess(MultiPaxosSession, simulated=MultiPaxosCluster)

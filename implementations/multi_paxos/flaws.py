@@ -6,7 +6,7 @@ from collections.abc import Iterable
 
 from ...runtime.contract import Flawed, Persist
 from .effects import Effect
-from .leadership import Leadership
+from .leadership import LeaderState
 from .ledger import Ledger
 from .messages import Heartbeat, Value, Vote
 from .options import Flaw
@@ -23,7 +23,7 @@ class FlawedLedger(Ledger, Flawed, of=Ledger):
         return super()._executable()
 
 
-class FlawedLeadership(Leadership, Flawed, of=Leadership):
+class FlawedLeadership(LeaderState, Flawed, of=LeaderState):
     """Mistakes in a new leader's first proposals."""
 
     def _reproposals(self, slots: list[int]) -> dict[int, Value]:
@@ -41,7 +41,7 @@ class FlawedReplica(Replica, Flawed, of=Replica):
     def _empty_ledger(self) -> Ledger:
         return Ledger(skips_gaps=True) if self.has(Flaw.MULTI_GAP_SKIP) else super()._empty_ledger()
 
-    def _resend(self, leadership: Leadership) -> tuple[Effect, ...]:
+    def _resend(self, leadership: LeaderState) -> tuple[Effect, ...]:
         return () if self.has(Flaw.LOSSY_PHASE1_NO_RETRY) else super()._resend(leadership)
 
     def _note_horizon(self, message: Heartbeat) -> None:

@@ -28,7 +28,7 @@ from .messages import (
 
 
 @dataclass(frozen=True)
-class Gate:
+class EventValidator:
     """The checks of the replica `name`. They raise, or find nothing and return.
 
     `trusts_numbers` is false after the loss of a disk: the replica then cannot distinguish a

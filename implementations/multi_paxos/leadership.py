@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from collections.abc import Set as AbstractSet
 from dataclasses import dataclass, field
 
-from ...runtime.contract import hand_over
+from ...runtime.contract import switch_to_flawed
 from ..paxos.messages import Ballot
 from .ledger import Ledger
 from .messages import Noop, Promise, Value, Vote
@@ -14,7 +14,7 @@ from .options import Flaw
 
 
 @dataclass
-class Leadership:
+class LeaderState:
     """One ballot of a replica, from its prepare requests to the next leader.
 
     Invariants: 1. Until it leads there are no proposals. 2. `proposals` are the slots in which it
@@ -49,7 +49,7 @@ class Leadership:
 
         Section 3: the reported values, and no-ops in the gaps between them.
         """
-        hand_over(self, flaws)
+        switch_to_flawed(self, flaws)
         floor = max(ledger.prefix, self.checkpoint)
         top = max(floor, max(self.reported, default=0), max(ledger.chosen, default=0))
         self.next_slot = top + 1

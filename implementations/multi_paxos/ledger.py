@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import TypeVar, assert_never
 
-from ...runtime.contract import Discard, Persist, hand_over
+from ...runtime.contract import Discard, Persist, switch_to_flawed
 from ..paxos.messages import Ballot, is_above
 from .effects import Effect, Execute, Repeated, Restore
 from .messages import Command, Snapshot, Value, Vote
@@ -50,7 +50,7 @@ class Ledger:
     skips_gaps: bool = False
 
     def __post_init__(self) -> None:
-        hand_over(self, [Flaw.MULTI_GAP_SKIP] if self.skips_gaps else [])
+        switch_to_flawed(self, [Flaw.MULTI_GAP_SKIP] if self.skips_gaps else [])
 
     @property
     def discarded(self) -> int:

@@ -18,13 +18,13 @@ from ...runtime.contract import (
     Setup,
     TimedOut,
     UnknownOutcomeError,
-    hand_over,
+    switch_to_flawed,
 )
 from ..paxos.messages import Ballot, is_above
 from .effects import Effect, Execute, Repeated, Unavailable
 from .events import Checkpoint, Event, Submit, TakeOver, Timer
-from .gate import Gate
-from .leadership import Leadership
+from .gate import EventValidator
+from .leadership import LeaderState
 from .ledger import Ledger
 from .messages import (
     Accept,
@@ -90,11 +90,11 @@ class Replica(BaseCore[Effect]):
         if not set(self._acceptors) <= known:
             raise LocalError(f"acceptors must be members: {self._acceptors!r}")
         self._options = options or Options()
-        hand_over(self, self._options.flaws)
+        switch_to_flawed(self, self._options.flaws)
         self._others = tuple(member for member in self._members if member != name)
-        self._gate = Gate(name, frozenset(known), frozenset(self._acceptors))
+        self._gate = EventValidator(name, frozenset(known), frozenset(self._acceptors))
         self._ledger = self._empty_ledger()
-        self._leadership: Leadership | None = None
+        self._leadership: LeaderState | None = None
         self._leader: str | None = None
         self._above: Ballot | None = None  # the highest ballot heard of
         self._waiting: list[Command] = []
@@ -123,7 +123,9 @@ class Replica(BaseCore[Effect]):
             effects = (*effects, Persist(VotingRecord(voting=False), forced=True))
         if not core._ledger.voting:
             gate = core._gate
-            core._gate = Gate(gate.name, gate.members, gate.acceptors, trusts_numbers=False)
+            core._gate = EventValidator(
+                gate.name, gate.members, gate.acceptors, trusts_numbers=False
+            )
         return core, (*effects, *core._wait_for_leader())
 
     @property
@@ -149,7 +151,7 @@ class Replica(BaseCore[Effect]):
         return self._ledger
 
     @property
-    def leadership(self) -> Leadership | None:
+    def leadership(self) -> LeaderState | None:
         """Its ballot, while it is a candidate or the leader: to read, not to change."""
         return self._leadership
 
@@ -289,7 +291,7 @@ class Replica(BaseCore[Effect]):
             number = max(known, default=-1) + 1
         ballot = Ballot(number, self._name)
         self._leader = None
-        leadership = self._leadership = Leadership(ballot, self._ledger.prefix + 1)
+        leadership = self._leadership = LeaderState(ballot, self._ledger.prefix + 1)
         effects = list(self._ledger.promise(ballot))
         if self._votes:
             own = self._ledger.votes_from(leadership.first)
@@ -316,7 +318,7 @@ class Replica(BaseCore[Effect]):
         leadership.count(sender, promise)
         return self._lead_with_majority(leadership)
 
-    def _lead_with_majority(self, leadership: Leadership) -> tuple[Effect, ...]:
+    def _lead_with_majority(self, leadership: LeaderState) -> tuple[Effect, ...]:
         if not self._is_majority(leadership.promised_by):
             return ()
         leadership.leads = True
@@ -330,7 +332,7 @@ class Replica(BaseCore[Effect]):
 
     # Phase 2, slot by slot
 
-    def _phase_2a(self, leading: Leadership, slot: int, value: Value) -> tuple[Effect, ...]:
+    def _phase_2a(self, leading: LeaderState, slot: int, value: Value) -> tuple[Effect, ...]:
         leading.proposals[slot] = value
         leading.acks[slot] = set()
         effects: list[Effect] = []
@@ -359,7 +361,7 @@ class Replica(BaseCore[Effect]):
         leading.acks[slot].add(sender)
         return self._choose_with_majority(leading, slot)
 
-    def _choose_with_majority(self, leading: Leadership, slot: int) -> tuple[Effect, ...]:
+    def _choose_with_majority(self, leading: LeaderState, slot: int) -> tuple[Effect, ...]:
         if not self._is_majority(leading.acks[slot]):
             return ()
         value = leading.proposals[slot]
@@ -382,7 +384,7 @@ class Replica(BaseCore[Effect]):
         resent = self._resend(leadership)
         return (*resent, *self._send_heartbeats(leadership)) if leadership.leads else resent
 
-    def _resend(self, leadership: Leadership) -> tuple[Effect, ...]:
+    def _resend(self, leadership: LeaderState) -> tuple[Effect, ...]:
         """Repeat the requests of the current phase that have no answer yet."""
         if leadership.leads:
             return self._missing_votes(leadership)
@@ -390,14 +392,14 @@ class Replica(BaseCore[Effect]):
         missing = self._to_acceptors(request, leadership.promised_by)
         return (*missing, self._set_timer(Timer.ELECTION))
 
-    def _missing_votes(self, leading: Leadership) -> tuple[Effect, ...]:
+    def _missing_votes(self, leading: LeaderState) -> tuple[Effect, ...]:
         effects: list[Effect] = []
         for slot, value in leading.proposals.items():
             request = Accept(leading.ballot, slot, value)
             effects += self._to_acceptors(request, leading.acks[slot])
         return tuple(effects)
 
-    def _send_heartbeats(self, leading: Leadership) -> tuple[Effect, ...]:
+    def _send_heartbeats(self, leading: LeaderState) -> tuple[Effect, ...]:
         prefix = self._ledger.prefix
         say: list[Message] = [Heartbeat(leading.ballot, prefix, leading.next_slot - 1)]
         if leading.checkpoint > prefix:

@@ -16,7 +16,7 @@ from .replica import Replica
 Line = dict[str, Any]
 
 
-class Describer:
+class PaxosStepLogger:
     """Describes a core's steps. Commands appear as checksums, and clients' data never."""
 
     def __init__(self, core: Replica) -> None:

@@ -13,10 +13,10 @@ from .effects import Execute, Repeated, Restore
 from .events import Checkpoint, Submit, Timer
 from .messages import Command
 from .replica import Replica, Role
-from .served_events import Describer
+from .served_events import PaxosStepLogger
 
 
-class _Replica(Replica):
+class _ServedReplica(Replica):
     """Ends each call, since the store keeps only one open and submits no command twice."""
 
     interface = replace(
@@ -38,10 +38,10 @@ class PaxosStore(TextKeyValue):
 
     def __init__(self, node: Node) -> None:
         super().__init__(node)
-        self.hosted = node.host(_Replica, flaws=self.flaws_of_core)
+        self.hosted = node.host(_ServedReplica, flaws=self.flaws_of_core)
         self.hosted.on_effect = self._on_effect
         self.core = self.hosted.core
-        self.hosted.describe = Describer(self.core)
+        self.hosted.describe = PaxosStepLogger(self.core)
 
     @property
     def leader(self) -> str | None:

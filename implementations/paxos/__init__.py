@@ -1,7 +1,7 @@
 """Single-decree Paxos as sans-IO cores: events in, effects out, nothing else.
 
 A process runs any of `Proposer`, `Acceptor` and `Learner`, each for any number of instances, and
-drives them as described in `implementations.contract`. After a crash, `recover` rebuilds a proposer
+drives them as described in `runtime.contract`. After a crash, `recover` rebuilds a proposer
 or acceptor from its own log. A learner has no log and asks the acceptors.
 
 Network: messages may be lost, duplicated, reordered and delayed without limit, across restarts too;

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import Enum
 
-from ...runtime.contract import hand_over
+from ...runtime.contract import switch_to_flawed
 
 
 class Flaw(Enum):
@@ -49,7 +49,7 @@ class Options:
 
     def __post_init__(self) -> None:
         """Raises ValueError on a negative number of resends."""
-        hand_over(self, self.flaws)
+        switch_to_flawed(self, self.flaws)
         if self.resends is not None and self.resends < 0:
             raise ValueError(f"resends={self.resends}: a number of time-outs, or None")
 

@@ -7,7 +7,7 @@ from collections.abc import Hashable, Mapping, Sequence
 from types import MappingProxyType
 from typing import Any, Generic, TypeVar
 
-from ...runtime.contract import BaseCore, hand_over
+from ...runtime.contract import BaseCore, switch_to_flawed
 from .effects import Effect, Learned
 from .events import Ask, LearnerEvent, Propose, ProposerEvent, instance_of
 from .options import Options
@@ -24,7 +24,7 @@ class PaxosRole(BaseCore[Effect], ABC, Generic[S, E]):
 
     def __init__(self, name: str, options: Options | None, initial: S) -> None:
         self._options = options or Options()
-        hand_over(self, self._options.flaws)
+        switch_to_flawed(self, self._options.flaws)
         self._name = name
         self._initial = initial
         self._instances: dict[str, S] = {}

@@ -1,6 +1,6 @@
 """Raft as a sans-IO core: events in, effects out, nothing else.
 
-A driver owns one `Raft` per server and runs it as `implementations.contract` describes.
+A driver owns one `Raft` per server and runs it as `runtime.contract` describes.
 `Raft.recover` builds the core from its log, at the first start and after a crash. Time and
 randomness come from the driver, which decides when timers expire.
 

@@ -12,7 +12,7 @@ from ...runtime.storage import Log
 from ...traces.partial_states import IGNORE
 from ...traces.trace import Setting
 from .. import raft as core
-from .adapters.clients import RaftClients
+from .adapters.clients import RaftClientHistory
 
 
 class RaftSession(sessions.CoreSession[sessions.UnorderedNetwork]):
@@ -21,12 +21,12 @@ class RaftSession(sessions.CoreSession[sessions.UnorderedNetwork]):
     members: tuple[str, ...] = ()
     """The initial configuration; empty means all servers."""
 
-    clients_seen = RaftClients
+    clients_seen = RaftClientHistory
     vocabulary = sessions.Vocabulary(
         spec=spec.Raft,
         sites=("servers",),
         journal=core.Journal,
-        timers=sessions.TimerWords(lasts={core.Timer.HEARTBEAT: 20}),
+        timers=sessions.TimerEffects(lasts={core.Timer.HEARTBEAT: 20}),
         actions={
             "time_out": lambda self, given: self.run_out(given["server"].name, core.Timer.ELECTION),
             "step_down": lambda self, given: self.hear_nobody(given["server"].name),
@@ -67,7 +67,7 @@ class RaftSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         if self.sites[leader].core.role is core.Role.LEADER:
             self.run_out(leader, core.Timer.QUORUM)
 
-    def observe(self, site: sessions.Site) -> None:
+    def observe(self, site: sessions.NodeUnderTest) -> None:
         """Record the leaders of each term."""
         if site.core.role is not core.Role.LEADER:
             return
@@ -104,7 +104,7 @@ class RaftSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         nodes: Any = self.translation.nodes
         return tuple(spec.Entry(one.term, nodes[one.payload.data.decode()]) for one in entries)
 
-    def share(self, site: sessions.Site) -> Mapping[str, Any]:
+    def share(self, site: sessions.NodeUnderTest) -> Mapping[str, Any]:
         """A server's variables. Its nextIndex for itself is unused, and so ignored."""
         # A crashed server shows the volatile state of a new one.
         volatile: Any = site.running or core.Raft(site.name, ())
@@ -112,7 +112,7 @@ class RaftSession(sessions.CoreSession[sessions.UnorderedNetwork]):
             "up": site.up,
             "current_term": site.core.current_term,
             "voted_for": site.core.voted_for,
-            "log": sessions.Written(site.core.history, self.entries),
+            "log": sessions.MappedSequence(site.core.history, self.entries),
             "role": volatile.role,
             "commit_index": volatile.commit_index,
             "votes": volatile.votes,

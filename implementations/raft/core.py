@@ -12,7 +12,7 @@ from ...runtime.contract import (
     SetTimer,
     Setup,
     UnknownOutcomeError,
-    hand_over,
+    switch_to_flawed,
 )
 from .configuration import Configuration
 from .effects import Accepted, AlreadyApplied, Apply, Effect, ReadFailed, ReadReady
@@ -57,7 +57,7 @@ class Raft(BaseCore[Effect]):
         that joins later. The driver must start the election timer; `recover` returns that effect.
         """
         self._server = Rules(name, options or Options(), Configuration.of(voters))
-        hand_over(self._server, self._server.options.flaws)
+        switch_to_flawed(self._server, self._server.options.flaws)
         self._called_in = 0
         """The term of the open calls."""
 

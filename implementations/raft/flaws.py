@@ -26,7 +26,7 @@ from .messages import (
 from .options import Flaw
 from .records import EntriesRecord, Record, TermRecord
 from .rules import Rules
-from .server import PendingRead, Progress, Role
+from .server import FollowerProgress, PendingRead, Role
 
 
 class FlawedRules(Rules, Flawed, of=Rules):
@@ -173,13 +173,13 @@ class FlawedRules(Rules, Flawed, of=Rules):
             self.update_match_index(self.progress[sender], reply.match_index)
         super().on_rejection(sender, reply)
 
-    def update_match_index(self, progress: Progress, index: int) -> None:
+    def update_match_index(self, progress: FollowerProgress, index: int) -> None:
         if self.has(Flaw.MATCH_NOT_MONOTONIC):
             progress.match_index = index
         else:
             super().update_match_index(progress, index)
 
-    def lowest_next_index(self, progress: Progress) -> int:
+    def lowest_next_index(self, progress: FollowerProgress) -> int:
         return 1 if self.has(Flaw.NEXT_LE_MATCH) else super().lowest_next_index(progress)
 
     # Commitment
@@ -288,12 +288,12 @@ class FlawedRules(Rules, Flawed, of=Rules):
             # Only the sessions of the remaining entries survive.
             self.sessions = dict(super().sessions_at(self.last_applied))
 
-    def needs_snapshot(self, progress: Progress) -> bool:
+    def needs_snapshot(self, progress: FollowerProgress) -> bool:
         if self.has(Flaw.SNAPSHOT_BOUNDARY_OFF_BY_ONE):
             return progress.next_index < self.log.base_index
         return super().needs_snapshot(progress)
 
-    def may_send(self, progress: Progress) -> bool:
+    def may_send(self, progress: FollowerProgress) -> bool:
         # The mistake above sends no entries at the boundary, so an eager leader would never stop.
         boundary = progress.next_index == self.log.base_index
         if boundary and self.has(Flaw.SNAPSHOT_BOUNDARY_OFF_BY_ONE):

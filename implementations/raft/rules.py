@@ -24,9 +24,9 @@ from .events import (
     TransferLeadership,
 )
 from .handlers.checks import MessageChecks
-from .handlers.election import Election
+from .handlers.election import ElectionRules
 from .handlers.membership import MembershipChanges
-from .handlers.snapshots import Compaction
+from .handlers.snapshots import CompactionRules
 from .log import RaftLog
 from .messages import (
     AppendEntries,
@@ -44,7 +44,7 @@ from .records import CheckpointRecord, EntriesRecord, Record, TermRecord, comple
 from .server import Role
 
 
-class Rules(Election, Compaction, MembershipChanges, MessageChecks):
+class Rules(ElectionRules, CompactionRules, MembershipChanges, MessageChecks):
     """A server with all its rules. Each base class covers one part of the protocol."""
 
     def handle(self, event: Event) -> tuple[Effect, ...]:

@@ -28,7 +28,7 @@ Line = dict[str, Any]
 _ACTIVE = (Role.CANDIDATE, Role.LEADER)
 
 
-class Describer:
+class RaftStepLogger:
     """Describes a core's steps. Commands appear as checksums, and clients' data never."""
 
     def __init__(self, core: Raft) -> None:

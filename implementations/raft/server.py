@@ -26,7 +26,7 @@ class Role(Enum):
 
 
 @dataclass
-class Progress:
+class FollowerProgress:
     """A leader's view of one follower.
 
     Invariants: 1. 0 <= `match_index` < `next_index`. 2. `in_flight` has the last indexes of
@@ -59,7 +59,7 @@ class PendingRead:
 
 
 @dataclass
-class Arriving:
+class IncomingSnapshot:
     """A partly received snapshot."""
 
     source: tuple[str, int, int]
@@ -97,13 +97,13 @@ class Server:
     """NOTE(promise): after replying to a leader, a server grants no vote until this time or until
     its own election timeout. That holds across new terms and restarts, since leases rely on it.
     """
-    arriving: Arriving | None = None
+    arriving: IncomingSnapshot | None = None
 
     # Volatile, on candidates
     votes: tuple[str, ...] = ()
 
     # Volatile, on leaders
-    progress: dict[str, Progress] = field(default_factory=dict)
+    progress: dict[str, FollowerProgress] = field(default_factory=dict)
     active: set[str] = field(default_factory=set)
     """The followers that have replied since the last QUORUM timeout."""
     learner: str | None = None
@@ -187,7 +187,9 @@ class Server:
                 self.learner = None
         if known.keys() != {*self.configuration.members, self.learner} - {self.name, None}:
             last = self.log.last_index
-            self.progress = {peer: known.get(peer) or Progress(last) for peer in self.followers}
+            self.progress = {
+                peer: known.get(peer) or FollowerProgress(last) for peer in self.followers
+            }
 
     @property
     def hears_leader(self) -> bool:

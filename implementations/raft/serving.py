@@ -15,7 +15,7 @@ from ...runtime.node.key_value import KeyValue, StoreSettings
 from ...runtime.node.node import Node
 from ...runtime.node.request import HttpError, Request
 from ...runtime.node.service import route
-from ...runtime.node.store import Batch, Kind, Operation
+from ...runtime.node.store import OperationBatch, OperationKind, StoreOperation
 from .core import Raft
 from .effects import Apply, Restore
 from .events import (
@@ -28,7 +28,7 @@ from .events import (
     TransferLeadership,
 )
 from .messages import AppendEntries, Command
-from .served_events import Describer
+from .served_events import RaftStepLogger
 
 _DEFAULTS = {
     "reads": "read_index",
@@ -56,7 +56,7 @@ class RaftSettings(StoreSettings):
     thrifty: bool = True  # followers beyond a majority get their entries a little later
 
 
-class _Raft(Raft):
+class _ServedRaft(Raft):
     def duration(self, timer: SetTimer[Any]) -> tuple[int, int]:
         """A new cluster has no leader to wait for, and pre-votes disturb nobody."""
         least, most = super().duration(timer)
@@ -65,7 +65,7 @@ class _Raft(Raft):
 
 
 @dataclass(frozen=True)
-class _Member:
+class _MemberBody:
     node: str
     address: str
 
@@ -84,13 +84,13 @@ class RaftStore(KeyValue):
         fitting = self.settings.max_message_bytes // self.largest_command
         batch: Any = node.options.get("max_batch", min(fitting, 16) or 1)
         options = {**_DEFAULTS, **node.options, **_FIXED, "max_batch": batch}
-        self.hosted = node.host(_Raft, options=options)
+        self.hosted = node.host(_ServedRaft, options=options)
         if batch > fitting:
             needed = batch * self.largest_command
             raise ConfigError(f"the largest requests need max_message_bytes of {needed}")
         self.hosted.on_effect = self._on_effect
         self.core = self.hosted.core
-        self.hosted.describe = Describer(self.core)
+        self.hosted.describe = RaftStepLogger(self.core)
         if isinstance(self.settings, RaftSettings) and self.settings.thrifty:
             self.hosted.delay = self._delay
         if node.options.get("reads") != "lease":
@@ -104,8 +104,8 @@ class RaftStore(KeyValue):
         self._logged_addresses = {
             one.key: one.value.decode()
             for command in commands
-            for one in Batch.decode(command.data).operations
-            if one.kind is Kind.SET_ADDRESS
+            for one in OperationBatch.decode(command.data).operations
+            if one.kind is OperationKind.SET_ADDRESS
         }
 
     @property
@@ -192,14 +192,14 @@ class RaftStore(KeyValue):
     @route("POST", "/members")
     async def add_member(self, request: Request) -> object:
         """Add the `node` that listens for peers at `address`."""
-        new = request.read(_Member)
+        new = request.read(_MemberBody)
         async with self._changing:
             await self.hosted.ask(ReadRequest(next(self._numbers)))
             if new.node in self.core.configuration.members or new.node in self.core.removed:
                 raise HttpError(409, f"{new.node} is or was a member, and names are not reused")
             try:
                 await self._reach(new)
-                address = Operation(Kind.SET_ADDRESS, new.node, new.address.encode())
+                address = StoreOperation(OperationKind.SET_ADDRESS, new.node, new.address.encode())
                 await self.hosted.ask(ClientRequest(self.batch([address]).encode()))
                 await self._catch_up(new.node)
                 await self.hosted.ask(AddServer(new.node))
@@ -216,7 +216,7 @@ class RaftStore(KeyValue):
             await self.hosted.ask(RemoveServer(name))
         return self._members()
 
-    async def _reach(self, new: _Member) -> None:
+    async def _reach(self, new: _MemberBody) -> None:
         """Wait for a stream to the node: an absent voter can cost the cluster its majority."""
         try:
             self.node.dial(new.node, Address.parse(new.address))

@@ -3,16 +3,16 @@
 from . import flaws as flaws
 from .core import CODEC, Get, Give, Put, Shard, Written
 from .directory import Directory
-from .ring import Move, Ring
+from .ring import RangeMove, Ring
 from .store import StoreNode
 from .store_messages import STORE_CODEC, Done, Poll, Publish, Read, Redirect, Unknown, View, Write
-from .tokens import Tokens
+from .tokens import TokenPlacement
 
 __all__ = [
     "CODEC",
     "Get",
     "Give",
-    "Move",
+    "RangeMove",
     "Put",
     "Ring",
     "Shard",
@@ -28,5 +28,5 @@ __all__ = [
     "Unknown",
     "View",
     "Write",
-    "Tokens",
+    "TokenPlacement",
 ]

@@ -8,25 +8,25 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from ...runtime.contract import LocalError, hand_over
+from ...runtime.contract import LocalError, switch_to_flawed
 
 
 @dataclass(frozen=True)
-class Pointers:
+class ChordPointers:
     """A member's answer to a query."""
 
     successors: tuple[int, ...]
     predecessor: int
 
 
-class Member:
+class ChordMember:
     """A node on a circle of `ids` identifiers. Call `found` or `join` first."""
 
-    pointers: Pointers
+    pointers: ChordPointers
 
     def __init__(self, me: int, ids: int, flaws: Iterable[str] = ()) -> None:
         """Create a node that is in no ring yet."""
-        hand_over(self, frozenset(flaws))
+        switch_to_flawed(self, frozenset(flaws))
         self.me, self.ids = me, ids
         self.candidate: int | None = None
 
@@ -38,23 +38,23 @@ class Member:
         at = ring.index(self.me)
         steps = range(self.entries(length))
         successors = tuple(ring[(at + 1 + step) % len(ring)] for step in steps)
-        self.pointers = Pointers(successors, ring[at - 1])
+        self.pointers = ChordPointers(successors, ring[at - 1])
 
-    def follows(self, via: int, answer: Pointers) -> bool:
+    def follows(self, via: int, answer: ChordPointers) -> bool:
         """True if this node lies between `via` and its first successor."""
         return self._inside(via, self.me, answer.successors[0])
 
-    def join(self, via: int, answer: Pointers) -> None:
+    def join(self, via: int, answer: ChordPointers) -> None:
         """Join behind `via`."""
         if not self.follows(via, answer):
             raise LocalError(f"{via} does not precede {self.me}")
-        self.pointers = Pointers(answer.successors, via)
+        self.pointers = ChordPointers(answer.successors, via)
 
     def to_query(self) -> int:
         """Return the node whose answer `stabilize` needs."""
         return self.pointers.successors[0] if self.candidate is None else self.candidate
 
-    def stabilize(self, answer: Pointers | None) -> None:
+    def stabilize(self, answer: ChordPointers | None) -> None:
         """Apply the answer of `to_query()`, or None if that node is dead."""
         asked, first_query = self.to_query(), self.candidate is None
         self.candidate, successors = None, self.pointers.successors
@@ -64,12 +64,12 @@ class Member:
                 self.candidate = answer.predecessor
         elif first_query:
             successors = (*successors[1:], (successors[-1] + 1) % self.ids)
-        self.pointers = Pointers(successors, self.pointers.predecessor)
+        self.pointers = ChordPointers(successors, self.pointers.predecessor)
 
     def rectify(self, sender: int, *, predecessor_lives: bool) -> None:
         """Apply a notification from a node whose first successor this is."""
         if not predecessor_lives or self._inside(self.pointers.predecessor, sender, self.me):
-            self.pointers = Pointers(self.pointers.successors, sender)
+            self.pointers = ChordPointers(self.pointers.successors, sender)
 
     def _inside(self, start: int, middle: int, end: int) -> bool:
         return 0 < (middle - start) % self.ids < ((end - start) % self.ids or self.ids)

@@ -24,7 +24,7 @@ from ...runtime.contract import (
     Setup,
     TimedOut,
 )
-from .chord import Member, Pointers
+from .chord import ChordMember, ChordPointers
 
 
 class Timer(Enum):
@@ -106,7 +106,7 @@ class Peer(BaseCore[object]):
         """All nodes share `ids` and `length`. `nonce` is new at each start: use a UUID."""
         if not 0 <= me < ids or length < 1:
             raise LocalError(f"need 0 <= me < ids and length > 0, not {me=}, {ids=}, {length=}")
-        self.member, self.length = Member(me, ids, flaws), length
+        self.member, self.length = ChordMember(me, ids, flaws), length
         self.serial = (nonce, 0)
         self.contact: int | None = None
         self.joined = self.doubting = False
@@ -174,10 +174,10 @@ class Peer(BaseCore[object]):
                 return self._rectify(sender)
             case Answer(serial, row, predecessor) if self._fits(message):
                 awaited = (sender, serial) == (self.asked, self.serial)
-                return self._take(sender, Pointers(row, predecessor)) if awaited else ()
+                return self._take(sender, ChordPointers(row, predecessor)) if awaited else ()
         raise RemoteError(f"{message!r} from {sender} does not fit this ring")
 
-    def _take(self, sender: int, answer: Pointers) -> Effects:
+    def _take(self, sender: int, answer: ChordPointers) -> Effects:
         if self.joined:
             self.member.stabilize(answer)
         elif self.member.follows(sender, answer):

@@ -9,14 +9,14 @@ SLACK = 16
 """Updates are compacted when they outweigh the snapshot's keys by this much."""
 
 
-class Copy:
+class DurableCopy:
     """An arc's data. `last` is the latest record, which a primary repeats to its backups."""
 
     def __init__(self, arc: int, epoch: int) -> None:
         self.last: Round = Snapshot(arc, epoch, 0, ())
         self.data: dict[str, str] = {}
         self._keys: set[str] = set()  # Those in the log.
-        self._room = SLACK
+        self._budget = SLACK
 
     def items(self) -> tuple[tuple[str, str], ...]:
         """Return the data as messages carry it."""
@@ -27,9 +27,9 @@ class Copy:
         self.last = record
         self._keys.add(log_key(record))
         if isinstance(record, Snapshot):
-            self.data, self._room = dict(record.data), len(record.data) + SLACK
+            self.data, self._budget = dict(record.data), len(record.data) + SLACK
             return
-        self._room -= 1 + len(record.data)
+        self._budget -= 1 + len(record.data)
         for key, value in record.data:
             if value is None:
                 self.data.pop(key, None)
@@ -40,7 +40,7 @@ class Copy:
         """Apply a new record, and return the effects that log it."""
         effects: list[object] = []
         # Compacting first leaves the update as the last record, and that is cheap to repeat.
-        if isinstance(record, Update) and self._room <= 0:
+        if isinstance(record, Update) and self._budget <= 0:
             effects = self.write(Snapshot(record.arc, record.epoch, self.last.serial, self.items()))
         self.apply(record)
         return [*effects, Persist(record), *self.sweep()]

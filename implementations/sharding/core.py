@@ -19,7 +19,7 @@ from ...runtime.contract import (
     SetTimer,
     Setup,
     TimedOut,
-    hand_over,
+    switch_to_flawed,
 )
 
 
@@ -83,7 +83,7 @@ class Shard(BaseCore[object]):
         self, name: str, first_owner: str, records: Iterable[Record] = (), flaws: Iterable[str] = ()
     ) -> None:
         """Rebuild the node from its log. All nodes must name the same `first_owner`, always."""
-        hand_over(self, frozenset(flaws))
+        switch_to_flawed(self, frozenset(flaws))
         self.name, self.owns, self.epoch = name, name == first_owner, 0
         self.data: dict[str, str] = {}
         self.heir: str | None = None

@@ -1,11 +1,11 @@
 """The known mistakes of the specs, in the cores."""
 
 from ...runtime.contract import Flawed
-from .chord import Member
+from .chord import ChordMember
 from .core import Shard, Transfer
 from .replica import Replica
 from .store_messages import Done, Fetch, Message, Read, Round, Write
-from .tokens import Tokens
+from .tokens import TokenPlacement
 
 
 class FlawedShard(Shard, Flawed, of=Shard):
@@ -26,7 +26,7 @@ class FlawedShard(Shard, Flawed, of=Shard):
         return super()._serves() or (self.has("lookup_during_handover") and self.heir is not None)
 
 
-class FlawedMember(Member, Flawed, of=Member):
+class FlawedMember(ChordMember, Flawed, of=ChordMember):
     """A member with H01, H02 or H03."""
 
     def entries(self, length: int) -> int:
@@ -38,7 +38,7 @@ class FlawedMember(Member, Flawed, of=Member):
         return small or super()._may_found(size, length)
 
 
-class FlawedTokens(Tokens, Flawed, of=Tokens):
+class FlawedTokens(TokenPlacement, Flawed, of=TokenPlacement):
     """A placement with S03 or S04."""
 
     def _holders(self, first: int, members: frozenset[str]) -> tuple[str, ...]:

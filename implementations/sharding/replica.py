@@ -4,8 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ...runtime.contract import BusyError, CancelTimer, RemoteError, Send, SetTimer, hand_over
-from .copies import Copy
+from ...runtime.contract import (
+    BusyError,
+    CancelTimer,
+    RemoteError,
+    Send,
+    SetTimer,
+    switch_to_flawed,
+)
+from .copies import DurableCopy
 from .store_messages import (
     NO_COPY,
     Done,
@@ -37,11 +44,11 @@ class Replica:
     """
 
     def __init__(self, name: str, arc: int, first: View, flaws: Iterable[str] = ()) -> None:
-        hand_over(self, flaws)
+        switch_to_flawed(self, flaws)
         self.name, self.arc = name, arc
         self.epoch, self.primary = 0, first.primary(arc)
         self.holders = {0: first.holders(arc)}  # By epoch.
-        self.copy = Copy(arc, 0 if name in self.holders[0] else NO_COPY)
+        self.copy = DurableCopy(arc, 0 if name in self.holders[0] else NO_COPY)
         self.source: int | None = None  # The epoch whose holders a new primary asks.
         self.waiting: set[str] = set()  # The backups that have not answered in this round.
         self.answers: list[Done] = []  # Held back until they have.

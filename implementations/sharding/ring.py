@@ -14,7 +14,7 @@ CIRCLE = 2**64
 
 
 @dataclass(frozen=True)
-class Move:
+class RangeMove:
     """The positions from `start` up to, but without, `end` change their holders."""
 
     start: int
@@ -109,11 +109,11 @@ class Ring:
             arcs[arc] = _replaced(arcs[arc], node, heir)
         return self._next(arcs)
 
-    def moves(self, other: Ring) -> list[Move]:
+    def moves(self, other: Ring) -> list[RangeMove]:
         """List the ranges that have other holders in `other`, in ascending order."""
         width = CIRCLE // max(len(self.arcs), len(other.arcs))
         return [
-            Move(start, start + width, self._at(start), other._at(start))
+            RangeMove(start, start + width, self._at(start), other._at(start))
             for start in range(0, CIRCLE, width)
             if set(self._at(start)) != set(other._at(start))
         ]

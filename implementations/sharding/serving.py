@@ -11,15 +11,15 @@ from zlib import crc32
 
 from ...runtime.contract import Inspect, Persist, Start
 from ...runtime.node.config import ConfigError, Settings
-from ...runtime.node.driver import Hosted, Line
+from ...runtime.node.driver import HostedCore, Line
 from ...runtime.node.node import Node
-from ...runtime.node.request import Elsewhere, HttpError, Request
+from ...runtime.node.request import ForwardRequest, HttpError, Request
 from ...runtime.node.service import Service, route
 from .directory import Directory
 from .ring import Ring
 from .store import StoreNode
 from .store_messages import Done, Message, Publish, Read, Round, View, Write
-from .tokens import Tokens
+from .tokens import TokenPlacement
 
 _FLAWS = (
     "transfer_replayed", "lookup_during_handover", "replicas_on_one_node", "modulo_placement",
@@ -29,25 +29,25 @@ _FLAWS = (
 
 
 @dataclass(frozen=True)
-class _Settings(Settings):
+class _ShardingSettings(Settings):
     arcs: int = 32  # a power of two; each must fit in a message
     copies: int = 2
 
 
 @dataclass(frozen=True)
-class _Put:
+class _PutBody:
     value: Any
 
 
 class ShardedStore(Service):
     """A key is served by the primary of its arc, and needs all holders of that arc."""
 
-    settings_type = _Settings
+    settings_type = _ShardingSettings
 
     def __init__(self, node: Node) -> None:
         super().__init__(node)
         self.require_flaws(*_FLAWS)
-        assert isinstance(node.settings, _Settings)
+        assert isinstance(node.settings, _ShardingSettings)
         self._settings = node.settings
         if self._settings.arcs > 4096 or not (node.founders or node.config.peers):
             raise ConfigError("the store takes up to 4096 arcs, and a joining node needs peers")
@@ -55,7 +55,7 @@ class ShardedStore(Service):
         options = {**node.options, "directory": f"{self._keeper}/directory"}
         self._store = node.host(StoreNode, options=options)
         self._store.describe = self._describe
-        self._directory: Hosted[Directory] | None = None
+        self._directory: HostedCore[Directory] | None = None
         if node.name == self._keeper:
             options = {"arcs": self._settings.arcs}
             self._directory = node.host(Directory, part="directory", options=options)
@@ -79,7 +79,7 @@ class ShardedStore(Service):
     @route("PUT", "/kv/{*}")
     async def put(self, request: Request, key: str) -> object:
         """Set a key's `value`; null deletes it."""
-        value = request.read(_Put).value
+        value = request.read(_PutBody).value
         text = None if value is None else json.dumps(value)
         await self._store.ask(Write(secrets.token_hex(8), key, text))
         return {"ok": True}
@@ -103,13 +103,13 @@ class ShardedStore(Service):
         directory = self._authority()
         return await self._publish(directory, {*directory.core.report()["nodes"]} - {name})
 
-    def _authority(self) -> Hosted[Directory]:
+    def _authority(self) -> HostedCore[Directory]:
         if self._directory is None:
-            raise Elsewhere(self._keeper)
+            raise ForwardRequest(self._keeper)
         self.tick()
         return self._directory
 
-    async def _publish(self, directory: Hosted[Directory], members: set[str]) -> object:
+    async def _publish(self, directory: HostedCore[Directory], members: set[str]) -> object:
         last = directory.core.views[-1].ring
         if not members:
             raise HttpError(409, "the last node cannot leave")
@@ -120,7 +120,9 @@ class ShardedStore(Service):
     def _ring(self, members: set[str], last: Ring | None) -> Ring:
         sizes = self._settings
         arcs, copies = (len(last.arcs), last.copies) if last else (sizes.arcs, sizes.copies)
-        tokens = Tokens.hashed(members, arcs=arcs, copies=copies, flaws=self.node.config.flaws)
+        tokens = TokenPlacement.hashed(
+            members, arcs=arcs, copies=copies, flaws=self.node.config.flaws
+        )
         return tokens.ring(members, last.version + 1 if last else 0)
 
     def _describe(self, event: Any, effects: Sequence[Any]) -> Iterator[Line]:

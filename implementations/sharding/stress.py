@@ -11,7 +11,7 @@ _CHANGES = 0.04
 """The share of reads before which the client changes the ring."""
 
 
-class Client(JsonClient):
+class ShardingStressClient(JsonClient):
     """Reads and writes, and plays the administrator too."""
 
     def __init__(self, node: Endpoint) -> None:

@@ -5,18 +5,18 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections.abc import Iterable, Mapping
 
-from ...runtime.contract import hand_over
+from ...runtime.contract import switch_to_flawed
 from .ring import CIRCLE, Ring
 
 
-class Tokens:
+class TokenPlacement:
     """Makes rings that depend only on their members. They are less even than those of `Ring.of`."""
 
     def __init__(
         self, owners: Mapping[int, str], *, arcs: int, copies: int = 1, flaws: Iterable[str] = ()
     ) -> None:
         """`owners` maps positions, such as `Ring.position("a 17")`, to nodes."""
-        hand_over(self, flaws)
+        switch_to_flawed(self, flaws)
         if copies < 1 or arcs < 1 or arcs.bit_count() > 1:
             raise ValueError(f"need copies >= 1 and a power of two of arcs: got {copies}, {arcs}")
         if not all(0 <= position < CIRCLE for position in owners):
@@ -28,7 +28,7 @@ class Tokens:
     @classmethod
     def hashed(
         cls, nodes: Iterable[str], *, arcs: int, copies: int = 1, flaws: Iterable[str] = ()
-    ) -> Tokens:
+    ) -> TokenPlacement:
         """Give each node 64 tokens at the hashes of its name, whatever the other nodes are."""
         owners = {Ring.position(f"{node} {at}"): node for node in nodes for at in range(64)}
         return cls(owners, arcs=arcs, copies=copies, flaws=flaws)

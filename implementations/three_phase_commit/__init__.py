@@ -16,7 +16,7 @@ Sites that never crashed decide without the others. The rest decide once all sit
 from ...runtime.contract import LocalError, Received, RecordLog, RemoteError, Send
 from ...runtime.contract import ProtocolError as CommitError
 from . import flaws as flaws  # registers the flawed variants
-from .coordinator import Coordination, Coordinator
+from .coordinator import Coordinator, CoordinatorTransaction
 from .messages import (
     FLAWS,
     Acknowledge,
@@ -49,7 +49,7 @@ from .messages import (
 from .participant import (
     Following,
     Participant,
-    Participation,
+    ParticipantTransaction,
     Polling,
     Preparing,
     Recovering,
@@ -59,9 +59,9 @@ from .records import load, persist
 __all__ = [
     # cores and their states
     "Coordinator",
-    "Coordination",
+    "CoordinatorTransaction",
     "Participant",
-    "Participation",
+    "ParticipantTransaction",
     "Following",
     "Polling",
     "Preparing",

@@ -49,7 +49,7 @@ from .records import CODEC
 
 
 @dataclass(frozen=True, slots=True)
-class Coordination:
+class CoordinatorTransaction:
     """A transaction at its coordinator.
 
     1. `awaited` are the participants whose vote (in w) or acknowledgement (in p) is missing; a
@@ -63,7 +63,7 @@ class Coordination:
     recovering: bool = False
 
 
-_Step = tuple[Coordination, tuple[Effect, ...]]
+_Step = tuple[CoordinatorTransaction, tuple[Effect, ...]]
 
 
 class Coordinator(BaseCore[Effect]):
@@ -89,7 +89,7 @@ class Coordinator(BaseCore[Effect]):
         self.site = site
         self._total_recovery = total_recovery
         check_flaws(frozenset(flaws))
-        self._transactions: dict[str, Coordination] = {}
+        self._transactions: dict[str, CoordinatorTransaction] = {}
         self._timers: set[str] = set()
 
     @classmethod
@@ -116,7 +116,7 @@ class Coordinator(BaseCore[Effect]):
             effects += core._enter(name, core._resume(name, known))
         return core, tuple(effects)
 
-    def state(self, transaction: str) -> Coordination | None:
+    def state(self, transaction: str) -> CoordinatorTransaction | None:
         """The state of a transaction, or None if it is unknown here."""
         return self._transactions.get(transaction)
 
@@ -169,13 +169,15 @@ class Coordinator(BaseCore[Effect]):
     def _answers(self, effect: object) -> tuple[Hashable, object] | None:
         return (effect.transaction, effect) if isinstance(effect, Notify) else None
 
-    def _known(self, transaction: str, error: type[LocalError | RemoteError]) -> Coordination:
+    def _known(
+        self, transaction: str, error: type[LocalError | RemoteError]
+    ) -> CoordinatorTransaction:
         known = self._transactions.get(transaction)
         if known is None:
             raise error(f"{self.site!r} coordinates no transaction {transaction!r}")
         return known
 
-    def _resume(self, name: str, known: Coordination) -> _Step:
+    def _resume(self, name: str, known: CoordinatorTransaction) -> _Step:
         made = decision_of(known.state)
         if made is not None:
             return known, _announce(name, known, made)
@@ -207,10 +209,10 @@ class Coordinator(BaseCore[Effect]):
             raise LocalError(f"participants must be some, and distinct: {list(participants)}")
         if self.site in participants:
             raise LocalError(f"the coordinator {self.site!r} cannot be a participant")
-        fresh = Coordination(participants, State.UNCERTAIN, frozenset(participants))
+        fresh = CoordinatorTransaction(participants, State.UNCERTAIN, frozenset(participants))
         return fresh, _to_all(fresh, VoteRequest(name, participants))
 
-    def _receive(self, sender: str, message: Message, known: Coordination) -> _Step:
+    def _receive(self, sender: str, message: Message, known: CoordinatorTransaction) -> _Step:
         name = message.transaction
         match message:
             case Vote(_, yes):
@@ -235,7 +237,7 @@ class Coordinator(BaseCore[Effect]):
             case _:
                 assert_never(message)
 
-    def _count(self, name: str, known: Coordination, sender: str, yes: bool) -> _Step:
+    def _count(self, name: str, known: CoordinatorTransaction, sender: str, yes: bool) -> _Step:
         """BHG 7.5, step 3. A vote that is late or comes again changes nothing."""
         if known.state is not State.UNCERTAIN or known.recovering:
             return known, ()
@@ -249,7 +251,9 @@ class Coordinator(BaseCore[Effect]):
         prepared = replace(known, state=State.PREPARED, awaited=frozenset(known.participants))
         return prepared, _to_all(prepared, PreCommit(name))
 
-    def _presume_down(self, name: str, known: Coordination, sites: frozenset[str]) -> _Step:
+    def _presume_down(
+        self, name: str, known: CoordinatorTransaction, sites: frozenset[str]
+    ) -> _Step:
         """BHG 7.5: a missing vote aborts; a missing acknowledgement is not waited for."""
         if known.recovering:
             return known, _to_all(known, DecisionRequest(name))
@@ -257,13 +261,17 @@ class Coordinator(BaseCore[Effect]):
             return self._decide(name, known, Decision.ABORT)
         return self._no_longer_await(name, known, sites)
 
-    def _no_longer_await(self, name: str, known: Coordination, sites: frozenset[str]) -> _Step:
+    def _no_longer_await(
+        self, name: str, known: CoordinatorTransaction, sites: frozenset[str]
+    ) -> _Step:
         missing = known.awaited - sites
         if missing:
             return replace(known, awaited=missing), ()
         return self._decide(name, known, Decision.COMMIT)
 
-    def _told(self, name: str, known: Coordination, sender: str, decision: Decision) -> _Step:
+    def _told(
+        self, name: str, known: CoordinatorTransaction, sender: str, decision: Decision
+    ) -> _Step:
         """Adopt a participant's decision. Only a recovering coordinator can lack it."""
         if decision_of(known.state) is decision:
             return known, ()
@@ -274,14 +282,14 @@ class Coordinator(BaseCore[Effect]):
             )
         return _settled(known, decision), (Notify(name, decision),)
 
-    def _decide(self, name: str, known: Coordination, decision: Decision) -> _Step:
+    def _decide(self, name: str, known: CoordinatorTransaction, decision: Decision) -> _Step:
         return _settled(known, decision), _announce(name, known, decision)
 
 
-def _remembered(record: Entered) -> Coordination:
+def _remembered(record: Entered) -> CoordinatorTransaction:
     waiting = decision_of(record.state) is None
     awaited = frozenset(record.participants if waiting else ())
-    return Coordination(record.participants, record.state, awaited, recovering=waiting)
+    return CoordinatorTransaction(record.participants, record.state, awaited, recovering=waiting)
 
 
 def decision_of(state: State) -> Decision | None:
@@ -302,13 +310,13 @@ def settled_state(decision: Decision) -> State:
     return State.COMMITTED if decision is Decision.COMMIT else State.ABORTED
 
 
-def _settled(known: Coordination, decision: Decision) -> Coordination:
-    return Coordination(known.participants, settled_state(decision), frozenset())
+def _settled(known: CoordinatorTransaction, decision: Decision) -> CoordinatorTransaction:
+    return CoordinatorTransaction(known.participants, settled_state(decision), frozenset())
 
 
-def _announce(name: str, known: Coordination, decision: Decision) -> tuple[Effect, ...]:
+def _announce(name: str, known: CoordinatorTransaction, decision: Decision) -> tuple[Effect, ...]:
     return (*_to_all(known, Decide(name, decision)), Notify(name, decision))
 
 
-def _to_all(known: Coordination, message: Message) -> tuple[Effect, ...]:
+def _to_all(known: CoordinatorTransaction, message: Message) -> tuple[Effect, ...]:
     return tuple(Send(site, message) for site in known.participants)

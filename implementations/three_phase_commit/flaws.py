@@ -7,29 +7,29 @@ from dataclasses import replace
 
 from ...runtime.contract import Flawed
 from .messages import Decision, State
-from .participant import Participant, Participation, _Step
-from .quorum import QuorumParticipation, QuorumSite, _decided_among, _is_quorum, _to
+from .participant import Participant, ParticipantTransaction, _Step
+from .quorum import QuorumSite, QuorumTransaction, _decided_among, _is_quorum, _to
 from .quorum_messages import Accept, Attempt, QuorumEffect, QuorumState, Report
-from .termination import Ruling
+from .termination import TerminationAction
 
-_QuorumStep = tuple[QuorumParticipation, tuple[QuorumEffect, ...]]
+_QuorumStep = tuple[QuorumTransaction, tuple[QuorumEffect, ...]]
 _NO_COUNTERS = "quorum3pc_lost_quorum_blocks"
 
 
 class FlawedParticipant(Participant, Flawed, of=Participant):
     """Mistakes in termination and recovery."""
 
-    def _termination_rule(self, states: set[State]) -> Ruling:
+    def _termination_rule(self, states: set[State]) -> TerminationAction:
         ruling = super()._termination_rule(states)
         if self.has("uncertain_means_commit") and states <= {State.UNCERTAIN}:
-            return Ruling.COMMIT
-        if self.has("backup_skips_phase1") and ruling is Ruling.PREPARE_OTHERS:
-            return Ruling.COMMIT
-        if self.has("mixed_means_abort") and ruling is Ruling.PREPARE_OTHERS:
-            return Ruling.ABORT
+            return TerminationAction.COMMIT
+        if self.has("backup_skips_phase1") and ruling is TerminationAction.PREPARE_OTHERS:
+            return TerminationAction.COMMIT
+        if self.has("mixed_means_abort") and ruling is TerminationAction.PREPARE_OTHERS:
+            return TerminationAction.ABORT
         return ruling
 
-    def _recover_undecided(self, name: str, known: Participation) -> _Step:
+    def _recover_undecided(self, name: str, known: ParticipantTransaction) -> _Step:
         if self.has("recover_p_commits") and known.state is State.PREPARED:
             return self._settle(name, known, Decision.COMMIT)
         if self.has("recover_aborts"):
@@ -37,7 +37,7 @@ class FlawedParticipant(Participant, Flawed, of=Participant):
         return super()._recover_undecided(name, known)
 
 
-def rule(states: Iterable[State], flaws: frozenset[str]) -> Ruling:
+def rule(states: Iterable[State], flaws: frozenset[str]) -> TerminationAction:
     """The termination rule of a participant that has these flaws."""
     return Participant("", flaws=flaws)._termination_rule(set(states))
 
@@ -45,7 +45,7 @@ def rule(states: Iterable[State], flaws: frozenset[str]) -> Ruling:
 class FlawedQuorumSite(QuorumSite, Flawed, of=QuorumSite):
     """Counts late reports, or runs Skeen's protocol of 1982, which moves only uncertain sites."""
 
-    def _is_current(self, known: QuorumParticipation, report: Report) -> bool:
+    def _is_current(self, known: QuorumTransaction, report: Report) -> bool:
         return self.has("late_report_counts") or super()._is_current(known, report)
 
     def _decision_rule(self, reports: Iterable[Report], sites: int) -> QuorumState | None:
@@ -56,7 +56,7 @@ class FlawedQuorumSite(QuorumSite, Flawed, of=QuorumSite):
     def _recovery_attempt(
         self,
         name: str,
-        known: QuorumParticipation,
+        known: QuorumTransaction,
         target: QuorumState,
         reports: Mapping[str, Report],
     ) -> _QuorumStep:
@@ -69,7 +69,7 @@ class FlawedQuorumSite(QuorumSite, Flawed, of=QuorumSite):
         after, effects = self._decide_on_quorum(name, known, target, there)
         return after, (*_to(reports, Attempt(name, known.last_elected, target)), *effects)
 
-    def _accept(self, known: QuorumParticipation, sender: str, attempt: Attempt) -> _QuorumStep:
+    def _accept(self, known: QuorumTransaction, sender: str, attempt: Attempt) -> _QuorumStep:
         if not self.has(_NO_COUNTERS) or known.state is QuorumState.UNCERTAIN:
             return super()._accept(known, sender, attempt)
         accept = Accept(attempt.transaction, attempt.number)

@@ -21,7 +21,7 @@ from ...runtime.contract import (
     Send,
     Setup,
     TimedOut,
-    hand_over,
+    switch_to_flawed,
 )
 from .coordinator import decision_of, settled_state
 from .messages import (
@@ -52,7 +52,7 @@ from .messages import (
     forget,
 )
 from .records import CODEC
-from .termination import Ruling, termination_rule
+from .termination import TerminationAction, termination_rule
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,7 +86,7 @@ Role = Following | Polling | Preparing | Recovering
 
 
 @dataclass(frozen=True, slots=True)
-class Participation:
+class ParticipantTransaction:
     """A transaction at a participant.
 
     1. `voted` is False in q, and in an a where no vote was sent (since the last restart).
@@ -101,9 +101,9 @@ class Participation:
     voted: bool
 
 
-_Step = tuple[Participation, tuple[Effect, ...]]
+_Step = tuple[ParticipantTransaction, tuple[Effect, ...]]
 
-_UNKNOWN = Participation("", (), State.INITIAL, Following(""), False)
+_UNKNOWN = ParticipantTransaction("", (), State.INITIAL, Following(""), False)
 """A transaction that the participant has not heard of. It may still abort it."""
 
 
@@ -124,8 +124,8 @@ class Participant(BaseCore[Effect]):
 
     def __init__(self, site: str, *, flaws: Iterable[str] = ()) -> None:
         self.site = site
-        hand_over(self, check_flaws(frozenset(flaws)))
-        self._transactions: dict[str, Participation] = {}
+        switch_to_flawed(self, check_flaws(frozenset(flaws)))
+        self._transactions: dict[str, ParticipantTransaction] = {}
         self._timers: set[str] = set()
 
     @classmethod
@@ -144,7 +144,7 @@ class Participant(BaseCore[Effect]):
             if record.coordinator == site:
                 continue  # of the site's coordinator, in a shared log
             voted = record.transaction in core._transactions or record.state is State.UNCERTAIN
-            core._transactions[record.transaction] = Participation(
+            core._transactions[record.transaction] = ParticipantTransaction(
                 record.coordinator, record.participants, record.state, Recovering(), voted
             )
         effects: list[Effect] = []
@@ -152,7 +152,7 @@ class Participant(BaseCore[Effect]):
             effects += core._enter(name, core._resume(name, known))
         return core, tuple(effects)
 
-    def state(self, transaction: str) -> Participation | None:
+    def state(self, transaction: str) -> ParticipantTransaction | None:
         """The state of a transaction, or None if it is unknown here."""
         return self._transactions.get(transaction)
 
@@ -193,13 +193,13 @@ class Participant(BaseCore[Effect]):
             case _:
                 assert_never(event)
 
-    def _resume(self, name: str, known: Participation) -> _Step:
+    def _resume(self, name: str, known: ParticipantTransaction) -> _Step:
         made = decision_of(known.state)
         if made is not None:
             return known, (Notify(name, made),)
         return self._recover_undecided(name, known)
 
-    def _recover_undecided(self, name: str, known: Participation) -> _Step:
+    def _recover_undecided(self, name: str, known: ParticipantTransaction) -> _Step:
         """There is no independent recovery from w or p: ask the other sites."""
         return known, self._ask_all(name, known)
 
@@ -220,13 +220,13 @@ class Participant(BaseCore[Effect]):
         self._timers.add(name)
         return (*effects, SetTimer(name))
 
-    def _asked(self, name: str) -> Participation:
+    def _asked(self, name: str) -> ParticipantTransaction:
         known = self._transactions.get(name)
         if known is None or known.state is not State.INITIAL:
             raise LocalError(f"no vote is due on {name!r}")
         return known
 
-    def _vote(self, name: str, known: Participation, yes: bool) -> _Step:
+    def _vote(self, name: str, known: ParticipantTransaction, yes: bool) -> _Step:
         """BHG 7.5, step 2: a participant that votes No aborts at once."""
         answer = Send(known.coordinator, Vote(name, yes))
         if yes:
@@ -268,24 +268,26 @@ class Participant(BaseCore[Effect]):
             case _:
                 assert_never(message)
 
-    def _check_sender(self, sender: str, name: str, known: Participation) -> None:
+    def _check_sender(self, sender: str, name: str, known: ParticipantTransaction) -> None:
         """Reject outsiders. The members are unknown until the VoteRequest arrives."""
         if known.participants and sender not in (known.coordinator, *known.participants):
             raise RemoteError(f"{sender!r} takes no part in {name!r}")
 
-    def _requested(self, sender: str, message: VoteRequest, known: Participation) -> _Step:
+    def _requested(self, sender: str, message: VoteRequest, known: ParticipantTransaction) -> _Step:
         """Asks for the vote once. One that has aborted without a vote says so."""
         name, participants = message.transaction, message.participants
         if self.site not in participants or sender in participants:
             raise RemoteError(f"{sender!r} asks {self.site!r} to vote, not {list(participants)}")
         if known is _UNKNOWN:
-            fresh = Participation(sender, participants, State.INITIAL, Following(sender), False)
+            fresh = ParticipantTransaction(
+                sender, participants, State.INITIAL, Following(sender), False
+            )
             return fresh, (AskVote(name),)
         if known.state is State.ABORTED and not known.voted:
             return replace(known, voted=True), (Send(sender, Vote(name, False)),)
         return known, ()
 
-    def _no_longer_vote(self, name: str, known: Participation) -> _Step:
+    def _no_longer_vote(self, name: str, known: ParticipantTransaction) -> _Step:
         """A site that has not voted counts as aborted, so it aborts before it answers (BHG 7.5)."""
         if known.state is not State.INITIAL:
             return known, ()
@@ -293,7 +295,7 @@ class Participant(BaseCore[Effect]):
             return self._settle(name, known, Decision.ABORT)
         return self._vote(name, known, False)
 
-    def _prepare(self, sender: str, name: str, known: Participation) -> _Step:
+    def _prepare(self, sender: str, name: str, known: ParticipantTransaction) -> _Step:
         """BHG 7.5, step 4; a repeated PreCommit is acknowledged again."""
         if known.state is State.INITIAL:
             raise RemoteError(f"{sender!r} sends PreCommit on {name!r}, which has no vote yet")
@@ -302,7 +304,9 @@ class Participant(BaseCore[Effect]):
         prepared = replace(known, state=State.PREPARED, role=Following(sender))
         return prepared, (Send(sender, Acknowledge(name)),)
 
-    def _told(self, sender: str, name: str, known: Participation, decision: Decision) -> _Step:
+    def _told(
+        self, sender: str, name: str, known: ParticipantTransaction, decision: Decision
+    ) -> _Step:
         made = decision_of(known.state)
         if made is decision:
             return known, ()
@@ -315,7 +319,7 @@ class Participant(BaseCore[Effect]):
             return self._announce(name, known, decision)  # those that follow it wait for it
         return self._settle(name, known, decision)
 
-    def _report(self, sender: str, name: str, known: Participation) -> _Step:
+    def _report(self, sender: str, name: str, known: ParticipantTransaction) -> _Step:
         known, effects = self._no_longer_vote(name, known)
         if _waits(known):
             if not self._heeds(known, sender):
@@ -323,7 +327,7 @@ class Participant(BaseCore[Effect]):
             known = replace(known, role=Following(sender))
         return known, (*effects, Send(sender, StateReport(name, known.state)))
 
-    def _heeds(self, known: Participation, sender: str) -> bool:
+    def _heeds(self, known: ParticipantTransaction, sender: str) -> bool:
         """True for the current leader and its successors; never during recovery."""
         line = (known.coordinator, *known.participants)
         match known.role:
@@ -336,7 +340,7 @@ class Participant(BaseCore[Effect]):
             case _:
                 assert_never(known.role)
 
-    def _timed_out(self, name: str, known: Participation) -> _Step:
+    def _timed_out(self, name: str, known: ParticipantTransaction) -> _Step:
         match known.role:
             case Following(leader):
                 return self._succeed(name, known, leader)
@@ -349,7 +353,7 @@ class Participant(BaseCore[Effect]):
             case _:
                 assert_never(known.role)
 
-    def _lost(self, name: str, known: Participation, site: str) -> _Step:
+    def _lost(self, name: str, known: ParticipantTransaction, site: str) -> _Step:
         match known.role:
             case Following(leader) if leader == site:
                 return self._succeed(name, known, leader)
@@ -360,7 +364,7 @@ class Participant(BaseCore[Effect]):
             case _:
                 return known, ()
 
-    def _succeed(self, name: str, known: Participation, leader: str) -> _Step:
+    def _succeed(self, name: str, known: ParticipantTransaction, leader: str) -> _Step:
         """Follow the next in line, and prompt it: if it has decided, it will not time out."""
         line = (known.coordinator, *known.participants)
         after = line[line.index(leader) + 1 :]
@@ -369,19 +373,21 @@ class Participant(BaseCore[Effect]):
             return turned, (Send(after[0], TakeOver(name)),)
         return self._take_over(name, known)
 
-    def _is_next(self, known: Participation) -> bool:
+    def _is_next(self, known: ParticipantTransaction) -> bool:
         """True if this site's current leader precedes it in the line of succession."""
         line = (known.coordinator, *known.participants)
         return isinstance(known.role, Following) and (
             line.index(known.role.leader) < line.index(self.site)
         )
 
-    def _take_over(self, name: str, known: Participation) -> _Step:
+    def _take_over(self, name: str, known: ParticipantTransaction) -> _Step:
         others = known.participants[known.participants.index(self.site) + 1 :]
         known, effects = self._polled(name, known, frozenset(others), {})
         return known, (*(Send(site, StateRequest(name)) for site in others), *effects)
 
-    def _collect(self, sender: str, name: str, known: Participation, state: State) -> _Step:
+    def _collect(
+        self, sender: str, name: str, known: ParticipantTransaction, state: State
+    ) -> _Step:
         if not _waits(known):
             return known, ()
         match known.role:
@@ -393,7 +399,7 @@ class Participant(BaseCore[Effect]):
     def _polled(
         self,
         name: str,
-        known: Participation,
+        known: ParticipantTransaction,
         awaited: frozenset[str],
         reports: Mapping[str, State],
     ) -> _Step:
@@ -401,40 +407,42 @@ class Participant(BaseCore[Effect]):
             return replace(known, role=Polling(awaited, reports)), ()
         return self._conclude(name, known, reports)
 
-    def _conclude(self, name: str, known: Participation, reports: Mapping[str, State]) -> _Step:
+    def _conclude(
+        self, name: str, known: ParticipantTransaction, reports: Mapping[str, State]
+    ) -> _Step:
         """The termination rule, on the states of those that answered and its own."""
         match self._termination_rule({known.state, *reports.values()}):
-            case Ruling.ABORT:
+            case TerminationAction.ABORT:
                 return self._announce(name, known, Decision.ABORT)
-            case Ruling.COMMIT:
+            case TerminationAction.COMMIT:
                 return self._announce(name, known, Decision.COMMIT)
-            case Ruling.PREPARE_OTHERS:
+            case TerminationAction.PREPARE_OTHERS:
                 known = replace(known, state=State.PREPARED)
                 uncertain = [s for s, state in reports.items() if state is State.UNCERTAIN]
                 known, effects = self._prepared(name, known, frozenset(uncertain))
                 requests = (Send(site, PreCommit(name)) for site in sorted(uncertain))
                 return known, (*requests, *effects)
 
-    def _termination_rule(self, states: set[State]) -> Ruling:
+    def _termination_rule(self, states: set[State]) -> TerminationAction:
         return termination_rule(states)
 
-    def _prepared(self, name: str, known: Participation, awaited: frozenset[str]) -> _Step:
+    def _prepared(self, name: str, known: ParticipantTransaction, awaited: frozenset[str]) -> _Step:
         if awaited:
             return replace(known, role=Preparing(awaited)), ()
         return self._announce(name, known, Decision.COMMIT)
 
-    def _announce(self, name: str, known: Participation, decision: Decision) -> _Step:
+    def _announce(self, name: str, known: ParticipantTransaction, decision: Decision) -> _Step:
         known, effects = self._settle(name, known, decision)
         others = (site for site in known.participants if site != self.site)
         return known, (*(Send(site, Decide(name, decision)) for site in others), *effects)
 
-    def _settle(self, name: str, known: Participation, decision: Decision) -> _Step:
+    def _settle(self, name: str, known: ParticipantTransaction, decision: Decision) -> _Step:
         return replace(known, state=settled_state(decision)), (Notify(name, decision),)
 
-    def _ask_all(self, name: str, known: Participation) -> tuple[Effect, ...]:
+    def _ask_all(self, name: str, known: ParticipantTransaction) -> tuple[Effect, ...]:
         others = (s for s in (known.coordinator, *known.participants) if s != self.site)
         return tuple(Send(site, DecisionRequest(name)) for site in others)
 
 
-def _waits(known: Participation) -> bool:
+def _waits(known: ParticipantTransaction) -> bool:
     return known.state in (State.UNCERTAIN, State.PREPARED)

@@ -26,7 +26,7 @@ from ...runtime.contract import (
     RemoteError,
     Send,
     Setup,
-    hand_over,
+    switch_to_flawed,
 )
 from .messages import (
     AskVote,
@@ -102,7 +102,7 @@ QuorumRole = Follower | Counting | Numbering | Collecting | Attempting
 
 
 @dataclass(frozen=True, slots=True)
-class QuorumParticipation:
+class QuorumTransaction:
     """A transaction at a site.
 
     1. `last_attempt` <= `last_elected`.
@@ -123,8 +123,8 @@ QUORUM_FLAWS = {
     "late_report_counts": "a leader counts a report of an earlier election",
 }
 
-_Step = tuple[QuorumParticipation, tuple[QuorumEffect, ...]]
-_UNKNOWN = QuorumParticipation((), QuorumState.INITIAL, Follower(None))
+_Step = tuple[QuorumTransaction, tuple[QuorumEffect, ...]]
+_UNKNOWN = QuorumTransaction((), QuorumState.INITIAL, Follower(None))
 DECIDED = {
     QuorumState.COMMITTED: Decision.COMMIT,
     QuorumState.ABORTED: Decision.ABORT,
@@ -147,9 +147,9 @@ class QuorumSite(BaseCore[QuorumEffect]):
     )
 
     def __init__(self, site: str, *, flaws: Iterable[str] = ()) -> None:
-        hand_over(self, check_flaws(frozenset(flaws), QUORUM_FLAWS))
+        switch_to_flawed(self, check_flaws(frozenset(flaws), QUORUM_FLAWS))
         self.site = site
-        self._transactions: dict[str, QuorumParticipation] = {}
+        self._transactions: dict[str, QuorumTransaction] = {}
 
     @classmethod
     def recover(
@@ -158,7 +158,7 @@ class QuorumSite(BaseCore[QuorumEffect]):
         """The core after a crash. It waits for the next election."""
         core = cls(site, flaws=flaws)
         for record in records:
-            core._transactions[record.transaction] = QuorumParticipation(
+            core._transactions[record.transaction] = QuorumTransaction(
                 record.sites,
                 record.state,
                 Follower(None),
@@ -172,7 +172,7 @@ class QuorumSite(BaseCore[QuorumEffect]):
         )
         return core, tuple(decided)
 
-    def state(self, transaction: str) -> QuorumParticipation | None:
+    def state(self, transaction: str) -> QuorumTransaction | None:
         """The state of a transaction, or None if it is unknown here."""
         return self._transactions.get(transaction)
 
@@ -228,12 +228,12 @@ class QuorumSite(BaseCore[QuorumEffect]):
         if self.site not in sites or len(set(sites)) < len(sites):
             raise LocalError(f"sites must be distinct and include {self.site!r}: {list(sites)}")
         others = frozenset(sites) - {self.site}
-        begun = QuorumParticipation(sites, QuorumState.UNCERTAIN, Counting(others))
+        begun = QuorumTransaction(sites, QuorumState.UNCERTAIN, Counting(others))
         if not others:
             return self._attempt(name, begun, QuorumState.PRE_COMMITTED, others)
         return begun, _to(others, VoteRequest(name, sites))
 
-    def _vote(self, name: str, known: QuorumParticipation, yes: bool) -> _Step:
+    def _vote(self, name: str, known: QuorumTransaction, yes: bool) -> _Step:
         answer: tuple[QuorumEffect, ...] = ()
         if isinstance(known.role, Follower) and known.role.leader is not None:
             answer = (Send(known.role.leader, Vote(name, yes)),)
@@ -242,7 +242,7 @@ class QuorumSite(BaseCore[QuorumEffect]):
         aborted, effects = _settle(name, known, Decision.ABORT)
         return aborted, (*answer, *effects)
 
-    def _receive(self, sender: str, message: QuorumMessage, known: QuorumParticipation) -> _Step:
+    def _receive(self, sender: str, message: QuorumMessage, known: QuorumTransaction) -> _Step:
         name = message.transaction
         match message:
             case VoteRequest(_, sites):
@@ -250,7 +250,7 @@ class QuorumSite(BaseCore[QuorumEffect]):
                     return known, ()
                 if self.site not in sites or sender not in sites:
                     raise RemoteError(f"{sender!r} asks {self.site!r} to vote, not {list(sites)}")
-                asked = QuorumParticipation(sites, QuorumState.INITIAL, Follower(sender))
+                asked = QuorumTransaction(sites, QuorumState.INITIAL, Follower(sender))
                 return asked, (AskVote(name),)
             case Vote(_, yes):
                 return self._count(name, known, sender, yes)
@@ -271,7 +271,7 @@ class QuorumSite(BaseCore[QuorumEffect]):
             case _:
                 assert_never(message)
 
-    def _count(self, name: str, known: QuorumParticipation, sender: str, yes: bool) -> _Step:
+    def _count(self, name: str, known: QuorumTransaction, sender: str, yes: bool) -> _Step:
         """Pre-commits once all voted yes; the commit then needs a quorum only."""
         if known is _UNKNOWN:
             raise RemoteError(f"{sender!r} votes on {name!r}, which did not begin here")
@@ -303,7 +303,7 @@ class QuorumSite(BaseCore[QuorumEffect]):
         numbering = Numbering(others, others, known.last_elected)
         return replace(known, role=numbering), _to(others, Inquire(name))
 
-    def _inquired(self, name: str, known: QuorumParticipation, sender: str) -> _Step:
+    def _inquired(self, name: str, known: QuorumTransaction, sender: str) -> _Step:
         """From here on only this leader is followed."""
         effects: tuple[QuorumEffect, ...] = ()
         if known.state is QuorumState.INITIAL:
@@ -312,7 +312,7 @@ class QuorumSite(BaseCore[QuorumEffect]):
         return replace(known, role=Follower(sender)), (*effects, counter)
 
     def _highest(
-        self, name: str, known: QuorumParticipation, sender: str, last_elected: int
+        self, name: str, known: QuorumTransaction, sender: str, last_elected: int
     ) -> _Step:
         role = known.role
         if known.state in DECIDED or not isinstance(role, Numbering) or sender not in role.awaited:
@@ -323,7 +323,7 @@ class QuorumSite(BaseCore[QuorumEffect]):
         return self._number(name, known, role.members, highest)
 
     def _number(
-        self, name: str, known: QuorumParticipation, others: frozenset[str], highest: int
+        self, name: str, known: QuorumTransaction, others: frozenset[str], highest: int
     ) -> _Step:
         """All members know the number before anything is attempted under it.
 
@@ -335,7 +335,7 @@ class QuorumSite(BaseCore[QuorumEffect]):
             return self._conclude(name, known, {})
         return replace(known, role=Collecting(others, {})), _to(others, Number(name, highest + 1))
 
-    def _report(self, name: str, known: QuorumParticipation, sender: str, number: int) -> _Step:
+    def _report(self, name: str, known: QuorumTransaction, sender: str, number: int) -> _Step:
         if known.state is QuorumState.INITIAL:
             raise RemoteError(f"{sender!r} numbers an election on {name!r} without an inquiry")
         if known.state not in DECIDED:
@@ -345,7 +345,7 @@ class QuorumSite(BaseCore[QuorumEffect]):
         report = Report(name, known.state, known.last_attempt, number)
         return known, (Send(sender, report),)
 
-    def _collect(self, name: str, known: QuorumParticipation, sender: str, report: Report) -> _Step:
+    def _collect(self, name: str, known: QuorumTransaction, sender: str, report: Report) -> _Step:
         if known.state in DECIDED or not isinstance(known.role, Collecting):
             return known, ()
         if sender not in known.role.awaited or not self._is_current(known, report):
@@ -356,12 +356,12 @@ class QuorumSite(BaseCore[QuorumEffect]):
             return replace(known, role=Collecting(missing, reports)), ()
         return self._conclude(name, known, reports)
 
-    def _is_current(self, known: QuorumParticipation, report: Report) -> bool:
+    def _is_current(self, known: QuorumTransaction, report: Report) -> bool:
         """A report counts only in the election that asked for it."""
         return report.number in (None, known.last_elected)
 
     def _conclude(
-        self, name: str, known: QuorumParticipation, reports: Mapping[str, Report]
+        self, name: str, known: QuorumTransaction, reports: Mapping[str, Report]
     ) -> _Step:
         """Decide, make an attempt, or block, once all members have reported."""
         everyone = [*reports.values(), Report(name, known.state, known.last_attempt)]
@@ -378,7 +378,7 @@ class QuorumSite(BaseCore[QuorumEffect]):
     def _recovery_attempt(
         self,
         name: str,
-        known: QuorumParticipation,
+        known: QuorumTransaction,
         target: QuorumState,
         reports: Mapping[str, Report],
     ) -> _Step:
@@ -386,7 +386,7 @@ class QuorumSite(BaseCore[QuorumEffect]):
         return self._attempt(name, known, target, frozenset(reports))
 
     def _attempt(
-        self, name: str, known: QuorumParticipation, target: QuorumState, others: frozenset[str]
+        self, name: str, known: QuorumTransaction, target: QuorumState, others: frozenset[str]
     ) -> _Step:
         """Move to the target state, and ask the others to follow."""
         known = replace(known, state=target, last_attempt=known.last_elected)
@@ -395,7 +395,7 @@ class QuorumSite(BaseCore[QuorumEffect]):
         return after, (*requests, *effects)
 
     def _decide_on_quorum(
-        self, name: str, known: QuorumParticipation, target: QuorumState, accepted: frozenset[str]
+        self, name: str, known: QuorumTransaction, target: QuorumState, accepted: frozenset[str]
     ) -> _Step:
         """A quorum in pc commits, a quorum in pa aborts."""
         if not _is_quorum(len(accepted), len(known.sites)):
@@ -403,14 +403,12 @@ class QuorumSite(BaseCore[QuorumEffect]):
         commit = target is QuorumState.PRE_COMMITTED
         return self._announce(name, known, Decision.COMMIT if commit else Decision.ABORT)
 
-    def _announce(self, name: str, known: QuorumParticipation, decision: Decision) -> _Step:
+    def _announce(self, name: str, known: QuorumTransaction, decision: Decision) -> _Step:
         settled, effects = _settle(name, known, decision)
         others = frozenset(known.sites) - {self.site}
         return settled, (*_to(others, Decide(name, decision)), *effects)
 
-    def _follow(
-        self, name: str, known: QuorumParticipation, sender: str, attempt: Attempt
-    ) -> _Step:
+    def _follow(self, name: str, known: QuorumTransaction, sender: str, attempt: Attempt) -> _Step:
         if known.state is QuorumState.INITIAL:
             raise RemoteError(f"{sender!r} attempts on {name!r}, which has no vote yet")
         if known.state in DECIDED or known.role != Follower(sender):
@@ -419,12 +417,12 @@ class QuorumSite(BaseCore[QuorumEffect]):
             return known, ()
         return self._accept(known, sender, attempt)
 
-    def _accept(self, known: QuorumParticipation, sender: str, attempt: Attempt) -> _Step:
+    def _accept(self, known: QuorumTransaction, sender: str, attempt: Attempt) -> _Step:
         """A later attempt overrides an earlier one: a site may move between pc and pa."""
         moved = replace(known, state=attempt.target, last_attempt=attempt.number)
         return moved, (Send(sender, Accept(attempt.transaction, attempt.number)),)
 
-    def _accepted(self, name: str, known: QuorumParticipation, sender: str, number: int) -> _Step:
+    def _accepted(self, name: str, known: QuorumTransaction, sender: str, number: int) -> _Step:
         role = known.role
         if not isinstance(role, Attempting) or number != known.last_elected:
             return known, ()
@@ -432,9 +430,7 @@ class QuorumSite(BaseCore[QuorumEffect]):
             return known, ()
         return self._decide_on_quorum(name, known, role.target, role.accepted | {sender})
 
-    def _told(
-        self, name: str, known: QuorumParticipation, sender: str, decision: Decision
-    ) -> _Step:
+    def _told(self, name: str, known: QuorumTransaction, sender: str, decision: Decision) -> _Step:
         made = DECIDED.get(known.state)
         if made is decision:
             return known, ()
@@ -476,11 +472,11 @@ def _decided_among(reports: tuple[Report, ...]) -> QuorumState | None:
     return None
 
 
-def _durable(known: QuorumParticipation) -> tuple[QuorumState, int, int]:
+def _durable(known: QuorumTransaction) -> tuple[QuorumState, int, int]:
     return known.state, known.last_elected, known.last_attempt
 
 
-def _settle(name: str, known: QuorumParticipation, decision: Decision) -> _Step:
+def _settle(name: str, known: QuorumTransaction, decision: Decision) -> _Step:
     commit = decision is Decision.COMMIT
     state = QuorumState.COMMITTED if commit else QuorumState.ABORTED
     return replace(known, state=state), (Notify(name, decision),)

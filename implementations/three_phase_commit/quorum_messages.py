@@ -111,7 +111,7 @@ class QuorumEntered:
 QuorumEffect = Persist[QuorumEntered] | Send[QuorumMessage] | AskVote | Notify | Discard
 
 
-class _Codec(Codec[QuorumEntered]):
+class _QuorumRecordCodec(Codec[QuorumEntered]):
     """The transaction is the key. A foreign entry raises LocalError."""
 
     def to_entry(self, record: QuorumEntered) -> tuple[str, bytes]:
@@ -129,5 +129,5 @@ class _Codec(Codec[QuorumEntered]):
             raise LocalError(f"not a record of quorum commit: {entry!r}") from error
 
 
-CODEC = _Codec()
+CODEC = _QuorumRecordCodec()
 persist, load = CODEC.persist, CODEC.load

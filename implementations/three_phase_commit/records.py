@@ -14,7 +14,7 @@ from ...runtime.contract import Codec, LocalError, storable
 from .messages import Entered, State
 
 
-class _Codec(Codec[Entered]):
+class _RecordCodec(Codec[Entered]):
     """The transaction is the key. A foreign entry raises LocalError."""
 
     def to_entry(self, record: Entered) -> tuple[str, bytes]:
@@ -41,5 +41,5 @@ class _Codec(Codec[Entered]):
         return Entered(key, state, coordinator, participants)
 
 
-CODEC = _Codec()
+CODEC = _RecordCodec()
 persist, load = CODEC.persist, CODEC.load

@@ -7,10 +7,10 @@ from dataclasses import dataclass
 from typing import Any
 
 from ...runtime.contract import Codec
-from ...runtime.node.driver import Hosted
+from ...runtime.node.driver import HostedCore
 from ...runtime.node.node import Node
-from ...runtime.postgres.records import Name, Stage
-from ...runtime.postgres.transactions import CommitSettings, Transactions
+from ...runtime.postgres.records import CommitStage, TransactionName
+from ...runtime.postgres.transactions import CommitSettings, TransactionService
 from . import quorum_messages, records
 from .coordinator import Coordinator
 from .messages import AskVote, Begin, Decision, Entered, Forget, Notify, VoteCast
@@ -18,24 +18,24 @@ from .participant import Participant
 from .quorum import QuorumSite
 from .quorum_messages import Elected, QuorumBegin
 
-_STAGES = {"q": None, "c": Stage.COMMITTED, "a": Stage.ABORTED}
+_STAGES = {"q": None, "c": CommitStage.COMMITTED, "a": CommitStage.ABORTED}
 
 
 @dataclass(frozen=True)
-class _Settings(CommitSettings):
+class _ThreePhaseSettings(CommitSettings):
     quorum: bool = True  # false: Skeen's protocol of 1981, which a wrong timeout can split
 
 
-class ThreePhaseCommit(Transactions):
+class ThreePhaseService(TransactionService):
     """A majority of a transaction's nodes, the coordinator counted, always decides it."""
 
-    settings_type = _Settings
-    site: Hosted[Any]
-    coordinator: Hosted[Any]
+    settings_type = _ThreePhaseSettings
+    site: HostedCore[Any]
+    coordinator: HostedCore[Any]
 
     def __init__(self, node: Node) -> None:
         super().__init__(node)
-        assert isinstance(node.settings, _Settings)
+        assert isinstance(node.settings, _ThreePhaseSettings)
         self.by_quorum = node.settings.quorum
         if self.by_quorum:
             self.site = self.coordinator = node.host(QuorumSite)
@@ -48,19 +48,19 @@ class ThreePhaseCommit(Transactions):
 
     @staticmethod
     def codec(variant: str) -> Codec[Any]:
-        """See `Transactions`."""
+        """See `TransactionService`."""
         return quorum_messages.CODEC if variant == "quorum=true" else records.CODEC
 
     @staticmethod
-    def stage(record: Any, node: str, part: str) -> Stage | None:
-        """See `Transactions`. The coordinator is the first of a quorum's sites."""
+    def stage(record: Any, node: str, part: str) -> CommitStage | None:
+        """See `TransactionService`. The coordinator is the first of a quorum's sites."""
         coordinates = part if isinstance(record, Entered) else record.sites[:1] == (node,)
         if record.state.value == "w" and coordinates:
-            return Stage.BEGUN
-        return _STAGES.get(record.state.value, Stage.PREPARED)
+            return CommitStage.BEGUN
+        return _STAGES.get(record.state.value, CommitStage.PREPARED)
 
-    async def begin(self, name: Name, participants: tuple[str, ...]) -> None:
-        """See `Transactions`. A quorum's coordinator votes yes by beginning."""
+    async def begin(self, name: TransactionName, participants: tuple[str, ...]) -> None:
+        """See `TransactionService`. A quorum's coordinator votes yes by beginning."""
         transaction, own = str(name), self.node.name
         sites = tuple(dict.fromkeys((own, *participants)))
         if not self.by_quorum:
@@ -74,15 +74,15 @@ class ThreePhaseCommit(Transactions):
                 else:
                     self.decided(transaction, commit=False)
 
-    def urge(self, name: Name, reached: Collection[str]) -> None:
+    def urge(self, name: TransactionName, reached: Collection[str]) -> None:
         """Lead an election. Rounds are of random length, so that two leaders seldom meet."""
         if self.by_quorum:
             members = {self.node.name, *reached}.intersection(self.site.core.state(str(name)).sites)
             if len(members) > 1:
                 self.site.handle(Elected(str(name), frozenset(members)))
 
-    def forget(self, name: Name) -> bool:
-        """See `Transactions`."""
+    def forget(self, name: TransactionName) -> bool:
+        """See `TransactionService`."""
         for part in self.stages[name]:
             self.node.cores[part].handle(Forget(str(name)))
         return True
@@ -96,4 +96,4 @@ class ThreePhaseCommit(Transactions):
         return None
 
 
-service = ThreePhaseCommit
+service = ThreePhaseService

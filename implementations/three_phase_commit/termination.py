@@ -11,7 +11,7 @@ from enum import Enum
 from .messages import State
 
 
-class Ruling(Enum):
+class TerminationAction(Enum):
     """The backup's next action."""
 
     ABORT = "abort"
@@ -19,14 +19,14 @@ class Ruling(Enum):
     PREPARE_OTHERS = "prepare the uncertain ones, then commit"
 
 
-def termination_rule(known: set[State]) -> Ruling:
+def termination_rule(known: set[State]) -> TerminationAction:
     """The ruling for the states of all sites that answered, the backup's own included."""
     if known & {State.INITIAL, State.ABORTED}:
-        return Ruling.ABORT  # TR1
+        return TerminationAction.ABORT  # TR1
     if State.COMMITTED in known:
-        return Ruling.COMMIT  # TR2
+        return TerminationAction.COMMIT  # TR2
     if State.PREPARED not in known:
-        return Ruling.ABORT  # TR3
+        return TerminationAction.ABORT  # TR3
     if State.UNCERTAIN not in known:
-        return Ruling.COMMIT  # TR4, with no site left to prepare
-    return Ruling.PREPARE_OTHERS  # TR4
+        return TerminationAction.COMMIT  # TR4, with no site left to prepare
+    return TerminationAction.PREPARE_OTHERS  # TR4

@@ -1,7 +1,7 @@
 """Two-phase commit as sans-IO cores: events in, effects out, nothing else.
 
 Each process runs one `Coordinator` or `Participant` for any number of transactions, and drives it
-as described in `implementations.contract`. After a crash, `recover` rebuilds it from the log.
+as described in `runtime.contract`. After a crash, `recover` rebuilds it from the log.
 
 The protocol is that of Bernstein, Hadzilacos and Goodman, "Concurrency Control and Recovery in
 Database Systems" (1987), section 7.4, with cooperative termination. `Options` choose presumed

@@ -21,7 +21,7 @@ from ...runtime.contract import (
     Send,
     Setup,
     TimedOut,
-    hand_over,
+    switch_to_flawed,
 )
 from .effects import CancelTimer, Decided, Effect, Ended, SetTimer, Wait
 from .events import BackupEvent, Forget, TakeOver, transaction_of
@@ -62,7 +62,7 @@ class BackupCoordinator(BaseCore[Effect]):
 
     def __init__(self, options: Options | None = None) -> None:
         self._options = options or Options()
-        hand_over(self, self._options.flaws)
+        switch_to_flawed(self, self._options.flaws)
         self._transactions: dict[str, BackupTransaction] = {}
 
     @property

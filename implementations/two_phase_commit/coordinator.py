@@ -18,7 +18,7 @@ from ...runtime.contract import (
     Send,
     Setup,
     TimedOut,
-    hand_over,
+    switch_to_flawed,
 )
 from .effects import (
     CancelTimer,
@@ -91,7 +91,7 @@ class Coordinator(BaseCore[Effect]):
 
     def __init__(self, options: Options | None = None) -> None:
         self._options = options or Options()
-        hand_over(self, self._options.flaws)
+        switch_to_flawed(self, self._options.flaws)
         self._transactions: dict[str, CoordinatorTransaction] = {}
 
     @classmethod

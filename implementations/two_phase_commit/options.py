@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import Enum
 
-from ...runtime.contract import hand_over
+from ...runtime.contract import switch_to_flawed
 from .messages import Decision
 
 
@@ -64,7 +64,7 @@ class Options:
     flaws: frozenset[Flaw] = frozenset()
 
     def __post_init__(self) -> None:
-        hand_over(self, self.flaws)
+        switch_to_flawed(self, self.flaws)
 
     @property
     def logs_start(self) -> bool:

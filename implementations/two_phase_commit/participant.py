@@ -18,7 +18,7 @@ from ...runtime.contract import (
     Send,
     Setup,
     TimedOut,
-    hand_over,
+    switch_to_flawed,
 )
 from .effects import (
     CancelTimer,
@@ -96,7 +96,7 @@ class Participant(BaseCore[Effect]):
     def __init__(self, name: str, options: Options | None = None) -> None:
         self._name = name
         self._options = options or Options()
-        hand_over(self, self._options.flaws)
+        switch_to_flawed(self, self._options.flaws)
         self._transactions: dict[str, ParticipantTransaction] = {}
         self._forgotten: dict[str, ParticipantTransaction] = {}
 

@@ -8,8 +8,8 @@ from typing import Any
 from ...runtime.contract import Codec, Discard
 from ...runtime.node.config import ConfigError
 from ...runtime.node.node import Node
-from ...runtime.postgres.records import Name, Stage
-from ...runtime.postgres.transactions import Transactions
+from ...runtime.postgres.records import CommitStage, TransactionName
+from ...runtime.postgres.transactions import TransactionService
 from .coordinator import Coordinator
 from .effects import Decided, VoteRequested
 from .events import CastVote, Forget, Request
@@ -18,7 +18,7 @@ from .participant import Participant
 from .records import CODEC, DecisionRecord, StartRecord, YesRecord
 
 
-class TwoPhaseCommit(Transactions):
+class TwoPhaseService(TransactionService):
     """Each node coordinates the transactions that it is sent, and votes for its database."""
 
     def __init__(self, node: Node) -> None:
@@ -32,22 +32,24 @@ class TwoPhaseCommit(Transactions):
 
     @staticmethod
     def codec(variant: str) -> Codec[Any]:
-        """See `Transactions`."""
+        """See `TransactionService`."""
         return CODEC
 
     @staticmethod
-    def stage(record: Any, node: str, part: str) -> Stage | None:
-        """See `Transactions`."""
+    def stage(record: Any, node: str, part: str) -> CommitStage | None:
+        """See `TransactionService`."""
         if isinstance(record, DecisionRecord):
-            return Stage.COMMITTED if record.decision is Decision.COMMIT else Stage.ABORTED
-        return {StartRecord: Stage.BEGUN, YesRecord: Stage.PREPARED}.get(type(record))
+            return (
+                CommitStage.COMMITTED if record.decision is Decision.COMMIT else CommitStage.ABORTED
+            )
+        return {StartRecord: CommitStage.BEGUN, YesRecord: CommitStage.PREPARED}.get(type(record))
 
-    async def begin(self, name: Name, participants: tuple[str, ...]) -> None:
-        """See `Transactions`."""
+    async def begin(self, name: TransactionName, participants: tuple[str, ...]) -> None:
+        """See `TransactionService`."""
         self.coordinator.handle(Request(str(name), participants))
 
-    def forget(self, name: Name) -> bool:
-        """See `Transactions`. The coordinator forgets by itself, when it has all it waits for."""
+    def forget(self, name: TransactionName) -> bool:
+        """See `TransactionService`. The coordinator forgets by itself, once it has all answers."""
         transaction = str(name)
         if transaction in self.coordinator.core.transactions:
             return False
@@ -68,4 +70,4 @@ class TwoPhaseCommit(Transactions):
         return self.vote(name, lambda yes: cast(CastVote(name, Vote.YES if yes else Vote.NO)))
 
 
-service = TwoPhaseCommit
+service = TwoPhaseService

@@ -11,13 +11,13 @@ from ...models.zab.spec import Zab
 from ...runtime.contract import RemoteError
 from ...runtime.storage import Log
 from .. import zab as core
-from .adapters.application import Application
-from .adapters.cluster import Cluster
+from .adapters.application import BroadcastSession
+from .adapters.cluster import ZabCluster
 from .disk import CurrentEpoch
 from .messages import Change
 
 
-class ZabSession(Application, sessions.DialingSession):
+class ZabSession(BroadcastSession, sessions.DialingSession):
     """A replica for each server."""
 
     opens, closes = core.Connect, core.Close
@@ -28,7 +28,7 @@ class ZabSession(Application, sessions.DialingSession):
         persist=core.persist,
         actions={
             "join": lambda self, given: self.join(given["server"].name, given["leader"].name),
-            "broadcast": Application.broadcast,
+            "broadcast": BroadcastSession.broadcast,
             "step_down": core.StepDown(),
             "save_history": lambda self, given: self.save(given["server"].name, Change),
             "save_epoch": lambda self, given: self.save(given["server"].name, CurrentEpoch),
@@ -55,7 +55,7 @@ class ZabSession(Application, sessions.DialingSession):
             raise StepRefused(f"the next write of {name} is no {kind.__name__}")
         self.run_out(name, core.Timer.DISK)
 
-    def receive(self, given: sessions.Given, to: str = "") -> None:
+    def receive(self, given: sessions.StepArguments, to: str = "") -> None:
         """Close the connection if the replica rejects the message, as its driver has to."""
         try:
             super().receive(given, to)
@@ -68,4 +68,4 @@ class ZabSession(Application, sessions.DialingSession):
         return {**super().state(), "joins": len(list(self.past(core.Connect)))}
 
 
-adapter = sessions.InProcess(ZabSession, simulated=Cluster)
+adapter = sessions.InProcess(ZabSession, simulated=ZabCluster)

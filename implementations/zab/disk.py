@@ -99,7 +99,7 @@ def apply(history: list[Entry], change: Change) -> None:
     history.extend(change.append[count_up_to(change.append, last_zxid(history)) :])
 
 
-class Disk:
+class DurableState:
     """The state that survives a crash. The history is in the order of its zxids."""
 
     def __init__(self, records: Iterable[Record]) -> None:

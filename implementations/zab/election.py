@@ -17,7 +17,7 @@ from ...runtime.contract import (
     SetTimer,
     Setup,
     TimedOut,
-    hand_over,
+    switch_to_flawed,
 )
 from .events import DURATIONS, Effects, Elected, Timer
 from .messages import Zxid
@@ -65,7 +65,7 @@ class Election(BaseCore[object]):
     )
 
     def __init__(self, name: str, options: Options) -> None:
-        hand_over(self, options.flaws)
+        switch_to_flawed(self, options.flaws)
         options.require_member(name)
         self.name, self.options = name, options
         self.round = 0

@@ -33,7 +33,7 @@ class Outdated:
 
 
 @dataclass
-class Link:
+class ReliableLink:
     """One end of a connection. `unacked` holds the messages from number `acked` on."""
 
     here: End

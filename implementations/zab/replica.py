@@ -21,7 +21,7 @@ from ...runtime.contract import (
     Setup,
     TimedOut,
     UnknownOutcomeError,
-    hand_over,
+    switch_to_flawed,
 )
 from . import events as e
 from . import messages as m
@@ -29,7 +29,7 @@ from .disk import (
     CODEC,
     AcceptedEpoch,
     CurrentEpoch,
-    Disk,
+    DurableState,
     Record,
     Write,
     apply,
@@ -53,7 +53,7 @@ class Phase(Enum):
 
 
 @dataclass
-class View:
+class LeaderView:
     """A leader's knowledge of its followers. It counts itself in `heard`, `promised`, `acked`."""
 
     heard: dict[str, int] = field(default_factory=dict)
@@ -108,10 +108,10 @@ class Replica(BaseCore[object]):
         self, name: str, options: Options, records: Iterable[Record] = (), applied: m.Zxid = m.ZERO
     ) -> None:
         """Recover from the records of a log. Deliveries continue after the zxid `applied`."""
-        hand_over(self, options.flaws)
+        switch_to_flawed(self, options.flaws)
         options.require_member(name)
         self.name, self.options, self.applied = name, options, applied
-        self.disk = Disk(records)
+        self.disk = DurableState(records)
         self._reset()
 
     def _reset(self) -> None:
@@ -120,7 +120,7 @@ class Replica(BaseCore[object]):
         self.peers: set[str] = set()
         self.writes: deque[Write] = deque()
         self.memory = list(self.disk.history)
-        self.view = View()
+        self.view = LeaderView()
 
     @property
     def leads(self) -> bool:

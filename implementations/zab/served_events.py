@@ -14,7 +14,7 @@ from .replica import Phase, Replica
 Line = dict[str, Any]
 
 
-class Describer:
+class ZabStepLogger:
     """Describes a replica's steps by zxids. Clients' data never appears."""
 
     def __init__(self, replica: Replica) -> None:

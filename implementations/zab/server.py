@@ -21,7 +21,7 @@ from . import events as e
 from .disk import CODEC, Record, Started, last_zxid
 from .election import Election, Leading, Look, Notification
 from .events import Effects, Timer
-from .link import End, Frame, Link, Outdated
+from .link import End, Frame, Outdated, ReliableLink
 from .messages import ZERO, Zxid
 from .options import Options
 from .replica import Replica
@@ -64,7 +64,7 @@ class Server(BaseCore[object]):
         """Use `recover`."""
         self.replica = replica
         self.election = Election(replica.name, replica.options)
-        self._links: dict[str, Link] = {}
+        self._links: dict[str, ReliableLink] = {}
         self._connections = 0
         self._latest: dict[str, End] = {}
         """The last connection that each peer has opened."""
@@ -143,7 +143,7 @@ class Server(BaseCore[object]):
 
     def _link(self, peer: str, there: End | None) -> None:
         self._connections += 1
-        self._links[peer] = Link((self.replica.disk.starts, self._connections), there)
+        self._links[peer] = ReliableLink((self.replica.disk.starts, self._connections), there)
 
     def _close(self, peer: str) -> Effects:
         return self._replicate(e.Disconnected(peer)) if self._links.pop(peer, None) else []

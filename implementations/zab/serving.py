@@ -11,11 +11,11 @@ from ...runtime.node.node import Node
 from .events import DURATIONS, Broadcast, Compact, Deliver, Restore, Timer
 from .messages import Snapshot
 from .replica import Phase
-from .served_events import Describer
+from .served_events import ZabStepLogger
 from .server import LogLost, Rejected, Server
 
 
-class _Server(Server):
+class _ServedZab(Server):
     interface = replace(
         Server.interface, durations={**DURATIONS, Timer.ELECTION: (50, 100), Timer.TICK: (100, 100)}
     )
@@ -28,10 +28,10 @@ class ZabStore(TextKeyValue):
         super().__init__(node)
         if fixed := sorted({"applied", "members"} & node.options.keys()):
             raise ConfigError(f"the store needs its own value of {fixed[0]}")
-        self.hosted = node.host(_Server, flaws=self.flaws_of_core)
+        self.hosted = node.host(_ServedZab, flaws=self.flaws_of_core)
         self.hosted.on_effect = self._on_effect
         self.replica = self.hosted.core.replica
-        self.hosted.describe = Describer(self.replica)
+        self.hosted.describe = ZabStepLogger(self.replica)
 
     @property
     def leader(self) -> str | None:

@@ -15,7 +15,7 @@ from pathlib import Path
 
 from .cluster import EtcdError, cluster
 from .experiments import EXPERIMENTS
-from .recorder import Recorder
+from .recorder import EtcdLockRecorder
 
 
 def record(program: str, folder: Path) -> None:
@@ -23,7 +23,7 @@ def record(program: str, folder: Path) -> None:
     folder.mkdir(parents=True, exist_ok=True)
     with ThreadPoolExecutor(8) as pool, cluster(program) as members:
         for name, (claim, experiment) in EXPERIMENTS.items():
-            run, path = Recorder(members, name, pool), folder / f"{name}.ndjson"
+            run, path = EtcdLockRecorder(members, name, pool), folder / f"{name}.ndjson"
             kept = experiment(run)
             path.write_text("".join(f"{json.dumps(line)}\n" for line in run.lines()), "utf-8")
             sys.stdout.write(f"{path}: {claim} {'kept' if kept else 'broken'}\n")

@@ -62,7 +62,7 @@ def arguments(name: str, client_port: int, peer_port: int, members: Mapping[str,
 
 
 @dataclass(frozen=True)
-class Member:
+class EtcdMember:
     """A process of etcd, and its port for clients."""
 
     process: subprocess.Popen[bytes]
@@ -87,13 +87,13 @@ class Member:
         self.process.wait()
 
 
-def leader_of(members: list[Member]) -> Member:
+def leader_of(members: list[EtcdMember]) -> EtcdMember:
     """Wait for a leader."""
     return next(one for _ in attempts("a leader") for one in members if one.leads())
 
 
 @contextmanager
-def cluster(program: str) -> Iterator[list[Member]]:
+def cluster(program: str) -> Iterator[list[EtcdMember]]:
     """Start the members in a temporary folder, and stop them at the end."""
     with ExitStack() as stack:
         ports = [
@@ -108,6 +108,6 @@ def cluster(program: str) -> Iterator[list[Member]]:
             process = subprocess.Popen(
                 command, cwd=folder, env={}, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
             )
-            members.append(Member(process, ports[at]))
+            members.append(EtcdMember(process, ports[at]))
             stack.callback(members[-1].kill)
         yield members

@@ -5,19 +5,19 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
-from .recorder import CLIENTS, Recorder
+from .recorder import CLIENTS, EtcdLockRecorder
 
 A, B, C = CLIENTS
 
 
-def _contend(run: Recorder) -> None:
+def _contend(run: EtcdLockRecorder) -> None:
     run.ask(A)
     run.answer(A)
     run.ask(B)
     run.ask(C)
 
 
-def late_write(run: Recorder, *, fenced: bool = True, kill: bool = False) -> bool:
+def late_write(run: EtcdLockRecorder, *, fenced: bool = True, kill: bool = False) -> bool:
     """K01, K02: a holder pauses before its write, which arrives after the next holder's."""
     run.ask(A)
     run.answer(A)
@@ -31,7 +31,7 @@ def late_write(run: Recorder, *, fenced: bool = True, kill: bool = False) -> boo
     return run.write(B, fenced=fenced) and not run.write(A, fenced=fenced)
 
 
-def expired_waiter(run: Recorder) -> bool:
+def expired_waiter(run: EtcdLockRecorder) -> bool:
     """K03: the lease of a waiter expires, and then the lock is released."""
     _contend(run)
     run.pause(B)
@@ -40,7 +40,7 @@ def expired_waiter(run: Recorder) -> bool:
     return not run.answer(B) and run.answer(C)
 
 
-def late_unlock(run: Recorder) -> bool:
+def late_unlock(run: EtcdLockRecorder) -> bool:
     """K06: an Unlock arrives after its lease has expired and the lock has moved on."""
     _contend(run)
     run.prepare(A, "Unlock")
@@ -49,7 +49,7 @@ def late_unlock(run: Recorder) -> bool:
 
 
 # The kill is last, since that member stays down.
-EXPERIMENTS: dict[str, tuple[str, Callable[[Recorder], bool]]] = {
+EXPERIMENTS: dict[str, tuple[str, Callable[[EtcdLockRecorder], bool]]] = {
     "paused-holder": ("WritesInOrder", late_write),
     "no-fencing": ("WritesInOrder", partial(late_write, fenced=False)),
     "expired-waiter": ("HolderHasSession", expired_waiter),

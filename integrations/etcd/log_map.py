@@ -1,4 +1,4 @@
-"""Maps the logs of `Recorder` to steps of the model `chubby`."""
+"""Maps the logs of `EtcdLockRecorder` to steps of the model `chubby`."""
 
 from __future__ import annotations
 

@@ -7,21 +7,21 @@ from base64 import b64decode
 from concurrent.futures import Executor, Future
 from typing import Any
 
-from .cluster import EtcdError, Member, attempts, coded, leader_of
+from .cluster import EtcdError, EtcdMember, attempts, coded, leader_of
 
 TTL = 5
 """The seconds of a lease. A tick of the spec is one second."""
 CLIENTS = "client1", "client2", "client3"
 
 
-class Recorder:
+class EtcdLockRecorder:
     """Takes one step at a time, and then reads the revisions that etcd has stored since.
 
     A renewal is dated before its call, and an expiry after it was seen. So a slow machine makes
     leases look longer, never shorter.
     """
 
-    def __init__(self, members: list[Member], name: str, pool: Executor) -> None:
+    def __init__(self, members: list[EtcdMember], name: str, pool: Executor) -> None:
         """Give each client a lease. All keys begin with `name`."""
         self._members, self._name, self._pool = members, name, pool
         leader = leader_of(members)

@@ -22,7 +22,7 @@ def command(node: Place) -> list[str]:
     return ["env", "-i", program, *own, *times]
 
 
-class Client:
+class EtcdClient:
     """Keys and values are numbers."""
 
     def __init__(self, node: Endpoint) -> None:

@@ -99,7 +99,7 @@ def own_database(place: Place) -> list[str]:
     return [f"--set=database={address(port, place.data)}" for port in own]
 
 
-class Client:
+class TransferClient:
     """Asks a node, except for `audit`, which reads the databases directly."""
 
     def __init__(self, node: Endpoint) -> None:
@@ -144,7 +144,7 @@ class Client:
         return said["results"]
 
 
-class Transfers(Workload):
+class TransferWorkload(Workload):
     """Every read sees the same sum. In the end each transfer is in both databases or in neither."""
 
     needs = ("transfer", "read")

@@ -15,7 +15,7 @@ from . import server as library
 from . import wire
 
 
-class LibrarySession(sessions.ConnectedSession):
+class PySyncObjSession(sessions.ConnectedSession):
     """Servers of the library. They have the flaws that they have, whatever a trace switches on."""
 
     connected, disconnected = library.Connected, library.Disconnected
@@ -49,7 +49,7 @@ class LibrarySession(sessions.ConnectedSession):
         self.feed(name, library.Killed())
         super().crash(name)
 
-    def observe(self, site: sessions.Site) -> None:
+    def observe(self, site: sessions.NodeUnderTest) -> None:
         """Record the leaders of each term."""
         if site.core.role == "leader":
             self.elected[site.core.known("raftCurrentTerm")].add(site.name)
@@ -76,11 +76,11 @@ class LibrarySession(sessions.ConnectedSession):
         }
 
 
-def of_others(site: sessions.Site, name: str, initially: int) -> dict[str, Any]:
+def of_others(site: sessions.NodeUnderTest, name: str, initially: int) -> dict[str, Any]:
     """A leader's index for each peer. Its own entry is unused, and is not compared."""
     known = site.core.known(name, only="leader") or {}
     peers = site.core.known("otherNodes")
     return {p.id: max(known.get(p, 0) - 1, initially) for p in peers} | {site.name: IGNORE}
 
 
-adapter = sessions.InProcess(LibrarySession)
+adapter = sessions.InProcess(PySyncObjSession)

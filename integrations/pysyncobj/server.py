@@ -99,18 +99,18 @@ def persist(effects: tuple[Any, ...], log: object) -> tuple[Any, ...]:
     return effects
 
 
-class _Clock(threading.local):
+class _VirtualClock(threading.local):
     """The library's clock, set to the time of the server that is running."""
 
     now = 0.0
 
 
-_clock = _Clock()
+_clock = _VirtualClock()
 syncobj.monotonicTime = lambda: _clock.now
 syncobj.random = SimpleNamespace(random=lambda: 0.0)
 
 
-class _Wires(Transport):  # type: ignore[misc]
+class _RecordingTransport(Transport):  # type: ignore[misc]
     """A transport that collects outgoing messages."""
 
     def __init__(self) -> None:
@@ -122,7 +122,7 @@ class _Wires(Transport):  # type: ignore[misc]
         return True
 
 
-class _Machine(SyncObj):  # type: ignore[misc]
+class _NoOpStateMachine(SyncObj):  # type: ignore[misc]
     """A state machine with a command that does nothing."""
 
     @replicated  # type: ignore[untyped-decorator]
@@ -148,9 +148,11 @@ class Server:
         self.answers: list[int] = []
         """The results of clients' commands, as members of the library's `FAIL_REASON`."""
         self._now = _clock.now = 0.0
-        self._wires = _Wires()
+        self._wires = _RecordingTransport()
         others = [Node(one) for one in names if one != name]
-        self._machine = _Machine(Node(name), others, self._settings(batch), transport=self._wires)
+        self._machine = _NoOpStateMachine(
+            Node(name), others, self._settings(batch), transport=self._wires
+        )
         weakref.finalize(self, shutil.rmtree, self._folder, ignore_errors=True)
         self._end = weakref.finalize(self, self._machine.destroy)
         self._dropped: list[Any] = []

@@ -27,7 +27,7 @@ class ZooKeeperError(OSError):
     """The server has answered with an error, whose code is `errno`."""
 
 
-class Client:
+class ZooKeeperClient:
     """A session at one server. Its methods raise OSError if the server fails or refuses."""
 
     def __init__(self, port: int, timeout: float = _PATIENCE) -> None:

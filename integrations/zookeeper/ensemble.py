@@ -12,7 +12,7 @@ from collections.abc import Callable, Mapping
 from contextlib import ExitStack, closing
 from pathlib import Path
 
-from .client import HOST, Client, mode
+from .client import HOST, ZooKeeperClient, mode
 
 SERVERS = (1, 2, 3)
 _DEBIAN = "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar"
@@ -135,7 +135,7 @@ def exercise(ensemble: Ensemble, writes: int) -> None:
 
     def write(stage: str) -> list[int]:
         roles = ensemble.roles()
-        with closing(Client(ensemble.ports[roles[-1]])) as client:
+        with closing(ZooKeeperClient(ensemble.ports[roles[-1]])) as client:
             for number in range(writes):
                 client.create(f"/{stage}-{number}")
         return roles
@@ -164,7 +164,7 @@ def exercise(ensemble: Ensemble, writes: int) -> None:
 def _strand(ensemble: Ensemble, leader: int, followers: list[int], path: str) -> None:
     """Kill all servers when the leader alone has logged a proposal."""
     files = ensemble.log(leader).with_suffix("") / "version-2"
-    with closing(Client(ensemble.ports[leader])) as client:
+    with closing(ZooKeeperClient(ensemble.ports[leader])) as client:
         ensemble.freeze(*followers)
         client.ask(path)
         ensemble.wait(

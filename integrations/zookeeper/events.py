@@ -40,7 +40,7 @@ def extract(logs: Mapping[int, str]) -> list[Event]:
     """
     events: list[Event] = []
     for server, text in logs.items():
-        found = list(_Reader(server).read(text))
+        found = list(_ServerLogParser(server).read(text))
         if not any(one["event"] in ("NEWLEADER", "Logged") for one in found):
             raise ValueError(f"server {server}: not a log of ZooKeeper 3.8 at level TRACE")
         events += found
@@ -57,7 +57,7 @@ def extract(logs: Mapping[int, str]) -> list[Event]:
     return events
 
 
-class _Reader:
+class _ServerLogParser:
     """Follows the log of one server."""
 
     def __init__(self, server: int) -> None:

@@ -20,11 +20,11 @@ def command(node: Place) -> list[str]:
     return command_of(node.data / "server", {"showDateTime": "true"})
 
 
-class Client:
+class ZooKeeperStressClient:
     """ZooKeeper orders writes. A read may be stale, unless it follows a write of its session."""
 
     def __init__(self, node: Endpoint) -> None:
-        self._session = client.Client(node.ports["client"], node.timeout)
+        self._session = client.ZooKeeperClient(node.ports["client"], node.timeout)
         self._local = node.parameters["reads"] == "local"
 
     def read(self, key: int) -> int | None:

@@ -17,7 +17,7 @@ from .errors import (
     RemoteError,
     UnknownOutcomeError,
 )
-from .flawed import Flawed, hand_over
+from .flawed import Flawed, switch_to_flawed
 from .interface import (
     CancelTimer,
     Clock,
@@ -80,5 +80,5 @@ __all__ = [
     "UnknownOutcomeError",
     # known mistakes
     "Flawed",
-    "hand_over",
+    "switch_to_flawed",
 ]

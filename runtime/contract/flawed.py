@@ -25,7 +25,8 @@ from .errors import LocalError
 class Flawed:
     """Mixin for the subclass that holds the known mistakes of the class named by `of`.
 
-    `hand_over` does not call its `__init__`, so extra state needs immutable class-level defaults.
+    `switch_to_flawed` does not call its `__init__`, so extra state needs immutable class-level
+    defaults.
     """
 
     _flaws: frozenset[Hashable] = frozenset()
@@ -42,7 +43,7 @@ class Flawed:
         return flaw in (self._flaws or getattr(self, "flaws", frozenset()))
 
 
-def hand_over(core: object, flaws: Iterable[Hashable]) -> None:
+def switch_to_flawed(core: object, flaws: Iterable[Hashable]) -> None:
     """Turn an object into its flawed variant, unless `flaws` is empty.
 
     Call it first in `__init__`, so that it also covers recovery, and subclasses with other

@@ -17,7 +17,7 @@ class Core(Protocol):
         """Process an event and return its effects, or raise ProtocolError and change nothing."""
 
 
-class _Erased(Generic[T_co]):
+class _ErasedGeneric(Generic[T_co]):
     """`Send[Message]` is `Send` at run time, so that unions of effects work with `isinstance`."""
 
     def __class_getitem__(cls, _: object) -> type:
@@ -30,7 +30,7 @@ class Start:
 
 
 @dataclass(frozen=True)
-class Received(_Erased[T_co]):
+class Received(_ErasedGeneric[T_co]):
     """Event: a message arrived from `sender`. One message may arrive several times."""
 
     sender: str
@@ -38,7 +38,7 @@ class Received(_Erased[T_co]):
 
 
 @dataclass(frozen=True)
-class TimedOut(_Erased[K_co]):
+class TimedOut(_ErasedGeneric[K_co]):
     """Event: a timer started by `SetTimer` expired."""
 
     timer: K_co
@@ -55,7 +55,7 @@ class Clock:
 
 
 @dataclass(frozen=True)
-class Send(_Erased[T_co]):
+class Send(_ErasedGeneric[T_co]):
     """Effect: send a message. Each protocol documents the network faults that it tolerates."""
 
     to: str
@@ -63,7 +63,7 @@ class Send(_Erased[T_co]):
 
 
 @dataclass(frozen=True)
-class Persist(_Erased[T_co]):
+class Persist(_ErasedGeneric[T_co]):
     """Effect: append a record to the log. If `forced`, later effects wait until it is durable."""
 
     record: T_co
@@ -78,14 +78,14 @@ class Discard:
 
 
 @dataclass(frozen=True)
-class SetTimer(_Erased[K_co]):
+class SetTimer(_ErasedGeneric[K_co]):
     """Effect: start a timer, or restart it if it is running. The driver chooses the duration."""
 
     timer: K_co
 
 
 @dataclass(frozen=True)
-class CancelTimer(_Erased[K_co]):
+class CancelTimer(_ErasedGeneric[K_co]):
     """Effect: stop a timer. Its `TimedOut` must not be delivered afterwards."""
 
     timer: K_co

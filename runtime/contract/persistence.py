@@ -90,11 +90,11 @@ class Codec(ABC, Generic[R]):
 
     def journal(self, log: RecordLog) -> Journal:
         """`persist` and `load` on one log."""
-        return _Journal(self, log)
+        return _CodecJournal(self, log)
 
 
 @dataclass(frozen=True)
-class _Journal:
+class _CodecJournal:
     codec: Codec[Any]
     log: RecordLog
 

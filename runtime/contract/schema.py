@@ -30,14 +30,14 @@ _PORTABLE = _ANY | {
 }
 
 
-class _Brief(Repr):
+class _ShortRepr(Repr):
     def repr_int(self, x: int, level: int) -> str:
         return "a huge number" if x.bit_length() > 256 else super().repr_int(x, level)
 
 
 def brief(value: object) -> str:
     """Any value in a few words, for the message of an error."""
-    shortened = _Brief()
+    shortened = _ShortRepr()
     shortened.maxother = 100
     return shortened.repr(value)
 
@@ -53,7 +53,7 @@ def checker(kind: Any, *, portable: bool = False) -> Callable[[Any], bool]:
 
     `portable` also rules out integers of more than 256 bits, and text that UTF-8 cannot hold.
     """
-    return _Check(_PORTABLE if portable else _ANY).compile(kind)
+    return _CheckerCompiler(_PORTABLE if portable else _ANY).compile(kind)
 
 
 @cache
@@ -62,13 +62,13 @@ def writer(kind: Any) -> Callable[[Any], Any]:
 
     A dataclass is the list of its fields; in a union, after its name.
     """
-    return _Write().compile(kind)
+    return _EncoderCompiler().compile(kind)
 
 
 @cache
 def reader(kind: Any) -> Callable[[Any], Any]:
     """The inverse of `writer`, which also takes bytes in base64. Raises ValueError."""
-    build, check = _Read().compile(kind), checker(kind)
+    build, check = _DecoderCompiler().compile(kind), checker(kind)
 
     def read(data: Any) -> Any:
         try:
@@ -167,7 +167,7 @@ def _items(data: Any) -> Sequence[Any]:
     return data
 
 
-class _Compiler:
+class _SchemaCompiler:
     """Writes a function for each compound annotation. Subclasses give the function's lines."""
 
     def __init__(self) -> None:
@@ -212,7 +212,7 @@ class _Compiler:
     collection: Callable[..., Iterable[str]]
 
 
-class _Check(_Compiler):
+class _CheckerCompiler(_SchemaCompiler):
     def __init__(self, leaves: Mapping[type, str]) -> None:
         super().__init__()
         self._leaves = leaves
@@ -250,7 +250,7 @@ def _tagged(members: Sequence[Any]) -> tuple[dict[str, Any], Any]:
     return named, others[0] if others else None
 
 
-class _Write(_Compiler):
+class _EncoderCompiler(_SchemaCompiler):
     def leaf(self, kind: Any, x: str) -> str:
         return f"{x}.name" if _is_enum(kind) else x
 
@@ -275,7 +275,7 @@ class _Write(_Compiler):
         return [self.on(of, f"x.{name}") for name, of in hints(kind).items()]
 
 
-class _Read(_Compiler):
+class _DecoderCompiler(_SchemaCompiler):
     def leaf(self, kind: Any, x: str) -> str:
         if kind is bytes:
             return f"(b64({x}, validate=True) if type({x}) is str else {x})"

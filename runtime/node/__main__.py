@@ -6,7 +6,7 @@ import argparse
 import sys
 import traceback
 
-from .config import USUAL_TIMEOUT, Config, ConfigError
+from .config import USUAL_TIMEOUT, ConfigError, NodeConfig
 from .process import serve
 
 
@@ -25,7 +25,7 @@ def main() -> int:
     parser.add_argument("--tied", action="store_true", help="stop when standard input ends")
     given = parser.parse_args()
     try:
-        serve(Config.parse(given.protocol, vars(given)), tied=given.tied)
+        serve(NodeConfig.parse(given.protocol, vars(given)), tied=given.tied)
     except ConfigError as error:
         sys.stderr.write(f"error: {error}\n")
         return 2

@@ -21,7 +21,7 @@ _CROWD = 8  # clients that are worth waiting for
 _LINGER = 0.005  # seconds, at most
 
 
-class Batcher(Generic[T]):
+class RequestBatcher(Generic[T]):
     """Keeps one call to the core open; the requests that arrive meanwhile form the next.
 
     Consensus costs the same for a large batch as for a small one. Clients that have just been
@@ -54,15 +54,15 @@ class Batcher(Generic[T]):
         self._node.driver.loop.call_soon(self._node.driver.guarded, self._next)
 
     def _next(self) -> None:
-        self._open, items, room = [], [], BYTES
-        while self._waiting and room > 0:
+        self._open, items, budget = [], [], BYTES
+        while self._waiting and budget > 0:
             request, item, size = self._waiting.popleft()
             if not request.done:
                 self._open.append(request)
                 items.append(item)
-                room -= size
+                budget -= size
         self._busy, self._began = bool(items), monotonic()
-        self._is_full = room <= 0
+        self._is_full = budget <= 0
         if items:
             self._begin(self._open, items, self._done)
 

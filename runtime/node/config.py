@@ -49,7 +49,7 @@ class Address(NamedTuple):
         return f"[{self.host}]:{self.port}" if ":" in self.host else f"{self.host}:{self.port}"
 
 
-class Tls(NamedTuple):
+class TlsFiles(NamedTuple):
     """PEM files: the authority of all peers and clients, and this node's certificate and key."""
 
     authority: Path
@@ -75,7 +75,7 @@ class Settings:
 
 
 @dataclass(frozen=True)
-class Config:
+class NodeConfig:
     """The command line of one node. Raises ConfigError."""
 
     protocol: str
@@ -89,7 +89,7 @@ class Config:
     flaws: tuple[str, ...] = ()
     settings: Mapping[str, str] = field(default_factory=dict)
     seed: int | None = None
-    tls: Tls | None = None
+    tls: TlsFiles | None = None
 
     def __post_init__(self) -> None:
         """Check names and addresses."""
@@ -115,7 +115,7 @@ class Config:
             )
 
     @classmethod
-    def parse(cls, protocol: str, given: Mapping[str, Any]) -> Config:
+    def parse(cls, protocol: str, given: Mapping[str, Any]) -> NodeConfig:
         """Read the options of `quorate serve`, by their names."""
         files = [given[name] for name in ("tls_ca", "tls_cert", "tls_key")]
         if any(files) and not all(files):
@@ -133,7 +133,7 @@ class Config:
             tuple(given["flaw"] or ()),
             pairs(given["set"] or (), "--set NAME=VALUE"),
             given["seed"],
-            Tls(*map(Path, files)) if all(files) else None,
+            TlsFiles(*map(Path, files)) if all(files) else None,
         )
 
 

@@ -17,7 +17,7 @@ _IDENTITY = f"{_APART}identity"
 _FOLDER = f"{_APART}folder of "
 
 
-class Disk:
+class DataFolder:
     """The log, and the identity that it was created with. Raises StorageError and ConfigError."""
 
     def __init__(
@@ -65,7 +65,7 @@ class Disk:
 
 
 def entries_by_core(log: FileLog) -> dict[str, list[tuple[str, bytes]]]:
-    """The entries of each `Share` of a log."""
+    """The entries of each `LogPartition` of a log."""
     found: dict[str, list[tuple[str, bytes]]] = {}
     for key, entry in log.entries():
         if len(words := key.split(_APART, 2)) == 3:
@@ -73,10 +73,10 @@ def entries_by_core(log: FileLog) -> dict[str, list[tuple[str, bytes]]]:
     return found
 
 
-class Share:
+class LogPartition:
     """One core's part of the log, as a `RecordLog`. The node forces it before anything leaves."""
 
-    def __init__(self, disk: Disk, core: str) -> None:
+    def __init__(self, disk: DataFolder, core: str) -> None:
         self._disk, self._core = disk, core
         self._prefix = f"{_APART}{core}{_APART}"
 

@@ -31,12 +31,12 @@ from ..contract import (
     Setup,
     TimedOut,
 )
-from .config import USUAL_TIMEOUT, Config
-from .disk import Disk, Share
-from .events import Events
+from .config import USUAL_TIMEOUT, NodeConfig
+from .disk import DataFolder, LogPartition
+from .events import NodeEventLog
 from .metrics import Metrics
-from .request import Elsewhere, HttpError
-from .timers import Timers
+from .request import ForwardRequest, HttpError
+from .timers import TimerTable
 
 C = TypeVar("C", bound=BaseCore[Any])
 Done = Callable[[Reply | Refusal], None]
@@ -49,7 +49,7 @@ _pack, _unpack = msgspec.msgpack.Encoder().encode, msgspec.msgpack.Decoder().dec
 _Deferred = tuple[Callable[[Any], None], Any]
 
 
-class Driver:
+class CoreDriver:
     """Group commit: the events of one turn of the loop share a write, and their effects wait.
 
     The write blocks the loop. Whatever arrives meanwhile forms the next group.
@@ -57,9 +57,9 @@ class Driver:
 
     def __init__(
         self,
-        config: Config,
-        disk: Disk,
-        events: Events,
+        config: NodeConfig,
+        disk: DataFolder,
+        events: NodeEventLog,
         metrics: Metrics,
         send: Callable[[str, str, bytes], None],
     ) -> None:
@@ -70,7 +70,7 @@ class Driver:
         self.tick = config.timeout / USUAL_TIMEOUT / 1000
         """The seconds in one millisecond of the cores."""
         self.ended: asyncio.Future[BaseException | None] = self.loop.create_future()
-        self.timers = Timers[tuple["Hosted[Any]", Hashable]](
+        self.timers = TimerTable[tuple["HostedCore[Any]", Hashable]](
             lambda key: self.guarded(key[0].handle, TimedOut(key[1]))
         )
         self._stall = config.timeout / 4
@@ -130,12 +130,12 @@ class Driver:
         self.events.close()
 
 
-class Hosted(Generic[C]):
+class HostedCore(Generic[C]):
     """A core that runs on this node. `Node.host` creates one."""
 
     def __init__(
         self,
-        driver: Driver,
+        driver: CoreDriver,
         kind: type[C],
         name: str,
         nodes: tuple[str, ...],
@@ -159,7 +159,7 @@ class Hosted(Generic[C]):
         self._calls: dict[Hashable, Done] = {}
         self._ids = count()
         self._now = int(monotonic() / driver.tick)
-        self.journal = kind.interface.journal(Share(driver.disk, self._part))
+        self.journal = kind.interface.journal(LogPartition(driver.disk, self._part))
         setup = Setup(name, nodes, options, frozenset(flaws), self._now, secrets.randbits(63))
         self.core = kind.open(setup, self.journal.load())
 
@@ -290,5 +290,5 @@ class Hosted(Generic[C]):
 def error_for(refusal: Refusal) -> HttpError:
     """The error that tells a client of a core's refusal."""
     if refusal.reason is Reason.NOT_LEADER:
-        return Elsewhere(refusal.leader)
+        return ForwardRequest(refusal.leader)
     return HttpError(_STATUS[refusal.reason], refusal.message)

@@ -24,7 +24,7 @@ CUT = "Cut"
 _ENCODER = msgspec.json.Encoder(enc_hook=repr)
 
 
-class Events:
+class NodeEventLog:
     """Collects a node's lines, and stamps them with a time that respects causality."""
 
     def __init__(self, folder: Path, node: str, writes: int, most: int) -> None:
@@ -39,7 +39,7 @@ class Events:
         self._folder, self._node, self._most = folder, node, most
         self._lines: list[dict[str, Any]] = []
         self._file = open(folder / "events.ndjson", "a+b", buffering=0)  # noqa: SIM115
-        self._room = most // 2
+        self._budget = most // 2
         self._is_cut = False
         last = self._take_back(writes)
         self.time = self.written = last.get("time", 0)
@@ -74,9 +74,9 @@ class Events:
         self._writes = writes
         for line in self._lines:
             line["write"] = writes
-        if self._room <= 0 and self._is_cut:
+        if self._budget <= 0 and self._is_cut:
             self._turn(keep=False)
-        elif self._room <= 0:
+        elif self._budget <= 0:
             self._cut()
         self._put(_ENCODER.encode_lines(self._lines))
         self._lines, self.written = [], self._lines[-1]["time"]
@@ -88,7 +88,7 @@ class Events:
         (self._folder / "running").unlink(missing_ok=True)
 
     def _put(self, data: bytes) -> None:
-        self._room -= len(data)
+        self._budget -= len(data)
         while data:
             data = data[self._file.write(data) :]
 
@@ -106,7 +106,7 @@ class Events:
                             break
                     end = start
         self._file.truncate(end)
-        self._room -= end
+        self._budget -= end
         return last
 
     def _has_lost_power(self) -> bool:
@@ -126,7 +126,7 @@ class Events:
             with suppress(FileNotFoundError):
                 recent.replace(self._folder / "recent.1.ndjson")
         self._file = open(recent, "a+b", buffering=0)  # noqa: SIM115
-        self._room, self._is_cut = self._most // 4, True
+        self._budget, self._is_cut = self._most // 4, True
         self._take_back(1 << 63)
 
 

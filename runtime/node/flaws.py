@@ -4,23 +4,23 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from .store import Batch, Operation, Result, Store
+from .store import KeyValueStore, OperationBatch, Result, StoreOperation
 
 _NO_DEDUP, _FORGETS = "no_client_dedup", "snapshot_without_sessions"
 OF_SESSIONS = frozenset({_NO_DEDUP, _FORGETS})
 
 
-def store_with(flaws: Collection[str]) -> Store:
+def store_with(flaws: Collection[str]) -> KeyValueStore:
     """A store with those of the flaws that are its own."""
-    return _FlawedStore(flaws) if OF_SESSIONS & {*flaws} else Store()
+    return _FlawedStore(flaws) if OF_SESSIONS & {*flaws} else KeyValueStore()
 
 
-class _FlawedStore(Store):
+class _FlawedStore(KeyValueStore):
     def __init__(self, flaws: Collection[str]) -> None:
         super().__init__()
         self._flaws = flaws
 
-    def _execute_once(self, operation: Operation, batch: Batch) -> Result:
+    def _execute_once(self, operation: StoreOperation, batch: OperationBatch) -> Result:
         if _NO_DEDUP in self._flaws:
             return self._execute(operation, batch)
         return super()._execute_once(operation, batch)

@@ -14,7 +14,7 @@ from typing import cast
 
 import httptools
 
-from .config import Address, ConfigError, Settings, Tls
+from .config import Address, ConfigError, Settings, TlsFiles
 from .metrics import Metrics
 from .request import HttpError, Request, error_body
 
@@ -36,12 +36,12 @@ class HttpServer:
         self.settings = settings
         self.metrics = metrics
         self.dispatch = dispatch
-        self.connections: set[_Connection] = set()
+        self.connections: set[_HttpConnection] = set()
         self._loop = asyncio.get_running_loop()
         self._socket: socket.socket | None = None
         self._context: ssl.SSLContext | None = None
 
-    def bind(self, address: Address, tls: Tls | None) -> None:
+    def bind(self, address: Address, tls: TlsFiles | None) -> None:
         """Take the address. Raises ConfigError."""
         self._context = tls and _context(tls)
         self._socket = bound(address)
@@ -87,7 +87,7 @@ class HttpServer:
                 if self._context is None:
                     accepted.send(_response(503, error_body("too many connections"), True))
             return
-        self.connections.add(_Connection(self, accepted, self._context))
+        self.connections.add(_HttpConnection(self, accepted, self._context))
 
     def _evict(self) -> bool:
         """Make room by dropping a connection that awaits no answer.
@@ -102,7 +102,7 @@ class HttpServer:
         return bool(waiting)
 
 
-class _Connection(asyncio.Protocol):
+class _HttpConnection(asyncio.Protocol):
     """One client. Its requests are served one at a time, in order."""
 
     def __init__(
@@ -289,7 +289,7 @@ def bound(address: Address) -> socket.socket:
         raise ConfigError(f"cannot listen on {address}: {reason}") from None
 
 
-def _context(tls: Tls) -> ssl.SSLContext:
+def _context(tls: TlsFiles) -> ssl.SSLContext:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.verify_mode = ssl.CERT_REQUIRED
     try:

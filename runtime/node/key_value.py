@@ -11,14 +11,14 @@ from typing import Annotated, Any
 import msgspec
 
 from ..contract import Refusal, Reply
-from .batching import BYTES, Batcher
+from .batching import BYTES, RequestBatcher
 from .config import ConfigError, Settings
 from .driver import Done
 from .flaws import OF_SESSIONS, store_with
 from .node import Node
-from .request import Elsewhere, HttpError, Request
+from .request import ForwardRequest, HttpError, Request
 from .service import Service, route
-from .store import NULL, Batch, Kind, Operation
+from .store import NULL, OperationBatch, OperationKind, StoreOperation
 
 _SNAPSHOT_BYTES = 4 << 20  # of commands, after which a snapshot is due however few they are
 _FRAMING = 64  # bytes that an operation has besides its key and values, at most
@@ -35,13 +35,13 @@ class StoreSettings(Settings):
     max_store_bytes: int = 16 << 20
 
 
-class _Put(msgspec.Struct, forbid_unknown_fields=True, kw_only=True):
+class _PutBody(msgspec.Struct, forbid_unknown_fields=True, kw_only=True):
     value: Any
     session: _Number | None = None
     sequence: _Number | None = None
 
 
-class _CompareAndSet(_Put, kw_only=True):
+class _CompareAndSetBody(_PutBody, kw_only=True):
     expect: Any
 
 
@@ -62,8 +62,8 @@ class KeyValue(Service):
         self.largest_command = BYTES + self.settings.max_request_bytes + 4 * _FRAMING
         """An upper bound on the bytes of a command. One that no message holds blocks the log."""
         self.store = store_with(node.config.flaws)
-        self._writes = Batcher[Operation](node, self._propose_writes)
-        self._reads = Batcher[str](node, self._confirm_reads)
+        self._writes = RequestBatcher[StoreOperation](node, self._propose_writes)
+        self._reads = RequestBatcher[str](node, self._confirm_reads)
         self._ids = count(secrets.randbits(62) + 1)
         self._proposed: tuple[int, list[Request]] = -1, []
         self._commands = self._bytes = self._snapshot_bytes = 0
@@ -85,14 +85,14 @@ class KeyValue(Service):
 
     # For subclasses to call
 
-    def batch(self, operations: list[Operation]) -> Batch:
+    def batch(self, operations: list[StoreOperation]) -> OperationBatch:
         """A new command."""
         limits = self.settings.max_sessions, self.settings.max_store_bytes
-        return Batch(next(self._ids), *limits, operations)
+        return OperationBatch(next(self._ids), *limits, operations)
 
     def apply(self, command: bytes) -> None:
         """Execute the next committed command, and answer its clients if they wait here."""
-        batch = Batch.decode(command)
+        batch = OperationBatch.decode(command)
         results = self.store.apply(batch)
         self._commands += 1
         self._bytes += len(command)
@@ -117,7 +117,7 @@ class KeyValue(Service):
     def require_leading(self) -> None:
         """Send the request on, unless this node leads."""
         if (leader := self.leader) != self.node.name:
-            raise Elsewhere(leader)
+            raise ForwardRequest(leader)
 
     def is_ready(self) -> bool:
         """True if the leader is known and within reach."""
@@ -141,32 +141,36 @@ class KeyValue(Service):
     @route("PUT", "/kv/{}")
     def put(self, request: Request, key: str) -> None:
         """Set a key to `value`; null deletes it."""
-        self._write(request, Kind.PUT, key, request.read(_Put), None)
+        self._write(request, OperationKind.PUT, key, request.read(_PutBody), None)
 
     @route("POST", "/kv/{}/cas")
     def compare_and_set(self, request: Request, key: str) -> None:
         """Set a key to `value` if it has the value `expect`."""
-        body = request.read(_CompareAndSet)
-        self._write(request, Kind.COMPARE_AND_SET, key, body, body.expect)
+        body = request.read(_CompareAndSetBody)
+        self._write(request, OperationKind.COMPARE_AND_SET, key, body, body.expect)
 
     @route("POST", "/sessions")
     def open_session(self, request: Request) -> None:
         """Open a session: a write with `session` and `sequence` is executed once."""
         self.require_leading()
-        self._writes.add(request, Operation(Kind.OPEN_SESSION), _FRAMING)
+        self._writes.add(request, StoreOperation(OperationKind.OPEN_SESSION), _FRAMING)
 
-    def _write(self, request: Request, kind: Kind, key: str, body: _Put, expect: object) -> None:
+    def _write(
+        self, request: Request, kind: OperationKind, key: str, body: _PutBody, expect: object
+    ) -> None:
         if (body.session is None) != (body.sequence is None):
             raise HttpError(400, "bad body: `session` and `sequence` go together")
         self.require_leading()
         value, old = _CANONICAL.encode(body.value), _CANONICAL.encode(expect)
-        operation = Operation(kind, key, value, old, body.session or 0, body.sequence or 0)
+        operation = StoreOperation(kind, key, value, old, body.session or 0, body.sequence or 0)
         size = len(key.encode()) + len(value) + len(old)  # 1e15 has grown to 18 bytes
         if size > (most := self.settings.max_request_bytes):
             raise HttpError(413, f"the key and the values have more than {most} bytes")
         self._writes.add(request, operation, size + _FRAMING)
 
-    def _propose_writes(self, requests: list[Request], items: list[Operation], done: Done) -> None:
+    def _propose_writes(
+        self, requests: list[Request], items: list[StoreOperation], done: Done
+    ) -> None:
         batch = self.batch(items)
         self._proposed = batch.id, requests
         self.propose(batch.encode(), done)
@@ -182,7 +186,7 @@ class KeyValue(Service):
 
 
 @dataclass(frozen=True)
-class _TextSettings(StoreSettings):
+class _TextStoreSettings(StoreSettings):
     max_store_bytes: int = 8 << 20
     max_message_bytes: int = 64 << 20
     max_queue_bytes: int = 128 << 20
@@ -191,7 +195,7 @@ class _TextSettings(StoreSettings):
 class TextKeyValue(KeyValue):
     """The store on a core that takes text, has no sessions, and sends a snapshot in one message."""
 
-    settings_type = _TextSettings
+    settings_type = _TextStoreSettings
 
     def __init__(self, node: Node) -> None:
         super().__init__(node)

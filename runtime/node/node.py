@@ -17,13 +17,13 @@ from urllib.parse import unquote
 import msgspec
 
 from ..contract import LocalError, ProtocolError
-from .config import Address, Config, ConfigError, Settings
-from .disk import Disk
-from .driver import C, Driver, Hosted
-from .events import Events
+from .config import Address, ConfigError, NodeConfig, Settings
+from .disk import DataFolder
+from .driver import C, CoreDriver, HostedCore
+from .events import NodeEventLog
 from .metrics import Metrics
-from .peers import Item, Peers
-from .request import Elsewhere, HttpError, Request
+from .peers import Item, PeerStreams
+from .request import ForwardRequest, HttpError, Request
 
 _FORWARDED, _ANSWERED = "/request", "/answer"  # in place of a core, whose name has no slash
 _REQUEST = msgspec.msgpack.Decoder(tuple[int, str, str, bytes])
@@ -36,26 +36,28 @@ Handler = Callable[..., Any]
 class Node:
     """The runtime as a service sees it. Raises ConfigError, StorageError and OSError."""
 
-    def __init__(self, config: Config, settings: Settings, options: Mapping[str, object]) -> None:
+    def __init__(
+        self, config: NodeConfig, settings: Settings, options: Mapping[str, object]
+    ) -> None:
         self.config = config
         self.name = config.name
         self.settings = settings
         self.options = options
         """The values of `--set` that are no settings."""
-        self.cores: dict[str, Hosted[Any]] = {}
+        self.cores: dict[str, HostedCore[Any]] = {}
         self.metrics = Metrics()
         self.on_connection: Callable[[str, bool], None] = lambda peer, up: None
         self.draining = False
         protocol = config.protocol.rpartition(":")[2]
         founders = () if settings.join else tuple(sorted([self.name, *config.peers]))
         identity = {"protocol": protocol, "node": self.name, "role": config.role}
-        disk = Disk(config.data, identity, founders)
+        disk = DataFolder(config.data, identity, founders)
         group = f"{protocol} {settings.cluster}"
-        self.peers = Peers(config, settings, self.metrics, self, group, disk)
+        self.peers = PeerStreams(config, settings, self.metrics, self, group, disk)
         self.founders = disk.founders
         """The nodes that the cluster began with, in order; none if this one joined later."""
-        events = Events(config.data, self.name, disk.log.writes, settings.max_event_bytes)
-        self.driver = Driver(config, disk, events, self.metrics, self._send)
+        events = NodeEventLog(config.data, self.name, disk.log.writes, settings.max_event_bytes)
+        self.driver = CoreDriver(config, disk, events, self.metrics, self._send)
         self.open_requests: dict[Request, asyncio.Task[Any] | None] = {}
         self._routes: list[tuple[str, re.Pattern[str], Handler]] = []
         self._forwarded: dict[int, tuple[str, Request]] = {}
@@ -72,14 +74,14 @@ class Node:
         nodes: Iterable[str] | None = None,
         options: Mapping[str, object] | None = None,
         flaws: Iterable[str] | None = None,
-    ) -> Hosted[C]:
+    ) -> HostedCore[C]:
         """Recover a core, by default with the founders and the user's options and flaws.
 
         A node's further cores each need a `part`, and are known to all cores as NODE/PART.
         """
         suffix = part and f"/{part}"
         try:
-            self.cores[part] = hosted = Hosted(
+            self.cores[part] = hosted = HostedCore(
                 self.driver,
                 kind,
                 self.name + suffix,
@@ -118,7 +120,7 @@ class Node:
 
     def refuse(self, request: Request, error: HttpError) -> None:
         """Answer with an error, or forward the request if the error names a node."""
-        to = error.node if isinstance(error, Elsewhere) else None
+        to = error.node if isinstance(error, ForwardRequest) else None
         if request.done or to is None or request.forwarded or not self.peers.is_up(to):
             request.fail(error.status, str(error))
             return
@@ -139,7 +141,7 @@ class Node:
             request.forwarded = True
             self.dispatch(request)
         else:
-            self.refuse(request, Elsewhere(peer))
+            self.refuse(request, ForwardRequest(peer))
         try:
             status, data = await answered
         finally:
@@ -226,18 +228,18 @@ class Node:
         return self.driver.events.written
 
     def connected(self, peer: str, up: bool) -> None:
-        """See `Receiver`."""
+        """See `MessageReceiver`."""
         for to, request in [] if up else list(self._forwarded.values()):
             if to == peer:
                 request.fail(504, f"lost {peer}: the request may still take effect")
         self.driver.loop.call_soon(self.driver.guarded, self.on_connection, peer, up)
 
     def fail(self, error: Exception) -> None:
-        """See `Receiver`."""
+        """See `MessageReceiver`."""
         self.driver.end(error)
 
     def receive(self, sender: str, time: int, items: list[Item]) -> None:
-        """See `Receiver`."""
+        """See `MessageReceiver`."""
         self.driver.events.hear(sender, time)
         for item in items:
             self.driver.guarded(self._receive, sender, *item)

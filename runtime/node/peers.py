@@ -20,8 +20,8 @@ from typing import Any, Protocol
 import grpc
 import msgspec
 
-from .config import Address, Config, ConfigError, Settings
-from .disk import Disk
+from .config import Address, ConfigError, NodeConfig, Settings
+from .disk import DataFolder
 from .http import bound
 from .metrics import Metrics
 
@@ -36,7 +36,7 @@ Item = tuple[str, str, bytes]
 _FRAME = msgspec.msgpack.Decoder(tuple[int, list[Item]])
 
 
-class Receiver(Protocol):
+class MessageReceiver(Protocol):
     """The node, as its streams see it."""
 
     @property
@@ -56,7 +56,7 @@ class Receiver(Protocol):
         """Stop for good."""
 
 
-class _Link:
+class _PeerLink:
     """The state of the streams to and from one peer."""
 
     def __init__(self, name: str) -> None:
@@ -73,17 +73,17 @@ class _Link:
         self.up = False
 
 
-class Peers:
+class PeerStreams:
     """All streams of a node."""
 
     def __init__(
         self,
-        config: Config,
+        config: NodeConfig,
         settings: Settings,
         metrics: Metrics,
-        node: Receiver,
+        node: MessageReceiver,
         group: str,
-        disk: Disk,
+        disk: DataFolder,
     ) -> None:
         """Only nodes of the same `group` are accepted."""
         os.environ.setdefault("GRPC_VERBOSITY", "NONE")  # or each broken stream is news
@@ -98,7 +98,7 @@ class Peers:
         """If true, peers take this node back with a new folder."""
         self._disk = disk
         self._folder = disk.folders[config.name]
-        self._links: dict[str, _Link] = {}
+        self._links: dict[str, _PeerLink] = {}
         self._server: grpc.aio.Server | None = None
         self._pem = [file.read_bytes() for file in config.tls or ()]
         patience = int(max(config.timeout * 4, 2) * 1000)
@@ -148,7 +148,7 @@ class Peers:
 
     def dial(self, name: str, address: Address | None) -> None:
         """Keep a stream open to the peer at this address; with None, stop."""
-        link = self._links.get(name) or _Link(name)
+        link = self._links.get(name) or _PeerLink(name)
         if link.address != address:
             self._links[name] = link
             link.address = address
@@ -192,7 +192,7 @@ class Peers:
 
     # Dialling
 
-    async def _keep_dialling(self, link: _Link, address: Address) -> None:
+    async def _keep_dialling(self, link: _PeerLink, address: Address) -> None:
         pause = 0.01
         while True:
             # A new channel for each attempt, or gRPC's own backoff would add to ours.
@@ -210,7 +210,7 @@ class Peers:
         options = [*self._options, ("grpc.ssl_target_name_override", name)]
         return grpc.aio.secure_channel(f"dns:///{address}", credentials, options)
 
-    async def _use(self, link: _Link, channel: grpc.aio.Channel) -> bool:
+    async def _use(self, link: _PeerLink, channel: grpc.aio.Channel) -> bool:
         """Open a stream, and write to it until it ends. Return True if the peer accepted it."""
         said = (
             ("from", self._config.name),
@@ -247,7 +247,7 @@ class Peers:
         if self._disk.folders.get(name, folder) != folder and said.get("may-lose-data") != "yes":
             await context.abort(grpc.StatusCode.FAILED_PRECONDITION, _lost(name, self._config.name))
         self._disk.note_folder(name, folder)
-        link = self._links.setdefault(name, _Link(name))
+        link = self._links.setdefault(name, _PeerLink(name))
         if link.reader is not None:  # The peer has given the old stream up.
             link.reader.cancel()
             link.reader = None
@@ -286,7 +286,7 @@ class Peers:
 
     # Both directions
 
-    def _read(self, link: _Link, read: Callable[[], Awaitable[Any]]) -> asyncio.Task[None]:
+    def _read(self, link: _PeerLink, read: Callable[[], Awaitable[Any]]) -> asyncio.Task[None]:
         async def run() -> None:
             while isinstance(frame := await read(), bytes):
                 try:
@@ -299,7 +299,7 @@ class Peers:
         return asyncio.create_task(run())
 
     def _start_writing(
-        self, link: _Link, write: Callable[[bytes], Awaitable[None]]
+        self, link: _PeerLink, write: Callable[[bytes], Awaitable[None]]
     ) -> asyncio.Task[None]:
         async def run() -> None:
             while True:
@@ -316,17 +316,17 @@ class Peers:
         self._note(link)
         return writer
 
-    def _next_frame(self, link: _Link) -> bytes:
-        items, room = [], self._settings.max_message_bytes
-        while link.queue and (size := len(link.queue[0][2]) + _OVERHEAD) <= room:
+    def _next_frame(self, link: _PeerLink) -> bytes:
+        items, budget = [], self._settings.max_message_bytes
+        while link.queue and (size := len(link.queue[0][2]) + _OVERHEAD) <= budget:
             items.append(link.queue.popleft())
             link.queued -= size
-            room -= size
+            budget -= size
         self._metrics.messages_sent += len(items)
         self._metrics.frames_sent += 1
         return msgspec.msgpack.encode((self._node.time, items))
 
-    def _reset(self, link: _Link) -> None:
+    def _reset(self, link: _PeerLink) -> None:
         if link.writer is not None:
             link.writer.cancel()
         self._metrics.messages_dropped += len(link.queue)
@@ -334,7 +334,7 @@ class Peers:
         link.writer, link.queued, link.fresh = None, 0, False
         self._note(link)
 
-    def _note(self, link: _Link) -> None:
+    def _note(self, link: _PeerLink) -> None:
         up = link.writer is not None and (link.reader is not None or link.answered)
         if up != link.up:
             link.up = up

@@ -15,14 +15,14 @@ import uvloop
 
 from ..contract import DamagedRecordError, Start
 from ..storage import StorageError
-from .config import Config, ConfigError, split_settings
+from .config import ConfigError, NodeConfig, split_settings
 from .http import HttpServer
 from .node import Node
 from .request import Request
 from .service import Service, find
 
 
-def serve(config: Config, *, tied: bool = False) -> None:
+def serve(config: NodeConfig, *, tied: bool = False) -> None:
     """Run a node until SIGTERM or SIGINT; if `tied`, also until standard input ends.
 
     Raises ConfigError for wrong options, and for a data folder that is damaged or fails.
@@ -39,11 +39,11 @@ def serve(config: Config, *, tied: bool = False) -> None:
         raise ConfigError(f"{error.filename or config.data}: {error.strerror or error}") from None
 
 
-async def _run(kind: type[Service], config: Config, tied: bool) -> None:
+async def _run(kind: type[Service], config: NodeConfig, tied: bool) -> None:
     asked = _asked_to_stop(tied)
     node = Node(config, *split_settings(kind.settings_type, config.settings))
     with closing(node.driver) as driver:
-        process = _Process(node, kind(node))
+        process = _NodeProcess(node, kind(node))
         try:
             await process.start()
             await asyncio.wait([asked, driver.ended], return_when=asyncio.FIRST_COMPLETED)
@@ -71,7 +71,7 @@ def _asked_to_stop(tied: bool) -> asyncio.Future[Any]:
     return loop.create_task(asked.wait())
 
 
-class _Process:
+class _NodeProcess:
     """Wires a service to its node and the HTTP server."""
 
     def __init__(self, node: Node, service: Service) -> None:

@@ -19,7 +19,7 @@ class HttpError(Exception):
         self.status = status
 
 
-class Elsewhere(HttpError):
+class ForwardRequest(HttpError):
     """Another node has to take the request, and the runtime forwards it there if it can."""
 
     def __init__(self, node: str | None) -> None:

@@ -22,7 +22,7 @@ _OK = 200, b'{"ok":true}\n'
 _OVERHEAD = 100  # bytes that a key or session costs besides its text
 
 
-class Kind(IntEnum):
+class OperationKind(IntEnum):
     """The kinds of operation."""
 
     PUT = 0
@@ -31,10 +31,10 @@ class Kind(IntEnum):
     SET_ADDRESS = 3  # of the node `key`
 
 
-class Operation(msgspec.Struct, array_like=True, gc=False):
+class StoreOperation(msgspec.Struct, array_like=True, gc=False):
     """One client's write. Values are canonical JSON, and session 0 is none."""
 
-    kind: Kind
+    kind: OperationKind
     key: str = ""
     value: bytes = NULL
     expect: bytes = NULL
@@ -42,32 +42,32 @@ class Operation(msgspec.Struct, array_like=True, gc=False):
     sequence: int = 0
 
 
-class Batch(msgspec.Struct, array_like=True, gc=False):
+class OperationBatch(msgspec.Struct, array_like=True, gc=False):
     """One command of the log. It carries the leader's limits, so that all replicas agree."""
 
     id: int
     max_sessions: int
     max_bytes: int
-    operations: list[Operation]
+    operations: list[StoreOperation]
 
     def encode(self) -> bytes:
         """The stored form."""
         return _encode(self)
 
     @classmethod
-    def decode(cls, data: bytes) -> Batch:
+    def decode(cls, data: bytes) -> OperationBatch:
         """The inverse of `encode`; an empty batch for another application's command."""
         return _decode(data, cls) if data.startswith(_MARK) else cls(0, 0, 0, [])
 
 
-class _Snapshot(msgspec.Struct, array_like=True):
+class _StoreSnapshot(msgspec.Struct, array_like=True):
     values: dict[str, bytes]
     sessions: list[tuple[int, tuple[int, Result]]]
     opened: int
     addresses: dict[str, str]
 
 
-class Store:
+class KeyValueStore:
     """Values by key. The session that was used longest ago expires when there are too many."""
 
     def __init__(self) -> None:
@@ -78,7 +78,7 @@ class Store:
         self.size = 0
         self._opened = 0
 
-    def apply(self, batch: Batch) -> list[Result]:
+    def apply(self, batch: OperationBatch) -> list[Result]:
         """Execute the operations in order."""
         return [
             self._execute_once(one, batch) if one.session else self._execute(one, batch)
@@ -88,18 +88,18 @@ class Store:
     def snapshot(self) -> bytes:
         """The whole state."""
         return _encode(
-            _Snapshot(self.values, [*self.sessions.items()], self._opened, self.addresses)
+            _StoreSnapshot(self.values, [*self.sessions.items()], self._opened, self.addresses)
         )
 
     def restore(self, data: bytes) -> None:
         """Replace the state by a snapshot. Raises DamagedRecordError."""
-        state = _decode(data, _Snapshot)
+        state = _decode(data, _StoreSnapshot)
         self.values, self._opened, self.addresses = state.values, state.opened, state.addresses
         self.sessions = OrderedDict(state.sessions)
         self.size = sum(_size(key, value) for key, value in self.values.items())
         self.size += sum(_OVERHEAD + len(result[1]) for _, result in self.sessions.values())
 
-    def _execute_once(self, operation: Operation, batch: Batch) -> Result:
+    def _execute_once(self, operation: StoreOperation, batch: OperationBatch) -> Result:
         if operation.session not in self.sessions:
             return 410, error_body("the session has expired, or was never opened")
         last, result = self.sessions[operation.session]
@@ -110,17 +110,17 @@ class Store:
         self._remember(operation.session, operation.sequence, result, batch)
         return result
 
-    def _execute(self, operation: Operation, batch: Batch) -> Result:
+    def _execute(self, operation: StoreOperation, batch: OperationBatch) -> Result:
         key, value = operation.key, operation.value
-        if operation.kind is Kind.OPEN_SESSION:
+        if operation.kind is OperationKind.OPEN_SESSION:
             self._opened += 1
             self._remember(self._opened, 0, _OK, batch)
             return 200, b'{"session":%d}\n' % self._opened
-        if operation.kind is Kind.SET_ADDRESS:
+        if operation.kind is OperationKind.SET_ADDRESS:
             self.addresses[key] = value.decode()
             return _OK
         old = self.values.get(key, NULL)
-        if operation.kind is Kind.COMPARE_AND_SET and old != operation.expect:
+        if operation.kind is OperationKind.COMPARE_AND_SET and old != operation.expect:
             return 200, b'{"ok":false,"value":%b}\n' % old
         growth = _size(key, value) - _size(key, old)
         if growth > 0 and self.size + growth > batch.max_bytes:
@@ -132,7 +132,7 @@ class Store:
             self.values[key] = value
         return _OK
 
-    def _remember(self, session: int, sequence: int, result: Result, batch: Batch) -> None:
+    def _remember(self, session: int, sequence: int, result: Result, batch: OperationBatch) -> None:
         self._forget(session)
         self.sessions[session] = sequence, result
         self.size += _OVERHEAD + len(result[1])

@@ -14,19 +14,19 @@ _RESOLUTION = 0.001  # of the loop, which may ring that much early
 
 
 @dataclass(slots=True)
-class _Timer:
+class _PendingTimer:
     handle: asyncio.TimerHandle
     rings: float
     due: float
 
 
-class Timers(Generic[K]):
+class TimerTable(Generic[K]):
     """Timers by key, which never expire early."""
 
     def __init__(self, expire: Callable[[K], None]) -> None:
         self._loop = asyncio.get_running_loop()
         self._expire = expire
-        self._running: dict[K, _Timer] = {}
+        self._running: dict[K, _PendingTimer] = {}
 
     def set(self, key: K, seconds: float) -> None:
         """Start or restart a timer."""
@@ -35,7 +35,9 @@ class Timers(Generic[K]):
             running.due = due
         else:
             self.cancel(key)
-            self._running[key] = _Timer(self._loop.call_later(seconds, self._ring, key), due, due)
+            self._running[key] = _PendingTimer(
+                self._loop.call_later(seconds, self._ring, key), due, due
+            )
 
     def cancel(self, key: K) -> None:
         """Stop a timer, if it is running."""

@@ -56,7 +56,7 @@ class DatabaseError(Exception):
         """True if the same command may succeed later."""
 
 
-class Statement(msgspec.Struct, forbid_unknown_fields=True):
+class SqlStatement(msgspec.Struct, forbid_unknown_fields=True):
     """One SQL statement, with `$1`, `$2` for parameters. It fails unless it has `count` rows."""
 
     sql: str
@@ -69,7 +69,7 @@ class Statement(msgspec.Struct, forbid_unknown_fields=True):
             raise ValueError(f"a statement begins with one of {_VERBS.replace(' ', ', ')}")
 
 
-class Database:
+class PostgresDatabase:
     """Connections to a database. Everything raises DatabaseError."""
 
     def __init__(
@@ -91,7 +91,7 @@ class Database:
         self._admit = admit
         self._idle: list[Connection] = []
 
-    async def work(self, statements: Sequence[Statement]) -> tuple[Connection, list[object]]:
+    async def work(self, statements: Sequence[SqlStatement]) -> tuple[Connection, list[object]]:
         """Run statements in a transaction that stays open until `prepare` or `roll_back`."""
         connection = await self._take()
         try:
@@ -174,7 +174,7 @@ class Database:
                 await connection.close()
 
 
-async def _run(connection: Connection, statement: Statement) -> object:
+async def _run(connection: Connection, statement: SqlStatement) -> object:
     # Prepared on the server, a text with a second statement is an error.
     cursor = await connection.execute(statement.sql.encode(), statement.parameters, prepare=True)
     count = max(cursor.rowcount, 0)

@@ -11,13 +11,13 @@ import msgspec
 MOST_PARTICIPANTS = 16
 """Their logs are named in an identifier, of which PostgreSQL keeps 199 bytes."""
 OWN = "postgres"
-"""The part of a node's log that holds its `Identity`."""
+"""The part of a node's log that holds its `LogIdentity`."""
 
 _LOG = "[0-9a-f]{8}"
 _NAME = rf"([0-9a-f]{{16}}):({_LOG}):({_LOG}(?:\.{_LOG})*)"
 
 
-class Stage(Enum):
+class CommitStage(Enum):
     """The meaning of a core's last record of a transaction, in any of the protocols."""
 
     BEGUN = "Begun"
@@ -30,10 +30,10 @@ class Stage(Enum):
     @property
     def is_final(self) -> bool:
         """True for a decision."""
-        return self in (Stage.COMMITTED, Stage.ABORTED)
+        return self in (CommitStage.COMMITTED, CommitStage.ABORTED)
 
 
-class Identity(msgspec.Struct, frozen=True):
+class LogIdentity(msgspec.Struct, frozen=True):
     """A log, and the node and database that it belongs to. The last such record counts."""
 
     log: str
@@ -47,7 +47,7 @@ class Identity(msgspec.Struct, frozen=True):
     version: int = 1
 
 
-class Name(NamedTuple):
+class TransactionName(NamedTuple):
     """A transaction's name. It lists the logs that together know its outcome."""
 
     work: str
@@ -68,13 +68,13 @@ class Name(NamedTuple):
         return f"quorate:{log}:{self}"
 
     @classmethod
-    def parse(cls, text: str) -> Name | None:
+    def parse(cls, text: str) -> TransactionName | None:
         """The inverse of `str`."""
         found = re.fullmatch(_NAME, text)
         return cls(found[1], found[2], tuple(found[3].split("."))) if found else None
 
     @classmethod
-    def of_gid(cls, gid: str) -> Name | None:
+    def of_gid(cls, gid: str) -> TransactionName | None:
         """The inverse of `gid`; None for the transaction of another program."""
         found = re.fullmatch(rf"quorate:{_LOG}:(.*)", gid)
         return cls.parse(found[1]) if found else None

@@ -15,14 +15,14 @@ from ..node.config import ConfigError
 from ..node.disk import entries_by_core
 from ..node.service import Service, built_in, find
 from ..storage import FileLog, StorageError
-from .database import Database, DatabaseError
-from .records import OWN, Identity, Name, Stage
-from .transactions import Transactions
+from .database import DatabaseError, PostgresDatabase
+from .records import OWN, CommitStage, LogIdentity, TransactionName
+from .transactions import TransactionService
 
 _SECONDS = 30.0
 
 
-class Outcome(Enum):
+class Resolution(Enum):
     """The fate of a prepared transaction. After the last two it stays prepared."""
 
     COMMIT = "commit"
@@ -32,30 +32,30 @@ class Outcome(Enum):
 
 
 @dataclass(frozen=True)
-class Finding:
+class InDoubtTransaction:
     """A prepared transaction of the `database`-th database, counted from 1."""
 
     database: int
     gid: str
-    outcome: Outcome
+    outcome: Resolution
     reason: str
 
 
 @dataclass(frozen=True)
-class Log:
+class TransactionLog:
     """The stage of each transaction in a node's log, by the part of the core."""
 
-    identity: Identity
-    stages: Mapping[str, Mapping[str, Stage]]
+    identity: LogIdentity
+    stages: Mapping[str, Mapping[str, CommitStage]]
 
-    def stage(self, part: str, name: Name) -> Stage | None:
+    def stage(self, part: str, name: TransactionName) -> CommitStage | None:
         """The stage at one core."""
         return self.stages.get(part, {}).get(str(name))
 
 
 async def resolve(
     addresses: Sequence[str], folders: Sequence[Path], *, dry_run: bool = False
-) -> list[Finding]:
+) -> list[InDoubtTransaction]:
     """Judge and finish the prepared transactions of some databases. Raises ConfigError.
 
     The logs stay locked meanwhile, so their nodes cannot start. They are not changed: a node that
@@ -63,22 +63,26 @@ async def resolve(
     """
     with ExitStack() as locks:
         read = (_read(one, locks) for one in dict.fromkeys(one.resolve() for one in folders))
-        logs: dict[str, Log] = {}
+        logs: dict[str, TransactionLog] = {}
         for log in read:
             if logs.setdefault(log.identity.log, log) is not log:
                 raise ConfigError(f"two folders hold the log of {log.identity.node}")
-        databases: list[Database] = []
+        databases: list[PostgresDatabase] = []
         found, number = [], 0
         try:
             for number, address in enumerate(addresses, 1):
-                databases.append(Database(address, _SECONDS, _SECONDS))
-                names = {gid: Name.of_gid(gid) for gid in await databases[-1].prepared()}
-                found += [Finding(number, g, *judge(one, logs)) for g, one in names.items() if one]
+                databases.append(PostgresDatabase(address, _SECONDS, _SECONDS))
+                names = {gid: TransactionName.of_gid(gid) for gid in await databases[-1].prepared()}
+                found += [
+                    InDoubtTransaction(number, g, *judge(one, logs))
+                    for g, one in names.items()
+                    if one
+                ]
             for one in () if dry_run else found:
-                if one.outcome in (Outcome.COMMIT, Outcome.ABORT):
+                if one.outcome in (Resolution.COMMIT, Resolution.ABORT):
                     number = one.database
                     await databases[number - 1].finish(
-                        one.gid, commit=one.outcome is Outcome.COMMIT
+                        one.gid, commit=one.outcome is Resolution.COMMIT
                     )
         except DatabaseError as error:
             raise ConfigError(f"database {number}: {error}") from None
@@ -88,48 +92,51 @@ async def resolve(
     return found
 
 
-def judge(name: Name, logs: Mapping[str, Log]) -> tuple[Outcome, str]:
+def judge(name: TransactionName, logs: Mapping[str, TransactionLog]) -> tuple[Resolution, str]:
     """The outcome of a transaction that is still prepared somewhere, and the reason.
 
     No node forgets a commit while it is prepared anywhere, so a missing record was never written.
     """
     own = [logs[one] for one in sorted(name.logs) if one in logs]
     nodes = {log.stage(part, name): log.identity.node for log in own for part in log.stages}
-    if Stage.COMMITTED in nodes and Stage.ABORTED in nodes:
-        both = f"{nodes[Stage.COMMITTED]} has committed, and {nodes[Stage.ABORTED]} has aborted"
-        return Outcome.CONTRADICTION, both
-    if Stage.COMMITTED in nodes:
-        return Outcome.COMMIT, f"{nodes[Stage.COMMITTED]} has logged the commit"
-    if Stage.ABORTED in nodes:
-        return Outcome.ABORT, f"{nodes[Stage.ABORTED]} has logged the abort"
+    if CommitStage.COMMITTED in nodes and CommitStage.ABORTED in nodes:
+        committed, aborted = nodes[CommitStage.COMMITTED], nodes[CommitStage.ABORTED]
+        return Resolution.CONTRADICTION, f"{committed} has committed, and {aborted} has aborted"
+    if CommitStage.COMMITTED in nodes:
+        return Resolution.COMMIT, f"{nodes[CommitStage.COMMITTED]} has logged the commit"
+    if CommitStage.ABORTED in nodes:
+        return Resolution.ABORT, f"{nodes[CommitStage.ABORTED]} has logged the abort"
     for log in own:
         me = log.identity
         if me.log in name.participants and log.stage("", name) is None:
-            return Outcome.ABORT, f"{me.node} has not voted"
-        if me.log == name.coordinator and log.stage(me.coordinator, name) is not Stage.PREPARED:
-            return Outcome.ABORT, f"the coordinator {me.node} has not begun to commit"
+            return Resolution.ABORT, f"{me.node} has not voted"
+        if (
+            me.log == name.coordinator
+            and log.stage(me.coordinator, name) is not CommitStage.PREPARED
+        ):
+            return Resolution.ABORT, f"the coordinator {me.node} has not begun to commit"
     if missing := sorted(name.logs - logs.keys()):
         said = [one + " (the coordinator's)" * (one == name.coordinator) for one in missing]
-        return Outcome.IN_DOUBT, f"the outcome may be in the log {' or '.join(said)}"
-    return Outcome.IN_DOUBT, "no node has decided yet: start them, and they will"
+        return Resolution.IN_DOUBT, f"the outcome may be in the log {' or '.join(said)}"
+    return Resolution.IN_DOUBT, "no node has decided yet: start them, and they will"
 
 
-def _read(folder: Path, locks: ExitStack) -> Log:
+def _read(folder: Path, locks: ExitStack) -> TransactionLog:
     if not (folder / "log").is_file():
         raise ConfigError(f"{folder} is not the data folder of a node")
     try:
         parts = entries_by_core(locks.enter_context(FileLog(folder / "log")))
         if OWN not in parts:
             raise ConfigError(f"{folder} is not the data folder of a commit protocol")
-        identity = msgspec.json.decode(parts.pop(OWN)[-1][1], type=Identity)
+        identity = msgspec.json.decode(parts.pop(OWN)[-1][1], type=LogIdentity)
         kind = find(identity.protocol) if identity.protocol in built_in() else Service
-        if identity.version != 1 or not issubclass(kind, Transactions):
+        if identity.version != 1 or not issubclass(kind, TransactionService):
             raise ConfigError(f"cannot read the log of {identity.protocol} in {folder}")
-        codec, stages = kind.codec(identity.variant), dict[str, dict[str, Stage]]()
+        codec, stages = kind.codec(identity.variant), dict[str, dict[str, CommitStage]]()
         for part, entries in parts.items():
             for key, entry in entries:
                 if stage := kind.stage(codec.from_entry(key, entry), identity.node, part):
                     stages.setdefault(part, {})[key] = stage
     except (StorageError, ProtocolError, msgspec.DecodeError) as error:
         raise ConfigError(str(error)) from None
-    return Log(identity, stages)
+    return TransactionLog(identity, stages)

@@ -20,15 +20,15 @@ import msgspec
 
 from ..contract import Codec, LocalError, Persist
 from ..node.config import ConfigError, Settings
-from ..node.disk import Share
-from ..node.driver import Hosted, Line
+from ..node.disk import LogPartition
+from ..node.driver import HostedCore, Line
 from ..node.node import Node
 from ..node.request import HttpError, Request
 from ..node.service import Service, route
-from .database import Connection, Database, DatabaseError, Statement
-from .records import MOST_PARTICIPANTS, OWN, Identity, Name, Stage
+from .database import Connection, DatabaseError, PostgresDatabase, SqlStatement
+from .records import MOST_PARTICIPANTS, OWN, CommitStage, LogIdentity, TransactionName
 
-_Statements = Annotated[list[Statement], msgspec.Meta(min_length=1)]
+_Statements = Annotated[list[SqlStatement], msgspec.Meta(min_length=1)]
 
 
 @dataclass(frozen=True)
@@ -41,19 +41,19 @@ class CommitSettings(Settings):
     max_result_bytes: int = 1 << 20
 
 
-class _Transaction(msgspec.Struct, forbid_unknown_fields=True):
+class _TransactionBody(msgspec.Struct, forbid_unknown_fields=True):
     statements: Annotated[
         dict[str, _Statements], msgspec.Meta(min_length=1, max_length=MOST_PARTICIPANTS)
     ]
 
 
-class _Order(msgspec.Struct):
+class _PrepareOrder(msgspec.Struct):
     variant: str
     statements: _Statements
 
 
 @dataclass
-class _Work:
+class _LocalTransaction:
     """A transaction in this node's database, from its statements until it is finished."""
 
     connection: Connection | None
@@ -64,30 +64,30 @@ class _Work:
     finished: asyncio.Event = field(default_factory=asyncio.Event)
 
 
-class Transactions(Service):
+class TransactionService(Service):
     """The routes and the database. A subclass hosts its cores, and then calls `attach`.
 
     The core without a part speaks for the database. Outcomes are read from the cores' records.
     """
 
     settings_type = CommitSettings
-    identity: Identity
+    identity: LogIdentity
 
     def __init__(self, node: Node) -> None:
         super().__init__(node)
         assert isinstance(node.settings, CommitSettings)
         self.settings = settings = node.settings
         node.peers.may_lose_data = True  # A transaction names its logs, and no other may answer.
-        self.stages: dict[Name, dict[str, Stage]] = {}
+        self.stages: dict[TransactionName, dict[str, CommitStage]] = {}
         """The transactions that are not forgotten, and their stages by the part of each core."""
-        self._works: dict[str, _Work] = {}
+        self._works: dict[str, _LocalTransaction] = {}
         self._working = 0
         self._outcomes: dict[str, asyncio.Future[bool]] = {}
         self._database, self._is_reached = None, not settings.database
         if address := settings.database.replace("{node}", node.name):
             limits = settings.lock_seconds, settings.request_seconds
             try:
-                self._database = Database(address, *limits, self._admit)
+                self._database = PostgresDatabase(address, *limits, self._admit)
             except DatabaseError as error:
                 raise ConfigError(f"database: {error}") from None
 
@@ -99,29 +99,29 @@ class Transactions(Service):
         raise NotImplementedError
 
     @staticmethod
-    def stage(record: Any, node: str, part: str) -> Stage | None:
+    def stage(record: Any, node: str, part: str) -> CommitStage | None:
         """The stage that a record of one of a node's cores stands for, if any."""
         raise NotImplementedError
 
-    async def begin(self, name: Name, participants: tuple[str, ...]) -> None:
+    async def begin(self, name: TransactionName, participants: tuple[str, ...]) -> None:
         """Start the protocol as its coordinator. The decision goes to `decided`."""
         raise NotImplementedError
 
-    def forget(self, name: Name) -> bool:
+    def forget(self, name: TransactionName) -> bool:
         """Drop a decided transaction from the cores and the log, unless one still needs it."""
         raise NotImplementedError
 
-    def urge(self, name: Name, reached: Collection[str]) -> None:
+    def urge(self, name: TransactionName, reached: Collection[str]) -> None:
         """Learn that a transaction is undecided after a round in which these nodes answered."""
 
     # For subclasses to call
 
-    def attach(self, variant: str, coordinator: Hosted[Any]) -> None:
+    def attach(self, variant: str, coordinator: HostedCore[Any]) -> None:
         """Read the cores' records from now on. All nodes must run the same `variant`."""
         node, part = self.node, coordinator.name.partition("/")[2]
-        new = Identity(secrets.token_hex(4), node.name, node.config.protocol, variant, part)
-        stored = Share(node.driver.disk, OWN).entries()
-        self.identity = msgspec.json.decode(stored[-1][1], type=Identity) if stored else new
+        new = LogIdentity(secrets.token_hex(4), node.name, node.config.protocol, variant, part)
+        stored = LogPartition(node.driver.disk, OWN).entries()
+        self.identity = msgspec.json.decode(stored[-1][1], type=LogIdentity) if stored else new
         if self.identity.version != new.version:
             raise ConfigError(f"{node.config.data} was written by a later release")
         if self.identity.variant != variant:
@@ -142,7 +142,7 @@ class Transactions(Service):
 
     async def vote(self, transaction: str, cast: Callable[[bool], object]) -> None:
         """Prepare a transaction in the database, and `cast` the vote."""
-        name = Name.parse(transaction)
+        name = TransactionName.parse(transaction)
         assert name is not None
         async with self.voting(name) as yes:
             if "" not in self.stages.get(name, {}):  # else it has aborted meanwhile
@@ -150,7 +150,7 @@ class Transactions(Service):
                     cast(yes)
 
     @asynccontextmanager
-    async def voting(self, name: Name) -> AsyncIterator[bool]:
+    async def voting(self, name: TransactionName) -> AsyncIterator[bool]:
         """Prepare a transaction. It is rolled back unless the block gets a yes into the log."""
         work, database = self._works.get(name.work), self._database
         if work is None or work.connection is None or database is None:
@@ -192,7 +192,7 @@ class Transactions(Service):
     async def transact(self, request: Request) -> object:
         """Run `statements`, a list for each node, and commit them in all databases or in none."""
         # In one order everywhere, two transactions cannot wait for each other in two databases.
-        orders = dict(sorted(request.read(_Transaction).statements.items()))
+        orders = dict(sorted(request.read(_TransactionBody).statements.items()))
         if unknown := sorted(orders.keys() - {self.node.name, *self.node.config.peers}):
             raise HttpError(400, f"no node {unknown[0][:80]!r}")
         work, asked, answers = secrets.token_hex(8), [], {}
@@ -200,7 +200,9 @@ class Transactions(Service):
             for peer, statements in orders.items():
                 asked.append(peer)
                 answers[peer] = await self._order(peer, work, statements)
-            name = Name(work, self.identity.log, tuple(one["log"] for one in answers.values()))
+            name = TransactionName(
+                work, self.identity.log, tuple(one["log"] for one in answers.values())
+            )
             commit = await self._decision(name, tuple(orders))
         finally:
             ended = self.node.driver.spawn(self._ask_all(asked, f"/peer/jobs/{work}/end"))
@@ -210,8 +212,8 @@ class Transactions(Service):
         results = {peer: one["results"] for peer, one in answers.items()}
         return {"transaction": str(name), "results": results}
 
-    async def _order(self, peer: str, work: str, statements: list[Statement]) -> Any:
-        order = _Order(self.identity.variant, statements)
+    async def _order(self, peer: str, work: str, statements: list[SqlStatement]) -> Any:
+        order = _PrepareOrder(self.identity.variant, statements)
         try:
             async with asyncio.timeout(self.settings.request_seconds / 2):
                 return await self.node.ask(peer, f"/peer/jobs/{work}", order)
@@ -221,7 +223,7 @@ class Transactions(Service):
             status = 409 if error.status < 500 else 503
             raise HttpError(status, f"aborted: {peer}: {error}") from None
 
-    async def _decision(self, name: Name, participants: tuple[str, ...]) -> bool:
+    async def _decision(self, name: TransactionName, participants: tuple[str, ...]) -> bool:
         outcome = self._outcomes[str(name)] = asyncio.Future[bool]()
         try:
             await self.begin(name, participants)
@@ -246,7 +248,7 @@ class Transactions(Service):
     @route("POST", "/peer/jobs/{}")
     async def work(self, request: Request, work: str) -> object:
         """For nodes only: run statements, and leave their transaction open."""
-        order = _from_peer(request).read(_Order)
+        order = _from_peer(request).read(_PrepareOrder)
         if order.variant != self.identity.variant:
             raise HttpError(409, f"it runs {self.identity.variant}, not {order.variant}")
         if self._database is None:
@@ -260,7 +262,7 @@ class Transactions(Service):
             raise HttpError(503 if error.passing else 409, str(error)) from None
         finally:
             self._working -= 1
-        self._works[work] = _Work(connection)
+        self._works[work] = _LocalTransaction(connection)
         if len(data := msgspec.json.encode(results)) > self.settings.max_result_bytes:
             raise HttpError(409, f"the results exceed {self.settings.max_result_bytes} bytes")
         return {"log": self.identity.log, "results": msgspec.Raw(data)}
@@ -296,7 +298,7 @@ class Transactions(Service):
             known.finished.set()
             await self._database.roll_back(connection)
 
-    async def _settle(self, name: Name) -> None:
+    async def _settle(self, name: TransactionName) -> None:
         """Carry out the log's decision. Without a record, this node has never voted yes."""
         self.node.driver.commit()
         work, stage = self._works.get(name.work), self.stages.get(name, {}).get("")
@@ -309,14 +311,14 @@ class Transactions(Service):
             work.is_busy = True
         with self._warning():
             await self._database.finish(
-                name.gid(self.identity.log), commit=stage is Stage.COMMITTED
+                name.gid(self.identity.log), commit=stage is CommitStage.COMMITTED
             )
         if work := self._works.pop(name.work, None):
             work.finished.set()
 
-    async def _prepared(self) -> list[Name]:
+    async def _prepared(self) -> list[TransactionName]:
         gids = await self._database.prepared() if self._database else []
-        names = ((gid, Name.of_gid(gid)) for gid in gids)
+        names = ((gid, TransactionName.of_gid(gid)) for gid in gids)
         return [name for gid, name in names if name and gid == name.gid(self.identity.log)]
 
     async def _sweep(self) -> None:
@@ -355,7 +357,7 @@ class Transactions(Service):
             for name in stuck & self._undecided():
                 self.urge(name, answers)
 
-    def _undecided(self) -> set[Name]:
+    def _undecided(self) -> set[TransactionName]:
         stages = self.stages.items()
         return {name for name, parts in stages if not all(one.is_final for one in parts.values())}
 
@@ -369,8 +371,11 @@ class Transactions(Service):
                 place = name.participants.index(self.identity.log) + 1 if votes else 0
                 yield {"event": stage.value, "transaction": str(name), "participant": place}
 
-    def _note(self, part: str, record: Any) -> tuple[Name, Stage] | None:
-        name, stage = Name.parse(record.transaction), self.stage(record, self.node.name, part)
+    def _note(self, part: str, record: Any) -> tuple[TransactionName, CommitStage] | None:
+        name, stage = (
+            TransactionName.parse(record.transaction),
+            self.stage(record, self.node.name, part),
+        )
         if name is None or stage is None:
             return None
         self.stages.setdefault(name, {})[part] = stage
@@ -378,7 +383,7 @@ class Transactions(Service):
 
     def _admits(self, message: Any) -> bool:
         """A node that has lost its log must not say that it has never heard of a transaction."""
-        name = Name.parse(message.transaction)
+        name = TransactionName.parse(message.transaction)
         return name is not None and self.identity.log in name.logs
 
     def _admit(self, database: str) -> None:
@@ -389,9 +394,9 @@ class Transactions(Service):
         elif self.identity.database != database:
             raise DatabaseError(f"{self.node.config.data} belongs to another database")
 
-    def _store(self, identity: Identity) -> None:
+    def _store(self, identity: LogIdentity) -> None:
         self.identity = identity
-        Share(self.node.driver.disk, OWN).append(
+        LogPartition(self.node.driver.disk, OWN).append(
             "identity", msgspec.json.encode(identity), forced=True
         )
 

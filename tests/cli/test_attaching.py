@@ -97,7 +97,7 @@ def test_the_example_is_simulated(quorate: Quorate) -> None:
 
 
 def test_work_that_stays_open_after_faults_is_a_violation(quorate, monkeypatch) -> None:
-    monkeypatch.setattr("quorate.harness.simulation.simulator.CALM", 5000)
+    monkeypatch.setattr("quorate.harness.simulation.simulator.FAULT_FREE", 5000)
     core = Path("mirror_core.py")
     core.write_text(
         core.read_text().replace("sorted(self.waiting))", "self.waiting - {'server2'})")

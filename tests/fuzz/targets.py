@@ -26,7 +26,7 @@ from quorate.language.values.labels import Label, Trap
 from quorate.support.errors import UsageError
 from quorate.tests.fuzz.everything import Everything
 from quorate.traces import Trace, TraceMeta, itf
-from quorate.traces.interchange.matching import recognised
+from quorate.traces.interchange.matching import match_trace
 from quorate.traces.interchange.reading import read_foreign
 from quorate.traces.itf.document import parse_document
 
@@ -93,7 +93,7 @@ def _as_file(read: Callable[[Path], object]) -> Callable[[str], None]:
 
 
 def _read_foreign(path: Path) -> None:
-    recognised(read_foreign(path), INSTANCE, TraceMeta("everything"))
+    match_trace(read_foreign(path), INSTANCE, TraceMeta("everything"))
 
 
 def _foreign() -> list[str]:

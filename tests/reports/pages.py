@@ -12,7 +12,7 @@ from quorate.cli.judging.report_data import CORRECT, FLAWED, Effort, glossary_of
 from quorate.cli.judging.specs import cases_of, judge
 from quorate.cli.running import replay
 from quorate.cli.running.engines import Limits
-from quorate.harness.judgement import of_correct, reading
+from quorate.harness.judgement import judge_replay, of_correct
 from quorate.reports.contents import Case, Contents, Flaw, Protocol
 from quorate.reports.counterexample import counterexample
 from quorate.reports.judged import Judged
@@ -47,7 +47,7 @@ def commit() -> Protocol:
     against = "two-phase-commit"
     flawed, correct = replay.run(loaded, against), replay.run(loaded, against + replay.CORRECT)
     about = loaded.trace.meta
-    readings = {FLAWED: reading(about, flawed, correct), CORRECT: of_correct(about, correct)}
+    readings = {FLAWED: judge_replay(about, flawed, correct), CORRECT: of_correct(about, correct)}
     instance = loaded.instance
     shown = counterexample(
         loaded.trace,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from copy import copy
 from dataclasses import dataclass, replace
 
-from quorate.harness.adapter import Control, Running, StepRefused
+from quorate.harness.adapter import Control, RunningTimer, StepRefused
 from quorate.language import (
     Spec,
     always_eventually,
@@ -139,7 +139,7 @@ class Code:
         return {name: getattr(self, name) for name in self.shows}
 
     def running_timers(self):
-        return [Running("sender", "alarm", {"got": self.alarm or self.got})]
+        return [RunningTimer("sender", "alarm", {"got": self.alarm or self.got})]
 
     def fork(self):
         return copy(self)

@@ -6,7 +6,7 @@ import pytest
 
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.labels import Label
-from quorate.traces.display.events import SYSTEM, derive
+from quorate.traces.display.events import SYSTEM, infer_event
 from quorate.traces.formatting import GenericRecord
 
 ASK = GenericRecord("Ask", (("sender", "a"), ("to", "b")))
@@ -22,5 +22,5 @@ ASK = GenericRecord("Ask", (("sender", "a"), ("to", "b")))
     ],
 )
 def test_the_ends_of_a_message(message: GenericRecord, ends: tuple[str, str]) -> None:
-    event = derive(Label("receive", Kind.DELIVER, (("message", message),)))
+    event = infer_event(Label("receive", Kind.DELIVER, (("message", message),)))
     assert (event.source, event.target) == ends

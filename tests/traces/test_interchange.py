@@ -33,12 +33,12 @@ from quorate.tests.traces.support import (
     values,
 )
 from quorate.traces import Trace, TraceError, TraceMeta
-from quorate.traces.interchange.matching import recognised
+from quorate.traces.interchange.matching import match_trace
 from quorate.traces.interchange.reading import read_foreign
 from quorate.traces.interchange.shiviz import shiviz
 from quorate.traces.interchange.text import parsed
-from quorate.traces.interchange.tlc import Writer, tlc_json
-from quorate.traces.interchange.values import Reader
+from quorate.traces.interchange.tlc import TlcValueWriter, tlc_json
+from quorate.traces.interchange.values import ForeignValueReader
 from quorate.traces.itf.values import ValueCodec
 
 FOREIGN = Path(__file__).parent / "foreign"
@@ -57,7 +57,7 @@ def shop() -> Instance:
 
 
 def read(path: Path, instance: Instance) -> Trace:
-    return recognised(read_foreign(path), instance, TraceMeta("x"))
+    return match_trace(read_foreign(path), instance, TraceMeta("x"))
 
 
 @pytest.mark.parametrize(
@@ -138,7 +138,7 @@ def test_a_variant_without_payload_is_read_as_any_tool_writes_it(
 )
 def test_a_vote_of_no_is_not_the_lack_of_one(item: Any, told: str | None) -> None:
     instance = instantiate(Ballot)
-    reader = Reader(instance.ir, instance.universe)
+    reader = ForeignValueReader(instance.ir, instance.universe)
     vote = reader.value(item, instance.ir.variable("vote").type, "here")
     assert getattr(vote, "name", None) == told
 
@@ -146,7 +146,7 @@ def test_a_vote_of_no_is_not_the_lack_of_one(item: Any, told: str | None) -> Non
 @pytest.mark.parametrize("item", ["NoOp", "no_op", {"tag": "NoOp", "value": []}])
 def test_a_command_that_does_nothing_is_one(item: Any) -> None:
     instance = instantiate(Ballot)
-    reader = Reader(instance.ir, instance.universe)
+    reader = ForeignValueReader(instance.ir, instance.universe)
     assert reader.value(item, instance.ir.variable("command").type, "here") == NoOp()
 
 
@@ -261,8 +261,8 @@ def test_every_value_of_every_type_is_read_whichever_way_it_is_written(data: st.
     value = data.draw(values(kind, universe))
     sorts = {one.sort for one in types_of(kind) if isinstance(one, NodeType)}
     spec = SpecIR("Any", tuple(sorts), (Variable("x", kind, Const(BOOL, False)),), ())
-    for item in (Writer(spec).value(value, kind), ValueCodec(universe).encode(value, kind)):
-        back = Reader(spec, universe).value(json.loads(json.dumps(item)), kind, "x")
+    for item in (TlcValueWriter(spec).value(value, kind), ValueCodec(universe).encode(value, kind)):
+        back = ForeignValueReader(spec, universe).value(json.loads(json.dumps(item)), kind, "x")
         assert back == value
 
 
@@ -319,7 +319,10 @@ def test_the_order_of_nodes_is_not_guessed(tmp_path: Path, names: list[object]) 
 
 def test_fields_are_read_in_any_case_and_tell_records_apart() -> None:
     instance = instantiate(Bully, {"nodes": 1})
-    reader, kind = Reader(instance.ir, instance.universe), instance.ir.variable("last").type
+    reader, kind = (
+        ForeignValueReader(instance.ir, instance.universe),
+        instance.ir.variable("last").type,
+    )
     (node,) = instance.universe.nodes["nodes"]
     fields = {"srcId": 1, "isUp": True}
     for item in (fields, {"tag": "Reply", "value": fields}, {"mtype": "reply", **fields}):

@@ -42,7 +42,7 @@ from quorate.tests.traces.support import (
 )
 from quorate.traces import Outcome, Trace, TraceError, TraceMeta, TrapStep, itf
 from quorate.traces.formatting import step_text
-from quorate.traces.itf.document import Document, parse_document, read_document
+from quorate.traces.itf.document import ItfDocument, parse_document, read_document
 from quorate.traces.itf.untyped import as_trace
 from quorate.traces.itf.values import ValueCodec
 from quorate.traces.itf.var_types import apalache_type
@@ -54,7 +54,7 @@ def written(trace: Trace) -> dict[str, Any]:
     return document
 
 
-def parsed(document: object) -> Document:
+def parsed(document: object) -> ItfDocument:
     return parse_document(json.dumps(document), "t.itf.json")
 
 

@@ -12,12 +12,12 @@ from quorate.harness.adapter import Control
 from quorate.harness.replay import replay
 from quorate.language import instantiate
 from quorate.tests.traces.courier import Code, Courier, Unforked, lasso
-from quorate.traces.claims.continuation import way_out
-from quorate.traces.claims.lassos import judge
+from quorate.traces.claims.continuation import escape_path
+from quorate.traces.claims.lassos import judge_lasso
 from quorate.traces.display.code import as_code
 from quorate.traces.display.mermaid import mermaid
 from quorate.traces.display.render import render_text
-from quorate.traces.interchange.matching import recognised
+from quorate.traces.interchange.matching import match_trace
 from quorate.traces.interchange.reading import read_foreign
 from quorate.traces.interchange.shiviz import shiviz
 from quorate.traces.interchange.tlc import tlc_json
@@ -61,7 +61,7 @@ def courier(switch=""):
 )
 def test_the_reference_judges(switch, claim, steps, answer, told):
     spec = courier(switch)
-    found = judge(lasso(spec, claim, steps), spec.reference(), spec.ir, spec.universe)
+    found = judge_lasso(lasso(spec, claim, steps), spec.reference(), spec.ir, spec.universe)
     assert found.answer is answer
     assert told in found.note
 
@@ -110,9 +110,9 @@ def test_code_reproduces_only_a_loop_that_it_can_stay_in(steps, code, outcome, t
 def test_only_a_loop_of_the_correct_spec_has_a_way_out():
     trace = lasso(courier(), "surely", "send lose | send lose")
     same, other = courier(), courier("gives_up")
-    longer = way_out(trace, same.evaluator(), same.ir, same.universe)
+    longer = escape_path(trace, same.evaluator(), same.ir, same.universe)
     assert [one.action for one in longer.labels[4:]] == ["send", "receive"]
-    assert way_out(trace, other.evaluator(), other.ir, other.universe) is None
+    assert escape_path(trace, other.evaluator(), other.ir, other.universe) is None
 
 
 def test_every_form_marks_the_loop():
@@ -132,7 +132,7 @@ def test_every_form_marks_the_loop():
 
 def imported(path, text, spec):
     path.write_text(text)
-    return recognised(read_foreign(path), spec, TraceMeta("courier"))
+    return match_trace(read_foreign(path), spec, TraceMeta("courier"))
 
 
 @pytest.mark.parametrize(("switch", "steps"), [("", AROUND), ("gives_up", STOPS)])

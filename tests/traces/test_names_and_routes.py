@@ -12,7 +12,7 @@ from quorate.language.values.labels import Label
 from quorate.models.batch import messages
 from quorate.traces.display.events import SYSTEM, events_of
 from quorate.traces.formatting import show_briefly
-from quorate.traces.interchange.matching import recognised
+from quorate.traces.interchange.matching import match_trace
 from quorate.traces.interchange.reading import read_foreign
 from quorate.traces.interchange.values import qualified
 from quorate.traces.trace import Trace, TraceMeta
@@ -36,7 +36,7 @@ def test_a_module_that_quint_imports_twice_is_read(tmp_path):
     first = {"main::A::n": 0, "main::B::n": 0, "main::B::only": 0, "mbt::actionTaken": "init"}
     states = [first, first | {"main::A::n": 1, "mbt::actionTaken": "B::step"}]
     (path := tmp_path / "a.itf.json").write_text(json.dumps({"vars": [*first], "states": states}))
-    trace = recognised(read_foreign(path), instantiate(Twice, {}), TraceMeta("twice"))
+    trace = match_trace(read_foreign(path), instantiate(Twice, {}), TraceMeta("twice"))
     assert trace.states == ((0, 0, 0), (1, 0, 0))
     assert trace.labels[0].action == "b_step"
 

@@ -18,7 +18,7 @@ from quorate.language.values.core import Node, Text
 from quorate.language.values.labels import Label
 from quorate.tests.traces.support import UNIVERSE, VOTE, disagreement, run
 from quorate.traces import Trace, TraceMeta, itf
-from quorate.traces.display.events import Event, derive, events, events_of, lanes
+from quorate.traces.display.events import DiagramEvent, events, events_of, infer_event, lanes
 from quorate.traces.display.mermaid import escape, mermaid
 from quorate.traces.display.render import console_for, render, render_text
 from quorate.traces.formatting import GenericRecord
@@ -117,9 +117,9 @@ def test_a_terminal_without_unicode_gets_ascii() -> None:
 # -- events ----------------------------------------------------------------------------------------
 
 
-def delivered(message: object, *nodes: Node) -> Event:
+def delivered(message: object, *nodes: Node) -> DiagramEvent:
     parameters = (("message", message), *((f"n{i}", node) for i, node in enumerate(nodes)))
-    return derive(Label("receive", Kind.DELIVER, parameters))
+    return infer_event(Label("receive", Kind.DELIVER, parameters))
 
 
 def record(**fields: object) -> GenericRecord:
@@ -152,20 +152,22 @@ def test_the_ends_of_a_message_follow_from_its_fields(
 def test_the_ends_of_a_message_may_be_named_by_the_step(kind: Kind) -> None:
     ends = (("sender", RM2), ("to", RM1))  # as the steps of a FIFO network have them
     for message in ((), (("message", record(round=3)),), (("message", record(rm=RM2)),)):
-        event = derive(Label("receive", kind, (*ends, *message)))
+        event = infer_event(Label("receive", kind, (*ends, *message)))
         assert (event.source, event.target) == ("rm2", "rm1")
 
 
 def test_a_step_that_delivers_nothing_is_at_its_node() -> None:
-    assert derive(Label("prepare", Kind.INTERNAL, (("rm", RM2),))).target == "rm2"
-    assert derive(Label("decide", Kind.TIMEOUT)) == Event("system", "decide()", Kind.TIMEOUT)
+    assert infer_event(Label("prepare", Kind.INTERNAL, (("rm", RM2),))).target == "rm2"
+    assert infer_event(Label("decide", Kind.TIMEOUT)) == DiagramEvent(
+        "system", "decide()", Kind.TIMEOUT
+    )
 
 
 def test_the_caller_may_tell_the_participants() -> None:
-    def coordinator(label: Label) -> Event | None:
+    def coordinator(label: Label) -> DiagramEvent | None:
         if label.action != "decide":
             return None
-        return Event("coordinator", "decides", label.kind)
+        return DiagramEvent("coordinator", "decides", label.kind)
 
     trace = disagreement()
     assert lanes(events(trace.labels, coordinator)) == ["system", "coordinator", "rm1", "rm2"]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from quorate.cli.catalog.built_in import CORPUS
 from quorate.cli.running import replay
-from quorate.traces.claims.properties import truths
+from quorate.traces.claims.properties import property_values
 
 
 def test_properties_are_told_for_each_state_and_step() -> None:
@@ -12,7 +12,7 @@ def test_properties_are_told_for_each_state_and_step() -> None:
         CORPUS / "two-phase-commit" / "C08-missing-vote-transaction-commit.itf.json"
     )
     instance, trace = loaded.instance, loaded.trace
-    found = truths(trace, instance.evaluator(), instance.ir, instance.universe)
+    found = property_values(trace, instance.evaluator(), instance.ir, instance.universe)
     by_name = {one.name: one for one in found}
     assert by_name.keys() == {p.name for p in instance.ir.properties} | {"transaction_commit"}
     assert {len(one.values) for one in found} == {len(trace)}

@@ -11,7 +11,7 @@ from quorate.language import Map, Node, Nodes, Set, Spec, action, choose, each, 
 from quorate.language.instance import Instance, instantiate
 from quorate.language.values.labels import Label
 from quorate.traces import Trace, TraceMeta
-from quorate.traces.claims.disabled import WhyNot, why_not
+from quorate.traces.claims.disabled import DisabledReason, why_not
 
 
 class Phase(Enum):
@@ -80,7 +80,7 @@ def path(*steps: str) -> Trace:
     return trace
 
 
-def ask_why(trace: Trace, index: int, action: str, *nodes: Node) -> WhyNot:
+def ask_why(trace: Trace, index: int, action: str, *nodes: Node) -> DisabledReason:
     known = next(one for one in INSTANCE.ir.actions if one.name == action)
     names = [parameter.name for parameter in known.parameters]
     label = Label(action, known.kind, tuple(zip(names, nodes, strict=True)))

@@ -11,10 +11,10 @@ from ...language.values.core import State
 from ...language.values.labels import Transition, Trap
 from ...language.values.universe import Universe
 from ..trace import Trace
-from .lassos import judge
+from .lassos import judge_lasso
 
 
-def goes_on(
+def can_continue(
     trace: Trace, semantics: Semantics, ir: SpecIR, *, max_states: int = 20_000
 ) -> Trace | None:
     """Extend a trace by a shortest path to a state in which its property holds; drop its claim.
@@ -41,9 +41,9 @@ def goes_on(
     return None
 
 
-def way_out(trace: Trace, semantics: Semantics, ir: SpecIR, universe: Universe) -> Trace | None:
+def escape_path(trace: Trace, semantics: Semantics, ir: SpecIR, universe: Universe) -> Trace | None:
     """Extend a lasso by a step that the fairness of `ir` demands in its loop; drop its claim."""
-    neglected = judge(trace, semantics, ir, universe).neglected
+    neglected = judge_lasso(trace, semantics, ir, universe).neglected
     if neglected is None or trace.loop is None:
         return None
     for at, label in list(enumerate(trace.labels))[trace.loop :]:

@@ -65,7 +65,7 @@ class FalseGuard:
 
 
 @dataclass(frozen=True)
-class WhyNot:
+class DisabledReason:
     """The reason a step is disabled in a state of a trace.
 
     `guards` are the false conjuncts; if there are none, `reason` gives the cause. `next_enabled` is
@@ -88,12 +88,12 @@ class WhyNot:
 
 def why_not(
     label: Label, trace: Trace, index: int, semantics: Semantics, ir: SpecIR, universe: Universe
-) -> WhyNot:
+) -> DisabledReason:
     """Explain why the step is disabled in the state at `index` of a trace."""
     later = _next_enabled(label, trace, index, semantics)
     action = next((one for one in ir.actions if one.name == label.action), None)
     if action is None:
-        return WhyNot(f"{ir.name} has no action {label.action}", (), later)
+        return DisabledReason(f"{ir.name} has no action {label.action}", (), later)
     guards = false_guards(action, label, trace.states[index], ir, universe)
     if guards or (isinstance(ir, Outline) and not semantics.taken(trace.states[index], label)):
         reason = f"{step_text(label)} is not enabled"
@@ -102,7 +102,7 @@ def why_not(
         reason = f"{label.action} cannot choose {chosen} here"
     else:
         reason = f"{step_text(label)} is not enabled: there is nothing to choose from"
-    return WhyNot(reason, guards, later)
+    return DisabledReason(reason, guards, later)
 
 
 def _next_enabled(label: Label, trace: Trace, index: int, semantics: Semantics) -> int | None:
@@ -126,7 +126,7 @@ def false_guards(
 
     `shown` gives the text of the values that they read.
     """
-    observer = _Observer(ir, universe, shown)
+    observer = _GuardRecorder(ir, universe, shown)
     observer.observe(action, dict(label.parameters), state)
     return tuple(
         guard
@@ -150,7 +150,7 @@ def drawing_guards(action: Action, ir: SpecIR, universe: Universe) -> tuple[Fals
     return tuple(dict.fromkeys(found))
 
 
-class _Observer(Evaluator):
+class _GuardRecorder(Evaluator):
     """An evaluator that records every false guard."""
 
     def __init__(self, spec: SpecIR, universe: Universe, shown: Callable[[Value], str]) -> None:

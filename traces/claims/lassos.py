@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 
 from ...language.ir.nodes import Fairness, Property, PropertyKind, SpecIR
-from ...language.progress import Duty, assumed, cases, duties
+from ...language.progress import FairnessObligation, assumed_fairness, cases, obligations_met
 from ...language.semantics import Semantics
 from ...language.values.core import Value
 from ...language.values.labels import Label, Transition, Trapped
@@ -19,12 +19,12 @@ from ...language.values.universe import Universe
 from ..formatting import show, step_text
 from ..trace import Trace
 
-Duties = dict[Duty, Label]
+Obligations = dict[FairnessObligation, Label]
 """Conditions that one declaration of fairness stands for, each with a step that would meet it."""
 
 
 @dataclass(frozen=True)
-class Judgement:
+class LassoVerdict:
     """True in `answer` if a lasso refutes its claim; None if that cannot be decided.
 
     `arguments` are the first for which the claim fails. `fair` has a sentence for each assumption
@@ -43,24 +43,26 @@ class Judgement:
         return "\n".join([self.reason, "the run is fair:", *(f"  {one}" for one in self.fair)])
 
 
-def judge(trace: Trace, semantics: Semantics, ir: SpecIR, universe: Universe) -> Judgement:
+def judge_lasso(trace: Trace, semantics: Semantics, ir: SpecIR, universe: Universe) -> LassoVerdict:
     """Check that a trace closes its loop, violates its claim and meets the claim's assumptions.
 
     The steps are known to be valid, and `meta.property` is a claim of progress of the spec.
     """
     name = trace.meta.property
     if trace.loop is None:
-        return Judgement(None, f"the run has no loop, so {name} may still be met")
+        return LassoVerdict(None, f"the run has no loop, so {name} may still be met")
     if not trace.is_lasso:
-        return Judgement(False, f"the loop is not closed: the last state is not state {trace.loop}")
-    loop = Loop(trace, semantics, ir)
+        return LassoVerdict(
+            False, f"the loop is not closed: the last state is not state {trace.loop}"
+        )
+    loop = LassoCycle(trace, semantics, ir)
     try:
         for arguments, _, _ in cases(loop.claim, universe):
             if reason := loop.failure(arguments):
-                return loop.objection() or Judgement(True, reason, arguments, (*loop.excuses(),))
+                return loop.objection() or LassoVerdict(True, reason, arguments, (*loop.excuses(),))
     except Trapped as trapped:
-        return Judgement(None, f"{name} has no value on this run: {trapped.trap.message}")
-    return Judgement(False, f"{name} holds on this run")
+        return LassoVerdict(None, f"{name} has no value on this run: {trapped.trap.message}")
+    return LassoVerdict(False, f"{name} holds on this run")
 
 
 def refuting(trace: Trace, semantics: Semantics, ir: SpecIR, universe: Universe) -> Trace | None:
@@ -68,7 +70,7 @@ def refuting(trace: Trace, semantics: Semantics, ir: SpecIR, universe: Universe)
     for item in ir.properties:
         if item.kind.of_runs:
             meta = replace(trace.meta, property=item.name, property_kind=item.kind.value)
-            found = judge(replace(trace, meta=meta), semantics, ir, universe)
+            found = judge_lasso(replace(trace, meta=meta), semantics, ir, universe)
             if found.answer:
                 return replace(trace, meta=replace(meta, note=f"{meta.note}\n{found.note}".strip()))
     return None
@@ -79,29 +81,29 @@ def case_text(name: str, arguments: tuple[Value, ...]) -> str:
     return f"{name}({', '.join(map(show, arguments))})" if arguments else name
 
 
-def unjudged(ir: SpecIR) -> list[str]:
+def finite_runs_note(ir: SpecIR) -> list[str]:
     """The note, if one is due, of a command that looks at finite runs only."""
     names = ", ".join(item.name for item in ir.properties if item.kind.of_runs)
     return [f"fairness and progress, which finite runs cannot show: {names}"] if names else []
 
 
-def duties_of(fairness: Fairness, labels: Iterable[Label]) -> Duties:
+def obligations_of(fairness: Fairness, labels: Iterable[Label]) -> Obligations:
     """The conditions that some steps would meet."""
-    found: Duties = {}
+    found: Obligations = {}
     for label in labels:
-        for duty in duties((fairness,), label):
-            found.setdefault(duty, label)
+        for obligation in obligations_met((fairness,), label):
+            found.setdefault(obligation, label)
     return found
 
 
-class Loop:
+class LassoCycle:
     """The repeated part of a lasso. `places` are the indices of its states, each visit once."""
 
     def __init__(self, trace: Trace, semantics: Semantics, ir: SpecIR) -> None:
         assert trace.loop is not None
         self.trace, self.semantics, self.ir = trace, semantics, ir
         self.claim: Property = next(p for p in ir.properties if p.name == trace.meta.property)
-        self.fairness = assumed(ir, self.claim)
+        self.fairness = assumed_fairness(ir, self.claim)
         self.places = range(trace.loop, max(trace.loop + 1, len(trace.labels)))
 
     @cached_property
@@ -129,9 +131,9 @@ class Loop:
             for at, (steps, _) in self._changes.items()
         }
 
-    def met(self, fairness: Fairness) -> Duties:
+    def met(self, fairness: Fairness) -> Obligations:
         """The conditions that a step of the loop meets."""
-        return duties_of(fairness, (one for labels in self._taken.values() for one in labels))
+        return obligations_of(fairness, (one for labels in self._taken.values() for one in labels))
 
     def failure(self, arguments: tuple[Value, ...]) -> str:
         """Describe how the claim fails for these arguments; empty if it holds."""
@@ -155,43 +157,49 @@ class Loop:
             return ""
         return f"{goal} is false for ever from state {since} on"
 
-    def objection(self) -> Judgement | None:
+    def objection(self) -> LassoVerdict | None:
         """Find an assumption of the claim that the run does not meet."""
         claim, states = self.claim, self.trace.states
         for at in self.places:
             if claim.once is not None and not self.semantics.settled(claim.name, states[at]):
-                return Judgement(False, f"{claim.once_name} is false in state {at} of the loop")
+                return LassoVerdict(False, f"{claim.once_name} is false in state {at} of the loop")
             labels = self._taken[at] if claim.faults_stop else []
             if labels and all(one.kind.is_fault for one in labels):
-                return Judgement(False, f"faults do not stop: the loop has {step_text(labels[0])}")
+                return LassoVerdict(
+                    False, f"faults do not stop: the loop has {step_text(labels[0])}"
+                )
         for fairness in self.fairness:
             for at, label, pause in self._passed_over(fairness):
                 if fairness.strong or pause is None:
                     how = "stays enabled" if pause is None else "is enabled each time around"
                     told = f"{step_text(label)} {how} and is never taken"
                     reason = f"the run is not fair ({fairness.name}): {told}"
-                    return Judgement(False, reason, neglected=(at, label))
+                    return LassoVerdict(False, reason, neglected=(at, label))
         return None
 
     def _passed_over(self, fairness: Fairness) -> Iterator[tuple[int, Label, int | None]]:
         """Yield untaken steps: a state that enables it, its label, a state that does not."""
         met = self.met(fairness)
-        due = {at: duties_of(fairness, labels) for at, labels in self.enabled.items()}
+        due = {at: obligations_of(fairness, labels) for at, labels in self.enabled.items()}
         for at, here in due.items():
-            for duty, label in here.items():
-                if duty not in met:
-                    yield at, label, next((other for other in due if duty not in due[other]), None)
+            for obligation, label in here.items():
+                if obligation not in met:
+                    yield (
+                        at,
+                        label,
+                        next((other for other in due if obligation not in due[other]), None),
+                    )
 
     @property
     def _moves(self) -> list[int]:
         """The places whose step changes the state."""
         return [at for at in self.places if self._taken[at]]
 
-    def _stand_ins(self, fairness: Fairness, shown: Duties) -> Iterator[str]:
+    def _stand_ins(self, fairness: Fairness, shown: Obligations) -> Iterator[str]:
         """Describe the steps that meet a condition only under another label than their own."""
         for at in self._moves:
-            for duty, label in duties_of(fairness, self._taken[at]).items():
-                if duty not in shown:
+            for obligation, label in obligations_of(fairness, self._taken[at]).items():
+                if obligation not in shown:
                     own = f"step {at + 1}, {step_text(self.trace.labels[at])},"
                     yield f"{own} has the same effect as {step_text(label)}, and so counts for it"
 
@@ -199,7 +207,7 @@ class Loop:
         """Explain for each assumption how a run without an objection meets it."""
         where = "in the last state" if self.trace.stops else "in the loop"
         for fairness in self.fairness:
-            shown = duties_of(fairness, (self.trace.labels[at] for at in self._moves))
+            shown = obligations_of(fairness, (self.trace.labels[at] for at in self._moves))
             taken = dict.fromkeys(one.action for one in shown.values())
             told = [f"the loop takes {', '.join(taken)}"] if taken else []
             told += list(self._stand_ins(fairness, shown))[:1]

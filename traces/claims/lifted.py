@@ -11,7 +11,7 @@ from ..trace import Trace
 
 
 @dataclass(frozen=True)
-class Lifted:
+class LiftedTrace:
     """A run whose states map, `through` these refinements, to those of an abstract trace.
 
     `follows` has the index of the abstract state for each state of the run, up to a detour if

@@ -26,7 +26,7 @@ SEARCH_LIMIT = 100_000
 
 
 @dataclass(frozen=True)
-class Shown:
+class ClaimVerdict:
     """The result of checking a claim, with its reason. `answer` is None if undecided."""
 
     answer: bool | None
@@ -34,7 +34,7 @@ class Shown:
 
 
 @dataclass(frozen=True)
-class _Subject:
+class _TraceUnderCheck:
     trace: Trace
     semantics: Semantics
     ir: SpecIR
@@ -49,7 +49,9 @@ class _Subject:
         return self.trace.states[-1]
 
 
-def shows(trace: Trace, semantics: Semantics, ir: SpecIR, universe: Universe) -> Shown:
+def verify_claim(
+    trace: Trace, semantics: Semantics, ir: SpecIR, universe: Universe
+) -> ClaimVerdict:
     """Check the claim of a trace whose steps are known to be valid.
 
     Raises TraceError where the spec has no such property.
@@ -57,18 +59,18 @@ def shows(trace: Trace, semantics: Semantics, ir: SpecIR, universe: Universe) ->
     kind, name = trace.meta.property_kind, trace.meta.property
     judge = _JUDGES.get(kind)
     if judge is None:
-        return Shown(True, "the trace makes no claim")
+        return ClaimVerdict(True, "the trace makes no claim")
     if kind not in ("deadlock", "bounds", "assertion"):
         _check_name(name, kind, ir)
     try:
-        return judge(_Subject(trace, semantics, ir, universe))
+        return judge(_TraceUnderCheck(trace, semantics, ir, universe))
     except Trapped as trapped:
         if trapped.trap.kind is TrapKind.ASSERT and kind in ("always", "step"):
-            return Shown(True, f"{name} fails: {trapped.trap.message}")
-        return Shown(None, f"{name} has no value in the last state: {trapped.trap.message}")
+            return ClaimVerdict(True, f"{name} fails: {trapped.trap.message}")
+        return ClaimVerdict(None, f"{name} has no value in the last state: {trapped.trap.message}")
 
 
-def valueless(
+def trapping_property(
     semantics: Semantics,
     universe: Universe,
     properties: Sequence[Property],
@@ -128,67 +130,69 @@ def _check_name(name: str, kind: str, ir: SpecIR) -> None:
         raise TraceError(f"the trace has {name} as {kind!r}; in {ir.name} it is {kinds[name]!r}")
 
 
-def _always(subject: _Subject) -> Shown:
+def _always(subject: _TraceUnderCheck) -> ClaimVerdict:
     name = subject.name
     if subject.semantics.holds(name, subject.last):
-        return Shown(False, f"{name} holds in the last state")
-    return Shown(True, f"{name} is violated in the last state")
+        return ClaimVerdict(False, f"{name} holds in the last state")
+    return ClaimVerdict(True, f"{name} is violated in the last state")
 
 
-def _inductive(subject: _Subject) -> Shown:
+def _inductive(subject: _TraceUnderCheck) -> ClaimVerdict:
     name, states = subject.name, subject.trace.states
     if not all(subject.semantics.holds(name, state) for state in states[:-1]):
-        return Shown(False, f"{name} is violated before the last step")
+        return ClaimVerdict(False, f"{name} is violated before the last step")
     try:
         kept = subject.semantics.holds(name, subject.last)
     except Trapped:
         kept = False
     if kept:
-        return Shown(False, f"{name} is kept by the last step")
-    return Shown(
+        return ClaimVerdict(False, f"{name} is kept by the last step")
+    return ClaimVerdict(
         True, f"the last step breaks {name}; whether the first state is reachable is not looked at"
     )
 
 
-def _sometimes(subject: _Subject) -> Shown:
+def _sometimes(subject: _TraceUnderCheck) -> ClaimVerdict:
     name = subject.name
     if subject.semantics.holds(name, subject.last):
-        return Shown(True, f"{name} holds in the last state")
-    return Shown(False, f"{name} does not hold in the last state")
+        return ClaimVerdict(True, f"{name} holds in the last state")
+    return ClaimVerdict(False, f"{name} does not hold in the last state")
 
 
-def _step(subject: _Subject, wanted: bool = False) -> Shown:
+def _step(subject: _TraceUnderCheck, wanted: bool = False) -> ClaimVerdict:
     name = subject.name
     if len(subject.trace.states) < 2:
-        return Shown(False, "the trace has no step")
+        return ClaimVerdict(False, "the trace has no step")
     holds = subject.semantics.holds(name, subject.trace.states[-2], subject.last)
     found = "holds on" if holds else "is violated by"
-    return Shown(holds is wanted, f"{name} {found} the last step")
+    return ClaimVerdict(holds is wanted, f"{name} {found} the last step")
 
 
-def _deadlock(subject: _Subject) -> Shown:
+def _deadlock(subject: _TraceUnderCheck) -> ClaimVerdict:
     enabled = subject.semantics.successors(subject.last)
     if enabled:
-        return Shown(False, f"{step_text(enabled[0].label)} is enabled in the last state")
+        return ClaimVerdict(False, f"{step_text(enabled[0].label)} is enabled in the last state")
     if subject.semantics.cut(subject.last):
         for step in semantics_of(subject.ir, subject.universe, bounded=False).successors(
             subject.last
         ):
-            return Shown(False, f"only a bound keeps {step_text(step.label)} from the last state")
-    return Shown(True, "no step is enabled in the last state")
+            return ClaimVerdict(
+                False, f"only a bound keeps {step_text(step.label)} from the last state"
+            )
+    return ClaimVerdict(True, "no step is enabled in the last state")
 
 
-def _bounds(subject: _Subject) -> Shown:
+def _bounds(subject: _TraceUnderCheck) -> ClaimVerdict:
     step = subject.trace.meta.trap
     if step is None:
         return _valueless(subject)
     for transition in subject.semantics.successors(subject.last):
         if transition.label.is_told_as(step.label) and isinstance(transition.target, Trap):
-            return Shown(True, f"{step_text(step.label)}: {transition.target.message}")
-    return Shown(False, f"{step_text(step.label)} does not fail in the last state")
+            return ClaimVerdict(True, f"{step_text(step.label)}: {transition.target.message}")
+    return ClaimVerdict(False, f"{step_text(step.label)} does not fail in the last state")
 
 
-def _assertion(subject: _Subject) -> Shown:
+def _assertion(subject: _TraceUnderCheck) -> ClaimVerdict:
     """Check that an assertion fails: in the trace's last step, or else in a property."""
     ir, semantics, step = subject.ir, subject.semantics, subject.trace.meta.trap
     found: list[tuple[str, State | Trap] | None]
@@ -196,7 +200,7 @@ def _assertion(subject: _Subject) -> Shown:
         items = [one for one in ir.properties if one.name == subject.name] or ir.properties
         ends = (subject.trace.states[-1:], subject.trace.states[-2:])
         found = [
-            valueless(semantics, subject.universe, items, ir.refinements, *states)
+            trapping_property(semantics, subject.universe, items, ir.refinements, *states)
             for states in ends
         ]
     else:
@@ -204,23 +208,27 @@ def _assertion(subject: _Subject) -> Shown:
         found = [(step_text(t.label), t.target) for t in taken if t.label.is_told_as(step.label)]
     for name, trap in filter(None, found):
         if isinstance(trap, Trap) and trap.kind is TrapKind.ASSERT:
-            return Shown(True, f"{name} fails: {trap.message}")
-    return Shown(False, "no assertion fails at the end of the trace")
+            return ClaimVerdict(True, f"{name} fails: {trap.message}")
+    return ClaimVerdict(False, "no assertion fails at the end of the trace")
 
 
-def _valueless(subject: _Subject) -> Shown:
+def _valueless(subject: _TraceUnderCheck) -> ClaimVerdict:
     """Check that a property traps at the end of a `bounds` trace that has no failing step."""
     ir, semantics, states = subject.ir, subject.semantics, subject.trace.states
-    found = valueless(semantics, subject.universe, ir.properties, ir.refinements, states[-1])
+    found = trapping_property(
+        semantics, subject.universe, ir.properties, ir.refinements, states[-1]
+    )
     if found is None and len(states) > 1:
-        found = valueless(semantics, subject.universe, ir.properties, ir.refinements, *states[-2:])
+        found = trapping_property(
+            semantics, subject.universe, ir.properties, ir.refinements, *states[-2:]
+        )
     if found is None:
-        return Shown(False, "every property has a value in the last state")
+        return ClaimVerdict(False, "every property has a value in the last state")
     name, trap = found
-    return Shown(True, f"{name} cannot be evaluated: {trap.message}")
+    return ClaimVerdict(True, f"{name} cannot be evaluated: {trap.message}")
 
 
-def _refinement(subject: _Subject) -> Shown:
+def _refinement(subject: _TraceUnderCheck) -> ClaimVerdict:
     from ...language.cpython.semantics import CPython
 
     name, states = subject.name, subject.trace.states
@@ -231,10 +239,10 @@ def _refinement(subject: _Subject) -> Shown:
     else:
         fit = fits(refinement, subject.semantics, subject.universe, before, states[-1])
     if isinstance(fit, Trap):
-        return Shown(None, f"{name} cannot be decided: in the abstract spec, {fit.message}")
+        return ClaimVerdict(None, f"{name} cannot be decided: in the abstract spec, {fit.message}")
     if before is None:
-        return Shown(not fit, f"the first state is {'' if fit else 'not '}initial in {name}")
-    return Shown(not fit, f"the last step is {'a' if fit else 'no'} step of {name}")
+        return ClaimVerdict(not fit, f"the first state is {'' if fit else 'not '}initial in {name}")
+    return ClaimVerdict(not fit, f"the last step is {'a' if fit else 'no'} step of {name}")
 
 
 def fits(
@@ -261,21 +269,21 @@ def fits(
     return image in ends or next(limits, False)
 
 
-def _always_possible(subject: _Subject) -> Shown:
+def _always_possible(subject: _TraceUnderCheck) -> ClaimVerdict:
     name = subject.name
     if not subject.semantics.demands(name, subject.last):
-        return Shown(False, f"{name} does not have to stay in reach from the last state")
+        return ClaimVerdict(False, f"{name} does not have to stay in reach from the last state")
     by = next(one.by for one in subject.ir.properties if one.name == name)
     found = _reachable(subject, by, lambda one: subject.semantics.holds(name, one))
     if found is None:
-        return Shown(None, f"more than {SEARCH_LIMIT} states to look at for {name}")
+        return ClaimVerdict(None, f"more than {SEARCH_LIMIT} states to look at for {name}")
     if found:
-        return Shown(False, f"{name} can still be reached from the last state")
-    return Shown(True, f"no state with {name} can be reached from the last state")
+        return ClaimVerdict(False, f"{name} can still be reached from the last state")
+    return ClaimVerdict(True, f"no state with {name} can be reached from the last state")
 
 
 def _reachable(
-    subject: _Subject, by: tuple[str, ...], wanted: Callable[[State], bool]
+    subject: _TraceUnderCheck, by: tuple[str, ...], wanted: Callable[[State], bool]
 ) -> bool | None:
     """Return True if these actions can reach a wanted state; None beyond SEARCH_LIMIT."""
     semantics, start = subject.semantics, subject.last
@@ -304,14 +312,14 @@ def _reachable(
     return False
 
 
-def _lasso(subject: _Subject) -> Shown:
-    found = lassos.judge(subject.trace, subject.semantics, subject.ir, subject.universe)
+def _lasso(subject: _TraceUnderCheck) -> ClaimVerdict:
+    found = lassos.judge_lasso(subject.trace, subject.semantics, subject.ir, subject.universe)
     if not found.answer:
-        return Shown(found.answer, found.reason)
-    return Shown(True, f"{found.reason}; the run {subject.trace.ending}, and is fair")
+        return ClaimVerdict(found.answer, found.reason)
+    return ClaimVerdict(True, f"{found.reason}; the run {subject.trace.ending}, and is fair")
 
 
-_Judge = Callable[[_Subject], Shown]
+_Judge = Callable[[_TraceUnderCheck], ClaimVerdict]
 _JUDGES: dict[str, _Judge] = {
     "always": _always,
     "inductive": _inductive,

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from rich.text import Text
 
 from ...language.values.tuples import Row
-from ..differences import Difference, state_differences
+from ..differences import FieldDiff, state_differences
 from ..formatting import show
 from ..trace import Trace
 
@@ -18,7 +18,7 @@ OLD, NEW, STEP, FAINT, BAD = "red", "green", "bold cyan", "dim", "bold red"
 _COPIES = re.compile(r"(\d+) x (.*)", re.DOTALL)
 
 
-def changes_of(trace: Trace, step: int) -> tuple[Difference, ...]:
+def changes_of(trace: Trace, step: int) -> tuple[FieldDiff, ...]:
     """The changes of a step, except those that the line about a process's move tells."""
     found = state_differences(trace.named(step - 1), trace.named(step))
     move = trace.move(step)
@@ -30,7 +30,7 @@ def changes_of(trace: Trace, step: int) -> tuple[Difference, ...]:
     return tuple(one for one in found if not re.match(rf"({own})(?!\w)", one.field))
 
 
-def change_texts(found: Difference) -> list[Text]:
+def change_texts(found: FieldDiff) -> list[Text]:
     """The words after the name of a field that changed: one text, or one for each element."""
     if found.elements:
         lost, gained = _net(found)
@@ -45,7 +45,7 @@ def change_texts(found: Difference) -> list[Text]:
     return [Text.assemble((found.left[0], OLD), " → ", (found.right[0], NEW))]
 
 
-def contrast(found: Sequence[Difference], left: str, right: str) -> Iterator[str]:
+def contrast(found: Sequence[FieldDiff], left: str, right: str) -> Iterator[str]:
     """A line for each field in which two sides differ, such as "the spec" and "the code"."""
     width = max((len(one.field) for one in found), default=0)
     for one in found:
@@ -58,7 +58,7 @@ def contrast(found: Sequence[Difference], left: str, right: str) -> Iterator[str
             yield f"{field}  is {theirs} in {right}, but {ours} in {left}"
 
 
-def _net(found: Difference) -> tuple[list[str], list[str]]:
+def _net(found: FieldDiff) -> tuple[list[str], list[str]]:
     """The elements that only one side has. Of a bag, those are the further copies."""
     left, right = Counter[str](), Counter[str]()
     for counts, texts in ((left, found.left), (right, found.right)):

@@ -23,7 +23,7 @@ def as_code(trace: Trace, instance: Instance) -> str:
     """
     if instance.spec is None:
         raise ValueError(f"{instance.name} was read from text: there is no class to call")
-    writer = _Writer()
+    writer = _PythonValueWriter()
     given = {**instance.parameters, **dict.fromkeys(instance.flaws, True)}
     arguments = ", ".join(f"{name}={writer.value(value)}" for name, value in given.items())
     made = f"spec = {writer.named(instance.spec)}({arguments})"
@@ -47,7 +47,7 @@ def _claim(trace: Trace, spec: type) -> str:
     return f"# {trace.claim}"
 
 
-class _Writer:
+class _PythonValueWriter:
     """Writes values as Python, and collects the names they need."""
 
     def __init__(self) -> None:

@@ -18,8 +18,8 @@ from ...support.plurals import counted
 from ..formatting import move_text, record_name, show, show_briefly
 from ..trace import Trace
 from .changes import BAD, FAINT, STEP, change_texts, changes_of
-from .events import Event, Participants, events_of, lanes, message_of, message_text
-from .fitting import Window, all_wrapped, clipped, first_that_fits, wrapped
+from .events import DiagramEvent, Participants, events_of, lanes, message_of, message_text
+from .fitting import TextWindow, all_wrapped, clipped, first_that_fits, wrapped
 from .glossary import OF_THE_NETWORK
 
 MOST_STEPS = 200
@@ -34,7 +34,7 @@ Notes = Callable[[int], list[Text]]
 """The texts that go with the step of a number."""
 
 
-class Form(Enum):
+class DetailLevel(Enum):
     """FULL: a step has all its words. TERSE: none that an arrow shows. CLIPPED: it has one line."""
 
     FULL = auto()
@@ -76,7 +76,7 @@ def failure(trace: Trace) -> tuple[Label, str] | None:
 
 
 @dataclass
-class Diagram:
+class SequenceDiagram:
     """A row for each step, at most `width` wide. Lifelines that take over half of it are left out.
 
     With `fails`, the last step is marked although the trace claims nothing.
@@ -86,7 +86,7 @@ class Diagram:
     width: int
     participants: Participants | None = None
     fails: bool = False
-    _events: list[Event] = field(init=False)
+    _events: list[DiagramEvent] = field(init=False)
     _labels: list[Label] = field(init=False)
     _centres: dict[str, int] = field(init=False)
     _head: str = field(init=False)
@@ -104,17 +104,22 @@ class Diagram:
             self._centres, self._head = {}, ""
 
     def lines(
-        self, gaps: Mapping[int, range], notes: Notes = lambda _: [], form: Form = Form.FULL
+        self,
+        gaps: Mapping[int, range],
+        notes: Notes = lambda _: [],
+        form: DetailLevel = DetailLevel.FULL,
     ) -> Iterator[Text]:
         """The lifelines' names, and the steps outside the gaps."""
         trace, down = self.trace, set[str]()
         if self._head:
             yield Text(f"     {self._head.rstrip()}", style="bold")
         skipped = {step for gap in gaps.values() for step in gap}
-        room = self.width - cell_len(self._lifelines(down)) - 5
+        space = self.width - cell_len(self._lifelines(down)) - 5
         shown = (n for n in range(1, len(self._events) + 1) if n not in skipped)
-        texts = {number: self._text(number, room if form is Form.FULL else 0) for number in shown}
-        column = max((n for n in map(cell_len, texts.values()) if n < room // 2), default=0) + 2
+        texts = {
+            number: self._text(number, space if form is DetailLevel.FULL else 0) for number in shown
+        }
+        column = max((n for n in map(cell_len, texts.values()) if n < space // 2), default=0) + 2
         for number, event in enumerate(self._events, start=1):
             if number - 1 == trace.loop:
                 yield Text(f"     {'= the loop ='.center(len(self._head), '=')}", style=BAD)
@@ -127,10 +132,10 @@ class Diagram:
             elif number in texts:
                 style = self._style(number)
                 text = Text(texts[number], style)
-                first, *rest = _cell(text, notes(number), column, room)
-                if rest and form is Form.CLIPPED:
+                first, *rest = _cell(text, notes(number), column, space)
+                if rest and form is DetailLevel.CLIPPED:
                     whole = Text("  ").join([text, Text("; ").join(notes(number))])
-                    first, rest = clipped(whole.split("\n")[0], room), []
+                    first, rest = clipped(whole.split("\n")[0], space), []
                 yield Text.assemble(
                     (f"{number:>3}  ", FAINT), (row, style.replace(STEP, "")), first
                 )
@@ -142,11 +147,11 @@ class Diagram:
         ends = (trace.claim or self.fails) and number == len(self._events) and trace.loop is None
         return BAD if ends or trace.repeats(number) else STEP
 
-    def _text(self, number: int, room: int) -> str:
+    def _text(self, number: int, space: int) -> str:
         """A step's text. If room is short, it does not repeat what the arrow shows."""
         event, label = self._events[number - 1], self._labels[number - 1]
         message, alone = message_of(label), len(label.parameters) == 1 and not label.choices
-        if cell_len(event.text) <= room or not (self._head and alone and event.source and message):
+        if cell_len(event.text) <= space or not (self._head and alone and event.source and message):
             return event.text
         told = message_text(label, event)
         name = record_name(message)
@@ -154,7 +159,7 @@ class Diagram:
             return label.action + told.removeprefix(name)
         return f"{label.action}({told})"
 
-    def _lifelines(self, down: Collection[str], event: Event | None = None) -> str:
+    def _lifelines(self, down: Collection[str], event: DiagramEvent | None = None) -> str:
         """One line of the lifelines, with the mark of an event or the arrow of a message."""
         if not self._head:
             return ""
@@ -174,24 +179,24 @@ class Diagram:
         return "".join(cells)
 
 
-def _cell(step: Text, notes: Sequence[Text], column: int, room: int) -> list[Text]:
+def _cell(step: Text, notes: Sequence[Text], column: int, space: int) -> list[Text]:
     """The lines of a step's text and its notes, which stand beside it if they fit."""
     joined = Text("; ").join(notes)
     start = max(column, step.cell_len + 2)
-    if notes and start + joined.cell_len <= room and "\n" not in joined.plain:
+    if notes and start + joined.cell_len <= space and "\n" not in joined.plain:
         return [Text.assemble(step, " " * (start - step.cell_len), joined)]
     rows: list[Text] = []
     for note in notes:
-        if rows and rows[-1].cell_len + 2 + note.cell_len <= room:
+        if rows and rows[-1].cell_len + 2 + note.cell_len <= space:
             rows[-1] += Text("; ") + note
         else:
             rows.append(Text("  ") + note)
-    return [*wrapped(step, room), *all_wrapped(rows, room)]
+    return [*wrapped(step, space), *all_wrapped(rows, space)]
 
 
 def sketch(
     trace: Trace,
-    window: Window,
+    window: TextWindow,
     *,
     focus: Collection[str] = (),
     printed: Mapping[int, list[str]] | None = None,
@@ -202,29 +207,33 @@ def sketch(
     Where room is short, the messages that arrows show are left out first, then the last values.
     Then each step is cut to one line, and at last steps go. No other change is hidden in silence.
     """
-    diagram = Diagram(trace, window.width, fails=fails)
+    diagram = SequenceDiagram(trace, window.width, fails=fails)
     ended, last = failure(trace), len(trace.labels)
     carried = _carried(trace)
 
-    def notes(form: Form, number: int) -> list[Text]:
+    def notes(form: DetailLevel, number: int) -> list[Text]:
         found = [Text(move_text(move))] if (move := trace.move(number)) else []
         found += [Text(f"> {line}") for line in (printed or {}).get(number, ())]
         if ended is not None and number > last:
-            return [*found, Text(ended[1], style=BAD)] if form is not Form.CLIPPED else found
+            return [*found, Text(ended[1], style=BAD)] if form is not DetailLevel.CLIPPED else found
         for one in changes_of(trace, number):
             sent = carried.get(re.split(r"[\[.]", one.field)[0], ())
             is_mail = one.elements and all(x.startswith(sent) for x in one.left + one.right)
-            if form is Form.FULL or not is_mail:
+            if form is DetailLevel.FULL or not is_mail:
                 found += [Text(f"{one.field} ") + text for text in change_texts(one)]
         return found
 
-    def drawn(form: Form, shown: Collection[str], gaps: Mapping[int, range]) -> Iterator[Text]:
+    def drawn(
+        form: DetailLevel, shown: Collection[str], gaps: Mapping[int, range]
+    ) -> Iterator[Text]:
         yield from (Text(f"     > {line}") for line in (printed or {}).get(0, ()))
         if trace.meta.property_kind == "inductive":
             yield from _state(trace, 0, _ANYWHERE, trace.variables, window.width)
             yield Text()
         yield from diagram.lines(gaps, partial(notes, form), form)
-        yield from [Text(f"     {ended[1]}", style=BAD)] if ended and form is Form.CLIPPED else ()
+        yield from (
+            [Text(f"     {ended[1]}", style=BAD)] if ended and form is DetailLevel.CLIPPED else ()
+        )
         if shown:
             yield from [Text()] * bool(last or ended)
             where = f"after step {last}" if last else "at the start"
@@ -232,17 +241,19 @@ def sketch(
 
     def forms() -> Iterator[Iterator[Text]]:
         if last <= window.height:
-            yield from (drawn(form, focus, {}) for form in (Form.FULL, Form.TERSE))
+            yield from (drawn(form, focus, {}) for form in (DetailLevel.FULL, DetailLevel.TERSE))
         if not window.strict:
             yield drawn(
-                Form.TERSE if last <= window.height else Form.CLIPPED, focus, usual_gaps(trace)
+                DetailLevel.TERSE if last <= window.height else DetailLevel.CLIPPED,
+                focus,
+                usual_gaps(trace),
             )
             return
         if last <= window.height:
-            yield from [drawn(Form.TERSE, (), {})] * bool(last)
-            yield drawn(Form.CLIPPED, focus, {})
+            yield from [drawn(DetailLevel.TERSE, (), {})] * bool(last)
+            yield drawn(DetailLevel.CLIPPED, focus, {})
         for around in range(min(last, window.height) // 2, 0, -1):
-            yield drawn(Form.CLIPPED, focus, gaps_of(trace, around, 1))
+            yield drawn(DetailLevel.CLIPPED, focus, gaps_of(trace, around, 1))
 
     return first_that_fits(forms(), window)
 

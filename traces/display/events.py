@@ -23,7 +23,7 @@ _MESSAGES = (Kind.DELIVER, Kind.DROP, Kind.DUPLICATE)
 
 
 @dataclass(frozen=True)
-class Event:
+class DiagramEvent:
     """A step in a diagram: at `target` alone, or a message from `source` to `target`."""
 
     target: str
@@ -32,20 +32,20 @@ class Event:
     source: str | None = None
 
 
-Participants = Callable[[Label], Event | None]
-"""A spec-specific mapping from labels to events. Returning None falls back to `derive`."""
+Participants = Callable[[Label], DiagramEvent | None]
+"""A spec-specific mapping from labels to events. Returning None falls back to `infer_event`."""
 
 
-def events(labels: Iterable[Label], participants: Participants | None = None) -> list[Event]:
-    """Return the event of each label, from `participants` or else from `derive`."""
+def events(labels: Iterable[Label], participants: Participants | None = None) -> list[DiagramEvent]:
+    """Return the event of each label, from `participants` or else from `infer_event`."""
     labels = list(labels)
     names = _names_of_processes(labels)
-    return [(participants and participants(label)) or derive(label, names) for label in labels]
+    return [(participants and participants(label)) or infer_event(label, names) for label in labels]
 
 
 def events_of(
     trace: Trace, participants: Participants | None = None, *, forbidden: bool = False
-) -> list[Event]:
+) -> list[DiagramEvent]:
     """The events of a trace, with its failing step and, if asked for, its `forbidden` one.
 
     A message that does not name its sender comes from the process whose step sent it. The
@@ -71,7 +71,7 @@ def events_of(
             # The node in the message may be its subject, such as a payment.
             source = roles.get(labels[step - 1].action, source)
         text = event.text if participants else step_text(label)
-        found[at] = Event(target, text, event.kind, None if source == target else source)
+        found[at] = DiagramEvent(target, text, event.kind, None if source == target else source)
     return found
 
 
@@ -140,13 +140,13 @@ def _names_of_processes(labels: Iterable[Label]) -> set[str]:
     return found
 
 
-def lanes(found: Iterable[Event]) -> list[str]:
+def lanes(found: Iterable[DiagramEvent]) -> list[str]:
     """The processes that take part: roles, then nodes with their numbers in order."""
     names = {name for one in found for name in (one.source, one.target) if name is not None}
     return sorted(names, key=lambda name: (name != SYSTEM, name[-1:].isdigit(), _natural(name)))
 
 
-def derive(label: Label, names: Container[str] | None = None) -> Event:
+def infer_event(label: Label, names: Container[str] | None = None) -> DiagramEvent:
     """Infer a label's event from the nodes in its parameters and its message.
 
     A delivery has a record parameter, the message, or names both ends in its own parameters. The
@@ -159,8 +159,10 @@ def derive(label: Label, names: Container[str] | None = None) -> Event:
     message = message_of(label)
     if label.kind in _MESSAGES and (message is not None or _both_ends(nodes)):
         source, target = _route(label) or _ends(message, nodes, names)
-        return Event(target, step_text(label), label.kind, None if source == target else source)
-    return Event(next(iter(nodes.values()), SYSTEM), step_text(label), label.kind)
+        return DiagramEvent(
+            target, step_text(label), label.kind, None if source == target else source
+        )
+    return DiagramEvent(next(iter(nodes.values()), SYSTEM), step_text(label), label.kind)
 
 
 def _route(label: Label) -> tuple[str, str] | None:
@@ -174,7 +176,7 @@ def _route(label: Label) -> tuple[str, str] | None:
     return SYSTEM if source is None else show(source), SYSTEM if target is None else show(target)
 
 
-def message_text(label: Label, event: Event) -> str:
+def message_text(label: Label, event: DiagramEvent) -> str:
     """The label of a step's arrow: its message without the ends, or else its action."""
     message = message_of(label)
     if message is None:

@@ -7,7 +7,7 @@ import re
 from ...language.ir.nodes import Kind
 from ...support.plurals import counted
 from ..trace import Trace
-from .events import SYSTEM, Event, Participants, events_of, lanes
+from .events import SYSTEM, DiagramEvent, Participants, events_of, lanes
 from .glossary import ANY_STEP
 
 LIMIT = 60
@@ -47,16 +47,16 @@ def mermaid(trace: Trace, *, participants: Participants | None = None, limit: in
     return "\n".join(lines) + "\n"
 
 
-def _at_most(room: int, steps: list[str], across: str) -> list[str]:
+def _at_most(space: int, steps: list[str], across: str) -> list[str]:
     """The steps, with a note for those in the middle that have no room."""
-    if len(steps) <= room:
+    if len(steps) <= space:
         return steps
-    first, rest = room // 2, room - room // 2
-    note = f"    Note over {across}: {counted(len(steps) - room, 'step')} left out"
+    first, rest = space // 2, space - space // 2
+    note = f"    Note over {across}: {counted(len(steps) - space, 'step')} left out"
     return [*steps[:first], note, *steps[len(steps) - rest :]]
 
 
-def _line(event: Event, number: int, keys: dict[str, str]) -> str:
+def _line(event: DiagramEvent, number: int, keys: dict[str, str]) -> str:
     text = escape(f"{number}. {event.text}")
     target = keys[event.target]
     if event.source is None:

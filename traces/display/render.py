@@ -16,13 +16,13 @@ from ...support.plurals import counted
 from ..formatting import move_text, show, show_briefly, step_text
 from ..trace import Trace
 from .changes import BAD, FAINT, OLD, STEP, change_texts, changes_of
-from .diagram import Diagram, failure, for_ever, left_out, usual_gaps
+from .diagram import SequenceDiagram, failure, for_ever, left_out, usual_gaps
 from .events import Participants
 
 _UNLIMITED = 1000  # columns
 
 
-class _Console(Console):
+class _PipeAwareConsole(Console):
     """A console that raises on a broken pipe, where rich would exit."""
 
     def on_broken_pipe(self) -> None:
@@ -39,7 +39,7 @@ class _Console(Console):
 def console_for(file: IO[str]) -> Console:
     """A console that writes no control codes unless to a terminal, and none with NO_COLOR."""
     colour = file.isatty() and not os.environ.get("NO_COLOR")
-    return _Console(
+    return _PipeAwareConsole(
         file=file,
         color_system="auto" if colour else None,
         force_terminal=colour,
@@ -187,7 +187,7 @@ def _diagram(
     if trace.labels or failure(trace):
         gaps = {} if full else usual_gaps(trace)
         yield Text("")
-        yield from Diagram(trace, width, participants).lines(gaps)
+        yield from SequenceDiagram(trace, width, participants).lines(gaps)
 
 
 _ASCII = str.maketrans(

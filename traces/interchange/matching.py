@@ -19,29 +19,29 @@ from ..claims.disabled import false_guards
 from ..claims.lassos import refuting
 from ..formatting import show, step_text
 from ..trace import Trace, TraceError, TraceMeta
-from .reading import Arrival, Foreign
-from .values import Reader, qualified
+from .reading import ForeignTrace, RecordedStep
+from .values import ForeignValueReader, qualified
 
 _WITNESSES = (PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP)
 _MOST_BINDINGS = 200
 """The number of argument combinations examined to explain a disabled action."""
 
 
-def recognised(foreign: Foreign, instance: Instance, meta: TraceMeta) -> Trace:
+def match_trace(foreign: ForeignTrace, instance: Instance, meta: TraceMeta) -> Trace:
     """Convert a foreign trace to a run of the instance, with `meta` as its origin.
 
     Stuttering, which TLA+ allows anywhere, is dropped unless the spec has such a step. Raises
     TraceError if a state or step does not belong to the spec.
     """
-    return _Recognition(foreign, instance).trace(meta)
+    return _TraceMatcher(foreign, instance).trace(meta)
 
 
-class _Recognition:
-    def __init__(self, foreign: Foreign, instance: Instance) -> None:
+class _TraceMatcher:
+    def __init__(self, foreign: ForeignTrace, instance: Instance) -> None:
         self.foreign = foreign
         self.instance = instance
         self.names = tuple(variable.name for variable in instance.ir.variables)
-        self.reader = Reader(instance.ir, instance.universe)
+        self.reader = ForeignValueReader(instance.ir, instance.universe)
         self.semantics = instance.reference()
 
     def trace(self, meta: TraceMeta) -> Trace:
@@ -96,7 +96,7 @@ class _Recognition:
             f"state {index}\n  {told}"
         )
 
-    def _likeness(self, label: Label, arrival: Arrival) -> int:
+    def _likeness(self, label: Label, arrival: RecordedStep) -> int:
         """Score a label against the step recorded in the file."""
         if not qualified(label.action, [arrival.action]):
             return 0
@@ -114,7 +114,7 @@ class _Recognition:
         return next(one for one in self.instance.ir.actions if one.name == name)
 
     def _reasons(
-        self, before: State, after: State, steps: Sequence[Transition], arrival: Arrival
+        self, before: State, after: State, steps: Sequence[Transition], arrival: RecordedStep
     ) -> list[str]:
         """Explain a missing step by the named action's guards, or by the nearest step."""
         named = [step for step in steps if qualified(step.label.action, [arrival.action])]
@@ -137,7 +137,7 @@ class _Recognition:
             if one != other
         ]
 
-    def _false_guards(self, state: State, arrival: Arrival) -> list[str]:
+    def _false_guards(self, state: State, arrival: RecordedStep) -> list[str]:
         """List an action's false guards, for the arguments that have the fewest."""
         ir, universe = self.instance.ir, self.instance.universe
         action = next((a for a in ir.actions if qualified(a.name, [arrival.action])), None)

@@ -18,7 +18,7 @@ _IN_LOOP = "__InLoop"
 
 
 @dataclass(frozen=True)
-class Arrival:
+class RecordedStep:
     """The action and arguments that a file records for the step to a state."""
 
     action: str = ""
@@ -26,7 +26,7 @@ class Arrival:
 
 
 @dataclass(frozen=True)
-class Foreign:
+class ForeignTrace:
     """A trace of another tool. `arrivals` is parallel to `states`.
 
     With `loop`, the last state is the one at that index again, unless the run ends on the way.
@@ -35,11 +35,11 @@ class Foreign:
     path: str
     tool: str
     states: tuple[Mapping[str, Json], ...]
-    arrivals: tuple[Arrival, ...]
+    arrivals: tuple[RecordedStep, ...]
     loop: int | None = None
 
 
-def read_foreign(path: Path) -> Foreign:
+def read_foreign(path: Path) -> ForeignTrace:
     """Read a trace of another tool; raises TraceError."""
     root = read_json(path)
     if isinstance(root, dict) and "counterexample" in root:
@@ -55,9 +55,9 @@ def read_foreign(path: Path) -> Foreign:
     how = list(arrivals)
     if document.loop is not None and states[-1] != states[document.loop]:
         states.append(states[document.loop])  # the step that closes the lasso is one, too
-        how.append(Arrival())
+        how.append(RecordedStep())
     loop = _apalache_loop(document.states) if document.loop is None else document.loop
-    return Foreign(str(path), document.origin, tuple(states), tuple(how), loop)
+    return ForeignTrace(str(path), document.origin, tuple(states), tuple(how), loop)
 
 
 def _apalache_loop(states: Sequence[Mapping[str, Json]]) -> int | None:
@@ -65,12 +65,12 @@ def _apalache_loop(states: Sequence[Mapping[str, Json]]) -> int | None:
     return next((at for at, after in enumerate(states[1:]) if after.get(_IN_LOOP) is True), None)
 
 
-def _arrival(state: Mapping[str, Json], about: Mapping[str, Json]) -> Arrival:
+def _arrival(state: Mapping[str, Json], about: Mapping[str, Json]) -> RecordedStep:
     """Read the step from Quint's extra variables or from Quorate's state metadata."""
     action = state.get(QUINT_ACTION, about.get("action"))
     picks = state.get(QUINT_PICKS, about.get("parameters"))
     given = picks if isinstance(picks, dict) else {}
-    return Arrival(
+    return RecordedStep(
         action if isinstance(action, str) else "",
         {name: _picked(one) for name, one in given.items()},
     )
@@ -86,14 +86,14 @@ def _picked(item: Json) -> Json:
 # --- TLC -----------------------------------------------------------------------------------------
 
 
-def _of_tlc(graph: Mapping[str, Json], path: str) -> Foreign:
+def _of_tlc(graph: Mapping[str, Json], path: str) -> ForeignTrace:
     """States by number, and an edge for each step; one to an earlier state closes a lasso."""
     states = dict(_numbered(one, f"{path}: state") for one in _array(graph, "state", path))
     numbers = sorted(states)
     if not numbers or numbers != list(range(1, len(numbers) + 1)):
         raise fail(f"{path}: state", "states with the numbers from 1 on", numbers)
-    arrivals = {1: Arrival()}
-    closing: tuple[int, Arrival] | None = None
+    arrivals = {1: RecordedStep()}
+    closing: tuple[int, RecordedStep] | None = None
     for edge in _array(graph, "action", path):
         if not isinstance(edge, list) or len(edge) != 3:
             raise fail(f"{path}: action", "[state, action, state]", edge)
@@ -105,13 +105,13 @@ def _of_tlc(graph: Mapping[str, Json], path: str) -> Foreign:
         else:
             closing = target, arrival
     made = [states[number] for number in numbers]
-    how = [arrivals.get(number, Arrival()) for number in numbers]
+    how = [arrivals.get(number, RecordedStep()) for number in numbers]
     if closing is None:
-        return Foreign(path, "TLC", tuple(made), tuple(how))
+        return ForeignTrace(path, "TLC", tuple(made), tuple(how))
     back, arrival = closing
     if back not in states:
         raise fail(f"{path}: action", "an edge between states that are there", back)
-    return Foreign(path, "TLC", (*made, states[back]), (*how, arrival), back - 1)
+    return ForeignTrace(path, "TLC", (*made, states[back]), (*how, arrival), back - 1)
 
 
 def _array(graph: Mapping[str, Json], key: str, path: str) -> list[Json]:
@@ -127,7 +127,7 @@ def _numbered(item: Json, where: str) -> tuple[int, Mapping[str, Json]]:
     raise fail(where, "[number, {variable: value, ...}]", item)
 
 
-def _edge(item: Json, where: str) -> Arrival:
+def _edge(item: Json, where: str) -> RecordedStep:
     about = object_at(item, where)
     context = about.get("context", {})
-    return Arrival(str(about.get("name", "")), context if isinstance(context, dict) else {})
+    return RecordedStep(str(about.get("name", "")), context if isinstance(context, dict) else {})

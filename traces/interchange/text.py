@@ -24,7 +24,7 @@ def parsed(text: str) -> Json:
         position = match.end()
     if text[position:].strip() or not tokens:
         return text
-    reader = _Reader(tokens)
+    reader = _TlaValueParser(tokens)
     try:
         value = reader.value()
     except (IndexError, ValueError, RecursionError):
@@ -32,7 +32,7 @@ def parsed(text: str) -> Json:
     return value if not reader.tokens else text
 
 
-class _Reader:
+class _TlaValueParser:
     """Parses values from tokens. Raises IndexError or ValueError on malformed input."""
 
     def __init__(self, tokens: list[str]) -> None:

@@ -33,7 +33,7 @@ from ..trace import Trace
 
 def tlc_json(trace: Trace, ir: SpecIR) -> str:
     """The document, in one line as TLC has it."""
-    writer = Writer(ir)
+    writer = TlcValueWriter(ir)
     states = [[number, writer.state(state)] for number, state in enumerate(trace.states, start=1)]
     if trace.loop is not None and trace.is_lasso:
         states[-1] = states[trace.loop]  # the last step closes the lasso
@@ -48,7 +48,7 @@ def tlc_json(trace: Trace, ir: SpecIR) -> str:
     return json.dumps({"counterexample": graph, "vars": writer.variables}) + "\n"
 
 
-class Writer:
+class TlcValueWriter:
     """Writes the values of a spec as TLC does those of its module."""
 
     def __init__(self, ir: SpecIR) -> None:

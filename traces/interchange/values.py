@@ -66,7 +66,7 @@ _WORDS = re.compile(r"[A-Z]+(?![a-z])|[A-Z]?[a-z]+|[0-9]+")
 _OF_SORT = re.compile(r"_OF_[A-Z_][A-Z0-9_]*$")  # the end of Apalache's model values
 
 
-class Reader:
+class ForeignValueReader:
     """Reads the values of one trace. Names of nodes mean the same in all of it."""
 
     def __init__(self, ir: SpecIR, universe: Universe) -> None:
@@ -82,7 +82,7 @@ class Reader:
         ordered = [sort.name for sort in self._ir.sorts if sort.ordered]
         if not ordered:
             return
-        scout = Reader(self._ir, self._universe)
+        scout = ForeignValueReader(self._ir, self._universe)
         scout._collecting = True
         for state in states:
             for variable in self._ir.variables:
@@ -153,16 +153,16 @@ class Reader:
         if isinstance(item, dict) and without_payload(item.get("value")):
             item = item.get("tag")
         written = {self._words.text(member): member for member in kind.members}
-        found = self._meant(item, written) or self._meant(item, kind.members)
+        found = self._matching_name(item, written) or self._matching_name(item, kind.members)
         if found is None:
             raise fail(where, "one of " + ", ".join(kind.members), item)
         return self._universe.member(kind.name, written.get(found, found))
 
-    def _meant(self, item: Json, names: Iterable[str]) -> str | None:
+    def _matching_name(self, item: Json, names: Iterable[str]) -> str | None:
         """The name that a string or a model value stands for."""
         if not isinstance(item, str):
             return None
-        return meant(item, names) or meant(_OF_SORT.sub("", item), names)
+        return matching_name(item, names) or matching_name(_OF_SORT.sub("", item), names)
 
     def _node(self, item: Json, sort: Sort, where: str) -> Node:
         nodes = self._universe.nodes[sort.name]
@@ -228,7 +228,9 @@ class Reader:
                 names = {variant.name for variant in variants}
             case _:
                 return False
-        return item in names or (item not in _OPTIONS and self._meant(item, names) is not None)
+        return item in names or (
+            item not in _OPTIONS and self._matching_name(item, names) is not None
+        )
 
     # --- Records ---
 
@@ -236,15 +238,15 @@ class Reader:
         """A record of one of these types, by its name or, where it has none, by its fields."""
         by_name = {variant.name: variant for variant in variants}
         if isinstance(item, dict) and set(item) == {"tag", "value"}:
-            tag = self._meant(item["tag"], by_name)
+            tag = self._matching_name(item["tag"], by_name)
             if tag is not None:
                 return self._inside(item["value"], by_name[tag], f"{where}, {tag}")
-        name = self._meant(item, by_name)
+        name = self._matching_name(item, by_name)
         if name is not None:
             return self._inside([], by_name[name], f"{where}, {name}")
         parts = _tuple(item)
         if parts is not None:
-            first = self._meant(parts[0], by_name) if parts else None
+            first = self._matching_name(parts[0], by_name) if parts else None
             if first is not None and len(parts) == len(by_name[first].fields) + 1:
                 return self._inside(parts[1:], by_name[first], f"{where}, {first}")
             if len(variants) == 1:
@@ -264,7 +266,7 @@ class Reader:
             fields = {self._written(name, variant, item) for name, _ in variant.fields}
             fields |= {name for name, _ in variant.fields if name in item}
             others = [value for name, value in item.items() if name not in fields]
-            if all(self._meant(value, [variant.name]) for value in others):
+            if all(self._matching_name(value, [variant.name]) for value in others):
                 found.append((len(others), variant))
         named = [variant for count, variant in found if count] or [one for _, one in found]
         if len(named) > 1:
@@ -300,7 +302,7 @@ class Reader:
         """Find a field's key in an object; None if it is absent."""
         exported = self._words.field(kind, name)
         others = {other for other, _ in kind.fields} - {name}
-        return exported if exported in item else meant(name, item.keys() - others)
+        return exported if exported in item else matching_name(name, item.keys() - others)
 
     def _fields(self, item: Mapping[str, Json], kind: RecordType, where: str) -> Value:
         values = {}
@@ -363,7 +365,7 @@ def plain(name: str) -> str:
     return name.replace("_", "").replace("-", "").lower()
 
 
-def meant(name: str, names: Iterable[str]) -> str | None:
+def matching_name(name: str, names: Iterable[str]) -> str | None:
     """Find the matching name: exactly, or uniquely when case and underscores are ignored."""
     alike = [one for one in names if plain(one) == plain(name)]
     if name in alike:

@@ -1,10 +1,10 @@
 """Traces on disk: ITF JSON. `write` stores a trace; `read_document`, then `decode`, load one."""
 
-from .document import Document, parse_document, read_document
+from .document import ItfDocument, parse_document, read_document
 from .files import decode, encode, is_untyped, render_json, write
 
 __all__ = [
-    "Document",
+    "ItfDocument",
     "decode",
     "encode",
     "is_untyped",

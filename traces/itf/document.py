@@ -15,7 +15,7 @@ from typing import cast
 from ...language.ir.nodes import TrapKind
 from ...language.values.labels import Label, Trap
 from ...support.files import read_text
-from ..trace import PROPERTY_KINDS, Outcome, Overlap, Setting, TraceError, TraceMeta, TrapStep
+from ..trace import PROPERTY_KINDS, Outcome, Setting, StepOverlap, TraceError, TraceMeta, TrapStep
 from .processes import decode_processes
 from .values import Json, fail
 
@@ -24,7 +24,7 @@ VERSION = 1
 
 
 @dataclass(frozen=True)
-class Document:
+class ItfDocument:
     """An ITF file whose form has been checked; its values are still JSON.
 
     `header` is the metadata of a Quorate trace. It is None for a file from another tool, which
@@ -70,7 +70,7 @@ class Document:
         return header
 
 
-def _overlap(found: Json, where: str, label: Callable[[Json, str], Label]) -> Overlap:
+def _overlap(found: Json, where: str, label: Callable[[Json, str], Label]) -> StepOverlap:
     item = object_at(found, where)
     start, lanes = item.get("start"), item.get("lanes")
     if not is_index(start):
@@ -79,7 +79,7 @@ def _overlap(found: Json, where: str, label: Callable[[Json, str], Label]) -> Ov
         raise fail(f"{where}, lanes", "lists of steps", lanes)
     steps = tuple(tuple(label(one, f"{where}, lanes") for one in lane) for lane in lanes)
     schedule = object_at(item.get("schedule"), f"{where}, schedule")
-    return Overlap(cast(int, start), steps, item.get("strict") is True, schedule)
+    return StepOverlap(cast(int, start), steps, item.get("strict") is True, schedule)
 
 
 def _trap(item: Mapping[str, Json], where: str) -> Trap:
@@ -94,7 +94,7 @@ def _trap(item: Mapping[str, Json], where: str) -> Trap:
     return Trap(TrapKind(kind), subject, message, line)
 
 
-def read_document(path: str | Path) -> Document:
+def read_document(path: str | Path) -> ItfDocument:
     """Read a file and check its form; raises TraceError."""
     return document_of(read_json(path), str(path))
 
@@ -113,12 +113,12 @@ def read_json(path: str | Path) -> Json:
     return _parse_json(text, str(path))
 
 
-def parse_document(text: str, path: str) -> Document:
+def parse_document(text: str, path: str) -> ItfDocument:
     """Parse and validate ITF text. `path` is used in messages. Raises TraceError."""
     return document_of(_parse_json(text, path), path)
 
 
-def document_of(root: Json, path: str) -> Document:
+def document_of(root: Json, path: str) -> ItfDocument:
     """Validate parsed ITF. `path` is used in messages. Raises TraceError."""
     if not isinstance(root, dict):
         raise fail(path, "an ITF trace, which is an object", root)
@@ -133,7 +133,7 @@ def document_of(root: Json, path: str) -> Document:
         raise fail(f"{path}: loop", f"the index of a state, 0 to {len(states) - 1}", loop)
     meta = object_at(root.get("#meta", {}), f"{path}: #meta")
     ours = meta.get("format") == FORMAT
-    return Document(
+    return ItfDocument(
         path=path,
         meta=meta,
         variables=variables,

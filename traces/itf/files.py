@@ -19,7 +19,7 @@ from ...language.values.core import State
 from ...language.values.labels import Label
 from ...language.values.universe import Universe
 from ..trace import Trace, TraceError, TraceMeta
-from .document import FORMAT, VERSION, Document, object_at
+from .document import FORMAT, VERSION, ItfDocument, object_at
 from .processes import encode_processes
 from .values import Json, ValueCodec, fail
 from .var_types import apalache_type
@@ -150,7 +150,7 @@ def _write_atomically(path: Path, text: str) -> None:
         raise TraceError(f"cannot write the trace {path}: {reason}") from None
 
 
-def decode(document: Document, ir: SpecIR, universe: Universe) -> Trace:
+def decode(document: ItfDocument, ir: SpecIR, universe: Universe) -> Trace:
     """The trace in a document of the spec `ir`; raises TraceError."""
     header = document.required_header()
     _same_variables(document, ir)
@@ -175,12 +175,12 @@ def decode(document: Document, ir: SpecIR, universe: Universe) -> Trace:
     return trace
 
 
-def is_untyped(document: Document) -> bool:
+def is_untyped(document: ItfDocument) -> bool:
     """True for a trace of a spec that ran under CPython."""
     return document.meta.get(UNTYPED) is True
 
 
-def _same_variables(document: Document, ir: SpecIR) -> None:
+def _same_variables(document: ItfDocument, ir: SpecIR) -> None:
     wanted = {variable.name for variable in ir.variables}
     given = set(document.variables)
     problems = []

@@ -12,7 +12,7 @@ from ...language.values.core import FrozenBag, FrozenMap, Value
 from ...language.values.labels import Label
 from ..formatting import GenericRecord
 from ..trace import Trace, TraceError, TraceMeta
-from .document import Document, object_at
+from .document import ItfDocument, object_at
 from .files import is_untyped
 from .values import FLOAT, Json, fail, integer, pairs, payload, without_payload
 
@@ -21,7 +21,7 @@ QUINT_PICKS = "mbt::nondetPicks"
 _STEP = "step"
 
 
-def as_trace(document: Document) -> Trace:
+def as_trace(document: ItfDocument) -> Trace:
     """Decode a trace for display: strings for nodes and members, `GenericRecord` for records.
 
     Actions and parameters come from our labels or Quint's `mbt::` variables; without either, every
@@ -33,7 +33,7 @@ def as_trace(document: Document) -> Trace:
         raise TraceError(f"{document.path}: values nested too deeply") from None
 
 
-def _as_trace(document: Document) -> Trace:
+def _as_trace(document: ItfDocument) -> Trace:
     names = tuple(n for n in document.variables if n not in (QUINT_ACTION, QUINT_PICKS))
     decode = _described if is_untyped(document) else untyped
     states = tuple(

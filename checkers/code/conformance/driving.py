@@ -10,11 +10,17 @@ from dataclasses import dataclass, field, replace
 import numpy as np
 
 from ....harness.adapter import Adapter
-from ....harness.lockstep.coverage import Compared
-from ....harness.lockstep.session_run import SHORT_WAIT, Here, Run, Stopped, is_passive
+from ....harness.lockstep.coverage import ComparisonCoverage
+from ....harness.lockstep.session_run import (
+    SHORT_WAIT,
+    InlineExecutor,
+    ReplayStopped,
+    SessionRun,
+    is_passive,
+)
 from ....language.values.labels import Label
 from ....support.plurals import counted
-from ....traces.differences import Difference, state_differences
+from ....traces.differences import FieldDiff, state_differences
 from ....traces.formatting import step_text
 from ....traces.partial_states import Named
 from ....traces.trace import Outcome, Setting
@@ -51,13 +57,13 @@ class WalkFailure:
     taken: int
     outcome: Outcome
     reason: str
-    differences: tuple[Difference, ...] = ()
+    differences: tuple[FieldDiff, ...] = ()
     beyond: int | None = None
     late: bool = False
 
     @classmethod
     def of(
-        cls, walk: PlannedWalk, taken: int, stopped: Stopped, beyond: int | None = None
+        cls, walk: PlannedWalk, taken: int, stopped: ReplayStopped, beyond: int | None = None
     ) -> WalkFailure:
         """The failure of a run that was stopped."""
         return cls(walk, taken, stopped.outcome, stopped.reason, stopped.differences, beyond)
@@ -88,7 +94,7 @@ class WalkResults:
     tears: int = 0
     refused: Counter[str] = field(default_factory=Counter)
     excused: Counter[str] = field(default_factory=Counter)
-    compared: Compared = field(default_factory=Compared)
+    compared: ComparisonCoverage = field(default_factory=ComparisonCoverage)
 
     def add(self, other: WalkResults) -> None:
         """Merge the results of other walks, which may include the same failures."""
@@ -116,7 +122,7 @@ class WalkDriver:
     flaws: tuple[str, ...]
     patience: float
     done: WalkResults
-    calls: Here = field(default_factory=Here)
+    calls: InlineExecutor = field(default_factory=InlineExecutor)
     spare: float = 0.0
     """Seconds left to wait for work that is pending at the end of a walk."""
     given_up: bool = False
@@ -125,7 +131,7 @@ class WalkDriver:
     def __post_init__(self) -> None:
         """Nothing is under way."""
         self._under_way: tuple[PlannedWalk, int, int | None] = PlannedWalk(0, ()), 0, None
-        self._run: Run | None = None
+        self._run: SessionRun | None = None
         self._unclosed = False
         self._processes = self.spec.graph.instance.processes
         self._passive = is_passive(self.spec.graph.instance.ir)
@@ -159,7 +165,7 @@ class WalkDriver:
         self._under_way = walk, 0, None
         try:
             run = self._started(walk.start)
-        except Stopped as stopped:
+        except ReplayStopped as stopped:
             done.failures.append(WalkFailure.of(PlannedWalk(walk.start, ()), 0, stopped))
             done.failing[moves.first[walk.start] : moves.first[walk.start + 1]] = True
             return
@@ -177,7 +183,7 @@ class WalkDriver:
                 run.step(self.spec.label(move), before, after)
                 if not done.covered[move]:
                     done.tears += self._tear(run, int(moves.state[moves.source[move]]))
-            except Stopped as stopped:
+            except ReplayStopped as stopped:
                 done.failing[move] = True
                 done.failures.append(WalkFailure.of(walk, taken, stopped))
                 break
@@ -192,23 +198,23 @@ class WalkDriver:
         for taken in () if forks else range(reached + 1):
             self._try_others(walk, taken, None)
 
-    def _finish(self, run: Run, walk: PlannedWalk, last: Named) -> None:
+    def _finish(self, run: SessionRun, walk: PlannedWalk, last: Named) -> None:
         """Let pending work run on after a walk. A failure counts as one of its last move."""
         began, taken = time.monotonic(), max(0, len(walk.moves) - 1)
         self._under_way, self._run = (walk, taken, None), run
         try:
             run.finish(last, self.spare if walk.waits else 0, passive=self._passive)
-        except Stopped as stopped:
+        except ReplayStopped as stopped:
             self.done.failures.append(replace(WalkFailure.of(walk, taken, stopped), late=True))
             self.done.failing[list(walk.moves[taken:])] = True
         # A long wait counts as a second or more: what never ends is not waited for again and again.
         spent = time.monotonic() - began
         self.spare = max(0, self.spare - (spent if spent < SHORT_WAIT else max(spent, 1)))
 
-    def _tear(self, run: Run, state: int) -> int:
+    def _tear(self, run: SessionRun, state: int) -> int:
         return run.tear(self.spec.labels(state), lambda: self.spec.crashed(state))
 
-    def _close(self, run: Run, walk: PlannedWalk) -> None:
+    def _close(self, run: SessionRun, walk: PlannedWalk) -> None:
         """Close a session. The first failure to close is recorded as an adapter error.
 
         A task or thread that raises meanwhile counts against the last step.
@@ -221,13 +227,13 @@ class WalkDriver:
             )
         elif problem and not self.given_up and not self._unclosed:
             self._unclosed = True
-            stopped = Stopped(Outcome.ADAPTER_ERROR, problem)
+            stopped = ReplayStopped(Outcome.ADAPTER_ERROR, problem)
             self.done.failures.append(WalkFailure.of(walk, len(walk.moves), stopped))
 
-    def _started(self, position: int) -> Run:
+    def _started(self, position: int) -> SessionRun:
         """Start a new session. Copying one would hide state that sessions share by mistake."""
         compared = self.done.compared
-        run = Run(
+        run = SessionRun(
             self.adapter,
             self.spec.names,
             self.calls,
@@ -239,13 +245,13 @@ class WalkDriver:
         self._run = run
         try:
             run.start(self.parameters, self.flaws, self.spec.at(position))
-        except Stopped:
+        except ReplayStopped:
             run.close()
             raise
         self.done.sessions += 1
         return run
 
-    def _try_others(self, walk: PlannedWalk, taken: int, run: Run | None) -> None:
+    def _try_others(self, walk: PlannedWalk, taken: int, run: SessionRun | None) -> None:
         """Try the forbidden steps, each on a copy of a session, or else on a new one."""
         if taken not in walk.tries:
             return
@@ -260,7 +266,7 @@ class WalkDriver:
                     self._repeat(trial, walk, taken)
                 self._attempt(trial, number, state)
                 trial.finish(self.spec.state(state), 0, passive=False)
-            except Stopped as stopped:
+            except ReplayStopped as stopped:
                 self.done.failures.append(WalkFailure.of(walk, taken, stopped, number))
             finally:
                 if trial is not None:
@@ -274,7 +280,7 @@ class WalkDriver:
             if not (left_out or label in allowed or self.given_up):
                 yield number
 
-    def _repeat(self, run: Run, walk: PlannedWalk, taken: int) -> None:
+    def _repeat(self, run: SessionRun, walk: PlannedWalk, taken: int) -> None:
         """Take the first moves of a walk in a new session. They have agreed once before."""
         before = self.spec.at(walk.start)
         for move in walk.moves[:taken]:
@@ -282,12 +288,12 @@ class WalkDriver:
             self.done.steps += 1
             try:
                 run.step(label, before, after)
-            except Stopped as stopped:
+            except ReplayStopped as stopped:
                 stopped.reason = f"on the way here again, at {step_text(label)}: {stopped.reason}"
                 raise
             before = after
 
-    def _attempt(self, run: Run, number: int, state: int) -> None:
+    def _attempt(self, run: SessionRun, number: int, state: int) -> None:
         """Try a forbidden step. Raises Stopped if the implementation takes it."""
         label, before = self.spec.others[number], self.spec.state(state)
         if run.attempt(label, before, lambda shown: self._is_allowed(state, label, shown)):

@@ -9,13 +9,13 @@ from itertools import chain, islice
 
 import numpy as np
 
-from ....harness.adapter import Adapter, Control, Trusts
+from ....harness.adapter import Adapter, Control, TrustingAdapter
 from ....harness.coroutines import strict_awaiting
 from ....harness.lockstep.session_run import LONG_WAIT, call_limit
 from ....language.instance import Instance
 from ....language.ir.bounds import bounds
 from ....support.plurals import counted
-from ....traces.claims.lassos import unjudged
+from ....traces.claims.lassos import finite_runs_note
 from ....traces.claims.verification import variables_read
 from ....traces.trace import stored
 from ...result import BEYOND_CONSTRAINT
@@ -121,7 +121,7 @@ class _ConformanceEngine:
             self.graph,
             moves,
             beyond=self.options.beyond,
-            trusted=self.adapter.trusted if isinstance(self.adapter, Trusts) else (),
+            trusted=self.adapter.trusted if isinstance(self.adapter, TrustingAdapter) else (),
             larger=self.options.larger,
         )
         self.done = WalkResults(np.zeros(moves.number, bool), np.zeros(moves.number, bool))
@@ -299,7 +299,7 @@ class _ConformanceEngine:
             not_driven=(*bounds(ir), *([BEYOND_CONSTRAINT] if ir.constraint else [])),
             overlooked=tuple(sorted(n for n, seen in done.compared.effects.items() if not seen)),
             tears=done.tears,
-            not_checked=tuple(unjudged(ir)),
+            not_checked=tuple(finite_runs_note(ir)),
             halfway=done.compared.halfway,
             pending=tuple(sorted(done.compared.pending)),
         )

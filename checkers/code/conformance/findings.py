@@ -9,7 +9,7 @@ from typing import NamedTuple
 import numpy as np
 
 from ....language.values.labels import Label
-from ....support.shrinking import fewer
+from ....support.shrinking import shrink
 from ....traces.trace import Outcome, Setting, Trace, TraceMeta
 from .driving import PlannedWalk, WalkFailure
 from .graph import SpecGraph
@@ -117,7 +117,7 @@ class DivergenceCollector:
             found = shorter
             return tuple(map(label, shorter.walk.moves[: shorter.taken]))
 
-        fewer(tuple(map(label, failure.walk.moves[: failure.taken])), tried)
+        shrink(tuple(map(label, failure.walk.moves[: failure.taken])), tried)
         return found
 
     def _trace(self, failure: WalkFailure) -> Trace:

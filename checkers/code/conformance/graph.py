@@ -7,7 +7,7 @@ from contextlib import suppress
 from functools import cached_property, lru_cache, partial
 
 from ....harness.lockstep.session_run import BY_ENVIRONMENT, UNAIMED, with_strings
-from ....harness.lockstep.torn_steps import crashed
+from ....harness.lockstep.torn_steps import states_after_crash
 from ....language.instance import Instance
 from ....language.ir.nodes import Kind, PropertyKind
 from ....language.retries import Growing
@@ -71,7 +71,7 @@ class SpecGraph:
 
         The graph may end here, at a limit or a constraint, so the evaluator is asked.
         """
-        for one in self._own(lambda own: list(crashed(self.graph.state(state), own))):
+        for one in self._own(lambda own: list(states_after_crash(self.graph.state(state), own))):
             yield dict(zip(self.names, one, strict=True))
 
     def beyond_bounds(self, state: int, label: Label) -> Iterator[Named]:

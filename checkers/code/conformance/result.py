@@ -12,7 +12,7 @@ from ....harness.adapter import Control
 from ....harness.replay import IMPLEMENTATION, SPEC
 from ....language.values.core import State
 from ....language.values.labels import Label
-from ....traces.differences import Difference, unified
+from ....traces.differences import FieldDiff, unified
 from ....traces.trace import Outcome, Trace
 
 if TYPE_CHECKING:
@@ -57,7 +57,7 @@ class Divergence:
     label: Label | None
     outcome: Outcome
     reason: str
-    differences: tuple[Difference, ...] = ()
+    differences: tuple[FieldDiff, ...] = ()
     beyond: bool = False
 
     @property

@@ -9,7 +9,7 @@ from concurrent.futures import Future, wait
 from contextlib import closing
 from enum import Enum
 
-from ....harness.lockstep.session_run import Here
+from ....harness.lockstep.session_run import InlineExecutor
 from ....language.base.stack import on_large_stack
 
 _EVERY = 0.1  # polling interval in seconds
@@ -26,7 +26,7 @@ class StopReason(Enum):
 
 def run_with_timeouts(
     work: Callable[[], None],
-    calls: Here,
+    calls: InlineExecutor,
     *,
     call_limit: float,
     deadline: float | None,
@@ -63,7 +63,7 @@ def run_with_timeouts(
             give_up()
 
 
-def _done(work: Callable[[], None], calls: Here, future: Future[None]) -> None:
+def _done(work: Callable[[], None], calls: InlineExecutor, future: Future[None]) -> None:
     try:
         with closing(calls):
             on_large_stack(work)

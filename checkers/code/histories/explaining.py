@@ -13,7 +13,7 @@ from dataclasses import replace
 from operator import attrgetter
 from typing import Any
 
-from ....support.shrinking import fewer
+from ....support.shrinking import shrink
 from .deciding import Linearizer, NoLinearization
 from .history import ASKING, NEVER, Operation
 from .kernel import ADD, ANY, IS, SET
@@ -103,7 +103,7 @@ class ViolationExplainer:
 
             if tried(later):
                 self._near = window
-                fewer(later, tried)
+                shrink(later, tried)
                 return
 
     def _shrink(self) -> None:
@@ -129,14 +129,14 @@ class ViolationExplainer:
         for size in (2, 8, 32):
             if size < len(latest) // 2 and tried(tuple(latest[-size:])):
                 break
-        fewer(self.core, tried)
+        shrink(self.core, tried)
         # A write says the same as a read of its value, and needs no source beside it.
         for one in sorted(self.core, key=attrgetter("answered"))[-_LISTED:-1]:
             source = next(iter(self._sources([one], self._base).values()), None)
             if source and source.answered != NEVER and self._judge.model.reads(one):
                 swapped = dict.fromkeys(source if other is one else other for other in self.core)
                 if one in self.core and tried(tuple(swapped)):
-                    fewer(self.core, tried)
+                    shrink(self.core, tried)
         self.minimal = not unsure
 
     def _sources(

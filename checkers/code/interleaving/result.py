@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any, Self
 
 from ....harness.scheduling.schedule import Schedule, duration
-from ....harness.scheduling.scheduler import Ending, Kind
+from ....harness.scheduling.scheduler import AbortKind, AbortReason
 from ....support.errors import UsageError
 from ....support.files import read_text, write_whole
 from ....support.plurals import counted
@@ -76,7 +76,7 @@ class Interleaving:
 
     failure: ScheduledRun | None = None
     saved: SavedSchedule | None = None
-    obstacle: Ending | None = None
+    obstacle: AbortReason | None = None
     schedules: int = 0
     different: int = 0
     seconds: float = 0.0
@@ -95,7 +95,7 @@ class Interleaving:
         return FAILED if self.failure else NOT_SCHEDULED if self.obstacle else NOTHING_FOUND
 
     @property
-    def ending(self) -> Ending | None:
+    def ending(self) -> AbortReason | None:
         """The failure or the obstacle."""
         return self.failure.ending if self.failure else self.obstacle
 
@@ -111,7 +111,7 @@ class Interleaving:
         """The rest of a message, or the tasks that wait."""
         ending = self.ending
         details = ending.details if ending else ()
-        prefix = "" if ending and ending.kind is Kind.RAISED else "waiting: "
+        prefix = "" if ending and ending.kind is AbortKind.RAISED else "waiting: "
         yield from (f"  {prefix}{one}" for one in details[:13])
         if details[13:]:
             yield f"  and {len(details) - 13:,} more"

@@ -14,10 +14,16 @@ from dataclasses import dataclass, replace
 from types import FrameType
 from typing import Any
 
-from ....harness.scheduling.frames import stack, where
-from ....harness.scheduling.loop import Loop
+from ....harness.scheduling.frames import innermost_line, thread_stack
+from ....harness.scheduling.loop import SimulatedLoop
 from ....harness.scheduling.schedule import CANCEL, Schedule, duration
-from ....harness.scheduling.scheduler import Chooser, Ending, Kind, Over, Stuck
+from ....harness.scheduling.scheduler import (
+    AbortKind,
+    AbortReason,
+    Deadlocked,
+    DecisionMaker,
+    RunAborted,
+)
 from .strategies import BaselineRunSize, RandomDelayChooser
 from .timeline import TimelineRecorder, TimelineRow, told
 
@@ -37,7 +43,7 @@ class ScheduledRun:
     """
 
     schedule: Schedule
-    ending: Ending | None = None
+    ending: AbortReason | None = None
     told: tuple[str, ...] = ()
     shape: BaselineRunSize = _NO_RUN
     digest: int = 0
@@ -61,7 +67,7 @@ class _HangDetector:
     With a table, the run is to be reported, so it first gets an hour and all its pending timers.
     """
 
-    def __init__(self, loop: Loop, turns: float, table: TimelineRecorder | None) -> None:
+    def __init__(self, loop: SimulatedLoop, turns: float, table: TimelineRecorder | None) -> None:
         self._loop, self._turns, self._table = loop, turns, table
         self._last_delay = self._taken = self._left = 0
         self.stride = 0.0
@@ -93,25 +99,25 @@ class _HangDetector:
         loop, scheduler = self._loop, self._loop.scheduler
         time = duration(scheduler.now - scheduler.began)
         text = f"it has not ended after {time} of virtual time and {loop.turns:,} turns"
-        scheduler.end(Ending(Kind.ENDLESS, text, "endless", tuple(loop.waiting())))
+        scheduler.end(AbortReason(AbortKind.ENDLESS, text, "endless", tuple(loop.waiting())))
 
 
 def run(
-    program: Program, chooser: Chooser, *, patience: float, limit: float, traced: bool = False
+    program: Program, chooser: DecisionMaker, *, patience: float, limit: float, traced: bool = False
 ) -> ScheduledRun:
     """Run a program as `asyncio.run` would. The process must be `intercepting`, and its own.
 
     `patience` is in turns, and `limit` in real seconds.
     """
     began = time.perf_counter()
-    loop = Loop(chooser)
+    loop = SimulatedLoop(chooser)
     scheduler, table = loop.scheduler, TimelineRecorder(loop) if traced else None
     waiting = loop.before_turn = _HangDetector(loop, patience, table)
     if isinstance(chooser, RandomDelayChooser):
         chooser.loop = loop
     random.seed(chooser.schedule.seed)
     is_cut_short = False
-    with ExitStack() as contexts, suppress(Over):
+    with ExitStack() as contexts, suppress(RunAborted):
         contexts.callback(asyncio.set_event_loop, None)
         asyncio.set_event_loop(loop)
         contexts.enter_context(_alarm(loop, limit))
@@ -120,7 +126,7 @@ def run(
             contexts.enter_context(table.recording())
         try:
             is_cut_short = _to_the_end(loop, program)
-        except Stuck:
+        except Deadlocked:
             loop.stuck()
     shape = BaselineRunSize(scheduler.events, loop.timers, loop.turns, tuple(_durations(loop))[:64])
     found = ScheduledRun(
@@ -140,23 +146,29 @@ def run(
     return found
 
 
-def _judged(ending: Ending | None, loop: Loop, *, hurried: bool) -> Ending | None:
+def _judged(
+    ending: AbortReason | None, loop: SimulatedLoop, *, hurried: bool
+) -> AbortReason | None:
     """An ending, unless the scheduler itself may have caused it."""
-    if ending is None or ending.kind in (Kind.ESCAPED, Kind.OUT_OF_TIME, Kind.ENDLESS):
+    if ending is None or ending.kind in (
+        AbortKind.ESCAPED,
+        AbortKind.OUT_OF_TIME,
+        AbortKind.ENDLESS,
+    ):
         return ending
     if loop.threads.blocked:
         text = f"{loop.threads.blocked} waits in native code, while all other threads stand still"
-        return Ending(Kind.ESCAPED, f"{text}; then {ending.text}")
+        return AbortReason(AbortKind.ESCAPED, f"{text}; then {ending.text}")
     return None if hurried else ending  # the hurried clock fires the program's time-outs
 
 
-def _to_the_end(loop: Loop, program: Program) -> bool:
+def _to_the_end(loop: SimulatedLoop, program: Program) -> bool:
     """Run the program and wind up. Return True if an injected cancellation ended it."""
     main: Any = None
     try:
         main = asyncio.ensure_future(program(), loop=loop)
         loop.run_until_complete(main)
-    except (Over, Stuck) as stop:
+    except (RunAborted, Deadlocked) as stop:
         if main is None or not main.done():
             raise
         loop.raised(main.label, stop)
@@ -173,12 +185,12 @@ def _to_the_end(loop: Loop, program: Program) -> bool:
     return False
 
 
-def _durations(loop: Loop) -> Iterator[float]:
+def _durations(loop: SimulatedLoop) -> Iterator[float]:
     return (one for one in loop.durations if 0 < one < _HOUR)
 
 
 @contextmanager
-def _alarm(loop: Loop, seconds: float) -> Iterator[None]:
+def _alarm(loop: SimulatedLoop, seconds: float) -> Iterator[None]:
     """End a run that takes too much real time, and name the line at which it stands."""
     turns: list[int] = []
 
@@ -189,13 +201,14 @@ def _alarm(loop: Loop, seconds: float) -> Iterator[None]:
         if (thread := loop.threads.running) is not None:
             frame = sys._current_frames().get(thread.real.ident or 0)
         if turns[0] == turns[-1]:
-            text = f"it blocks or computes outside the scheduler ({where(stack(frame))})"
+            line = innermost_line(thread_stack(frame))
+            text = f"it blocks or computes outside the scheduler ({line})"
         else:
             loop.find_unretrieved()
             passed = duration(loop.scheduler.now - loop.scheduler.began)
             text = f"it was still running after {passed} of virtual time"
-        loop.scheduler.end(Ending(Kind.OUT_OF_TIME, text, details=tuple(loop.waiting())))
-        raise Over
+        loop.scheduler.end(AbortReason(AbortKind.OUT_OF_TIME, text, details=tuple(loop.waiting())))
+        raise RunAborted
 
     signal.signal(signal.SIGALRM, ring)
     signal.setitimer(signal.ITIMER_REAL, min(seconds, 1e7), 0.1)

@@ -23,7 +23,7 @@ from typing import Any, TypeVar
 
 from ....harness.scheduling.intercepting import intercepting
 from ....harness.scheduling.schedule import CANCEL, CRASH, FAULTS, PARTITION, Schedule, duration
-from ....harness.scheduling.scheduler import Chooser, Ending, Kind
+from ....harness.scheduling.scheduler import AbortKind, AbortReason, DecisionMaker
 from ....support.errors import UsageError
 from ....support.memory import usable_cores
 from ....support.plurals import counted
@@ -45,7 +45,7 @@ _NOT_REPEATED = "failed in a way that did not repeat"
 _BATCH = 0.25  # seconds
 _OTHERS = 200  # runs in which a smaller failure is looked for
 _GRACE = 5.0  # seconds that a process gets beyond its runs' own limits
-_FAILURES = Kind.RAISED, Kind.STUCK, Kind.ENDLESS
+_FAILURES = AbortKind.RAISED, AbortKind.STUCK, AbortKind.ENDLESS
 
 
 def interleave(
@@ -153,7 +153,7 @@ class _ScheduleSearch:
         """The real seconds for one run."""
         return 10 * self.limit + 30 if traced else self.limit
 
-    def _run(self, chooser: Chooser, *, traced: bool = False) -> ScheduledRun:
+    def _run(self, chooser: DecisionMaker, *, traced: bool = False) -> ScheduledRun:
         limit = self._limit(traced=traced)
         found = run(self.program, chooser, patience=self.patience, limit=limit, traced=traced)
         gc.collect(0)
@@ -172,7 +172,7 @@ class _ScheduleSearch:
     def _fresh(
         self, schedule: Schedule, *, traced: bool = False, loud: bool = False
     ) -> ScheduledRun:
-        work = partial(self._run, Chooser(schedule), traced=traced)
+        work = partial(self._run, DecisionMaker(schedule), traced=traced)
         try:
             return self._apart(work, self._limit(traced=traced), loud=loud)
         except (ProcessDied, Overdue) as error:
@@ -200,7 +200,9 @@ class _ScheduleSearch:
             text = f"ended at a time-out of the program, after over {duration(_PATIENT)} of delays"
             tally.notes[f"{text}; with --max-delay, that is a failure"] += 1
         elif found.ending is not None:
-            cut = "were cut off" if found.ending.kind is Kind.OUT_OF_TIME else "escaped the loop"
+            cut = (
+                "were cut off" if found.ending.kind is AbortKind.OUT_OF_TIME else "escaped the loop"
+            )
             tally.notes[f"{cut}: {found.ending.text}"] += 1
         elif found.is_cut_short:
             tally.notes["ended early, as a cancellation reached the main task"] += 1
@@ -213,7 +215,7 @@ class _ScheduleSearch:
             self._count(tally, found)
             if tally.failed or self.shared[1] or time.monotonic() > self.deadline:
                 break
-            if found.ending is not None and found.ending.kind is Kind.OUT_OF_TIME:
+            if found.ending is not None and found.ending.kind is AbortKind.OUT_OF_TIME:
                 break  # a thread may still be running
         return tally
 
@@ -247,32 +249,36 @@ class _ScheduleSearch:
             if self._fresh(self.plain).ending is not None:
                 text = "a run changes something outside its process, such as a file, so the next"
                 return self._ended(
-                    obstacle=Ending(Kind.ESCAPED, f"{text} one fails: {_text(failed)}")
+                    obstacle=AbortReason(AbortKind.ESCAPED, f"{text} one fails: {_text(failed)}")
                 )
             if (confirmed := self._confirmed(self._smallest(failed))) is not None:
                 return self._ended(confirmed)
             start = failed.schedule.seed - self.plain.seed + 1
         return self._ended()
 
-    def _at_once(self, first: ScheduledRun, ending: Ending) -> Interleaving:
+    def _at_once(self, first: ScheduledRun, ending: AbortReason) -> Interleaving:
         """The result if even the plain run fails, or cannot be scheduled."""
         self.tally.notes.clear()
         if ending.kind not in _FAILURES:
             return self._ended(obstacle=ending)
         if first.refused:
             text = f"it needs a real socket: nothing in the program listens on {first.refused[0]}"
-            return self._ended(obstacle=Ending(Kind.ESCAPED, f"{text}, and {ending.text}"))
+            return self._ended(
+                obstacle=AbortReason(AbortKind.ESCAPED, f"{text}, and {ending.text}")
+            )
         self.isolated, self.workers = True, 1
         if (confirmed := self._confirmed(first)) is not None:
             return self._ended(confirmed)
         self.tally.notes.clear()
-        return self._ended(obstacle=Ending(Kind.ESCAPED, f"this did not repeat: {ending.text}"))
+        return self._ended(
+            obstacle=AbortReason(AbortKind.ESCAPED, f"this did not repeat: {ending.text}")
+        )
 
     def _try_reuse(self) -> None:
         """See if a process can make several runs: a second plain one must be like the first."""
 
         def second() -> ScheduledRun:
-            return [self._run(Chooser(self.plain)) for _ in range(2)][-1]
+            return [self._run(DecisionMaker(self.plain)) for _ in range(2)][-1]
 
         try:
             again = self._apart(second, 2 * self.limit)
@@ -331,7 +337,7 @@ class _ScheduleSearch:
         def fails(schedule: Schedule) -> Schedule | None:
             if time.monotonic() > deadline:
                 return None
-            found = self._fresh(schedule) if self.isolated else self._run(Chooser(schedule))
+            found = self._fresh(schedule) if self.isolated else self._run(DecisionMaker(schedule))
             is_like = self._fails(found) and found.course[0] == failed.course[0]
             return found.schedule if is_like else None
 
@@ -354,7 +360,11 @@ class _ScheduleSearch:
         once = self._fresh(failed.schedule, traced=True)
         if self._fails(once) and self._fresh(failed.schedule, traced=True).course == once.course:
             return once
-        if failed.ending is not None and failed.ending.kind is Kind.ENDLESS and not once.ending:
+        if (
+            failed.ending is not None
+            and failed.ending.kind is AbortKind.ENDLESS
+            and not once.ending
+        ):
             self.patience = max(self.patience, once.shape.turns) * 2  # it was only long
             return None
         if self.isolated and (self.workers == 1 or time.monotonic() > self.deadline):
@@ -377,12 +387,12 @@ class _ScheduleSearch:
             return Interleaving(schedules=1, different=1, seconds=once.seconds, notes=tuple(notes))
         if self._fresh(saved.schedule, traced=True).course != once.course:
             return Interleaving(
-                obstacle=Ending(Kind.ESCAPED, f"this did not repeat: {_text(once)}")
+                obstacle=AbortReason(AbortKind.ESCAPED, f"this did not repeat: {_text(once)}")
             )
         return Interleaving(once, saved)
 
     def _ended(
-        self, failure: ScheduledRun | None = None, obstacle: Ending | None = None
+        self, failure: ScheduledRun | None = None, obstacle: AbortReason | None = None
     ) -> Interleaving:
         tally, asked = self.tally, [one.partition("=") for one in self.plain.faults]
         notes = [text for text, number in tally.notes.items() if not number][:6]
@@ -415,10 +425,10 @@ def _text(found: ScheduledRun) -> str:
     return found.ending.text if found.ending else ""
 
 
-def _lost(error: Exception) -> Ending:
+def _lost(error: Exception) -> AbortReason:
     if isinstance(error, Overdue):
-        return Ending(Kind.OUT_OF_TIME, "it blocks in native code")
-    return Ending(Kind.ESCAPED, f"its process ended with {error}")
+        return AbortReason(AbortKind.OUT_OF_TIME, "it blocks in native code")
+    return AbortReason(AbortKind.ESCAPED, f"its process ended with {error}")
 
 
 def run_silenced(work: Callable[[Any], T], task: Any, *, loud: bool = False) -> T:

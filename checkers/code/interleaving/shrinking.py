@@ -6,8 +6,8 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from itertools import permutations
 
-from ....harness.scheduling.schedule import LATE, STALL, Decision, Schedule
-from ....support.shrinking import fewer
+from ....harness.scheduling.schedule import LATE, STALL, Schedule, ScheduleDecision
+from ....support.shrinking import shrink
 
 _ROUND = [digit * 10.0**power for power in range(-3, 4) for digit in (1, 2, 5)]
 _MERGED = 8  # delays of which all pairs are tried
@@ -19,17 +19,17 @@ def shrunk(schedule: Schedule, fails: Callable[[Schedule], Schedule | None]) -> 
     `fails` gives the decisions that took effect if a schedule still fails in the same way.
     """
 
-    def tried(decisions: tuple[Decision, ...]) -> tuple[Decision, ...] | None:
+    def tried(decisions: tuple[ScheduleDecision, ...]) -> tuple[ScheduleDecision, ...] | None:
         found = fails(replace(schedule, decisions=decisions))
         return None if found is None else found.decisions
 
-    decisions = fewer(schedule.decisions, tried)
+    decisions = shrink(schedule.decisions, tried)
     while (found := next(filter(None, map(tried, _smaller(decisions))), None)) is not None:
-        decisions = fewer(found, tried)
+        decisions = shrink(found, tried)
     return replace(schedule, decisions=decisions)
 
 
-def _smaller(decisions: tuple[Decision, ...]) -> Iterator[tuple[Decision, ...]]:
+def _smaller(decisions: tuple[ScheduleDecision, ...]) -> Iterator[tuple[ScheduleDecision, ...]]:
     """One delay in place of two, which often only add up; then each delay made simpler."""
     delays = [one for one in decisions if one.kind in (LATE, STALL)]
     for kept, dropped in permutations(delays if len(delays) <= _MERGED else (), 2):
@@ -42,7 +42,7 @@ def _smaller(decisions: tuple[Decision, ...]) -> Iterator[tuple[Decision, ...]]:
             yield tuple(new if one is old else one for one in decisions)
 
 
-def _simpler(one: Decision) -> Iterator[Decision]:
+def _simpler(one: ScheduleDecision) -> Iterator[ScheduleDecision]:
     shorter = [seconds for seconds in _ROUND if seconds < one.seconds]
     if one.seconds and (one.turns or one.kind not in (LATE, STALL)):
         yield replace(one, seconds=0.0)

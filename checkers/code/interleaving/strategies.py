@@ -10,9 +10,17 @@ import math
 from random import Random
 from typing import NamedTuple
 
-from ....harness.scheduling.loop import Loop
-from ....harness.scheduling.schedule import CRASH, LATE, LOSS, PARTITION, STALL, Decision, Schedule
-from ....harness.scheduling.scheduler import SLACK, Chooser, Event
+from ....harness.scheduling.loop import SimulatedLoop
+from ....harness.scheduling.schedule import (
+    CRASH,
+    LATE,
+    LOSS,
+    PARTITION,
+    STALL,
+    Schedule,
+    ScheduleDecision,
+)
+from ....harness.scheduling.scheduler import SLACK, DecisionMaker, PendingEvent
 
 
 class BaselineRunSize(NamedTuple):
@@ -24,10 +32,10 @@ class BaselineRunSize(NamedTuple):
     durations: tuple[float, ...]
 
 
-class RandomDelayChooser(Chooser):
+class RandomDelayChooser(DecisionMaker):
     """Delays each event, timer and turn with a chance. All delays together stay within `budget`."""
 
-    loop: Loop
+    loop: SimulatedLoop
 
     def __init__(self, schedule: Schedule, shape: BaselineRunSize, budget: float) -> None:
         super().__init__(schedule)
@@ -47,13 +55,13 @@ class RandomDelayChooser(Chooser):
         """The decisions that are left. A run must be left alone at last, so that it can end."""
         self._overtaken: dict[str, int] = {}
 
-    def event(self, event: Event) -> Decision | None:
-        """See `Chooser`."""
+    def event(self, event: PendingEvent) -> ScheduleDecision | None:
+        """See `DecisionMaker`."""
         if event.is_datagram and self.chance.random() < self.of_loss:
             return self._within(event.key, LOSS, 0, target=event.actor)
         return self._late(event)
 
-    def _late(self, event: Event) -> Decision | None:
+    def _late(self, event: PendingEvent) -> ScheduleDecision | None:
         chance = self.chance
         if chance.random() >= self.of_event:
             return None
@@ -67,8 +75,8 @@ class RandomDelayChooser(Chooser):
         seconds = self._time()
         return self._within(event.key, LATE, seconds, turns if how < 0.7 else 0)
 
-    def turn(self, key: str, timer: bool) -> Decision | None:
-        """See `Chooser`."""
+    def turn(self, key: str, timer: bool) -> ScheduleDecision | None:
+        """See `DecisionMaker`."""
         drawn, scheduler = self.chance.random(), self.loop.scheduler
         if self._overtaken and self._overtaken.get(scheduler.last) == scheduler.since:
             return self._within(key, STALL, 2 * SLACK)
@@ -78,7 +86,7 @@ class RandomDelayChooser(Chooser):
             return self._within(key, STALL, self._time())
         return None
 
-    def _fault(self, key: str) -> Decision | None:
+    def _fault(self, key: str) -> ScheduleDecision | None:
         kind = self.chance.choice(self.kinds)
         if kind == LOSS or not (targets := [*self.loop.faults.targets(kind)]):
             return None
@@ -102,12 +110,12 @@ class RandomDelayChooser(Chooser):
 
     def _within(
         self, at: str, kind: str, seconds: float, turns: int = 0, target: str = ""
-    ) -> Decision | None:
+    ) -> ScheduleDecision | None:
         seconds = round(max(0.0, seconds), 6)
         if seconds > self.left or not self.free or not (seconds or turns or target):
             return None
         self.left, self.free = self.left - seconds, self.free - 1
-        return Decision(at, kind, seconds, turns, target)
+        return ScheduleDecision(at, kind, seconds, turns, target)
 
 
 class PriorityDelayChooser(RandomDelayChooser):
@@ -124,7 +132,7 @@ class PriorityDelayChooser(RandomDelayChooser):
         self._waits: dict[str, float] = {}
         self.scale = min(self.scale, budget / math.sqrt(shape.events + 1))
 
-    def _late(self, event: Event) -> Decision | None:
+    def _late(self, event: PendingEvent) -> ScheduleDecision | None:
         number = self.loop.scheduler.events
         if number in self._changes:
             self._waits[event.actor] = self.scale * 2 ** self._changes.index(number) / 2

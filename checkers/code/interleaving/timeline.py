@@ -12,10 +12,10 @@ from contextlib import contextmanager
 from types import FrameType
 from typing import Any, NamedTuple
 
-from ....harness.scheduling.frames import Line, awaiting, is_own, own, stack
-from ....harness.scheduling.loop import Loop, label
-from ....harness.scheduling.schedule import LATE, LOSS, STALL, Decision, duration
-from ....harness.scheduling.threads import Thread
+from ....harness.scheduling.frames import Line, await_stack, is_own, program_lines, thread_stack
+from ....harness.scheduling.loop import SimulatedLoop, task_name
+from ....harness.scheduling.schedule import LATE, LOSS, STALL, ScheduleDecision, duration
+from ....harness.scheduling.threads import ScheduledThread
 from ....harness.user_errors import place
 
 _KEPT = 5000
@@ -35,7 +35,7 @@ class TimelineRow(NamedTuple):
     depth: int = 0
 
 
-def told(decision: Decision, subject: str) -> str:
+def told(decision: ScheduleDecision, subject: str) -> str:
     """Describe a decision about a subject."""
     time = duration(decision.seconds) if decision.seconds else ""
     if decision.kind in (LATE, STALL):
@@ -49,7 +49,7 @@ def told(decision: Decision, subject: str) -> str:
 class TimelineRecorder:
     """The last rows of a run. A stretch between two waits has a row for each call that moved."""
 
-    def __init__(self, loop: Loop) -> None:
+    def __init__(self, loop: SimulatedLoop) -> None:
         self.rows: deque[TimelineRow] = deque(maxlen=_KEPT)
         self.open = True
         self._loop, self._scheduler = loop, loop.scheduler
@@ -86,28 +86,28 @@ class TimelineRecorder:
 
     def _callback(self, handle: Any, run: Callable[[Any], None]) -> None:
         task = getattr(handle._callback, "__self__", None)
-        began, calm = self._scheduler.now, self._scheduler.calm
+        began, fault_free = self._scheduler.now, self._scheduler.fault_free
         run(handle)
-        if calm or (task is not None and task is self._loop.hidden):
+        if fault_free or (task is not None and task is self._loop.hidden):
             self._moved, self._last = set(), None
         elif isinstance(task, asyncio.Task):
-            self._stretch(began, label(task), awaiting(task.get_coro()))
+            self._stretch(began, task_name(task), await_stack(task.get_coro()))
         else:
             self._stretch(began, "callback", [])
 
-    def _thread(self, thread: Thread, run: Callable[[], None]) -> None:
+    def _thread(self, thread: ScheduledThread, run: Callable[[], None]) -> None:
         outer, self._moved, self._last = (self._moved, self._last), set(), None
         began, name = self._scheduler.now, thread.name
         run()
-        lines = stack(sys._current_frames().get(thread.real.ident or 0))
+        lines = thread_stack(sys._current_frames().get(thread.real.ident or 0))
         self._stretch(began, name or thread.name or "thread", lines)
         self._moved, self._last = outer
 
     def _stretch(self, began: float, who: str, waits: list[Line]) -> None:
-        lines = [one for one in own(waits) if one[0] in self._moved]
+        lines = [one for one in program_lines(waits) if one[0] in self._moved]
         shown = lines or ([self._last] if self._last else [])
         for depth, (frame, line) in enumerate(
-            shown if self.open and not self._scheduler.calm else ()
+            shown if self.open and not self._scheduler.fault_free else ()
         ):
             file, text = frame.f_code.co_filename, _source(frame, line)
             self.rows.append(
@@ -115,7 +115,7 @@ class TimelineRecorder:
             )
         self._moved, self._last = set(), None
 
-    def _decided(self, decision: Decision, subject: str) -> None:
+    def _decided(self, decision: ScheduleDecision, subject: str) -> None:
         time = self._scheduler.now - self._scheduler.began
         self.rows.append(TimelineRow(time, "", "", 0, told(decision, subject)))
 

@@ -11,8 +11,8 @@ from ....harness.replay import ReplayResult, replay
 from ....language.ir.walk import state_read
 from ....language.retries import with_room
 from ....language.values.core import State
-from ....traces.claims.lifted import Lifted
-from ....traces.claims.verification import shows, variables_read
+from ....traces.claims.lifted import LiftedTrace
+from ....traces.claims.verification import variables_read, verify_claim
 from ....traces.formatting import step_text
 from ....traces.partial_states import IGNORE
 from ....traces.trace import Outcome, Trace, TraceMeta
@@ -32,7 +32,7 @@ class Lifting:
     chain: Chain
     ignore: Collection[str] = ()
 
-    def find(self, meta: TraceMeta, *, max_states: int, detour: bool = False) -> Lifted | str:
+    def find(self, meta: TraceMeta, *, max_states: int, detour: bool = False) -> LiftedTrace | str:
         """Return a confirmed run with the header `meta`, or the reason why none was found."""
         about = self.trace.meta
         if about.property_kind not in _OF_A_STATE + _OF_A_STEP or about.trap or about.forbidden:
@@ -48,7 +48,7 @@ class Lifting:
             )
         return with_room(self.chain.concrete, lambda: self._find(meta, max_states, detour))
 
-    def _find(self, meta: TraceMeta, max_states: int, detour: bool) -> Lifted | str:
+    def _find(self, meta: TraceMeta, max_states: int, detour: bool) -> LiftedTrace | str:
         concrete, image = self.chain.concrete, self.chain.image
         views = [self._view(state) for state in self.trace.states]
         # The last state of each stretch of the trace in which the view stays the same.
@@ -67,7 +67,7 @@ class Lifting:
         run = Trace(variables, found.states, found.labels, meta)
         self._confirm(run, found, course)
         follows = tuple(marks[stage] for stage in found.stages)
-        return Lifted(run, self.chain.names, follows, tuple(self.ignore), search.expanded)
+        return LiftedTrace(run, self.chain.names, follows, tuple(self.ignore), search.expanded)
 
     @property
     def _span(self) -> int:
@@ -87,7 +87,9 @@ class Lifting:
         if len(states) < len(images) or self._is_idle(states):
             return False
         return bool(
-            with_room(spec, lambda: shows(end, spec.reference(), spec.ir, spec.universe)).answer
+            with_room(
+                spec, lambda: verify_claim(end, spec.reference(), spec.ir, spec.universe)
+            ).answer
         )
 
     @staticmethod

@@ -13,7 +13,7 @@ import numpy as np
 
 from ....harness.adapter import Adapter
 from ....harness.coroutines import strict_awaiting
-from ....harness.lockstep.session_run import Here, Run, Stopped
+from ....harness.lockstep.session_run import InlineExecutor, ReplayStopped, SessionRun
 from ....harness.replay import follow
 from ....language.instance import Instance
 from ....language.ir.nodes import Span
@@ -114,12 +114,12 @@ class Stretch:
 
     def _copied(self, start: int) -> bool:
         """Return True if sessions can be copied."""
-        calls = Here()
-        run = Run(self.adapter(), self._spec.names, calls, STEP, texts=self._spec.texts)
+        calls = InlineExecutor()
+        run = SessionRun(self.adapter(), self._spec.names, calls, STEP, texts=self._spec.texts)
         try:
             run.start(self._parameters, self.instance.flaws, self._spec.at(start))
             return run.forks
-        except Stopped as stopped:
+        except ReplayStopped as stopped:
             raise ValueError(f"it does not begin {self.name}: {stopped.reason}") from None
         finally:
             run.close()

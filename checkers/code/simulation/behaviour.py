@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from ....harness.observed import Observed
+from ....harness.observed import ObservedEvent
 from ....language.instance import Instance
 from ....language.ir.nodes import Kind
 from ....language.ir.types import BagType, RecordType, SetType, UnionType
@@ -13,7 +13,7 @@ from ....language.retries import growing
 from ....language.values.core import State, Value
 from ....language.values.labels import Label, Trap
 from ....traces.claims.disabled import false_guards
-from ....traces.differences import Difference, state_differences
+from ....traces.differences import FieldDiff, state_differences
 from ....traces.partial_states import Named
 from ...specs.confirmation import ReferenceRun
 
@@ -43,7 +43,7 @@ class Followed:
 
 
 @growing
-def follow(instance: Instance, start: Named, observed: Sequence[Observed]) -> Followed:
+def follow(instance: Instance, start: Named, observed: Sequence[ObservedEvent]) -> Followed:
     """Find the run of a spec that shows the same states, event by event."""
     search = _Search(instance)
     initial = [one for one in instance.evaluator().initial_states() if not isinstance(one, Trap)]
@@ -72,7 +72,7 @@ class _Search:
         kinds = enumerate(variable.type for variable in instance.ir.variables)
         self._messages = [at for at, kind in kinds if _is_of_messages(kind)]
 
-    def after(self, runs: Sequence[ReferenceRun], event: Observed) -> list[ReferenceRun]:
+    def after(self, runs: Sequence[ReferenceRun], event: ObservedEvent) -> list[ReferenceRun]:
         """Return the shortest extensions of the runs that match the event, within a step limit."""
         level = list(runs)
         if (event.kind is not Kind.DELIVER and event.label is None) or event.message is None:
@@ -93,7 +93,7 @@ class _Search:
         return []
 
     def _steps(
-        self, state: State, event: Observed, *, first: bool
+        self, state: State, event: ObservedEvent, *, first: bool
     ) -> Iterator[tuple[Label, State]]:
         """Yield the candidate steps for an event: those that send only messages it sent."""
         there = self._in_flight(state)
@@ -103,18 +103,18 @@ class _Search:
             if self._in_flight(step.target) - there <= event.sent:
                 yield step.label, step.target
 
-    def _shows(self, state: State, event: Observed) -> bool:
+    def _shows(self, state: State, event: ObservedEvent) -> bool:
         sent = not self._messages or event.sent <= self._in_flight(state)
         return sent and not self.differences(state, event.shown)
 
-    def differences(self, state: State, shown: Named) -> tuple[Difference, ...]:
+    def differences(self, state: State, shown: Named) -> tuple[FieldDiff, ...]:
         """Compare a state with the one that the implementation shows."""
         return state_differences(dict(zip(self._names, state, strict=True)), shown)
 
     def _in_flight(self, state: State) -> set[Value]:
         return {message for at in self._messages for message in state[at]}
 
-    def why(self, run: ReferenceRun, event: Observed) -> tuple[str, ...]:
+    def why(self, run: ReferenceRun, event: ObservedEvent) -> tuple[str, ...]:
         """Explain why no step of the spec matches the event."""
         near = [
             (self.differences(state, event.shown), label)
@@ -143,7 +143,7 @@ class _Search:
         return tuple(reasons) or ("no step of the spec is like it",)
 
 
-def _fits(label: Label, event: Observed, *, first: bool) -> bool:
+def _fits(label: Label, event: ObservedEvent, *, first: bool) -> bool:
     if not first:
         return label.kind in FOLLOWING
     if event.label is not None:

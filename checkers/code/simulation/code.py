@@ -36,7 +36,7 @@ from ....language.ir.walk import find, locals_read, types_of
 from ....language.values.core import Value
 from ....language.values.domains import values_of
 from ....language.values.universe import Universe
-from ....traces.claims.hidden_values import known
+from ....traces.claims.hidden_values import require_visible
 from .sequences import Agreements, Kept, same
 
 
@@ -54,7 +54,7 @@ class PredicateWriter(PythonWriter):
     def __init__(self, universe: Universe, *, steps: bool) -> None:
         super().__init__(universe)
         self._steps = steps
-        self.constants |= {"known": known, "same": same, "slots": _slots}
+        self.constants |= {"known": require_visible, "same": same, "slots": _slots}
         self.nodes: dict[str, str] = {}
         """The constants that hold the nodes of a sort, with the sort's name."""
         self.agreements: dict[str, Agreements] = {}

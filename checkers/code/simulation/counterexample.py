@@ -10,7 +10,7 @@ from ....language.ir.nodes import Property, TrapKind
 from ....language.retries import with_room
 from ....language.values.core import State
 from ....language.values.labels import Label, Trap, Trapped
-from ....support.shrinking import fewer
+from ....support.shrinking import shrink
 from ....traces.trace import Trace
 from ...specs.confirmation import ReferenceRun, TraceConfirmer
 from ...specs.stateful.long_runs import ENGINE
@@ -46,7 +46,7 @@ class Counterexample:
             shorter, violated = self._follow(labels)
             return shorter.labels if violated else None
 
-        run, _ = self._follow(fewer(run.labels, tried))
+        run, _ = self._follow(shrink(run.labels, tried))
         return self._trace(run)
 
     def _trace(self, run: ReferenceRun) -> Trace:

@@ -9,7 +9,7 @@ from ....language.ir.nodes import Property, PropertyKind, SpecIR, TrapKind
 from ....language.ir.walk import state_read
 from ....language.values.labels import Trapped
 from ....language.values.universe import Universe
-from ....traces.claims.hidden_values import UnseenError
+from ....traces.claims.hidden_values import HiddenValueError
 from .code import NotPython
 from .conjuncts import Judging, Predicate, State
 from .sequences import common
@@ -38,8 +38,8 @@ _Calls = list[tuple[str, Judging]]
 class Judge:
     """Checks state and step properties. `not_judged` lists the others, with reasons.
 
-    One event counts as one step. Values have the form of `traces.claims.hidden_values.seen` and may
-    exceed the spec's bounds.
+    One event counts as one step. Values have the form of
+    `traces.claims.hidden_values.with_placeholders` and may exceed the spec's bounds.
     """
 
     def __init__(self, ir: SpecIR, universe: Universe, names: Sequence[str] | None = None) -> None:
@@ -113,7 +113,7 @@ class Judge:
             for name, judging in calls:
                 if not judging(now, before, node):
                     return name
-        except UnseenError:
+        except HiddenValueError:
             self._give_up(name, "it reads what the adapter does not show")
         except (Trapped, LookupError, AttributeError, TypeError, ValueError) as error:
             if isinstance(error, Trapped) and error.trap.kind is TrapKind.ASSERT:

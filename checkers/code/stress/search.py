@@ -12,7 +12,7 @@ from pathlib import Path
 
 from ....support.errors import UsageError
 from ....support.plurals import counted
-from ....support.shrinking import fewer
+from ....support.shrinking import shrink
 from .run import FIRST_CHECK, StressRunResult, StressSettings, run
 from .schedule import ScheduledFault, draw, packed
 
@@ -134,5 +134,5 @@ def _shrink(setup: StressSettings, found: StressSearchResult) -> None:
     if len(found.faults) > 2:
         tried(found.faults[-1:])
     for tries in range(1, _TRIES + 1):
-        fewer(found.faults, lambda faults, tries=tries: tried(faults, tries))  # type: ignore[misc]
+        shrink(found.faults, lambda faults, tries=tries: tried(faults, tries))  # type: ignore[misc]
     found.minimal = True

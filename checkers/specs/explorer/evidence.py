@@ -11,7 +11,7 @@ from dataclasses import replace
 
 from ....language.evaluation.evaluator import Evaluator
 from ....language.ir.nodes import Property
-from ....language.progress import assumed, duties
+from ....language.progress import assumed_fairness, obligations_met
 from ....language.values.core import State
 from ....language.values.labels import Trap
 from ....traces.trace import Trace
@@ -95,13 +95,15 @@ class Witness:
     def lasso(self, states: Sequence[Words], loop: int, item: Property) -> Violation:
         """A lasso of real states, not representatives, that refutes a claim of progress."""
         run = self._confirmed.run([self._compiled.unpack(words) for words in states])
-        fairness = assumed(self._compiled.instance.ir, item)
+        fairness = assumed_fairness(self._compiled.instance.ir, item)
         labels = list(run.labels)
         for at in range(loop, len(labels)):
             # Of several names for one step, show the one that best fits the assumptions.
             steps = self._confirmed.evaluator.successors(run.states[at])
             names = [labels[at], *(one.label for one in steps if one.target == run.states[at + 1])]
-            labels[at] = min(names, key=lambda one: (one.kind.is_fault, not duties(fairness, one)))
+            labels[at] = min(
+                names, key=lambda one: (one.kind.is_fault, not obligations_met(fairness, one))
+            )
         return self._confirmed.lasso(ReferenceRun(run.states, tuple(labels)), loop, item)
 
     def trap(self, path: Sequence[Words]) -> tuple[Trace, Trap]:

@@ -51,7 +51,7 @@ def _explained(violation: Violation, instance: Instance) -> Violation:
     trace = violation.trace
     if trace is None or trace.loop is None:
         return violation
-    found = lassos.judge(trace, instance.reference(), instance.ir, instance.universe)
+    found = lassos.judge_lasso(trace, instance.reference(), instance.ir, instance.universe)
     if not found.answer:
         raise InternalDisagreement(f"{PYTHON} says that {trace.claim}, but {found.reason}")
     trace = replace(trace, meta=replace(trace.meta, note=found.note))

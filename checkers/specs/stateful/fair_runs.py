@@ -17,7 +17,7 @@ from functools import cache
 
 from ....language.instance import Instance
 from ....language.ir.nodes import Property, PropertyKind
-from ....language.progress import Duty, assumed, cases, duties
+from ....language.progress import FairnessObligation, assumed_fairness, cases, obligations_met
 from ....language.values.core import Value
 from ....language.values.labels import Label, Trapped
 from ....support.plurals import counted
@@ -133,13 +133,15 @@ class _Claim:
         self.cases = cases(item, instance.universe)
         self.ends: Counter[_End] = Counter()
         self.strong: set[int] = set()
-        self._fairness = assumed(instance.ir, item)
-        self._numbers: dict[Duty, int] = {}
+        self._fairness = assumed_fairness(instance.ir, item)
+        self._numbers: dict[FairnessObligation, int] = {}
         self._of_step = cache(lambda *step: self._duties(walker.stepper.label(*step)))
 
     def _duties(self, label: Label) -> frozenset[int]:
         numbers = self._numbers
-        found = {numbers.setdefault(d, len(numbers)): d for d in duties(self._fairness, label)}
+        found = {
+            numbers.setdefault(d, len(numbers)): d for d in obligations_met(self._fairness, label)
+        }
         self.strong.update(number for number, duty in found.items() if duty.fairness.strong)
         return frozenset(found)
 

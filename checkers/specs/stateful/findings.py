@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from ....harness.adapter import AnyAdapter
-from ....harness.lockstep.coverage import Compared, pending_lines, unshown_lines
+from ....harness.lockstep.coverage import ComparisonCoverage, pending_lines, unshown_lines
 from ....harness.replay import ReplayResult, follow
 from ....language.instance import Instance
 from ....language.ir.nodes import Property, SpecIR
@@ -52,7 +52,7 @@ class Findings:
         self._stepper = walker.stepper
         self._against = against
         self._confirmed = TraceConfirmer(instance, engine, ir.properties, ir.refinements)
-        self._compared: Compared | None = None
+        self._compared: ComparisonCoverage | None = None
 
     def unseen(self) -> tuple[str, ...]:
         """A line on the variables that the implementation never showed; none if it showed all."""
@@ -96,7 +96,7 @@ class Findings:
         result = follow(trace, adapter, ir=self._instance.ir, flaws=flaws)
         if result.outcome is Outcome.ADAPTER_ERROR:
             raise UsageError(f"the adapter fails at step {result.step}: {result.reason}")
-        self._compared = self._compared or Compared()
+        self._compared = self._compared or ComparisonCoverage()
         self._compared.add(result.compared)
         return result
 

@@ -30,7 +30,7 @@ from hypothesis.stateful import (
 )
 
 from ....harness.adapter import AnyAdapter
-from ....harness.direct import Direct
+from ....harness.direct import DirectAdapter
 from ....language.instance import instantiate
 from ....language.ir.nodes import Action, SpecIR
 from ....language.ir.walk import has_choice
@@ -149,14 +149,14 @@ def state_machine(
     """Build a Hypothesis state machine that runs a spec and checks all its properties.
 
     `TestLease = state_machine(Lease, clients=3).TestCase` is a test with the usual Hypothesis
-    settings. `against` is an adapter, or a class that needs none (`Direct`); it must agree with the
-    spec after each step. A failure is shrunk, printed as Python code and saved in `folder` for
-    `quorate replay`. `properties` adds properties defined outside the class, by name. A passing
+    settings. `against` is an adapter, or a class that needs none (`DirectAdapter`); it must agree
+    with the spec after each step. A failure is shrunk, printed as Python code and saved in `folder`
+    for `quorate replay`. `properties` adds properties defined outside the class, by name. A passing
     test warns of poor coverage (`PoorReach`).
 
     Raises UsageError, SpecErrors.
     """
-    adapter = Direct(against) if isinstance(against, type) else against
+    adapter = DirectAdapter(against) if isinstance(against, type) else against
     instance = instantiate(spec, parameters, flaws, properties)
 
     made: list[tuple[SpecIR, Subject]] = []

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from ....language.instance import Instance
 from ....traces import itf
-from ....traces.claims.lassos import unjudged
+from ....traces.claims.lassos import finite_runs_note
 from ....traces.display.code import as_code
 from ....traces.trace import Outcome, Trace
 from ...result import Reach, Violation
@@ -87,7 +87,7 @@ class Subject:
         names = [action.name for action in self.instance.ir.actions]
         idle = [name for number, name in enumerate(names) if not self.atlas.taken[number]]
         told = [one for one in reach.warnings if "more runs" not in one]
-        told += [f"not checked: {note}" for note in unjudged(self.instance.ir)]
+        told += [f"not checked: {note}" for note in finite_runs_note(self.instance.ir)]
         if idle:
             told.insert(0, f"never taken: {', '.join(idle)}")
         if self._undecided:

@@ -17,10 +17,10 @@ from dataclasses import dataclass, field, replace
 import z3
 
 from ....language.ir.nodes import Property, PropertyKind
-from ....language.progress import Duty, assumed, cases, duties
+from ....language.progress import FairnessObligation, assumed_fairness, cases, obligations_met
 from ....language.values.core import State
 from ....support.plurals import counted
-from ....traces.claims.lassos import judge
+from ....traces.claims.lassos import judge_lasso
 from ...result import Query, Violation
 from ..confirmation import TraceConfirmer
 from . import bits, compare
@@ -80,7 +80,7 @@ class Lassos:
         self._clock, self._queries = clock, queries
         self._solver = Solver(clock, queries)
         self._in_loop: dict[int, z3.BoolRef] = {}  # by level
-        self._known: dict[Duty, _Known] = {}
+        self._known: dict[FairnessObligation, _Known] = {}
 
     def longer(self) -> Iterator[Violation]:
         """Yield a lasso with one more state for each claim that has one.
@@ -114,10 +114,10 @@ class Lassos:
             run = confirmed.run([self._formulas.read(level, model) for level in self._in_loop])
             loop = [z3.is_true(model.eval(one, True)) for one in self._in_loop.values()].index(True)
             trace = replace(confirmed.trace(run, item.name, item.kind.value), loop=loop)
-            told = judge(trace, confirmed.evaluator, self._ir, confirmed.instance.universe)
+            told = judge_lasso(trace, confirmed.evaluator, self._ir, confirmed.instance.universe)
             if told.neglected is None:
                 return confirmed.lasso(run, loop, item)
-            due = duties(assumed(self._ir, item), told.neglected[1])
+            due = obligations_met(assumed_fairness(self._ir, item), told.neglected[1])
             states = dict.fromkeys(run.states[loop:])
             if not sum(self._learn(duty, state) for duty in due for state in states):
                 raise confirmed.disagreement(f"a lasso is fair, but {told.reason}", run.last)
@@ -181,12 +181,12 @@ class Lassos:
 
     # --- Fairness ---
 
-    def _fair(self, duty: Duty, last: int) -> Bit:
+    def _fair(self, duty: FairnessObligation, last: int) -> Bit:
         known = self._known[duty]
         owed = (self._recurs if duty.fairness.strong else self._stays)(bits.some(known.enabling))
         return bits.implies(owed, self._recurs(known.taken, last))
 
-    def _learn(self, duty: Duty, state: State) -> bool:
+    def _learn(self, duty: FairnessObligation, state: State) -> bool:
         """Note arguments and choices that enable a duty in a state. Return True if that is news."""
         formulas, system = self._formulas, self._formulas.system
         if duty not in self._known:
@@ -206,7 +206,7 @@ class Lassos:
         known.enabling.append(z3.simplify(z3.substitute(enabled, *values)))
         return True
 
-    def _taken(self, duty: Duty) -> Bit:
+    def _taken(self, duty: FairnessObligation) -> Bit:
         """That a step meets a duty. It has unknowns of its own, since one step may meet several."""
         taken = bits.term(bits.some(bits.both(given, to) for _, to, given in self._steps(duty)))
         own = [
@@ -216,7 +216,7 @@ class Lassos:
         found: Bit = z3.substitute(taken, *own)
         return found
 
-    def _steps(self, duty: Duty) -> Iterator[tuple[Step, Bit, Bit]]:
+    def _steps(self, duty: FairnessObligation) -> Iterator[tuple[Step, Bit, Bit]]:
         """Yield each action of a duty: its step, that it leads to `y`, and the duty's arguments."""
         formulas, fairness = self._formulas, duty.fairness
         constant = formulas.system.types.constant

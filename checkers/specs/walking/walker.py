@@ -14,7 +14,7 @@ from ....language.instance import Instance
 from ....language.values.core import State
 from ....language.values.labels import Transition, Trap, Trapped
 from ....support.errors import UsageError
-from ....traces.claims.properties import truths
+from ....traces.claims.properties import property_values
 from ....traces.formatting import step_text
 from ....traces.trace import Trace, TraceMeta, TrapStep
 
@@ -102,7 +102,7 @@ class Walker:
         run = Trace((), tuple(states), (), TraceMeta(""))
         kinds = ("always", "step", "refinement") if len(states) > 1 else ("always",)
         ir = self.ir if self.instance.compiled else replace(self.ir, refinements=())
-        found = truths(run, self.semantics, ir, self.instance.universe)
+        found = property_values(run, self.semantics, ir, self.instance.universe)
         return {
             one.name: one.kind for one in found if one.kind in kinds and one.values[-1] is False
         }

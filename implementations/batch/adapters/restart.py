@@ -18,7 +18,7 @@ from ..adapter import BatchSession
 from ..core import MASTER, Master
 from ..executor import Executor
 from ..messages import Fence, Joined, Lost, Run
-from ..scheduler import CODEC, Patience, Scheduler
+from ..scheduler import CODEC, Scheduler, WaitTimes
 
 HANGS = 16
 """One in so many simulated attempts never ends."""
@@ -37,7 +37,7 @@ class RestartSession(BatchSession):
         """The scheduler from its log."""
         if name != MASTER:
             raise StepRefused("a worker that dies stays dead")
-        patience = Patience(straggler=1, silence=6, deadline=20)
+        patience = WaitTimes(straggler=1, silence=6, deadline=20)
         core = Scheduler(self.lineage(), CODEC.load(log), patience, self.flaws)
         return core, tuple(core.start())
 
@@ -54,7 +54,7 @@ class RestartSession(BatchSession):
         """The spec has orders and reports without their numbers."""
         return super().image(sender, to, getattr(message, "body", message))
 
-    def carry_out_one(self, site: sessions.Site, effect: Any) -> None:
+    def carry_out_one(self, site: sessions.NodeUnderTest, effect: Any) -> None:
         """Fence a worker by killing it."""
         if isinstance(effect, Fence):
             self.crash(effect.worker)
@@ -63,7 +63,7 @@ class RestartSession(BatchSession):
             super().carry_out_one(site, effect)
 
 
-class FreeSession(RestartSession):
+class SelfSchedulingSession(RestartSession):
     """The scheduler decides by itself. Tasks and fencing take time, and some tasks hang."""
 
     vocabulary = replace(RestartSession.vocabulary, actions={})
@@ -74,7 +74,7 @@ class FreeSession(RestartSession):
         for name in self.names:
             self.feed(MASTER, Joined(name))
 
-    def carry_out_one(self, site: sessions.Site, effect: Any) -> None:
+    def carry_out_one(self, site: sessions.NodeUnderTest, effect: Any) -> None:
         """Put off tasks and fencing, as timers."""
         match effect:
             case Run(attempt) if zlib.crc32(repr(attempt).encode()) % HANGS == 0:
@@ -101,4 +101,4 @@ class FreeSession(RestartSession):
         return "the job is not done" if alive and not self.master().done else ""
 
 
-adapter = sessions.InProcess(RestartSession, synchronous=True, simulated=FreeSession)
+adapter = sessions.InProcess(RestartSession, synchronous=True, simulated=SelfSchedulingSession)

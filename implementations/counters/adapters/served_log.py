@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ....harness.log_map import Line
-from ....harness.sessions.served_logs import ServedLog
+from ....harness.sessions.served_logs import ServedLogMap
 
 _MOST_STEPS = 1_000_000
 
 
-class Gossip(ServedLog):
+class GossipLogMap(ServedLogMap):
     """An addition is as many steps as its amount."""
 
     nodes = "replicas"
@@ -33,7 +33,7 @@ class Gossip(ServedLog):
         self.parameters |= {**sizes, "max_incarnation": 0, "keeps_copies": True}
 
     def steps(self, line: Line) -> Iterator[Line]:
-        """See `ServedLog`."""
+        """See `ServedLogMap`."""
         node = line["node"]
         match line["event"]:
             case "Start":
@@ -63,7 +63,7 @@ class Gossip(ServedLog):
         return payload
 
 
-class Shared(ServedLog):
+class SharedCounterLogMap(ServedLogMap):
     """Each node is a client, and the first is the server too."""
 
     nodes = "clients"
@@ -76,7 +76,7 @@ class Shared(ServedLog):
         self.parameters["max_increments"] = self._most
 
     def steps(self, line: Line) -> Iterator[Line]:
-        """See `ServedLog`."""
+        """See `ServedLogMap`."""
         for fields in (line["state"], line.get("message", {})):
             # The spec's counts cannot hold these, and a wrong count is no malformed log.
             wrong = [x for x in ("seen", "value") if not 0 <= fields.get(x, 0) <= self._most]
@@ -111,4 +111,4 @@ class Shared(ServedLog):
                 yield self.step("finish", node, message=message, state=state)
 
 
-gossip, shared = Gossip.log_map(), Shared.log_map()
+gossip, shared = GossipLogMap.log_map(), SharedCounterLogMap.log_map()

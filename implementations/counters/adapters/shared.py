@@ -11,7 +11,7 @@ from ....runtime.storage import Log
 from .. import shared as core
 
 
-class SharedSession(sessions.CoreSession[sessions.UnorderedNetwork]):
+class SharedCounterSession(sessions.CoreSession[sessions.UnorderedNetwork]):
     """One server, and clients that add 1."""
 
     vocabulary = sessions.Vocabulary(
@@ -41,4 +41,4 @@ class SharedSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         }
 
 
-adapter = sessions.InProcess(SharedSession)
+adapter = sessions.InProcess(SharedCounterSession)

@@ -6,10 +6,10 @@ from collections import Counter
 from collections.abc import Iterator
 
 from ....harness.log_map import Line
-from ....harness.sessions.served_logs import LEASE, ServedLog, busiest
+from ....harness.sessions.served_logs import LEASE, ServedLogMap, busiest
 
 
-class Chunk(ServedLog):
+class ChunkLogMap(ServedLogMap):
     """In the spec all servers begin with an empty replica, so its versions are higher by one.
 
     A record is one place in the spec's data, whatever its size.
@@ -43,7 +43,7 @@ class Chunk(ServedLog):
         """The checksum and the spec's mutation, by version and offset."""
 
     def steps(self, line: Line) -> Iterator[Line]:
-        """See `ServedLog`."""
+        """See `ServedLogMap`."""
         restarts = line["event"] == "Start" and self._log
         if not restarts and line.get("chunk") != self._chunk:
             return
@@ -126,4 +126,4 @@ def _shifted(entry: Line) -> Line:
     return {name: number + 1 for name, number in entry.items()}
 
 
-log_map = Chunk.log_map()
+log_map = ChunkLogMap.log_map()

@@ -8,25 +8,25 @@ from functools import cached_property
 from typing import Any, Self
 
 from ....harness import sessions
-from ....harness.sessions.networks import Envelope, Given
+from ....harness.sessions.networks import Envelope, StepArguments
 from ....models.gfs.messages import Control
 from ....models.gfs.upkeep import Upkeep
 from ....runtime.contract import Persist
 from ....runtime.storage import Log
 from .. import Opened, Options
-from ..adapter import HANDLE, GfsSession, SteadySession
+from ..adapter import HANDLE, DriftFreeSession, GfsSession
 from ..adapter import adapter as plain
-from ..chunkserver import Lease
+from ..chunkserver import PrimaryLease
 from ..messages import Collect
 
 
-class _Networks(sessions.UnorderedNetwork):
+class _MergedNetworks(sessions.UnorderedNetwork):
     """The spec's two networks as one set of messages. Either may duplicate."""
 
-    parameters: Given
+    parameters: StepArguments
 
     @classmethod
-    def of(cls, parameters: Given) -> Self:
+    def of(cls, parameters: StepArguments) -> Self:
         made = cls(duplicating=True)
         made.parameters = parameters
         return made
@@ -36,7 +36,7 @@ class _Networks(sessions.UnorderedNetwork):
         copied.parameters = self.parameters
         return copied
 
-    def receive(self, given: Given) -> Envelope:
+    def receive(self, given: StepArguments) -> Envelope:
         envelope = super().receive(given)
         prefix = "control_" if isinstance(envelope.image, Control) else ""
         if not self.parameters[f"{prefix}duplicating"]:
@@ -50,7 +50,7 @@ class UpkeepSession(GfsSession):
     vocabulary = replace(
         GfsSession.vocabulary,
         spec=Upkeep,
-        network=_Networks,
+        network=_MergedNetworks,
         actions={
             **GfsSession.vocabulary.actions,
             "lose_files": lambda self, given: self.lose_files(given["server"].name),
@@ -92,17 +92,17 @@ class UpkeepSession(GfsSession):
         self.persist(self.sites[server], (Persist(Collect(HANDLE, 0)),))
         self.crash(server)
 
-    def assign(self, given: Given) -> None:
+    def assign(self, given: StepArguments) -> None:
         """Note the incarnations of the new round."""
         super().assign(given)
         master = self.sites["master"].core
         noted = self.addressed.setdefault(master.log.entries[HANDLE].issued, {})
         noted.update(master.chunks[HANDLE].addressed)
 
-    def share(self, site: sessions.Site) -> Mapping[str, Any]:
+    def share(self, site: sessions.NodeUnderTest) -> Mapping[str, Any]:
         """Also the chunkserver's request for an extension."""
         core, shown = site.core, dict(super().share(site))
-        lease = core.leases.get(HANDLE, Lease())
+        lease = core.leases.get(HANDLE, PrimaryLease())
         if lease.asked_until is not None:
             shown["requested"] = max(lease.asked_until - core.now, 0)
         return shown | {
@@ -125,8 +125,8 @@ class UpkeepSession(GfsSession):
         }
 
 
-class _Steady(UpkeepSession, SteadySession):
+class _DriftFreeUpkeep(UpkeepSession, DriftFreeSession):
     """For simulations."""
 
 
-adapter = replace(plain, session=UpkeepSession, simulated=_Steady)
+adapter = replace(plain, session=UpkeepSession, simulated=_DriftFreeUpkeep)

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ....harness.log_map import Line
-from ....harness.sessions.served_logs import ServedLog
+from ....harness.sessions.served_logs import ServedLogMap
 
 
-class Bully(ServedLog):
+class BullyLogMap(ServedLogMap):
     """A crash comes right before its restart, so to the spec each suspicion is a mistake."""
 
     nodes = "nodes"
@@ -21,7 +21,7 @@ class Bully(ServedLog):
         self.parameters |= {"max_incarnation": len(lines), "max_mistakes": len(lines)}
 
     def steps(self, line: Line) -> Iterator[Line]:
-        """See `ServedLog`."""
+        """See `ServedLogMap`."""
         event, node = line["event"], line["node"]
         if event == "Start":
             yield from self.restart(node)
@@ -43,7 +43,7 @@ class Bully(ServedLog):
         return {**fields, "members": [self.names[one] for one in fields["members"]]}
 
 
-class Ring(ServedLog):
+class RingLogMap(ServedLogMap):
     """A process's number is its place among the names."""
 
     nodes = "processes"
@@ -55,7 +55,7 @@ class Ring(ServedLog):
         self.name_nodes(sorted(peers | {line["node"] for line in lines}), "process")
 
     def steps(self, line: Line) -> Iterator[Line]:
-        """See `ServedLog`."""
+        """See `ServedLogMap`."""
         event, node = line["event"], line["node"]
         if event == "Start":
             yield from self.restart(node)
@@ -76,4 +76,4 @@ class Ring(ServedLog):
         return {name: self.names[fields[name]] for name in fields.keys() - {"number"}}
 
 
-bully, ring = Bully.log_map(), Ring.log_map()
+bully, ring = BullyLogMap.log_map(), RingLogMap.log_map()

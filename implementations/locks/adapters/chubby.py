@@ -16,7 +16,7 @@ from ....traces.trace import Setting
 from ... import locks, raft
 from .. import database, files, messages
 from ..client import Timer
-from ..master import Delay
+from ..master import LockDelayTimer
 
 MASTER, FILES, LOCK = "master", "files", "lock"
 REPLICAS = "replica1", "replica2", "replica3"
@@ -27,7 +27,7 @@ REQUESTS = {
 }
 
 
-def phase(site: sessions.Site) -> spec.Phase:
+def phase(site: sessions.NodeUnderTest) -> spec.Phase:
     """A client's view of the lock."""
     if site.core.status is locks.Status.EXPIRED:
         return spec.Phase.EXPIRED
@@ -36,7 +36,7 @@ def phase(site: sessions.Site) -> spec.Phase:
     return spec.Phase.WAITING if LOCK in site.core.wanted else spec.Phase.IDLE
 
 
-class Clients(sessions.CoreSession[sessions.UnorderedNetwork]):
+class ChubbySession(sessions.CoreSession[sessions.UnorderedNetwork]):
     """The clients and the file server of either kind of cell."""
 
     def options(self) -> locks.Options:
@@ -61,7 +61,7 @@ class Clients(sessions.CoreSession[sessions.UnorderedNetwork]):
             return locks.FileServer(files.CODEC.load(log), sequencers=checks, flaws=self.flaws), ()
         return locks.Client(cell, options, now=now), ()
 
-    def persist(self, site: sessions.Site, effects: tuple[Any, ...]) -> tuple[Any, ...]:
+    def persist(self, site: sessions.NodeUnderTest, effects: tuple[Any, ...]) -> tuple[Any, ...]:
         """The file server has records of its own."""
         if site.name == FILES:
             return files.CODEC.persist(effects, site.log)
@@ -86,7 +86,7 @@ class Clients(sessions.CoreSession[sessions.UnorderedNetwork]):
         }
 
 
-class MasterSession(Clients):
+class MasterSession(ChubbySession):
     """One master, whose log stands for the replicated database."""
 
     vocabulary = sessions.Vocabulary(
@@ -111,7 +111,7 @@ class MasterSession(Clients):
             "end_grace": lambda self, given: self.run_out(given["client"].name, Timer.GRACE),
             "acquire_again": lambda self, given: self.run_out(given["client"].name, Timer.RETRY),
             "expire": lambda self, given: self.run_out(MASTER, self.session(given["client"].name)),
-            "end_delay": lambda self, _: self.run_out(MASTER, Delay(LOCK)),
+            "end_delay": lambda self, _: self.run_out(MASTER, LockDelayTimer(LOCK)),
         },
     )
 
@@ -161,12 +161,12 @@ class MasterSession(Clients):
             "trusted": self.each(lambda s: self.left(s.name, s.core.trusted_until)),
             "requested": self.each(lambda s: self.left(s.name, s.core.requested_until)),
             "write_ticks": self.each(lambda s: self.left(FILES, s.memory.get("due"))),
-            "delay": self.left(MASTER, deadline(Delay(LOCK))),
+            "delay": self.left(MASTER, deadline(LockDelayTimer(LOCK))),
             "failovers": master.crashes,
         }
 
 
-class CellSession(Clients):
+class CellSession(ChubbySession):
     """Three replicas on Raft, and clients that connect again when their sessions have expired."""
 
     acting = ""
@@ -179,7 +179,7 @@ class CellSession(Clients):
         begin=locks.Connect(0),
         journal=raft.Journal,
         clock=Clock,
-        timers=sessions.TimerWords(
+        timers=sessions.TimerEffects(
             lasts={raft.Timer.HEARTBEAT: 30, Timer.KEEP_ALIVE: 80, Timer.GRACE: 400}
         ),
         # A crash that is listed here strikes any of the `others`.
@@ -199,7 +199,7 @@ class CellSession(Clients):
         given = super().options()
         return replace(given, lease=600, drift=405, lock_delay=100 * given.lock_delay)
 
-    def observe(self, site: sessions.Site) -> None:
+    def observe(self, site: sessions.NodeUnderTest) -> None:
         """Follow the committed state, and replace an expired client."""
         self.acting = site.name
         if site.name in REPLICAS and site.core.raft.last_applied > self.committed[0]:

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ....harness.log_map import Line
-from ....harness.sessions.served_logs import LEASE, ServedLog, busiest
+from ....harness.sessions.served_logs import LEASE, ServedLogMap, busiest
 
 _AT_CLIENT = {"Call": "keep_alive", "Expired": "end_grace"}
 _REQUESTS = {"Lock": "acquire", "Unlock": "release", "Put": "write"}
 
 
-class Cell(ServedLog):
+class ChubbyLogMap(ServedLogMap):
     """The cell is one master: the latest, for as long as all its changes get committed.
 
     The spec's sessions are open from the start, so opening one counts as a KeepAlive.
@@ -45,11 +45,11 @@ class Cell(ServedLog):
         self._term, self._is_lost = 0, False
 
     def longest_wait(self) -> int:
-        """See `ServedLog`."""
+        """See `ServedLogMap`."""
         return max(LEASE, self._delay)
 
     def steps(self, line: Line) -> Iterator[Line]:
-        """See `ServedLog`."""
+        """See `ServedLogMap`."""
         if "term" in line:
             steps = list(self._at_master(line))
         elif line.get("lock", self._lock) != self._lock:
@@ -117,4 +117,4 @@ class Cell(ServedLog):
         return client in self.names and self._sessions.get(client) == number
 
 
-log_map = Cell.log_map()
+log_map = ChubbyLogMap.log_map()

@@ -18,7 +18,7 @@ from .. import service as core
 SERVICE, FILES, LOCK = "service", "files", "lock"
 
 
-class ServiceSession(sessions.CoreSession[sessions.GrowingNetwork]):
+class LockServiceSession(sessions.CoreSession[sessions.GrowingNetwork]):
     """A service, its clients and a file server."""
 
     offset = 0
@@ -55,7 +55,7 @@ class ServiceSession(sessions.CoreSession[sessions.GrowingNetwork]):
             return files.FileServer(files.CODEC.load(log), flaws=self.flaws), ()
         return core.Holder(SERVICE, LOCK), ()
 
-    def persist(self, site: sessions.Site, effects: tuple[Any, ...]) -> tuple[Any, ...]:
+    def persist(self, site: sessions.NodeUnderTest, effects: tuple[Any, ...]) -> tuple[Any, ...]:
         """Each kind of site has its own records."""
         return (files.CODEC if site.name == FILES else core.CODEC).persist(effects, site.log)
 
@@ -96,14 +96,14 @@ class ServiceSession(sessions.CoreSession[sessions.GrowingNetwork]):
         }
 
 
-class ProgressSession(ServiceSession):
+class LockProgressSession(LockServiceSession):
     """Clients that wait. The spec renumbers its tokens; those of the code keep rising."""
 
     vocabulary = replace(
-        ServiceSession.vocabulary,
+        LockServiceSession.vocabulary,
         spec=LockServiceProgress,
         actions={
-            **ServiceSession.vocabulary.actions,
+            **LockServiceSession.vocabulary.actions,
             "ask": lambda self, given: self.ask(given["client"].name),
             "renumber": lambda self, _: self.renumber(),
         },
@@ -136,5 +136,5 @@ class ProgressSession(ServiceSession):
         return {**super().state(), "waiting": self.sites[SERVICE].core.state.waiting}
 
 
-adapter = sessions.InProcess(ServiceSession)
-progress = sessions.InProcess(ProgressSession, assumed=("renumber",))
+adapter = sessions.InProcess(LockServiceSession)
+progress = sessions.InProcess(LockProgressSession, assumed=("renumber",))

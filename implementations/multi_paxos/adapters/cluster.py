@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ....harness import sessions
-from ....harness.sessions.clients import CountingClients
+from ....harness.sessions.clients import CounterHistory
 from ....models.paxos import multi as spec
 from ....runtime.storage import Log
 from ....traces.trace import Setting
@@ -20,14 +20,14 @@ from ... import multi_paxos as core
 CHECKPOINT_EVERY = 8
 
 
-class PaxosClients(CountingClients):
+class PaxosClientHistory(CounterHistory):
     """A command increments a counter. The first member that executes it answers the client."""
 
     def __init__(self) -> None:
         super().__init__()
         self._calls: dict[core.Command, int] = {}
 
-    def see(self, site: sessions.Site, event: Any, effects: tuple[Any, ...]) -> None:
+    def see(self, site: sessions.NodeUnderTest, event: Any, effects: tuple[Any, ...]) -> None:
         """Note submitted and executed commands."""
         if type(event) is core.Submit:
             self._calls[event.command] = self.call("add-and-get", 1)
@@ -40,16 +40,16 @@ class PaxosClients(CountingClients):
                 self.restore(site, effect.slot)
 
 
-class Cluster(sessions.CoreSession[sessions.GrowingNetwork]):
+class MultiPaxosCluster(sessions.CoreSession[sessions.GrowingNetwork]):
     """Members, and the history that properties read: all votes, and all that was executed."""
 
-    clients_seen = PaxosClients
+    clients_seen = PaxosClientHistory
     vocabulary = sessions.Vocabulary.of(
         core,
         spec=spec.MultiPaxos,
         network=sessions.GrowingNetwork,
         sites=("acceptors", "replicas"),
-        timers=sessions.TimerWords(lasts={core.Timer.HEARTBEAT: 40}),
+        timers=sessions.TimerEffects(lasts={core.Timer.HEARTBEAT: 40}),
         actions={"propose": lambda self, given: self.submit(**given)},
     )
 
@@ -84,7 +84,7 @@ class Cluster(sessions.CoreSession[sessions.GrowingNetwork]):
     def image(self, sender: str, to: str, message: Any) -> None:
         """Hide messages. Votes are read from records, since a leader does not send its own."""
 
-    def persist(self, site: sessions.Site, effects: tuple[Any, ...]) -> tuple[Any, ...]:
+    def persist(self, site: sessions.NodeUnderTest, effects: tuple[Any, ...]) -> tuple[Any, ...]:
         """A vote counts once it is written. Ballots are numbered in their order."""
         nodes: Any = self.translation.nodes
         for effect in effects:
@@ -96,7 +96,7 @@ class Cluster(sessions.CoreSession[sessions.GrowingNetwork]):
                 self.common["accepted"] |= {spec.Accepted(nodes[site.name], ballot, vote.slot)}
         return super().persist(site, effects)
 
-    def observe(self, site: sessions.Site) -> None:
+    def observe(self, site: sessions.NodeUnderTest) -> None:
         """Record newly executed commands, and take a checkpoint if one is due."""
         ledger = site.core.ledger
         if site.memory.get("executed", 0) == ledger.executed:
@@ -115,7 +115,7 @@ class Cluster(sessions.CoreSession[sessions.GrowingNetwork]):
         self.common["executed"] = {r: [one[n] for n in sorted(one)] for r, one in done.items()}
         self.common["last_slot"] = {r: max(one, default=0) for r, one in done.items()}
 
-    def share(self, site: sessions.Site) -> Mapping[str, Any]:
+    def share(self, site: sessions.NodeUnderTest) -> Mapping[str, Any]:
         """Nothing: all is in `common`, of which only changes are looked at."""
         return {}
 
@@ -134,7 +134,7 @@ class Cluster(sessions.CoreSession[sessions.GrowingNetwork]):
         return f"{behind[0]} has not executed slot {self.goal}" if behind else ""
 
 
-def leads(site: sessions.Site) -> bool:
+def leads(site: sessions.NodeUnderTest) -> bool:
     """True of a member that takes itself for the leader."""
     return site.core.role is core.Role.LEADING
 

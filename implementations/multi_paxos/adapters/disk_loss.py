@@ -18,7 +18,7 @@ from ....models.paxos.multi import Accept
 from ....runtime.storage import MemoryLog
 from ... import multi_paxos as core
 from ..adapter import LEADERS, MultiPaxosSession
-from .cluster import Cluster
+from .cluster import MultiPaxosCluster
 
 
 class DiskLossSession(MultiPaxosSession):
@@ -78,14 +78,14 @@ class DiskLossSession(MultiPaxosSession):
         }
 
 
-class DiskLossCluster(Cluster):
+class DiskLossCluster(MultiPaxosCluster):
     """The simulated cluster, in which `max_losses` disks are lost."""
 
     vocabulary = replace(
-        Cluster.vocabulary,
+        MultiPaxosCluster.vocabulary,
         spec=spec.MultiPaxosDiskLoss,
         actions={
-            **Cluster.vocabulary.actions,
+            **MultiPaxosCluster.vocabulary.actions,
             "lose_disk": lambda self, given: self.lose_disk(given["acceptor"].name),
         },
         unprompted=("lose_disk",),

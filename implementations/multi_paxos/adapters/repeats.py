@@ -7,7 +7,7 @@ from dataclasses import replace
 from ....harness import sessions
 from ....models.paxos.multi_repeats import MultiPaxosRepeats
 from ..adapter import MultiPaxosSession
-from .cluster import Cluster
+from .cluster import MultiPaxosCluster
 
 
 class RepeatsSession(MultiPaxosSession):
@@ -16,10 +16,10 @@ class RepeatsSession(MultiPaxosSession):
     vocabulary = replace(MultiPaxosSession.vocabulary, spec=MultiPaxosRepeats)
 
 
-class RepeatsCluster(Cluster):
+class RepeatsCluster(MultiPaxosCluster):
     """The simulated cluster of `multi-paxos`."""
 
-    vocabulary = replace(Cluster.vocabulary, spec=MultiPaxosRepeats)
+    vocabulary = replace(MultiPaxosCluster.vocabulary, spec=MultiPaxosRepeats)
 
 
 adapter = sessions.InProcess(RepeatsSession, simulated=RepeatsCluster)

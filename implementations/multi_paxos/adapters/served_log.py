@@ -20,7 +20,7 @@ _Lines = list[tuple[int, Line]]
 
 def survey(lines: Numbered, _: Mapping[str, Setting]) -> tuple[Numbered, Mapping[str, Setting]]:
     """Split the log by slots, and size the instance by the largest of them."""
-    log = _Log(consistent_cut(lines))
+    log = _PaxosLogSplitter(consistent_cut(lines))
     # A slot beyond the spec ends the validation, so those come last.
     slots = sorted(log.slots.values(), key=lambda own: len(_ballots(own)) > _BALLOTS)
     sizes = {
@@ -36,7 +36,7 @@ def _ballots(lines: _Lines) -> list[_Ballot]:
     return sorted({tuple(line["ballot"]) for _, line in lines if "ballot" in line})
 
 
-class _Log:
+class _PaxosLogSplitter:
     def __init__(self, lines: _Lines) -> None:
         names = sorted({name for _, line in lines for name in line.get("acceptors", ())})
         self.acceptors = {name: f"acceptor{at}" for at, name in enumerate(names, 1)}
@@ -61,21 +61,21 @@ class _Log:
             yield first, {"event": "Prepare", "parameters": {"ballot": number}}
         lines = [*own, *(one for ballot in ballots for one in self._elections[ballot])]
         lines.sort(key=lambda one: one[1]["time"])
-        slot = _Slot(ballots)
+        slot = _SlotLogMap(ballots)
         for at, line in lines:
             if (step := slot.translate(line, self)) not in seen:
                 seen.append(step)
                 yield at, step
 
 
-class _Slot:
+class _SlotLogMap:
     def __init__(self, ballots: list[_Ballot]) -> None:
         self._ballots = ballots
         self._commands: dict[int, str] = {}
         self._votes: set[tuple[str, int]] = set()
         self._inherits: set[int] = set()
 
-    def translate(self, line: Line, log: _Log) -> Line:
+    def translate(self, line: Line, log: _PaxosLogSplitter) -> Line:
         event, node = line["event"], line["node"]
         ballot = self._ballots.index(tuple(line["ballot"])) if "ballot" in line else -1
         given: Line

@@ -11,7 +11,7 @@ from ....harness.adapter import StepRefused
 from ....models.paxos import multi_system as spec
 from ... import multi_paxos as core
 from ..adapter import LEADERS, MultiPaxosSession
-from .cluster import Cluster
+from .cluster import MultiPaxosCluster
 
 
 class SystemSession(MultiPaxosSession):
@@ -48,10 +48,10 @@ class SystemSession(MultiPaxosSession):
         }
 
 
-class SystemCluster(Cluster):
+class SystemCluster(MultiPaxosCluster):
     """The simulated cluster, whose acceptors crash and restart."""
 
-    vocabulary = replace(Cluster.vocabulary, spec=spec.MultiPaxosSystem)
+    vocabulary = replace(MultiPaxosCluster.vocabulary, spec=spec.MultiPaxosSystem)
 
 
 adapter = sessions.InProcess(SystemSession, simulated=SystemCluster)

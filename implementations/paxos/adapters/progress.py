@@ -23,7 +23,7 @@ def number(gaps: frozenset[int], ballot: core.Ballot | None) -> int:
     return ballot.round - sum(gap < ballot.round for gap in gaps)
 
 
-class ProgressSession(PaxosSession):
+class PaxosProgressSession(PaxosSession):
     """Sites that know nothing of renumbering, and an application that decides who proposes."""
 
     gaps: frozenset[int] = frozenset()
@@ -76,7 +76,7 @@ class ProgressSession(PaxosSession):
 
 
 adapter = sessions.InProcess(
-    ProgressSession,
+    PaxosProgressSession,
     synchronous=True,
     simulated=PaxosCluster,
     assumed=("propose", "distinguish", "renumber"),

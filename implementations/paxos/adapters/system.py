@@ -27,7 +27,7 @@ class PaxosSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         core,
         spec=spec.PaxosSystem,
         sites=("proposers", "acceptors", "learners"),
-        timers=sessions.TimerWords(ran_out=core.TimedOut),
+        timers=sessions.TimerEffects(ran_out=core.TimedOut),
         number=lambda ballot: -1 if ballot is None else ballot.round,
         actions={
             "propose": lambda self, given: self.propose(**given),
@@ -86,7 +86,7 @@ class PaxosSession(sessions.CoreSession[sessions.UnorderedNetwork]):
             "decided": self.each(lambda site: site.core.instance(T).learned, of="learners"),
         }
 
-    def proposer(self, site: sessions.Site) -> Any:
+    def proposer(self, site: sessions.NodeUnderTest) -> Any:
         """A proposer's state; while it is down, the state that it will recover."""
         return (site.running or self.recover(site.name, site.log)[0]).instance(T)
 
@@ -132,7 +132,7 @@ class PaxosCluster(PaxosSession):
         return f"{waiting[0]} has learned nothing" if waiting else ""
 
 
-def votes(acceptor: sessions.Site) -> list[Any]:
+def votes(acceptor: sessions.NodeUnderTest) -> list[Any]:
     """All votes that an acceptor has sent or forced to its log."""
     stored: list[Any] = [one.record for one in acceptor.past(core.Persist) if one.forced]
     return [*acceptor.sent(core.Accepted), *(one.vote for one in stored if one.vote)]

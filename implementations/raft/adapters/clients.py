@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Any
 
-from ....harness.sessions import Site
-from ....harness.sessions.clients import CountingClients
+from ....harness.sessions import NodeUnderTest
+from ....harness.sessions.clients import CounterHistory
 from ... import raft as core
 
 
-class RaftClients(CountingClients):
+class RaftClientHistory(CounterHistory):
     """A client is answered by the server that it has asked, unless that crashes."""
 
     def __init__(self) -> None:
@@ -17,7 +17,7 @@ class RaftClients(CountingClients):
         self._commands: dict[tuple[str, int, int], tuple[int, int]] = {}
         self._reads: dict[tuple[str, int, int], list[int]] = {}
 
-    def see(self, site: Site, event: Any, effects: tuple[Any, ...]) -> None:
+    def see(self, site: NodeUnderTest, event: Any, effects: tuple[Any, ...]) -> None:
         """Note requests, and the effects that answer them."""
         life, call = (site.name, site.crashes), -1
         if type(event) is core.ClientRequest:

@@ -11,7 +11,7 @@ from ... import raft as core
 from ..adapter import RaftSession
 
 
-class ChangingCluster(RaftSession):
+class ReconfiguringCluster(RaftSession):
     """Mixin for sessions with membership changes. The first servers are the newcomers."""
 
     switched_off: frozenset[str] = frozenset()
@@ -26,13 +26,13 @@ class ChangingCluster(RaftSession):
             for name in self.names:
                 self.restart(name)
 
-    def step(self, given: sessions.Given) -> None:
+    def step(self, given: sessions.StepArguments) -> None:
         """Bind the step's values first, because an appended entry cannot be taken back."""
         if self.options().membership is core.Membership.NONE or not {"value", "new"} & {*given}:
             super().step(given)
             return
         known, shown = self.meanings, self.common["configurations"]
-        self.meanings = sessions.Meanings(dict(known.of), dict(known.value))
+        self.meanings = sessions.ValueBindings(dict(known.of), dict(known.value))
         try:
             self._bind_values(given)
             self.common["configurations"] = shown | self.meanings.of
@@ -41,7 +41,7 @@ class ChangingCluster(RaftSession):
             self.meanings, self.common["configurations"] = known, shown
             raise
 
-    def _bind_values(self, given: sessions.Given) -> None:
+    def _bind_values(self, given: sessions.StepArguments) -> None:
         """Raises StepRefused if a value already stands for something else."""
         old = self.sites[given["server"].name].core.configuration.members
         if "new" in given:  # reconfigure
@@ -59,7 +59,7 @@ class ChangingCluster(RaftSession):
             raise StepRefused(f"{name} is switched off")
         super().restart(name)
 
-    def observe(self, site: sessions.Site) -> None:
+    def observe(self, site: sessions.NodeUnderTest) -> None:
         """A server that knows of its own removal stops at once."""
         super().observe(site)
         if site.name in site.core.removed:

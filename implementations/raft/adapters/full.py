@@ -11,7 +11,7 @@ from ....models.raft import full as spec
 from ....models.raft.reads import Reads
 from ... import raft as core
 from ..adapter import RaftSession
-from .cluster import ChangingCluster
+from .cluster import ReconfiguringCluster
 from .membership import MembershipSession
 from .prevote import PreVoteSession
 from .reads import ReadsSession
@@ -21,7 +21,9 @@ from .snapshots import SnapshotSession
 LAYERS = (MembershipSession, SnapshotSession, ReadsSession, PreVoteSession, ClientSession)
 
 
-class FullSession(MembershipSession, SnapshotSession, ReadsSession, PreVoteSession, ClientSession):
+class FullRaftSession(
+    MembershipSession, SnapshotSession, ReadsSession, PreVoteSession, ClientSession
+):
     """Servers with all options; each layer projects its own variables."""
 
     vocabulary = replace(
@@ -49,8 +51,8 @@ class FullSession(MembershipSession, SnapshotSession, ReadsSession, PreVoteSessi
         return {**shown, "hears_leader": self.each(lambda site: False)}
 
 
-class FullCluster(ChangingCluster, FullSession):
+class FullRaftCluster(ReconfiguringCluster, FullRaftSession):
     """The same servers in a simulation."""
 
 
-adapter = sessions.InProcess(FullSession, simulated=FullCluster)
+adapter = sessions.InProcess(FullRaftSession, simulated=FullRaftCluster)

@@ -16,7 +16,7 @@ from ....models.raft.spec import Entry
 from ....traces.partial_states import IGNORE, Named
 from ... import raft as core
 from ..adapter import RaftSession
-from .cluster import ChangingCluster
+from .cluster import ReconfiguringCluster
 
 KINDS = dict(zip(spec.Membership, core.Membership, strict=True))
 
@@ -71,7 +71,7 @@ class MembershipSession(RaftSession):
                 self.restart(name)
         super().apply(label, before, after)
 
-    def step(self, given: sessions.Given) -> None:
+    def step(self, given: sessions.StepArguments) -> None:
         """Take a step, and bind its values to the entry that it appends."""
         if not self.changes or not {"value", "new"} & given.keys():
             super().step(given)
@@ -95,7 +95,7 @@ class MembershipSession(RaftSession):
         if again:
             self.wipe(peer.name)
 
-    def tear(self, given: sessions.Given) -> None:
+    def tear(self, given: sessions.StepArguments) -> None:
         """Deliver entries and crash before the last record. Refused if recovery drops them."""
         letter = deepcopy(self.network).receive(given)
         site, trial = self.sites[letter.to], deepcopy(self.sites[letter.to])
@@ -117,7 +117,7 @@ class MembershipSession(RaftSession):
             return super().entries(entries)
         return tuple(Entry(e.term, self.meanings.value[content(e.payload)]) for e in entries)
 
-    def share(self, site: sessions.Site) -> Mapping[str, Any]:
+    def share(self, site: sessions.NodeUnderTest) -> Mapping[str, Any]:
         """Add lastApplied and the persistent commitIndex, if configurations wait to be applied."""
         shown = {**super().share(site), "applied": 0}
         if self.parameters["max_applied"] == 0:
@@ -136,7 +136,7 @@ class MembershipSession(RaftSession):
         }
 
 
-class MembershipCluster(ChangingCluster, MembershipSession):
+class MembershipCluster(ReconfiguringCluster, MembershipSession):
     """The same servers in a simulation."""
 
 

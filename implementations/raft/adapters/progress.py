@@ -14,7 +14,7 @@ from .prevote import PreVoteSession
 ACTIONS = PreVoteSession.vocabulary.actions
 
 
-class ProgressSession(PreVoteSession):
+class RaftProgressSession(PreVoteSession):
     """Servers that know nothing of renumbering, one of which may receive nothing."""
 
     offset = 0
@@ -49,7 +49,7 @@ class ProgressSession(PreVoteSession):
         """Translate a message, including its term."""
         return super().image(sender, to, replace(message, term=message.term - self.offset))
 
-    def term(self, site: sessions.Site) -> int:
+    def term(self, site: sessions.NodeUnderTest) -> int:
         """A server's term in the spec, which stops at 0 for one that is down."""
         term: int = site.core.current_term - self.offset
         return term if site.up else max(term, 0)
@@ -66,4 +66,4 @@ class ProgressSession(PreVoteSession):
         }
 
 
-adapter = sessions.InProcess(ProgressSession, synchronous=True, assumed=("renumber",))
+adapter = sessions.InProcess(RaftProgressSession, synchronous=True, assumed=("renumber",))

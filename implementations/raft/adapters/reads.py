@@ -55,12 +55,12 @@ class ReadsSession(RaftSession):
         self.sites[server.name].memory["read"] = spec.Waiting(number, confirmed_by, self.known)
         self.feed(server.name, core.ReadRequest(1))
 
-    def observe(self, site: sessions.Site) -> None:
+    def observe(self, site: sessions.NodeUnderTest) -> None:
         """Track the highest applied index: clients may have seen its result."""
         super().observe(site)
         self.known = max(self.known, site.core.last_applied)
 
-    def carry_out_one(self, site: sessions.Site, effect: Any) -> None:
+    def carry_out_one(self, site: sessions.NodeUnderTest, effect: Any) -> None:
         """Finish the pending read when the leader answers or abandons it."""
         super().carry_out_one(site, effect)
         if isinstance(effect, core.ReadReady | core.ReadFailed):
@@ -83,7 +83,7 @@ class ReadsSession(RaftSession):
                 return spec.Confirmation(image, number)
         return image
 
-    def promise(self, site: sessions.Site) -> Any:
+    def promise(self, site: sessions.NodeUnderTest) -> Any:
         """The end of a server's promise not to vote. The core only shows if it is in the future."""
         leased = self.parameters["reads"] is spec.Reads.LEASE
         if not (leased and site.up and site.core.hears_leader):

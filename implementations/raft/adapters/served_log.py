@@ -33,7 +33,7 @@ def survey(lines: Numbered, _: Mapping[str, Setting]) -> tuple[Numbered, Mapping
     """Translate the lines, and size the instance by the nodes and configurations in them."""
     steps = [(at, line) for at, line in consistent_cut(lines) if line["event"] in _ACTIONS]
     try:
-        names = _Names([line for _, line in steps])
+        names = _SpecNames([line for _, line in steps])
         return [(at, names.translate(line)) for at, line in _thinned(steps)], names.parameters()
     except (KeyError, TypeError, AttributeError) as error:
         raise ValueError(f"not the events of `quorate serve raft`: {error!r}") from None
@@ -61,7 +61,7 @@ def _thinned(steps: list[tuple[int, Line]]) -> Iterator[tuple[int, Line]]:
         yield at, line
 
 
-class _Names:
+class _SpecNames:
     """The spec's names for the servers and entries of a run."""
 
     def __init__(self, lines: list[Line]) -> None:

@@ -30,7 +30,7 @@ class ClientSession(RaftSession):
         """The variant that all servers run."""
         return replace(super().options(), deduplicate=self.parameters["max_executions"] > 0)
 
-    def carry_out_one(self, site: sessions.Site, effect: Any) -> None:
+    def carry_out_one(self, site: sessions.NodeUnderTest, effect: Any) -> None:
         """Count executions. Filtering duplicates is left to the core."""
         if isinstance(effect, core.Apply):
             executed, client = site.memory.get("machine", {}), effect.command.client
@@ -42,7 +42,7 @@ class ClientSession(RaftSession):
         most = self.parameters["max_executions"]
         values = self.translation.names("values")
 
-        def times(site: sessions.Site) -> dict[str, int]:
+        def times(site: sessions.NodeUnderTest) -> dict[str, int]:
             executed = site.memory.get("machine", {})
             return {value: min(executed.get(value, 0), most) for value in values}
 

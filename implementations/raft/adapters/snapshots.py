@@ -39,13 +39,13 @@ class SnapshotSession(RaftSession):
         state = {"told": told, "machine": site.memory.get("machine", {})}
         self.feed(name, core.Compact(applied, json.dumps(state).encode()))
 
-    def carry_out_one(self, site: sessions.Site, effect: Any) -> None:
+    def carry_out_one(self, site: sessions.NodeUnderTest, effect: Any) -> None:
         """Restore the state machine from a snapshot."""
         super().carry_out_one(site, effect)
         if isinstance(effect, core.Restore):
             site.memory["machine"] = json.loads(effect.snapshot.data)["machine"]
 
-    def whole_log(self, site: sessions.Site) -> tuple[Any, ...]:
+    def whole_log(self, site: sessions.NodeUnderTest) -> tuple[Any, ...]:
         """The entries that the snapshot covers, followed by the log."""
         snapshot = site.core.snapshot
         covered = self.covered(snapshot) if snapshot else ()

@@ -7,7 +7,7 @@ from ..messages import Command
 from ..server import Server
 
 
-class Commitment(Server):
+class CommitRules(Server):
     """The rules for commitIndex and lastApplied."""
 
     def advance_commit_index(self) -> None:

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from ..events import Timer
 from ..messages import NoOp, RequestVote, RequestVoteReply, TimeoutNow
-from ..server import Progress, Role
-from .replication import Replication
+from ..server import FollowerProgress, Role
+from .replication import ReplicationRules
 
 
-class Election(Replication):
+class ElectionRules(ReplicationRules):
     """The rules for candidates and voters."""
 
     # Candidates
@@ -156,7 +156,7 @@ class Election(Replication):
         self.role = Role.LEADER
         self.leader = self.name
         self.votes = ()
-        self.progress = {peer: Progress(self.log.last_index + 1) for peer in self.peers}
+        self.progress = {peer: FollowerProgress(self.log.last_index + 1) for peer in self.peers}
         self.active = set()
         self.round = 0
         self.round_began = {}

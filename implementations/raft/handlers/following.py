@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from ..events import Timer
 from ..messages import AppendEntries, AppendEntriesReply, Conflict, InstallSnapshot
-from .commitment import Commitment
+from .commitment import CommitRules
 
 
-class Following(Commitment):
+class FollowerRules(CommitRules):
     """The rules for a server that receives AppendEntries."""
 
     def on_append_entries(self, sender: str, message: AppendEntries) -> None:

@@ -12,13 +12,13 @@ from ..messages import (
     InstallSnapshotReply,
     Payload,
 )
-from ..server import Progress
-from .commitment import Commitment
+from ..server import FollowerProgress
+from .commitment import CommitRules
 from .snapshot_sending import SnapshotSending
 from .transfer import LeadershipTransfer
 
 
-class Replication(Commitment, SnapshotSending, LeadershipTransfer):
+class ReplicationRules(CommitRules, SnapshotSending, LeadershipTransfer):
     """The rules for sending AppendEntries, and for nextIndex and matchIndex."""
 
     def append(self, payload: Payload) -> int:
@@ -41,16 +41,16 @@ class Replication(Commitment, SnapshotSending, LeadershipTransfer):
         while self._has_unsent(progress) and self.may_send(progress):
             self.send_append_entries(peer)
 
-    def _has_unsent(self, progress: Progress) -> bool:
+    def _has_unsent(self, progress: FollowerProgress) -> bool:
         return self.log.last_index >= progress.next_index
 
-    def may_send(self, progress: Progress) -> bool:
+    def may_send(self, progress: FollowerProgress) -> bool:
         """Flow control: one snapshot chunk, one probe, or `max_in_flight` batches at a time."""
         if progress.offset is not None and self.needs_snapshot(progress):
             return False
         return len(progress.in_flight) < (1 if progress.probing else self.options.max_in_flight)
 
-    def _is_pipelined(self, progress: Progress) -> bool:
+    def _is_pipelined(self, progress: FollowerProgress) -> bool:
         """True if nextIndex advances without waiting for replies."""
         return self.options.max_in_flight > 1 and not progress.probing
 
@@ -153,7 +153,7 @@ class Replication(Commitment, SnapshotSending, LeadershipTransfer):
         progress.probing = False
         self.send_timeout_now(sender)
 
-    def update_match_index(self, progress: Progress, index: int) -> None:
+    def update_match_index(self, progress: FollowerProgress, index: int) -> None:
         """Keep matchIndex monotonic, although replies may arrive out of order."""
         progress.match_index = max(progress.match_index, index)
 
@@ -162,7 +162,7 @@ class Replication(Commitment, SnapshotSending, LeadershipTransfer):
         if self._decrement_next_index(self.progress[sender], reply.conflict) and self.options.eager:
             self.send_append_entries(sender)
 
-    def _decrement_next_index(self, progress: Progress, conflict: Conflict | None) -> bool:
+    def _decrement_next_index(self, progress: FollowerProgress, conflict: Conflict | None) -> bool:
         """Move nextIndex back by one, or as far as the hint says. Return True if it moved."""
         before, lowest = progress.next_index, self.lowest_next_index(progress)
         if conflict is not None and not lowest <= conflict.rejected < before:
@@ -178,6 +178,6 @@ class Replication(Commitment, SnapshotSending, LeadershipTransfer):
         progress.in_flight = []
         return progress.next_index != before
 
-    def lowest_next_index(self, progress: Progress) -> int:
+    def lowest_next_index(self, progress: FollowerProgress) -> int:
         """A rejection never moves nextIndex back to an entry that is known to match."""
         return progress.match_index + 1

@@ -5,14 +5,14 @@ from __future__ import annotations
 from dataclasses import replace
 
 from ..messages import InstallSnapshot, InstallSnapshotReply
-from ..server import Progress
+from ..server import FollowerProgress
 from .reads import ReadOnlyQueries
 
 
 class SnapshotSending(ReadOnlyQueries):
     """The rules for sending a snapshot in chunks. Each chunk also serves as a heartbeat."""
 
-    def needs_snapshot(self, progress: Progress) -> bool:
+    def needs_snapshot(self, progress: FollowerProgress) -> bool:
         """True if the follower's next entry has been compacted."""
         return self.snapshot is not None and progress.next_index <= self.snapshot.last_index
 
@@ -31,7 +31,7 @@ class SnapshotSending(ReadOnlyQueries):
         done = end == len(snapshot.data)
         self.send(peer, InstallSnapshot(self.current_term, part, start, done, self.round_to_send()))
 
-    def note_snapshot_reply(self, progress: Progress, reply: InstallSnapshotReply) -> bool:
+    def note_snapshot_reply(self, progress: FollowerProgress, reply: InstallSnapshotReply) -> bool:
         """Update the follower's progress. Return True if it expects another chunk."""
         if reply.done:
             if progress.snapshot_index == reply.last_index:

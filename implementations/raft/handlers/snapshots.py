@@ -8,12 +8,12 @@ from ....runtime.contract import LocalError
 from ..effects import Restore
 from ..log import RaftLog
 from ..messages import Command, InstallSnapshot, InstallSnapshotReply, Snapshot
-from ..server import Arriving
+from ..server import IncomingSnapshot
 from .commitment import note_session
-from .following import Following
+from .following import FollowerRules
 
 
-class Compaction(Following):
+class CompactionRules(FollowerRules):
     """The rules for taking and installing snapshots."""
 
     def compact(self, index: int, data: bytes) -> None:
@@ -64,7 +64,7 @@ class Compaction(Following):
         """Steps 2 to 4: append the chunk if it is the next one, and return the data so far."""
         source = (sender, message.term, message.part.last_index)
         if self.arriving is None or self.arriving.source != source:
-            self.arriving = Arriving(source, bytearray())
+            self.arriving = IncomingSnapshot(source, bytearray())
         if message.offset == len(self.arriving.data):
             self.arriving.data += message.part.data
         return self.arriving.data

@@ -8,12 +8,12 @@ from typing import Any
 
 from ....harness import sessions
 from ....harness.adapter import StepRefused
-from ....harness.sessions.networks import Envelope, Given
+from ....harness.sessions.networks import Envelope, StepArguments
 from ....harness.sessions.vocabulary import Action
 from ....models.sharding import chord_system as spec
 from ....runtime.contract import Received, Send, SetTimer
 from ....traces.trace import Setting
-from ..chord import Member
+from ..chord import ChordMember
 from ..chord_peer import Answer, Found, Join, Peer, Query, Timer
 from .chord import pointers_of
 
@@ -43,14 +43,14 @@ class ChordSystemSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         """Start without a ring."""
         super().__init__(parameters, flaws)
         names = map(str, range(self.parameters["ids"]))
-        self.sites = {name: sessions.Site(name, self.create(name)) for name in names}
+        self.sites = {name: sessions.NodeUnderTest(name, self.create(name)) for name in names}
 
     def create(self, name: str) -> Peer:
         """A peer whose nonce is the number of steps so far."""
         ids, length = self.parameters["ids"], self.parameters["length"]
         return Peer(int(name), ids, length, str(self.taken.total()), self.flaws)
 
-    def concerned(self, given: Given) -> str:
+    def concerned(self, given: StepArguments) -> str:
         """The site of the parameter `node`."""
         return str(given["node"])
 
@@ -64,7 +64,7 @@ class ChordSystemSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         self.sites[name].core = self.create(name)
         self.sites[name].timers.clear()
 
-    def step(self, given: Given) -> None:
+    def step(self, given: StepArguments) -> None:
         """Take the step, and drop the messages of queries that have ended."""
         super().step(given)
         self.network.lose_where(self._has_ended)
@@ -112,11 +112,11 @@ class SimulatedChord(ChordSystemSession):
         """The lists in answers, each with its receiver and serial number."""
         self.found(self.base)
 
-    def members(self) -> dict[int, Member]:
+    def members(self) -> dict[int, ChordMember]:
         """The nodes that have joined."""
         return {int(name): one.core.member for name, one in self.sites.items() if one.core.joined}
 
-    def carry_out_one(self, site: sessions.Site, effect: Any) -> None:
+    def carry_out_one(self, site: sessions.NodeUnderTest, effect: Any) -> None:
         """Note the list that an answer offers."""
         match effect:
             case Send(to, Answer(serial, row)):
@@ -144,7 +144,7 @@ class SimulatedChord(ChordSystemSession):
         """Name a member whose pointers are not ideal."""
         members = self.members()
         for n, member in members.items():
-            ideal = Member(n, len(self.sites))
+            ideal = ChordMember(n, len(self.sites))
             ideal.found(members, self.length)
             if member.pointers != ideal.pointers:
                 return f"{n} has {member.pointers}"

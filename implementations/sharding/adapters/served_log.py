@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from math import factorial, lcm
 
 from ....harness.log_map import Line
-from ....harness.sessions.served_logs import ServedLog, busiest
-from ..tokens import Tokens
+from ....harness.sessions.served_logs import ServedLogMap, busiest
+from ..tokens import TokenPlacement
 
 _DELIVERIES = {
     "Snapshot": "replicate",
@@ -16,7 +16,7 @@ _DELIVERIES = {
 }
 
 
-class Store(ServedLog):
+class StoreLogMap(ServedLogMap):
     """A round is one request, and an arc's data is the number of the last that wrote."""
 
     nodes = "nodes"
@@ -32,7 +32,7 @@ class Store(ServedLog):
         # The spec's first node starts outside the ring, and only that one.
         self.name_nodes([*(later[:1] or [""]), *founders], "node")
         real = [name for name in self.names if name]
-        tokens = Tokens.hashed(real, arcs=rings[0]["arcs"], copies=len(real))
+        tokens = TokenPlacement.hashed(real, arcs=rings[0]["arcs"], copies=len(real))
         order = [*tokens.ring(real).arcs[self._real], *({""} & self.names.keys())]
         # The number of an arc decides which of its holders is the primary.
         self._arc = self._real % lcm(*range(1, min(copies, len(real)) + 1))
@@ -53,7 +53,7 @@ class Store(ServedLog):
         self._offered: dict[tuple[str, int, int], int] = {}
 
     def steps(self, line: Line) -> Iterator[Line]:
-        """See `ServedLog`."""
+        """See `ServedLogMap`."""
         event, node = line["event"], line["node"]
         if not {node, line.get("sender", node)} <= self.names.keys():
             return
@@ -114,4 +114,4 @@ def _layout(nodes: list[str], order: list[str]) -> int:
     return sum(factorial(at) * len({*nodes[:at]} & {*later}) for at, later in enumerate(after))
 
 
-log_map = Store.log_map()
+log_map = StoreLogMap.log_map()

@@ -10,7 +10,7 @@ from typing import Any
 
 from ....harness import sessions
 from ....harness.adapter import StepRefused
-from ....harness.sessions.clients import Clients
+from ....harness.sessions.clients import ClientHistory
 from ....models.sharding import store_messages as spec
 from ....models.sharding.store import ShardedStore
 from ....runtime.contract import Received, Start
@@ -20,7 +20,7 @@ from ..directory import Directory
 from ..ring import CIRCLE, Ring
 from ..store import StoreNode
 from ..store_messages import STORE_CODEC, Done, Poll, Publish, Read, Snapshot, Update, View, Write
-from ..tokens import Tokens
+from ..tokens import TokenPlacement
 
 _DIRECTORY = "directory"
 
@@ -34,14 +34,14 @@ def _number(data: Any) -> int:
     return sum(map(int, dict(data).values()))
 
 
-class StoreClients(Clients):
+class StoreClientHistory(ClientHistory):
     """Reads and writes of keys. A request that is not done stays open."""
 
     def __init__(self) -> None:
         super().__init__()
         self._calls: dict[str, int] = {}
 
-    def see(self, site: sessions.Site, event: Any, effects: tuple[Any, ...]) -> None:
+    def see(self, site: sessions.NodeUnderTest, event: Any, effects: tuple[Any, ...]) -> None:
         """Note requests and their answers."""
         if isinstance(event, Write):
             self._calls[event.request] = self.call("put", event.value, event.key)
@@ -55,7 +55,7 @@ class StoreClients(Clients):
 class StoreSession(sessions.CoreSession[sessions.UnorderedNetwork]):
     """The session plays the administrator and the clients, and keeps the clients' history."""
 
-    clients_seen = StoreClients
+    clients_seen = StoreClientHistory
     vocabulary = sessions.Vocabulary(
         spec=ShardedStore,
         others=(_DIRECTORY,),
@@ -106,7 +106,7 @@ class StoreSession(sessions.CoreSession[sessions.UnorderedNetwork]):
             raise StepRefused("beyond max_version, the administrator waits for hand-overs")
         size, copies = len(self.tokens), self.parameters["copies"]
         owners = {at * CIRCLE // size - 1: name for at, name in enumerate(self.tokens, 1)}
-        tokens = Tokens(owners, arcs=self.arcs, copies=copies, flaws=self.flaws)
+        tokens = TokenPlacement(owners, arcs=self.arcs, copies=copies, flaws=self.flaws)
         self.feed(_DIRECTORY, Publish(tokens.ring(members, len(self.members))))
         self.members.append(members)
 
@@ -127,7 +127,7 @@ class StoreSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         self.asked[number] = arc, self.latest[arc]
         self.feed(name, Write(number, key, number) if writes else Read(number, key))
 
-    def carry_out_one(self, site: sessions.Site, effect: Any) -> None:
+    def carry_out_one(self, site: sessions.NodeUnderTest, effect: Any) -> None:
         """Note the answers that clients get."""
         if isinstance(effect, Done):
             (arc, floor), value = self.asked[effect.request], int(effect.value or 0)
@@ -155,7 +155,7 @@ class StoreSession(sessions.CoreSession[sessions.UnorderedNetwork]):
             "stale": self.stale,
         }
 
-    def share(self, site: sessions.Site) -> dict[str, Any]:
+    def share(self, site: sessions.NodeUnderTest) -> dict[str, Any]:
         """Show a node's replicas. Of one that is down, show those that its log gives."""
         node = site.running or StoreNode(site.name, STORE_CODEC.load(site.log))
         return {

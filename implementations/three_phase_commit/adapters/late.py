@@ -15,7 +15,7 @@ from .. import quorum_messages as wire
 from .quorum import QuorumSites, T, last_record
 
 
-class LateSession(QuorumSites[sessions.UnorderedNetwork]):
+class LateMessageSession(QuorumSites[sessions.UnorderedNetwork]):
     """Some sites, a network that keeps no order, and a membership service that may be wrong."""
 
     vocabulary = replace(
@@ -44,4 +44,4 @@ class LateSession(QuorumSites[sessions.UnorderedNetwork]):
         return {**super().state(), "regroupings": self.taken[Kind.INTERNAL]}
 
 
-adapter = sessions.InProcess(LateSession)
+adapter = sessions.InProcess(LateMessageSession)

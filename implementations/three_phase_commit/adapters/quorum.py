@@ -79,7 +79,9 @@ class QuorumSites(sessions.CoreSession[N]):
         }
 
 
-class QuorumSession(QuorumSites[sessions.FifoNetwork], sessions.SidedSession[sessions.FifoNetwork]):
+class QuorumSession(
+    QuorumSites[sessions.FifoNetwork], sessions.PartitionedSession[sessions.FifoNetwork]
+):
     """Sites on FIFO channels that lose messages in a partition."""
 
     def elect(self, name: str) -> None:
@@ -93,7 +95,7 @@ class QuorumSession(QuorumSites[sessions.FifoNetwork], sessions.SidedSession[ses
         return self.sites[name].up and name in self.changed
 
 
-class SimulatedSession(QuorumSession):
+class SimulatedQuorumCommit(QuorumSession):
     """Quorum commit on a network that also loses messages between connected sites."""
 
     def due(self, name: str) -> bool:
@@ -105,7 +107,7 @@ class SimulatedSession(QuorumSession):
         return {**super().state(), "channels": IGNORE}
 
 
-def last_record(site: sessions.Site) -> wire.QuorumEntered:
+def last_record(site: sessions.NodeUnderTest) -> wire.QuorumEntered:
     """The last record in a site's log, or the initial state if the log is empty."""
     entries = site.log.entries()
     return decoded(*entries[-1]) if entries else NO_RECORD
@@ -119,24 +121,24 @@ def decoded(key: str, entry: bytes) -> wire.QuorumEntered:
     return wire.load(log)[0]
 
 
-def role(site: sessions.Site) -> core.QuorumRole:
+def role(site: sessions.NodeUnderTest) -> core.QuorumRole:
     """A site's role. A crashed or decided site counts as a follower without a leader."""
     known = site.running and site.running.state(T)
     undecided = known and known.state not in core.DECIDED
     return known.role if undecided else core.Follower(None)
 
 
-def role_name(site: sessions.Site) -> str:
+def role_name(site: sessions.NodeUnderTest) -> str:
     """The spec's name for a site's role."""
     name = type(role(site)).__name__.lower()
     return "following" if name == "follower" else name
 
 
-def vote(site: sessions.Site) -> spec.Vote | None:
+def vote(site: sessions.NodeUnderTest) -> spec.Vote | None:
     """A site's vote. Beginning the transaction counts as Yes."""
     if site.past(wire.QuorumBegin):
         return spec.Vote.YES
     return next((VOTES[cast.yes] for cast in site.past(VoteCast)), None)
 
 
-adapter = sessions.InProcess(QuorumSession, simulated=SimulatedSession)
+adapter = sessions.InProcess(QuorumSession, simulated=SimulatedQuorumCommit)

@@ -25,9 +25,9 @@ class ThreePhaseCommitSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         spec=spec.ThreePhaseCommitSystem,
         others=(C,),
         persist=core.persist,
-        needs=(sessions.Need.NO_LOSS,),
+        needs=(sessions.NetworkGuarantee.NO_LOSS,),
         unprompted=("give_up",),
-        timers=sessions.TimerWords(ran_out=core.TimedOut),
+        timers=sessions.TimerEffects(ran_out=core.TimedOut),
         wire={
             core.Vote: lambda sender, _, vote: spec.VoteReply(sender, VOTES[vote.yes]),
             core.Acknowledge: spec.Acknowledgement,
@@ -90,7 +90,7 @@ class ThreePhaseCommitSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         }
 
 
-class SimulatedSession(ThreePhaseCommitSession):
+class SimulatedThreePhaseCommit(ThreePhaseCommitSession):
     """Adds the accurate failure detector that the cores need. With `partitions` it can err."""
 
     def run_out(self, name: str, key: Hashable = None) -> None:
@@ -124,18 +124,18 @@ class SimulatedSession(ThreePhaseCommitSession):
         return next((f"{name} is undecided" for name in waiting), "")
 
 
-def first_vote(site: sessions.Site) -> spec.Vote | None:
+def first_vote(site: sessions.NodeUnderTest) -> spec.Vote | None:
     """The first vote that a participant sent, if any."""
     votes = site.sent(core.Vote)
     return VOTES[votes[0].yes] if votes else None
 
 
-def failed(site: sessions.Site) -> bool:
+def failed(site: sessions.NodeUnderTest) -> bool:
     """True if a site has crashed, and has not begun the transaction or voted since."""
     return bool(site.crashes > site.first.get("crashes", 0))
 
 
-def durable(site: sessions.Site) -> core.State:
+def durable(site: sessions.NodeUnderTest) -> core.State:
     """The state in the log, which a core that is up must agree with."""
     records = core.load(site.log)
     logged = records[-1].state if records else core.State.INITIAL
@@ -146,11 +146,15 @@ def durable(site: sessions.Site) -> core.State:
     return logged
 
 
-def role(site: sessions.Site) -> core.Following | core.Polling | core.Preparing | core.Recovering:
+def role(
+    site: sessions.NodeUnderTest,
+) -> core.Following | core.Polling | core.Preparing | core.Recovering:
     """A participant's role. Unless it is up and undecided, it follows the coordinator."""
     known = site.running and site.running.state(T)
     undecided = known and known.state in UNDECIDED
     return known.role if undecided else core.Following(C)
 
 
-adapter = sessions.InProcess(ThreePhaseCommitSession, synchronous=True, simulated=SimulatedSession)
+adapter = sessions.InProcess(
+    ThreePhaseCommitSession, synchronous=True, simulated=SimulatedThreePhaseCommit
+)

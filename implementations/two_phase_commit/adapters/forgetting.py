@@ -71,7 +71,7 @@ class ForgettingSession(TwoPhaseCommitSession):
                 raise StepRefused(f"{event.message} has expired")
         super().feed(name, event)
 
-    def carry_out_one(self, site: sessions.Site, effect: Any) -> None:
+    def carry_out_one(self, site: sessions.NodeUnderTest, effect: Any) -> None:
         """Discard a participant's log entries as soon as it allows that."""
         if isinstance(effect, core.Ended) and site.name != C:
             discard(site)
@@ -100,18 +100,18 @@ class ForgettingSession(TwoPhaseCommitSession):
         }
 
 
-def outcome(site: sessions.Site) -> Any:
+def outcome(site: sessions.NodeUnderTest) -> Any:
     """The outcome that a running participant keeps of the forgotten transaction, or None."""
     return site.running and site.running.forgotten.get(T)
 
 
-def erased(site: sessions.Site) -> bool:
+def erased(site: sessions.NodeUnderTest) -> bool:
     """True if a participant has ended the transaction, and not voted Yes on it since."""
     marks = (one for one in reversed(site.history) if isinstance(one, core.Ended) or one == YES)
     return isinstance(next(marks, None), core.Ended)
 
 
-def discard(site: sessions.Site) -> None:
+def discard(site: sessions.NodeUnderTest) -> None:
     """Remove the transaction from a site's log, durably."""
     site.log.discard(T)
     site.log.force()

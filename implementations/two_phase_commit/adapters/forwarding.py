@@ -29,7 +29,7 @@ class ForwardingSession(TwoPhaseCommitSession):
     vocabulary = replace(
         VOCABULARY,
         spec=spec.TwoPhaseCommitForwarding,
-        needs=(sessions.Need.NO_LOSS, sessions.Need.BOUNDED_DELAY),
+        needs=(sessions.NetworkGuarantee.NO_LOSS, sessions.NetworkGuarantee.BOUNDED_DELAY),
         wire={core.DecisionNotice: decision_image, core.Acknowledgement: None},
         actions={
             **VOCABULARY.actions,
@@ -61,7 +61,7 @@ class ForwardingSession(TwoPhaseCommitSession):
         }
 
 
-class SimulatedSession(ForwardingSession):
+class SimulatedForwarding(ForwardingSession):
     """Adds time-outs that outlast all forwarding, as the cores require."""
 
     def run_out(self, name: str, key: Hashable = None) -> None:
@@ -90,16 +90,16 @@ class SimulatedSession(ForwardingSession):
         return next((f"{name} is undecided" for name in waiting), "")
 
 
-def phase(site: sessions.Site) -> str:
+def phase(site: sessions.NodeUnderTest) -> str:
     """A participant's phase. One that crashed before its application voted was still working."""
     name = known(site).phase.value
     return "working" if name == "voting" else name
 
 
-def known(site: sessions.Site) -> core.ParticipantTransaction:
+def known(site: sessions.NodeUnderTest) -> core.ParticipantTransaction:
     """A participant's state of the transaction; after a crash, its last one."""
     transaction: core.ParticipantTransaction = site.core.transactions[T]
     return transaction
 
 
-adapter = sessions.InProcess(ForwardingSession, simulated=SimulatedSession)
+adapter = sessions.InProcess(ForwardingSession, simulated=SimulatedForwarding)

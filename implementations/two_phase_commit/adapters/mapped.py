@@ -17,7 +17,7 @@ class MappedSession(TwoPhaseCommitSession):
     vocabulary = dataclasses.replace(VOCABULARY, spec=TwoPhaseCommitMapped)
     counted: frozenset[str] = frozenset()
 
-    def observe(self, site: sessions.Site) -> None:
+    def observe(self, site: sessions.NodeUnderTest) -> None:
         """Note the coordinator's votes before it discards them."""
         super().observe(site)
         if site.name == C and (own := known(site)):

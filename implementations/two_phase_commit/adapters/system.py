@@ -21,7 +21,7 @@ VOCABULARY = sessions.Vocabulary.of(
     spec=spec.TwoPhaseCommitSystem,
     others=(C,),
     begin=core.Enlist(T, C),
-    timers=sessions.TimerWords(ran_out=core.TimedOut),
+    timers=sessions.TimerEffects(ran_out=core.TimedOut),
     wire={core.DecisionRequest: (spec.PeerInquiry, spec.Inquiry)},
     actions={
         "request_commit": lambda self, _: self.feed(C, core.Request(T, self.names)),
@@ -56,7 +56,7 @@ class TwoPhaseCommitSession(sessions.CoreSession[sessions.UnorderedNetwork]):
             return core.Coordinator.recover(core.load(log), self.options)
         return core.Participant.recover(name, core.load(log), self.options, unfinished=[(T, C)])
 
-    def observe(self, site: sessions.Site) -> None:
+    def observe(self, site: sessions.NodeUnderTest) -> None:
         """The first vote is history: an abort before the vote is a No."""
         site.note(vote=getattr(site.core.transactions.get(T), "vote", None))
 
@@ -94,7 +94,7 @@ class TwoPhaseCommitSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         }
 
 
-def known(site: sessions.Site) -> Any:
+def known(site: sessions.NodeUnderTest) -> Any:
     """A site's state of the transaction; None if it is down or has none."""
     return site.running and site.running.transactions.get(T)
 
@@ -104,7 +104,7 @@ def called(own: Any, unknown: str) -> str:
     return OUTCOMES.get(own.decision, own.phase.value) if own else unknown
 
 
-def last_record(site: sessions.Site) -> Any:
+def last_record(site: sessions.NodeUnderTest) -> Any:
     """The spec's name for the last durable record. The spec has no end records."""
     for record in reversed(site.surviving(core.load)):
         match record:

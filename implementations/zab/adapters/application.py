@@ -13,7 +13,7 @@ from ..disk import last_zxid
 from ..messages import Entry
 
 
-class Primary(NamedTuple):
+class PrimaryRecord(NamedTuple):
     """A server at the time of its `Ready`."""
 
     server: str
@@ -28,7 +28,7 @@ def options_of(session: sessions.CoreSession[Any]) -> core.Options:
     return core.Options(session.names, diff=diff, flaws=frozenset(map(core.Flaw, session.flaws)))
 
 
-class Application(sessions.CoreSession[sessions.FifoNetwork]):
+class BroadcastSession(sessions.CoreSession[sessions.FifoNetwork]):
     """Applications that broadcast numbers, and keep the deliveries through crashes."""
 
     def __init__(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> None:
@@ -47,7 +47,7 @@ class Application(sessions.CoreSession[sessions.FifoNetwork]):
         applied = last_zxid(self.delivered.setdefault(name, ()))
         return name, options_of(self), core.load(log), applied
 
-    def broadcast(self, given: sessions.Given) -> None:
+    def broadcast(self, given: sessions.StepArguments) -> None:
         """Broadcast the next number. It counts even if the server crashes within the step."""
         name, value = given["server"].name, str(len(self.common["broadcasts"]) + 1)
         memory = self.replica(name).memory
@@ -59,7 +59,7 @@ class Application(sessions.CoreSession[sessions.FifoNetwork]):
                 core.Transaction(one.zxid, value) for one in memory[known:]
             )
 
-    def carry_out_one(self, site: sessions.Site, effect: Any) -> None:
+    def carry_out_one(self, site: sessions.NodeUnderTest, effect: Any) -> None:
         """Record the effects that are meant for the application."""
         name = site.name
         match effect:
@@ -67,13 +67,15 @@ class Application(sessions.CoreSession[sessions.FifoNetwork]):
                 self.delivered[name] += (transaction,)
             case core.Ready(epoch):
                 initial = tuple(self.replica(name).memory)
-                self.common["primaries"] += (Primary(name, epoch, initial, self.delivered[name]),)
+                self.common["primaries"] += (
+                    PrimaryRecord(name, epoch, initial, self.delivered[name]),
+                )
             case core.Rejected():
                 self.common["rejected"] = True
             case _:
                 super().carry_out_one(site, effect)
 
-    def share(self, site: sessions.Site) -> Mapping[str, Any]:
+    def share(self, site: sessions.NodeUnderTest) -> Mapping[str, Any]:
         """A server that is down shows its disk, and the memory of a new replica."""
         replica = self.replica(site.name)
         live = replica if site.up else core.Replica(site.name, replica.options)

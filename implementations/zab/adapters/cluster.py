@@ -10,20 +10,20 @@ from ....models.zab.spec import Zab
 from ....runtime.storage import Log
 from ....traces.trace import Setting
 from ... import zab as core
-from .application import Application
+from .application import BroadcastSession
 
 
-class Cluster(Application):
+class ZabCluster(BroadcastSession):
     """Servers on a network that loses, repeats and reorders."""
 
     vocabulary = sessions.Vocabulary(
         spec=Zab,
         network=sessions.FifoNetwork,
         persist=core.persist,
-        timers=sessions.TimerWords(
+        timers=sessions.TimerEffects(
             lasts={core.Timer.DISK: 8, core.Timer.ELECTION: 40, core.Timer.TICK: 40}
         ),
-        actions={"broadcast": Application.broadcast},
+        actions={"broadcast": BroadcastSession.broadcast},
     )
 
     def __init__(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> None:

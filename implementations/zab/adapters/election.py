@@ -33,7 +33,7 @@ class ElectionSession(sessions.CoreSession[sessions.UnorderedNetwork]):
             raise StepRefused(f"{server.name} has another history")
         self.feed(server.name, event)
 
-    def share(self, site: sessions.Site) -> Mapping[str, Any]:
+    def share(self, site: sessions.NodeUnderTest) -> Mapping[str, Any]:
         """The spec's variables."""
         names = ("own", "round", "vote", "agreeing", "elected")
         return {name: getattr(site.core, name) for name in names}

@@ -5,7 +5,7 @@ from dataclasses import replace
 from ....harness import sessions
 from ....models.zab.zookeeper import ZooKeeper
 from ..adapter import ZabSession
-from .cluster import Cluster
+from .cluster import ZabCluster
 
 
 class DiffSession(ZabSession):
@@ -14,10 +14,10 @@ class DiffSession(ZabSession):
     vocabulary = replace(ZabSession.vocabulary, spec=ZooKeeper)
 
 
-class DiffCluster(Cluster):
+class DiffCluster(ZabCluster):
     """Servers with the layer's parameter `diff`."""
 
-    vocabulary = replace(Cluster.vocabulary, spec=ZooKeeper)
+    vocabulary = replace(ZabCluster.vocabulary, spec=ZooKeeper)
 
 
 adapter = sessions.InProcess(DiffSession, simulated=DiffCluster)

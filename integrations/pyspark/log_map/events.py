@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
 from ....harness.log_map import Line, Numbered
-from .stages import Info, natural
+from .stages import StageInfo, natural
 
 _REASONS = {
     "Success",
@@ -46,7 +46,7 @@ class JobStart:
     """A job and all its stages, skipped ones too."""
 
     job: int | None
-    stages: list[Info]
+    stages: list[StageInfo]
 
 
 @dataclass(frozen=True)
@@ -60,7 +60,7 @@ class JobEnd:
 class StageEvent:
     """An attempt of a stage is submitted, or has `ended`."""
 
-    info: Info
+    info: StageInfo
     ended: bool
     failed: bool
 
@@ -75,14 +75,14 @@ class ExecutorEvent:
 
 
 @dataclass(frozen=True)
-class Configuration:
+class ShuffleConfiguration:
     """The place of shuffle files: with a `service` beside the executor, or `elsewhere`."""
 
     service: bool
     elsewhere: bool
 
 
-Event = TaskEvent | JobStart | JobEnd | StageEvent | ExecutorEvent | Configuration
+Event = TaskEvent | JobStart | JobEnd | StageEvent | ExecutorEvent | ShuffleConfiguration
 
 
 def events(lines: Numbered) -> Iterator[tuple[int, Event]]:
@@ -109,12 +109,14 @@ def _event(line: Line) -> Event | None:
             stages = line.get("Stage Infos") or [{"Stage ID": n} for n in line.get("Stage IDs", ())]
             if not stages and not line.keys() & {"Stage Infos", "Stage IDs"}:
                 return None
-            return JobStart(job, sorted(map(Info.of, stages), key=lambda one: one.number))
+            return JobStart(job, sorted(map(StageInfo.of, stages), key=lambda one: one.number))
         case "JobEnd" if line["Job Result"]["Result"] == "JobSucceeded":
             return JobEnd(job)
         case "StageSubmitted" | "StageCompleted" as name:
             info = line["Stage Info"]
-            return StageEvent(Info.of(info), name == "StageCompleted", "Failure Reason" in info)
+            return StageEvent(
+                StageInfo.of(info), name == "StageCompleted", "Failure Reason" in info
+            )
         case "ExecutorAdded" | "ExecutorRemoved" as name:
             time = _time(line.get("Timestamp"))
             return ExecutorEvent(str(line["Executor ID"]), name == "ExecutorRemoved", time)
@@ -148,7 +150,7 @@ def _time(value: object) -> int | None:
     return value if type(value) is int else None
 
 
-def _configuration(properties: Mapping[str, object]) -> Configuration:
+def _configuration(properties: Mapping[str, object]) -> ShuffleConfiguration:
     def value(key: str, default: str = "false") -> str:
         return str(properties.get(f"spark.{key}", default)).strip().lower()
 
@@ -158,4 +160,4 @@ def _configuration(properties: Mapping[str, object]) -> Configuration:
         or manager.rpartition(".")[2] not in ("sort", "tungsten-sort", "sortshufflemanager")
         or not (store == "" or store.endswith("localdiskshuffledataio"))
     )
-    return Configuration(value("shuffle.service.enabled") == "true", elsewhere)
+    return ShuffleConfiguration(value("shuffle.service.enabled") == "true", elsewhere)

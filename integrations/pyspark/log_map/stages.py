@@ -13,7 +13,7 @@ from ....harness.log_map import Line
 
 
 @dataclass(eq=False)
-class Stage:
+class SparkStage:
     """A stage as a job announces it.
 
     `key` is equal for stages that compute the same RDD, as far as the log shows that.
@@ -30,7 +30,7 @@ class Stage:
     persisted: frozenset[int] = frozenset()
     is_result: bool = True
     needed: int | None = None
-    same_as: Stage | None = None
+    same_as: SparkStage | None = None
     copies: dict[int, str] = field(default_factory=dict)
 
     @property
@@ -40,7 +40,7 @@ class Stage:
 
 
 @dataclass(frozen=True)
-class Info:
+class StageInfo:
     """The parts of a "Stage Info" that matter here."""
 
     number: int
@@ -51,7 +51,7 @@ class Info:
     persisted: frozenset[int]
 
     @classmethod
-    def of(cls, info: Line) -> Info:
+    def of(cls, info: Line) -> StageInfo:
         """Raises KeyError, TypeError."""
         rdds, parents = info.get("RDD Info", ()), info.get("Parent IDs")
         kept = [one for one in rdds if one.get("Storage Level", {}).keys() & _STORES]
@@ -75,23 +75,23 @@ def natural(value: object) -> int:
     return value
 
 
-class Stages:
+class StageGraph:
     """The stages announced so far."""
 
     def __init__(self) -> None:
-        self.known: dict[int, Stage] = {}
-        self._shuffles: dict[Hashable, list[Stage]] = {}
+        self.known: dict[int, SparkStage] = {}
+        self._shuffles: dict[Hashable, list[SparkStage]] = {}
         self._mixed: set[Hashable] = set()
         self._first_seen: dict[int, tuple[int, int]] = {}  # the first stage attempt with each RDD
 
-    def announce(self, info: Info, size: int, parents: Sequence[int]) -> None:
+    def announce(self, info: StageInfo, size: int, parents: Sequence[int]) -> None:
         """Note a stage. `size` and `parents` stand in for what the log leaves out."""
         size = size if info.tasks is None else info.tasks
         parents = parents if info.parents is None else info.parents
         key = info.number if info.tasks is None else (next(iter(info.rdds), None), size)
-        self.known.setdefault(info.number, Stage(info.number, size, parents, key, info.rdds))
+        self.known.setdefault(info.number, SparkStage(info.number, size, parents, key, info.rdds))
 
-    def submit(self, info: Info, is_result: bool) -> Stage:
+    def submit(self, info: StageInfo, is_result: bool) -> SparkStage:
         """The stage whose partitions an attempt computes. Raises ValueError."""
         stage = self.known[info.number]
         stage.persisted = info.persisted
@@ -114,7 +114,7 @@ class Stages:
                 )
         return stage.same_as or stage
 
-    def source(self, number: int) -> Stage:
+    def source(self, number: int) -> SparkStage:
         """The stage that has computed the output of this one, or else this one."""
         stage = self.known[number]
         if stage.needed is not None or stage.same_as is not None:
@@ -122,11 +122,11 @@ class Stages:
         earlier = reversed(self._shuffles.get(stage.key, [stage]))
         return max(earlier, key=lambda one: len(one.copies))  # an RDD may have several shuffles
 
-    def is_mixed(self, stage: Stage) -> bool:
+    def is_mixed(self, stage: SparkStage) -> bool:
         """True once one of an RDD's several shuffles was repaired: the log does not say which."""
         return not stage.is_result and stage.key in self._mixed
 
-    def reads(self, info: Info) -> list[Stage]:
+    def reads(self, info: StageInfo) -> list[SparkStage]:
         """The stages that an attempt certainly reads: none behind an RDD that may be cached."""
         stage, attempt = self.known[info.number], (info.number, info.attempt)
         parents = [self.source(one) for one in stage.parents if one in self.known]

@@ -9,16 +9,16 @@ from dataclasses import dataclass, field
 from ....harness.log_map import Line, Numbered
 from ....traces.trace import Setting
 from .events import (
-    Configuration,
     Event,
     ExecutorEvent,
     JobEnd,
     JobStart,
+    ShuffleConfiguration,
     StageEvent,
     TaskEvent,
     events,
 )
-from .stages import Info, Stage, Stages
+from .stages import SparkStage, StageGraph, StageInfo
 
 MOST = 1_000_000
 """Stages of an application, and partitions of a stage."""
@@ -27,7 +27,7 @@ MOST = 1_000_000
 def survey(lines: Numbered, given: Mapping[str, Setting]) -> tuple[Numbered, Mapping[str, Setting]]:
     """The steps of a log, and an instance that is large enough. Raises ValueError."""
     found = list(events(lines))
-    application = _Application(found, given)
+    application = _SparkApplication(found, given)
     steps = []
     for number, event in found:
         try:
@@ -50,25 +50,25 @@ def survey(lines: Numbered, given: Mapping[str, Setting]) -> tuple[Numbered, Map
 class _TaskSet:
     """An attempt of a stage. `partitions` has the partition of each index, if that is known."""
 
-    stage: Stage
+    stage: SparkStage
     value: Line
     partitions: Sequence[int] | None
     running: Counter[int] = field(default_factory=Counter)
     ended: bool = False
 
 
-class _Application:
+class _SparkApplication:
     """The context that a line needs: the jobs, stages and executors before it."""
 
     def __init__(self, log: Sequence[tuple[int, Event]], given: Mapping[str, Setting]) -> None:
         tasks = [one for _, one in log if isinstance(one, TaskEvent)]
-        settings = [one for _, one in log if isinstance(one, Configuration)]
+        settings = [one for _, one in log if isinstance(one, ShuffleConfiguration)]
         self._elsewhere = any(one.elsewhere for one in settings)
         self._service = bool(given.get("shuffle_service", any(one.service for one in settings)))
         self._attempts = sum(not one.reason for one in tasks)
         self._kinds = {one.stage: one.kind for one in tasks if one.kind}
         self._late = _late_lines(log)
-        self._stages = Stages()
+        self._stages = StageGraph()
         self._jobs: dict[int | None, int | None] = {}
         self._inner: set[int] = set()  # stages that are not the last of their job
         self._sets: dict[tuple[int, int], _TaskSet] = {}
@@ -87,7 +87,7 @@ class _Application:
         """True if the last stage that has run is taken for the last of the job."""
         if tasks and lacks_job:
             count = max(int(given.get("stages") or 1), *(one.stage + 1 for one in tasks))
-            stages = [Info.of({"Stage ID": one}) for one in range(_modelled(count, "stages"))]
+            stages = [StageInfo.of({"Stage ID": one}) for one in range(_modelled(count, "stages"))]
             self._announce(JobStart(None, stages))
 
     def parameters(self) -> dict[str, Setting]:
@@ -148,7 +148,7 @@ class _Application:
         if stage is not None and _stage(stage)["size"]:
             yield _step("job_succeeded", stage=_stage(stage))
 
-    def _submit(self, info: Info) -> _TaskSet:
+    def _submit(self, info: StageInfo) -> _TaskSet:
         if info.number not in self._stages.known:
             raise ValueError(
                 f"stage {info.number} is of no job: a log that lacks events is not modelled"
@@ -187,7 +187,7 @@ class _Application:
         if task.reason == "Resubmitted":  # the second end of an attempt that succeeded
             return self._lose(task.executor, number)
         task_set = self._sets.get((task.stage, task.stage_attempt)) or self._submit(
-            Info.of({"Stage ID": task.stage, "Stage Attempt ID": task.stage_attempt})
+            StageInfo.of({"Stage ID": task.stage, "Stage Attempt ID": task.stage_attempt})
         )
         stage, partition = task_set.stage, _partition(task, task_set)
         worker = self._worker(task.executor)
@@ -287,7 +287,7 @@ def _modelled(count: int, things: str) -> int:
     return count
 
 
-def _stage(stage: Stage) -> Line:
+def _stage(stage: SparkStage) -> Line:
     return {"number": stage.number, "size": stage.size if stage.needed is None else stage.needed}
 
 

@@ -38,7 +38,7 @@ from quorate.tests.depth import by_depth
 from quorate.tests.generated.ir.progress import progress_instance, progress_source
 from quorate.tests.generated.sources import instance_of
 from quorate.tests.reference_progress import Answer, Runs
-from quorate.traces.claims.lassos import judge
+from quorate.traces.claims.lassos import judge_lasso
 
 SEEDS = by_depth([0, 2], range(40))
 LENGTH = 5
@@ -187,7 +187,7 @@ def shortest_lassos(runs: Runs, confirmed: TraceConfirmer) -> dict[str, int]:
             for loop in (at for at, state in enumerate(run.states) if state == run.last):
                 for name in wrong - found.keys():
                     trace = replace(confirmed.trace(run, name, ""), loop=loop)
-                    if judge(trace, confirmed.evaluator, ir, universe).answer:
+                    if judge_lasso(trace, confirmed.evaluator, ir, universe).answer:
                         found[name] = length
         paths = [
             (to, run.then(labels[0], runs.states[to]))

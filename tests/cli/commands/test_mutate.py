@@ -137,7 +137,7 @@ class Door(Spec):
 """,
     "hinge.py": """
 import house.kinds
-from quorate.harness.direct import Direct
+from quorate.harness.direct import DirectAdapter
 
 class Hinge:
     leaf = house.kinds.Leaf.SHUT
@@ -145,7 +145,7 @@ class Hinge:
     def push(self):
         self.leaf = house.kinds.Leaf.OPEN
 
-adapter = Direct(Hinge)
+adapter = DirectAdapter(Hinge)
 """,
     "manifest.toml": """
 model = { name = "door", spec = "house.spec:Door", title = "A door" }

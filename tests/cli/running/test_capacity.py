@@ -11,7 +11,7 @@ import pytest
 SPEC = """
 from typing import Annotated
 from quorate.language import *
-from quorate.harness.direct import Direct
+from quorate.harness.direct import DirectAdapter
 
 @record
 class Job:
@@ -51,7 +51,7 @@ class Code:
             raise ValueError
         self.jobs.append(Job(number))
 
-ADAPTER = Direct(Code)
+ADAPTER = DirectAdapter(Code)
 """
 
 

@@ -74,7 +74,7 @@ properties = ["counted", "alone"]
 parameters = {}
 """
 CODE = """\
-from quorate.harness.direct import Direct
+from quorate.harness.direct import DirectAdapter
 
 
 class Code:
@@ -87,7 +87,7 @@ class Code:
         self.count = self.seen + 1
 
 
-adapter = Direct(Code)
+adapter = DirectAdapter(Code)
 """
 FILE = "counter.py"
 

@@ -224,7 +224,7 @@ class PostSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         received=Received,
         persist=persist,
         refusal=Impossible,
-        timers=sessions.TimerWords(Start, Stop, TimedOut),
+        timers=sessions.TimerEffects(Start, Stop, TimedOut),
         wire={
             Parcel: lambda _, to, parcel: Letter(to, Colour(parcel.colour.value)),
             Answered: Answer,

@@ -40,7 +40,7 @@ class Halves(Post):
         pass
 
 
-class HalvesSession(sessions.SidedSession[sessions.UnorderedNetwork], PostSession):
+class HalvesSession(sessions.PartitionedSession[sessions.UnorderedNetwork], PostSession):
     vocabulary = replace(PostSession.vocabulary, spec=Halves)
 
 

@@ -9,7 +9,7 @@ from typing import Annotated, Any
 import pytest
 
 from quorate.harness import IGNORE, any_of
-from quorate.harness.sessions import Translation, Wire
+from quorate.harness.sessions import ValueTranslator, Wire
 from quorate.language import (
     Bag,
     Map,
@@ -85,7 +85,7 @@ class RealCard:
 
 RealCard.__name__ = "Card"  # the code's own, of the same name as the spec's
 
-TRANSLATION = Translation.of(Types, {"sites": 2, "judges": 2})
+TRANSLATION = ValueTranslator.of(Types, {"sites": 2, "judges": 2})
 S1, S2, J1, J2 = TRANSLATION.nodes.values()
 
 
@@ -182,7 +182,7 @@ class Posted(Spec):
 
 
 def test_of_several_records_the_first_whose_ends_are_nodes() -> None:
-    posted = Translation.of(Posted, {"sites": 2})
+    posted = ValueTranslator.of(Posted, {"sites": 2})
     first, second = posted.nodes.values()
     wires: dict[type, Wire] = {RealCard: (Card, Parcel)}
     assert posted.message(wires, "site1", "site2", RealCard(2)) == Card(first, second, 2)
@@ -193,7 +193,7 @@ def test_of_several_records_the_first_whose_ends_are_nodes() -> None:
 
 def test_what_is_no_integer_in_a_core_becomes_one() -> None:
     rounds = {None: 0, "first": 1}
-    translation = Translation.of(Types, {"sites": 1, "judges": 1}, rounds.__getitem__)
+    translation = ValueTranslator.of(Types, {"sites": 1, "judges": 1}, rounds.__getitem__)
     (site,) = translation.shape.universe.nodes["sites"]
     assert translation.variable("count", {site.name: "first"}) == FrozenMap({site: 1})
     assert translation.variable("count", {site.name: None}) == FrozenMap({site: 0})
@@ -206,7 +206,7 @@ def test_what_has_the_name_of_a_node_in_a_core_becomes_the_node() -> None:
     def name(value: object) -> object:
         return f"site{value.number}" if isinstance(value, RealCard) else value
 
-    translation = Translation.of(Types, {"sites": 2, "judges": 1}, name=name)
+    translation = ValueTranslator.of(Types, {"sites": 2, "judges": 1}, name=name)
     first, second, _ = translation.nodes.values()
     assert translation.variable("owner", RealCard(2)) == second
     assert translation.variable("owner", RealCard(3)) is None

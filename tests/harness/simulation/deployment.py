@@ -1,7 +1,7 @@
 """Simulates cores beyond the reach of their specs: several transactions, all options, clients.
 
 A subclass of `Deployment` supplies the application and asserts the properties. The network,
-timers, crashes and logs are those of `implementations.simulation`.
+timers, crashes and logs are those of `harness.simulation`.
 """
 
 from collections.abc import Callable, Iterable
@@ -11,8 +11,8 @@ from typing import Any
 
 from quorate.harness import sessions
 from quorate.harness.adapter import StepRefused
-from quorate.harness.simulation import Faults, Run
-from quorate.harness.simulation.simulator import World
+from quorate.harness.simulation import Faults, SimulationResult
+from quorate.harness.simulation.simulator import ClusterSimulator
 from quorate.language import Nodes, action, instantiate
 from quorate.models.environment import CrashRestart
 
@@ -51,13 +51,13 @@ class Deployment(sessions.CoreSession[Any]):
     """Subclasses write `recover`, `start`, `work`, `react` and `open_work`."""
 
     random: Random
-    result: Run
-    calm = 0
+    result: SimulationResult
+    fault_free = 0
     """The number of steps since faults stopped."""
     stay_down = False
     """If true, crashed sites do not restart until `repair`."""
 
-    def share(self, site: sessions.Site) -> dict[str, Any]:
+    def share(self, site: sessions.NodeUnderTest) -> dict[str, Any]:
         return {}
 
     def load(self, log: Any) -> list[Any]:
@@ -65,17 +65,17 @@ class Deployment(sessions.CoreSession[Any]):
         persist: Any = self.vocabulary.persist
         return [_decoded(persist.__self__, *entry) for entry in log.entries()]
 
-    def react(self, site: sessions.Site, effect: Any) -> None:
+    def react(self, site: sessions.NodeUnderTest, effect: Any) -> None:
         """Let the application see an effect."""
 
     def open_work(self) -> str:
         raise NotImplementedError
 
-    def running(self) -> list[sessions.Site]:
+    def running(self) -> list[sessions.NodeUnderTest]:
         return [site for site in self.sites.values() if site.up]
 
-    def persist(self, site: sessions.Site, effects: tuple[Any, ...]) -> tuple[Any, ...]:
-        assert self.calm < 3000, f"no progress: {self.open_work()}"
+    def persist(self, site: sessions.NodeUnderTest, effects: tuple[Any, ...]) -> tuple[Any, ...]:
+        assert self.fault_free < 3000, f"no progress: {self.open_work()}"
         for effect in effects:
             self.react(site, effect)
         return super().persist(site, effects)
@@ -92,7 +92,7 @@ class Deployment(sessions.CoreSession[Any]):
                 self.restart(site.name)
 
     def unsettled(self) -> str:
-        self.calm += 1
+        self.fault_free += 1
         return self.open_work()
 
     @classmethod
@@ -107,7 +107,7 @@ class Deployment(sessions.CoreSession[Any]):
             self.start()
 
         adapter = sessions.InProcess(type(cls.__name__, (cls,), {"__init__": init}))
-        world = World(_instance(size), adapter, seed, faults, None)
+        world = ClusterSimulator(_instance(size), adapter, seed, faults, None)
         run = world.run
         for events in range(4, made[0].events + 1, 4):
             delivered = run.happened["messages delivered"]

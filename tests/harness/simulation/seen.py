@@ -72,5 +72,5 @@ class Direct(sessions.CoreSession[sessions.UnorderedNetwork]):
     def create(self, name: str) -> Core:
         return Core(name)
 
-    def share(self, site: sessions.Site) -> Mapping[str, Any]:
+    def share(self, site: sessions.NodeUnderTest) -> Mapping[str, Any]:
         return {"met": site.core.met}

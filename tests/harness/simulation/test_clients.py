@@ -9,11 +9,11 @@ from quorate.checkers.result import Verdict
 from quorate.cli.catalog.layers import select
 from quorate.cli.catalog.registry import find
 from quorate.cli.running.instances import build
-from quorate.harness.sessions import Site
+from quorate.harness.sessions import NodeUnderTest
 from quorate.harness.simulation import simulate
 from quorate.implementations import multi_paxos, raft
-from quorate.implementations.multi_paxos.adapters.cluster import PaxosClients
-from quorate.implementations.raft.adapters.clients import RaftClients
+from quorate.implementations.multi_paxos.adapters.cluster import PaxosClientHistory
+from quorate.implementations.raft.adapters.clients import RaftClientHistory
 from quorate.tests.cli.conftest import Quorate, own_imports, quorate
 from quorate.tests.depth import by_depth
 
@@ -64,7 +64,7 @@ def test_a_command_that_is_applied_twice_is_seen_by_clients_alone(quorate: Quora
 
 
 def test_a_site_that_loses_its_disk_without_a_crash_counts_from_the_start() -> None:
-    clients, site = PaxosClients(), Site("a", object())
+    clients, site = PaxosClientHistory(), NodeUnderTest("a", object())
     first, second = (multi_paxos.Command(name, 1, "add") for name in "xy")
     log = multi_paxos.Execute(1, first), multi_paxos.Execute(2, second)
     clients.see(site, multi_paxos.Submit(first), log[:1])
@@ -74,7 +74,11 @@ def test_a_site_that_loses_its_disk_without_a_crash_counts_from_the_start() -> N
 
 
 def test_a_stale_read_is_seen_though_an_earlier_try_was_not_answered() -> None:
-    clients, old, new = RaftClients(), Site("old", object()), Site("new", object())
+    clients, old, new = (
+        RaftClientHistory(),
+        NodeUnderTest("old", object()),
+        NodeUnderTest("new", object()),
+    )
     clients.see(old, raft.ReadRequest(1), ())
     clients.answer(clients.call("add-and-get", 1), clients.execute(new, 1))
     clients.see(old, raft.ReadRequest(1), (raft.ReadReady(1),))

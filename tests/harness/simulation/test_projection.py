@@ -10,7 +10,7 @@ import pytest
 from quorate.checkers.code.simulation import Judge
 from quorate.harness import sessions
 from quorate.harness.simulation import NO_FAULTS, simulate
-from quorate.harness.simulation.steps import Crash, Restart
+from quorate.harness.simulation.steps import CrashStep, RestartStep
 from quorate.language import (
     Map,
     Node,
@@ -115,5 +115,5 @@ def test_a_hidden_value_is_neither_none_nor_something():
 
 def test_sites_crash_and_restart_only_as_in_the_spec():
     run, _ = simulated(lambda core: {}, [], replace(NO_FAULTS, crash=1000))
-    faults = [step for _, step in run.steps if isinstance(step, Crash | Restart)]
-    assert faults == [Crash("desk", 0)]
+    faults = [step for _, step in run.steps if isinstance(step, CrashStep | RestartStep)]
+    assert faults == [CrashStep("desk", 0)]

@@ -15,9 +15,17 @@ from quorate.cli.catalog.registry import find
 from quorate.cli.running.instances import build
 from quorate.harness import sessions
 from quorate.harness.adapter import Adapter
-from quorate.harness.simulation import NO_FAULTS, RAISES, Failure, Faults, Run, Shrinking, simulate
-from quorate.harness.simulation.projection import Shown
-from quorate.harness.simulation.schedules import Replay
+from quorate.harness.simulation import (
+    NO_FAULTS,
+    RAISES,
+    FailingSchedule,
+    Faults,
+    ScheduleShrinker,
+    SimulationResult,
+    simulate,
+)
+from quorate.harness.simulation.projection import ProjectedState
+from quorate.harness.simulation.schedules import ScheduleReplay
 from quorate.harness.simulation.steps import text
 from quorate.implementations import raft
 from quorate.implementations.raft.adapter import RaftSession
@@ -26,7 +34,7 @@ from quorate.language.instance import Instance
 from quorate.support.errors import UsageError
 from quorate.tests.depth import by_depth
 from quorate.tests.harness.simulation.seen import Direct, Seen
-from quorate.traces.claims.hidden_values import UNSEEN, seen
+from quorate.traces.claims.hidden_values import UNSEEN, with_placeholders
 from quorate.traces.partial_states import IGNORE
 
 RAFT = {"servers": 3, "values": 2, "batch": 2, "max_term": 15, "max_log": 15}
@@ -47,7 +55,9 @@ def made(name: str, *flaws: str, **sizes: int) -> tuple[Instance, Adapter]:
     return build(model, {**parameters, **sizes}, flaws), model.adapter(against)
 
 
-def first_failing(instance: Instance, adapter: Adapter, *, seeds: int, events: int) -> Run | None:
+def first_failing(
+    instance: Instance, adapter: Adapter, *, seeds: int, events: int
+) -> SimulationResult | None:
     judge = Judge(instance.ir, instance.universe)
     for seed in range(seeds):
         run = simulate(instance, adapter, seed=seed, events=events, watch=judge)
@@ -114,17 +124,17 @@ def test_a_flaw_is_found_and_shrunk(name: str, flaw: str) -> None:
     run = first_failing(instance, adapter, seeds=125, events=800)  # the default budget
     assert run is not None
     assert run.violated is not None
-    shrinking = Shrinking(
+    shrinking = ScheduleShrinker(
         adapter,
         lambda sizes: made(name, flaw, **sizes)[0],
         lambda one, item: Judge(one.ir, one.universe, [item]),
     )
     steps = tuple(step for _, step in run.steps)
-    small = shrinking.shrink(Failure(instance, steps, run.violated))
+    small = shrinking.shrink(FailingSchedule(instance, steps, run.violated))
     assert len(small.steps) <= min(30, len(steps))
     for at in range(len(small.steps)):  # none of them can be left out
         rest = small.steps[:at] + small.steps[at + 1 :]
-        shorter = shrinking.tried(Failure(small.instance, rest, small.violated))
+        shorter = shrinking.tried(FailingSchedule(small.instance, rest, small.violated))
         assert shorter is None or len(shorter.steps) >= len(small.steps)
 
 
@@ -193,10 +203,10 @@ def test_chances_are_chances() -> None:
 def test_a_schedule_leads_to_the_same_state_without_the_seed() -> None:
     instance, adapter = made("raft")
     run = simulate(instance, adapter, seed=4, events=600)
-    replay = Replay(instance, adapter)
+    replay = ScheduleReplay(instance, adapter)
     for _, step in run.steps:
         assert replay.take(step)
-    again = Replay(instance, adapter)
+    again = ScheduleReplay(instance, adapter)
     for step in replay.taken:
         assert again.take(step)
     assert replay.taken == [step for _, step in run.steps]
@@ -207,16 +217,18 @@ def test_what_is_kept_up_is_what_a_projection_shows() -> None:
     """After every step; what an event has not touched is not looked at."""
     instance, adapter = made("raft")
     run = simulate(instance, adapter, seed=3, events=500)
-    replay = Replay(instance, adapter)
+    replay = ScheduleReplay(instance, adapter)
     variables = [v.name for v in instance.ir.variables if v.name not in ("network", "crashes")]
-    shown = Shown(replay.session, variables)
+    shown = ProjectedState(replay.session, variables)
     for _, step in run.steps:
         before = {name: plain(value) for name, value in shown.now.items()}
         replay.take(step)
-        changes = shown.look(replay.session.touched)
+        changes = shown.refresh(replay.session.touched)
         projected = replay.session.project()
         for name in variables:
-            assert plain(shown.now[name]) == plain(seen(projected.get(name, IGNORE))), (name, step)
+            assert plain(shown.now[name]) == plain(
+                with_placeholders(projected.get(name, IGNORE))
+            ), (name, step)
             assert plain(shown.before[name]) == before[name]
         changed = {name for name, _, _ in changes}
         assert changed == {n for n in variables if plain(shown.now[n]) != before[n]}
@@ -234,7 +246,7 @@ def plain(value: Any) -> Any:
 class Fragile(RaftSession):
     """Servers with a mistake that no property speaks of."""
 
-    def observe(self, site: sessions.Site) -> None:
+    def observe(self, site: sessions.NodeUnderTest) -> None:
         super().observe(site)
         if site.core.role is raft.Role.LEADER and len(site.core.log) > 2:
             raise IndexError("three entries")

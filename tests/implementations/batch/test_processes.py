@@ -24,7 +24,7 @@ def status(options=""):
 
 
 def interrupt_after_a_commit(monkeypatch):
-    wait = processes.Cluster._wait
+    wait = processes.WorkerPool._wait
 
     def interrupted(self):
         if any(task.stage for task in self.master.completed):
@@ -32,7 +32,7 @@ def interrupt_after_a_commit(monkeypatch):
         wait(self)
 
     with monkeypatch.context() as patch:
-        patch.setattr(processes.Cluster, "_wait", interrupted)
+        patch.setattr(processes.WorkerPool, "_wait", interrupted)
         assert status() == 130
 
 

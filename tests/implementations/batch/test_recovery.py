@@ -7,8 +7,8 @@ import pytest
 from quorate.checkers.code.simulation import Judge
 from quorate.harness.adapter import StepRefused
 from quorate.harness.simulation import SETTLES, simulate
-from quorate.implementations.batch import Executor, Lineage, Patience, Scheduler, Stage, Task
-from quorate.implementations.batch.adapters.restart import FreeSession, adapter
+from quorate.implementations.batch import Executor, Lineage, Scheduler, Stage, Task, WaitTimes
+from quorate.implementations.batch.adapters.restart import SelfSchedulingSession, adapter
 from quorate.implementations.batch.core import MASTER
 from quorate.implementations.batch.messages import (
     Alive,
@@ -52,7 +52,7 @@ ONE_TASK = Lineage((Stage(1),))
 
 def running(**patience):
     """A scheduler that has recovered: `a` has the only task, and `b` is free."""
-    return Scheduler(ONE_TASK, [Joined("a"), Assign(TASK, "a"), Joined("b")], Patience(**patience))
+    return Scheduler(ONE_TASK, [Joined("a"), Assign(TASK, "a"), Joined("b")], WaitTimes(**patience))
 
 
 def tick(core):
@@ -183,7 +183,7 @@ def test_impossible_starts():
     with pytest.raises(DamagedRecordError):
         Scheduler(ONE_TASK, [Assign(Task(0, 1), "a")])
     with pytest.raises(LocalError):
-        Patience(silence=0)
+        WaitTimes(silence=0)
 
 
 def simulated(seeds, flaws=(), **parameters):
@@ -198,7 +198,7 @@ def simulated(seeds, flaws=(), **parameters):
 def test_simulated_jobs_end(monkeypatch):
     seeds = by_depth(4, 60)
     ended = []
-    monkeypatch.setattr(FreeSession, "close", lambda self: ended.append(self))
+    monkeypatch.setattr(SelfSchedulingSession, "close", lambda self: ended.append(self))
     for run in simulated(seeds, stages=3, narrow_stage=2):
         assert run.violated is None, run.log()
     done = [one for one in ended if one.master().done]  # in the others, all workers died

@@ -52,7 +52,7 @@ class Shared(Deployment):
 
     def work(self):
         for site in self.running():
-            if site.name != self.names[0] and not site.core.busy and not self.calm:
+            if site.name != self.names[0] and not site.core.busy and not self.fault_free:
                 self.feed(site.name, shared.Add(self.random.randint(-9, 99)))
 
     def react(self, site, effect):
@@ -62,7 +62,7 @@ class Shared(Deployment):
 
     def open_work(self):
         server, *clients = (site.core for site in self.sites.values())
-        if not self.calm or any(one.busy for one in clients):
+        if not self.fault_free or any(one.busy for one in clients):
             return "busy"
         return "" if server.value == self.total else "a wrong sum"
 
@@ -80,7 +80,7 @@ class Gossiping(Deployment):
         self.total = self.adding = 0
 
     def work(self):
-        for site in () if self.calm else self.running():
+        for site in () if self.fault_free else self.running():
             self.adding = self.random.randint(-99, 99)
             try:
                 self.feed(site.name, gossip.Add(self.adding))
@@ -92,7 +92,7 @@ class Gossiping(Deployment):
 
     def open_work(self):
         values = {site.core.counter.value for site in self.sites.values()}
-        return "" if self.calm and values == {self.total} else "not converged"
+        return "" if self.fault_free and values == {self.total} else "not converged"
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,7 @@ import pytest
 
 from quorate.implementations import gfs
 from quorate.implementations.gfs import messages as m
-from quorate.implementations.gfs.adapter import SteadySession
+from quorate.implementations.gfs.adapter import DriftFreeSession
 from quorate.implementations.gfs.events import PULSE
 from quorate.runtime.contract import (
     CancelTimer,
@@ -233,6 +233,6 @@ def test_the_range_of_an_option(name, last, beyond):
 
 
 def test_no_clock_is_slow_in_a_simulation():
-    session = SteadySession({"servers": 2}, ())
+    session = DriftFreeSession({"servers": 2}, ())
     session.pass_time(session.names)
     assert [session.sites[name].core.now for name in session.names] == [1, 1]

@@ -59,7 +59,7 @@ class Files(Deployment):
 
     def work(self):
         site, request = self.sites[self.random.choice(self.names[2:])], str(len(self.asked))
-        if self.calm or not site.up:
+        if self.fault_free or not site.up:
             return
         if isinstance(site.core, gfs.Chunkserver):
             # Two failures could destroy both replicas of a lease.
@@ -93,7 +93,7 @@ class Files(Deployment):
                 assert data == self.expected[request], "stale read"
 
     def open_work(self):
-        if not self.calm or any(self.sites[name].core.calls for name in self.names[2:4]):
+        if not self.fault_free or any(self.sites[name].core.calls for name in self.names[2:4]):
             return "clients are busy"
         master = self.sites[self.names[0]].core
         if any(len(master.current(chunk)) < 3 for chunk in master.chunks.values()):

@@ -56,7 +56,7 @@ class Bullies(Deployment):
     events = 600
 
     def recover(self, name, log):
-        return heartbeats.Monitored(bully.Elector(name, self.names, self.load(log)), 1), ()
+        return heartbeats.HeartbeatElector(bully.Elector(name, self.names, self.load(log)), 1), ()
 
     def restart(self, name):
         super().restart(name)

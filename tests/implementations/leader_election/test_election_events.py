@@ -44,7 +44,7 @@ def test_an_impossible_event_changes_nothing(event):
 @pytest.mark.parametrize(("nodes", "patience"), [("bc", 1), ("abb", 1), ("ab", 0)])
 def test_impossible_settings_are_refused(nodes, patience):
     with pytest.raises(LocalError):
-        heartbeats.Monitored(bully.Elector("a", nodes), patience)
+        heartbeats.HeartbeatElector(bully.Elector("a", nodes), patience)
 
 
 @pytest.mark.parametrize(
@@ -69,7 +69,7 @@ def test_there_is_no_coordinator_before_the_start():
 
 
 def test_a_silent_peer_is_suspected_until_its_next_heartbeat():
-    core = heartbeats.Monitored(bully.Elector("a", "ab"), patience=2)
+    core = heartbeats.HeartbeatElector(bully.Elector("a", "ab"), patience=2)
     beat, favourites = TimedOut(heartbeats.BEAT), ""
     for event in (Start(), beat, beat, Received("b", heartbeats.Heartbeat()), beat, beat, beat):
         core.handle(event)
@@ -78,7 +78,7 @@ def test_a_silent_peer_is_suspected_until_its_next_heartbeat():
 
 
 def test_a_peer_that_is_watched_anew_gets_all_its_patience():
-    core = heartbeats.Monitored(bully.Elector("b", "abc"), patience=2)
+    core = heartbeats.HeartbeatElector(bully.Elector("b", "abc"), patience=2)
     beat, coordinators = TimedOut(heartbeats.BEAT), []
     for event in (Start(), beat, beat, beat, beat, beat):
         core.handle(event)

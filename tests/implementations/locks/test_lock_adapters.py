@@ -5,7 +5,7 @@ import pytest
 from quorate.harness.adapter import StepRefused
 from quorate.implementations import locks, raft
 from quorate.implementations.locks.adapters.chubby import CellSession
-from quorate.implementations.locks.adapters.service import ProgressSession
+from quorate.implementations.locks.adapters.service import LockProgressSession
 from quorate.implementations.locks.client import Timer
 from quorate.runtime.contract import Clock, Received
 
@@ -48,7 +48,7 @@ def test_a_cell_needs_sequencers():
 
 
 def test_a_grant_has_the_token_that_the_service_proposes():
-    session = ProgressSession({"clients": 2, "max_token": 2}, ())
+    session = LockProgressSession({"clients": 2, "max_token": 2}, ())
     session.ask("client1")
     with pytest.raises(StepRefused, match="next lease"):
         session.grant("client1", 2)

@@ -8,7 +8,7 @@ from quorate.implementations import locks
 from quorate.implementations.locks import distributed, messages, service
 from quorate.implementations.locks.client import Timer
 from quorate.implementations.locks.database import Session
-from quorate.implementations.locks.master import Delay
+from quorate.implementations.locks.master import LockDelayTimer
 from quorate.runtime.contract import (
     CancelTimer,
     Clock,
@@ -109,8 +109,8 @@ def test_a_new_waiter_does_not_prolong_a_lock_delay():
     after(master, Received("a", messages.Open(0, 1)), Received("a", messages.Acquire(1, "x")))
     after(master, Clock(10), TimedOut(Session(1, "a")), Clock(14))
     after(master, Received("b", messages.Open(0, 1)), Received("b", messages.Acquire(2, "x")))
-    assert master.handle(TimedOut(Delay("x"))) == [SetTimer(Delay("x"))]
-    ended = after(master, Clock(15), TimedOut(Delay("x")))
+    assert master.handle(TimedOut(LockDelayTimer("x"))) == [SetTimer(LockDelayTimer("x"))]
+    ended = after(master, Clock(15), TimedOut(LockDelayTimer("x")))
     assert sent(ended) == [("b", messages.Lease(2, "x", 2))]
 
 

@@ -8,15 +8,15 @@ from dataclasses import replace
 import pytest
 
 from quorate.checkers.code.conformance import Agreement, conform
-from quorate.harness.adapter import Tear
+from quorate.harness.adapter import TornStep
 from quorate.harness.lockstep.torn_steps import is_covered
 from quorate.harness.replay import replay
-from quorate.harness.sessions import Need
-from quorate.harness.sessions.torn_steps import Sent, Wrote, tears
+from quorate.harness.sessions import NetworkGuarantee
+from quorate.harness.sessions.torn_steps import MessageSent, RecordWritten, torn_steps_of
 from quorate.harness.simulation import NO_FAULTS, RAISES, Faults, simulate
-from quorate.harness.simulation.schedules import Replay
-from quorate.harness.simulation.steps import Ask, Deliver, Restart
-from quorate.harness.simulation.workload import struck
+from quorate.harness.simulation.schedules import ScheduleReplay
+from quorate.harness.simulation.steps import DeliveryStep, RequestStep, RestartStep
+from quorate.harness.simulation.workload import fault_targets
 from quorate.language import instantiate
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.labels import Label
@@ -43,20 +43,22 @@ def runs(folder, mistake, faults=BAD, flaws=(), **words):
 
 
 def arrivals(run):
-    steps = (step for _, step in run.steps if isinstance(step, Deliver))
+    steps = (step for _, step in run.steps if isinstance(step, DeliveryStep))
     return [step.message.data for step in steps if step.to == "server1"]
 
 
-@pytest.mark.parametrize("need", [None, *Need])
+@pytest.mark.parametrize("need", [None, *NetworkGuarantee])
 def test_the_network_keeps_what_is_needed_and_breaks_the_rest(tmp_path, need):
     done = runs(tmp_path, NUMBERED, needs=(need,) if need else ())
     numbers = [arrivals(run) for run in done]
     happened = sum((run.happened for run in done), Counter())
-    if need is not Need.BOUNDED_DELAY:  # requests are further apart than a quick message takes
-        assert all(one == sorted(one) for one in numbers) == (need is Need.ORDER)
-    assert all(len(one) == len(set(one)) for one in numbers) == (need is Need.NO_COPIES)
-    assert (not happened["messages lost"]) == (need is Need.NO_LOSS)
-    assert (not happened["messages late"]) == (need is Need.BOUNDED_DELAY)
+    if (
+        need is not NetworkGuarantee.BOUNDED_DELAY
+    ):  # requests are further apart than a quick message takes
+        assert all(one == sorted(one) for one in numbers) == (need is NetworkGuarantee.ORDER)
+    assert all(len(one) == len(set(one)) for one in numbers) == (need is NetworkGuarantee.NO_COPIES)
+    assert (not happened["messages lost"]) == (need is NetworkGuarantee.NO_LOSS)
+    assert (not happened["messages late"]) == (need is NetworkGuarantee.BOUNDED_DELAY)
 
 
 def test_a_stale_message_is_older_than_a_slow_one_can_be(tmp_path):
@@ -66,7 +68,7 @@ def test_a_stale_message_is_older_than_a_slow_one_can_be(tmp_path):
 
 def test_only_sites_crash_that_the_spec_crashes(tmp_path):
     steps = (step for run in runs(tmp_path, NUMBERED) for _, step in run.steps)
-    assert {step.site for step in steps if isinstance(step, Restart)} == {"server1", "server2"}
+    assert {step.site for step in steps if isinstance(step, RestartStep)} == {"server1", "server2"}
 
 
 @pytest.mark.parametrize(
@@ -125,7 +127,7 @@ def test_effects_that_nobody_looks_at_are_named(tmp_path, asked_for, overlooked)
 
 
 def test_a_state_between_two_records_may_be_one_that_the_spec_has():
-    tear = Tear("site", "second", (), {"kept": 1}, ({"kept": 0},), ({"kept": 2},))
+    tear = TornStep("site", "second", (), {"kept": 1}, ({"kept": 0},), ({"kept": 2},))
     assert is_covered(tear, [{"kept": 0}, {"kept": 1}])
     assert not is_covered(tear, [{"kept": 0}, {"kept": 2}])
 
@@ -134,34 +136,34 @@ def test_a_state_between_two_records_may_be_one_that_the_spec_has():
 def test_a_message_may_leave_before_a_record_that_is_not_forced(forced):
     log = MemoryLog()
     log.append("key", b"older", forced=False)
-    done = [Sent("message"), Wrote("newer", log.copy())]
+    done = [MessageSent("message"), RecordWritten("newer", log.copy())]
     log.append("key", b"newer", forced=forced)
-    found = tears("site", done, log, lambda left: {"kept": len(left.durable())})
+    found = torn_steps_of("site", done, log, lambda left: {"kept": len(left.durable())})
     assert [is_covered(one, ()) for one in found] == [not forced] * 2
 
 
 def test_a_stale_message_may_arrive_just_as_a_newer_one_is_sent(tmp_path):
     run = runs(tmp_path, NUMBERED, replace(NO_FAULTS, stale=0.4))[0]
-    asked = {at for at, step in run.steps if isinstance(step, Ask)}
-    assert sum(at in asked for at, step in run.steps if isinstance(step, Deliver)) > 8
+    asked = {at for at, step in run.steps if isinstance(step, RequestStep)}
+    assert sum(at in asked for at, step in run.steps if isinstance(step, DeliveryStep)) > 8
 
 
 def test_a_run_settles_though_every_message_was_lost(tmp_path):
     spec, adapter = loaded(tmp_path)
     instance = instantiate(spec.Mirror, {"servers": 1})
     run = simulate(instance, adapter, seed=0, events=5, faults=Faults(loss=1), settle=True)
-    assert (run.violated, len(run.steps) > run.calm) == (None, True)
+    assert (run.violated, len(run.steps) > run.fault_free_from) == (None, True)
 
 
-@pytest.mark.parametrize("needs", [(), (Need.ORDER,)])
+@pytest.mark.parametrize("needs", [(), (NetworkGuarantee.ORDER,)])
 def test_shrinking_reorders_only_if_the_contract_allows(tmp_path, needs):
     spec, adapter = loaded(tmp_path, NUMBERED, ENDLESS)
     adapter.session.vocabulary = replace(adapter.session.vocabulary, needs=needs)
-    again = Replay(instantiate(spec.Mirror, {"servers": 1}), adapter)
+    again = ScheduleReplay(instantiate(spec.Mirror, {"servers": 1}), adapter)
     for _ in range(2):
-        again.take(Ask(Label("write", Kind.REQUEST)))
+        again.take(RequestStep(Label("write", Kind.REQUEST)))
     older, newer = again.letters
-    assert [again.take(Deliver(*one)) for one in (newer, older)] == [True, not needs]
+    assert [again.take(DeliveryStep(*one)) for one in (newer, older)] == [True, not needs]
 
 
 def test_a_crash_that_names_no_node_may_strike_any_site(tmp_path):
@@ -169,4 +171,4 @@ def test_a_crash_that_names_no_node_may_strike_any_site(tmp_path):
     instance = instantiate(spec.Mirror, {"servers": 2})
     ir = replace(instance.ir, actions=[replace(one, parameters=()) for one in instance.ir.actions])
     words = replace(adapter.session.vocabulary, others=())
-    assert struck(Kind.CRASH, ir, instance.universe, words) == {"server1", "server2"}
+    assert fault_targets(Kind.CRASH, ir, instance.universe, words) == {"server1", "server2"}

@@ -8,9 +8,9 @@ import pytest
 
 from quorate.checkers.code.conformance import Agreement, conform
 from quorate.checkers.code.simulation import Judge
-from quorate.harness.sessions import Need
+from quorate.harness.sessions import NetworkGuarantee
 from quorate.harness.simulation import NO_FAULTS, RAISES, SETTLES, Faults, simulate
-from quorate.harness.simulation.steps import Deliver
+from quorate.harness.simulation.steps import DeliveryStep
 from quorate.language import UsageError, instantiate
 from quorate.tests.implementations.mistakes.conftest import loaded
 from quorate.tests.implementations.mistakes.planted import (
@@ -193,8 +193,12 @@ def test_work_that_takes_longer_than_the_next_request_settles(tmp_path):
 
 def test_a_copy_keeps_the_bound_on_delay(tmp_path):
     instance, made = built(tmp_path)
-    made.session.vocabulary = replace(made.session.vocabulary, needs=(Need.BOUNDED_DELAY,))
+    made.session.vocabulary = replace(
+        made.session.vocabulary, needs=(NetworkGuarantee.BOUNDED_DELAY,)
+    )
     run = runs(instance, made, replace(NO_FAULTS, duplicate=0.95), 2)[1]
-    times = [at for at, step in run.steps if isinstance(step, Deliver) and step.to == "server1"]
+    times = [
+        at for at, step in run.steps if isinstance(step, DeliveryStep) and step.to == "server1"
+    ]
     assert len(times) > 1
     assert max(times) <= run.steps[0][0] + 10

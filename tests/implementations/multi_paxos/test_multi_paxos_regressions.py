@@ -6,16 +6,16 @@ import pytest
 
 from quorate.harness.simulation import RAISES
 from quorate.implementations import multi_paxos
-from quorate.implementations.multi_paxos.gate import Gate
+from quorate.implementations.multi_paxos.gate import EventValidator
 from quorate.tests.implementations.conforming import divergences, violation
 
 
 def refusals_from_acceptors_only(patch: pytest.MonkeyPatch) -> None:
-    def checked(self: Gate, sender: str, *_: object) -> None:
+    def checked(self: EventValidator, sender: str, *_: object) -> None:
         if sender not in self.acceptors:
             raise multi_paxos.RemoteError(f"{sender} is no acceptor")
 
-    patch.setattr(Gate, "_check_answer", checked)
+    patch.setattr(EventValidator, "_check_answer", checked)
 
 
 def test_conformance_finds_a_refusal_taken_for_an_error(monkeypatch: pytest.MonkeyPatch) -> None:

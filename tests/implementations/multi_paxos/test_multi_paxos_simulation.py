@@ -20,7 +20,7 @@ class MultiPaxos(Deployment):
     """Replicas, and two clients that repeat each of their four commands until it is answered."""
 
     vocabulary = vocabulary(
-        persist=core.persist, timers=sessions.TimerWords(lasts={core.Timer.HEARTBEAT: 60})
+        persist=core.persist, timers=sessions.TimerEffects(lasts={core.Timer.HEARTBEAT: 60})
     )
     options = Options()
     events = 250
@@ -54,7 +54,7 @@ class MultiPaxos(Deployment):
         if ledger.executed > ledger.discarded and self.random.random() < 0.2:
             state = json.dumps(site.memory.get("done", []))
             self.feed(site.name, core.Checkpoint(ledger.executed, state))
-        if not self.calm and site.core.timer and self.random.random() < 0.2:
+        if not self.fault_free and site.core.timer and self.random.random() < 0.2:
             self.run_out(site.name, site.core.timer)
 
     def carry_out_one(self, site, effect):

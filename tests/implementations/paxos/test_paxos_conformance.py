@@ -24,7 +24,7 @@ from quorate.tests.implementations.conforming import (
     with_each,
 )
 from quorate.traces import Outcome
-from quorate.traces.claims.continuation import goes_on
+from quorate.traces.claims.continuation import can_continue
 
 SYSTEM = "proposers=1 acceptors=1 learners=1 values=1 ballots=1 max_crashes=0"
 COPIES = f"{SYSTEM} ballots=2 duplicating=true"
@@ -134,9 +134,9 @@ def test_where_a_flaw_stops_all_progress_correct_code_goes_on(name: str, action:
     assert result.outcome is Outcome.NOT_REPRODUCED
     assert f"{action}(" in result.reason
 
-    assert goes_on(trace, loaded.instance.evaluator(), loaded.instance.ir) is None
+    assert can_continue(trace, loaded.instance.evaluator(), loaded.instance.ir) is None
     correct = build(loaded.model, trace.meta.parameters, ())
-    longer = goes_on(trace, correct.evaluator(), correct.ir)
+    longer = can_continue(trace, correct.evaluator(), correct.ir)
     assert longer is not None
     adapter = loaded.model.adapter(implementation)
     flawed = follow(longer, adapter, ir=correct.ir, flaws=trace.meta.flaws)

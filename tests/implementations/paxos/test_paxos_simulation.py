@@ -19,7 +19,7 @@ INSTANCES = ("i0", "i1")
 class Paxos(Deployment):
     """Two proposers, two learners, and acceptors. The first learner is the distinguished one."""
 
-    vocabulary = vocabulary(persist=core.persist, timers=sessions.TimerWords(lasts={"i0": 25}))
+    vocabulary = vocabulary(persist=core.persist, timers=sessions.TimerEffects(lasts={"i0": 25}))
     options = Options()
     events = 200
     reboots = True
@@ -38,7 +38,7 @@ class Paxos(Deployment):
 
     def work(self):
         """Idle proposers propose. In the calm the second gives way (2.4), and learners ask."""
-        if not self.calm and self.random.random() < 0.5:
+        if not self.fault_free and self.random.random() < 0.5:
             # A quick restart, with the site's messages still in flight.
             site = self.sites[self.random.choice(self.names)]
             if site.up and self.reboots:
@@ -47,7 +47,7 @@ class Paxos(Deployment):
         for site in self.running():
             for instance in INSTANCES:
                 state = site.core.instance(instance)
-                if self.calm and site.name == self.names[1]:
+                if self.fault_free and site.name == self.names[1]:
                     if state.phase not in (Phase.IDLE, Phase.DONE):
                         self.feed(site.name, core.Abandon(instance))
                 elif isinstance(site.core, core.Proposer):
@@ -55,7 +55,7 @@ class Paxos(Deployment):
                         value = f"{site.name} {len(self.proposed)}"
                         self.proposed.add((instance, value))
                         self.feed(site.name, core.Propose(instance, value))
-                elif isinstance(site.core, core.Learner) and self.calm and not state.asking:
+                elif isinstance(site.core, core.Learner) and self.fault_free and not state.asking:
                     self.feed(site.name, core.Ask(instance))
 
     def react(self, site, effect):

@@ -5,13 +5,13 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import Any
 
-from quorate.harness.sessions import Site, TimerWords
+from quorate.harness.sessions import NodeUnderTest, TimerEffects
 from quorate.harness.simulation import Faults
 from quorate.implementations import raft
 from quorate.tests.harness.simulation.deployment import Deployment, vocabulary
 from quorate.tests.implementations.raft.safety import Safety
 
-TIMERS = TimerWords(lasts={raft.Timer.HEARTBEAT: 20, raft.Timer.QUORUM: 100})
+TIMERS = TimerEffects(lasts={raft.Timer.HEARTBEAT: 20, raft.Timer.QUORUM: 100})
 FAULTS = Faults(loss=0.1, duplicate=0.1, slow=0.1, partition=1, crash=1.5, within=0.2, skew=0.025)
 
 
@@ -36,7 +36,7 @@ class Service(Deployment):
         self.seen: set[type] = set()
         self.commands = 0
         self.calm_commands: set[bytes] = set()
-        self.reader: Site | None = None
+        self.reader: NodeUnderTest | None = None
         self.reads: list[set[bytes]] = []
         """For each read, the commands that it must see."""
         for name in self.names:
@@ -47,19 +47,19 @@ class Service(Deployment):
         self.sites[name].memory["machine"] = []
         super().restart(name)
 
-    def leaders(self) -> list[Site]:
+    def leaders(self) -> list[NodeUnderTest]:
         return [site for site in self.running() if site.core.role is raft.Role.LEADER]
 
     def work(self) -> None:
         self.reader, pick = None, self.random.choice
         site = self.sites[pick(self.names)]
-        if self.hasty and not self.calm and site.timers and self.random.random() < 0.4:
+        if self.hasty and not self.fault_free and site.timers and self.random.random() < 0.4:
             self.run_out(site.name, pick(sorted(site.timers, key=str)))
         if leaders := self.leaders():
             leader = pick(leaders)
             with suppress(raft.LocalError):
                 self.feed(leader.name, self.command())
-                if not self.calm:
+                if not self.fault_free:
                     self.administer(leader, site)
             if self.options.reads is not raft.Reads.NONE and self.random.random() < 0.4:
                 self.reader = leader
@@ -67,11 +67,11 @@ class Service(Deployment):
     def command(self) -> raft.ClientRequest:
         if not self.options.deduplicate or self.random.random() > 0.3:  # Otherwise it is a retry.
             self.commands += 1
-            if self.calm:
+            if self.fault_free:
                 self.calm_commands.add(b"%d" % self.commands)
         return raft.ClientRequest(b"%d" % self.commands, "client", self.commands)
 
-    def administer(self, leader: Site, other: Site) -> None:
+    def administer(self, leader: NodeUnderTest, other: NodeUnderTest) -> None:
         roll, current = self.random.random(), leader.core.configuration
         if roll < 0.05:
             self.feed(leader.name, raft.TransferLeadership(other.name))
@@ -88,7 +88,7 @@ class Service(Deployment):
             voters = self.random.sample(names, self.random.randint(3, len(names)))
             self.feed(leader.name, raft.Reconfigure(tuple(voters)))
 
-    def react(self, site: Site, effect: Any) -> None:
+    def react(self, site: NodeUnderTest, effect: Any) -> None:
         self.seen.add(type(effect))
         machine = site.memory["machine"]
         match effect:
@@ -103,7 +103,7 @@ class Service(Deployment):
             case raft.ReadReady(number):
                 assert self.reads[number] <= set(machine), "stale read"
 
-    def observe(self, site: Site) -> None:
+    def observe(self, site: NodeUnderTest) -> None:
         self.safety.check(site.core)
         # A lease needs the current time, so a read waits for its server's next `Clock`.
         if site is self.reader and site.core.role is raft.Role.LEADER:
@@ -112,7 +112,7 @@ class Service(Deployment):
             self.feed(site.name, raft.ReadRequest(len(self.reads) - 1))
 
     def open_work(self) -> str:
-        if self.calm and not self.must_settle:
+        if self.fault_free and not self.must_settle:
             return ""
         if len(leaders := self.leaders()) != 1:
             return f"{len(leaders)} leaders"

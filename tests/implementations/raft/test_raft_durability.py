@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.harness.sessions import Site
+from quorate.harness.sessions import NodeUnderTest
 from quorate.implementations.raft import (
     AppendEntries,
     AppendEntriesReply,
@@ -278,7 +278,7 @@ class Watched(Service):
 
     checked = 0
 
-    def carry_out_one(self, site: Site, effect: Effect) -> None:
+    def carry_out_one(self, site: NodeUnderTest, effect: Effect) -> None:
         if isinstance(effect, Send):
             self.check(site.name, effect.to, effect.message)
         super().carry_out_one(site, effect)

@@ -8,7 +8,7 @@ from typing import Any, get_args
 import pytest
 
 from quorate.harness.simulation import NO_FAULTS
-from quorate.harness.simulation.steps import Restart
+from quorate.harness.simulation.steps import RestartStep
 from quorate.implementations import raft
 from quorate.implementations.raft import Flaw, Membership, Options, Reads
 from quorate.tests.harness.simulation.deployment import first_failure
@@ -96,7 +96,7 @@ def test_removed_servers_disturb_and_do_no_harm(membership: Membership) -> None:
 
 def test_the_runs_reach_every_message_and_reply() -> None:
     missing = {raft.Apply, raft.AlreadyApplied, raft.Restore, raft.ReadReady, raft.Configuration}
-    missing |= {*get_args(raft.Message), Restart}
+    missing |= {*get_args(raft.Message), RestartStep}
     for seed in range(6):
         service = run(seed, VARIANTS["everything"], 5)
         missing -= service.seen

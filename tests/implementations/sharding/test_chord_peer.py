@@ -4,7 +4,7 @@ import pickle
 
 import pytest
 
-from quorate.implementations.sharding.chord import Member, Pointers
+from quorate.implementations.sharding.chord import ChordMember, ChordPointers
 from quorate.implementations.sharding.chord_peer import (
     Answer,
     Found,
@@ -45,7 +45,7 @@ def test_a_newcomer_walks_to_its_place_and_waits_until_its_earlier_life_is_forgo
         effects = core.handle(Received(asked, Answer(core.serial, row, 0)))
         assert SetTimer(Timer.NO_ANSWER) in effects
     assert Joined() in effects
-    assert core.member.pointers == Pointers((30, 10), 10)
+    assert core.member.pointers == ChordPointers((30, 10), 10)
 
 
 def test_a_failed_join_is_reported_and_can_be_repeated():
@@ -109,4 +109,4 @@ def test_impossible_settings_are_refused():
         with pytest.raises(LocalError):
             Peer(me, 4, length, "")
     with pytest.raises(LocalError, match="does not precede"):
-        Member(3, 4).join(0, Pointers((1, 2), 2))
+        ChordMember(3, 4).join(0, ChordPointers((1, 2), 2))

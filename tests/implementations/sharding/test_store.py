@@ -17,7 +17,7 @@ from quorate.implementations.sharding import (
     Redirect,
     Ring,
     StoreNode,
-    Tokens,
+    TokenPlacement,
     Unknown,
     View,
     Write,
@@ -240,7 +240,7 @@ def test_a_view_places_keys_as_its_ring_does_and_spreads_the_primaries():
 
 
 def test_tokens_skip_strangers_and_second_tokens():
-    tokens = Tokens({0: "a", 1: "a", 2: "c", 2**63: "b"}, arcs=4, copies=2)
+    tokens = TokenPlacement({0: "a", 1: "a", 2: "c", 2**63: "b"}, arcs=4, copies=2)
     assert list(map("".join, tokens.ring("ab").arcs)) == ["ab", "ba", "ba", "ab"]
 
 
@@ -249,13 +249,13 @@ def test_tokens_skip_strangers_and_second_tokens():
     [
         (lambda: Directory(arcs=0), "power of two"),
         (lambda: Directory(arcs=3), "power of two"),
-        (lambda: Tokens({}, arcs=0), "power of two"),
-        (lambda: Tokens({}, arcs=3), "power of two"),
-        (lambda: Tokens({}, arcs=1, copies=0), "copies"),
-        (lambda: Tokens({0: "a", -1: "a"}, arcs=1), "positions"),
-        (lambda: Tokens({2**64: "a"}, arcs=1), "positions"),
-        (lambda: Tokens({0: "a"}, arcs=1).ring([]), "at least one"),
-        (lambda: Tokens({0: "a"}, arcs=1).ring(["b"]), "token"),
+        (lambda: TokenPlacement({}, arcs=0), "power of two"),
+        (lambda: TokenPlacement({}, arcs=3), "power of two"),
+        (lambda: TokenPlacement({}, arcs=1, copies=0), "copies"),
+        (lambda: TokenPlacement({0: "a", -1: "a"}, arcs=1), "positions"),
+        (lambda: TokenPlacement({2**64: "a"}, arcs=1), "positions"),
+        (lambda: TokenPlacement({0: "a"}, arcs=1).ring([]), "at least one"),
+        (lambda: TokenPlacement({0: "a"}, arcs=1).ring(["b"]), "token"),
     ],
 )
 def test_bad_options_are_refused(call, words):

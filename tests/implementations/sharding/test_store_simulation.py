@@ -69,7 +69,7 @@ class Cluster(Deployment):
 
     def carry_out_one(self, site, effect):
         """Every second node seldom reaches the directory, so that views differ for long."""
-        lags = site.name in self.names[1::2] and site.core.views and not self.calm
+        lags = site.name in self.names[1::2] and site.core.views and not self.fault_free
         if not (lags and getattr(effect, "to", "") == self.names[0] and self.random.random() < 0.8):
             super().carry_out_one(site, effect)
 
@@ -79,7 +79,7 @@ class Cluster(Deployment):
 
     def work(self):
         name, ring = self.random.choice(self.names[1:]), self.view.ring
-        if self.calm or name == self.dead:
+        if self.fault_free or name == self.dead:
             return
         if self.random.random() > 0.05:
             for _ in range(3):
@@ -111,7 +111,7 @@ class Cluster(Deployment):
 
     def open_work(self):
         nodes = [self.sites[name].core for name in self.names[1:] if name != self.dead]
-        if not (self.calm and all(node.is_settled(self.view.ring.version) for node in nodes)):
+        if not (self.fault_free and all(node.is_settled(self.view.ring.version) for node in nodes)):
             return "hand-overs go on"
         return ""
 

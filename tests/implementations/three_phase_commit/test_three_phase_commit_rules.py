@@ -43,7 +43,7 @@ from quorate.implementations.three_phase_commit import (
     persist,
 )
 from quorate.implementations.three_phase_commit.flaws import rule
-from quorate.implementations.three_phase_commit.termination import Ruling
+from quorate.implementations.three_phase_commit.termination import TerminationAction
 from quorate.runtime.storage import MemoryLog, SqliteLog
 
 COMMIT, ABORT = Decision.COMMIT, Decision.ABORT
@@ -210,30 +210,30 @@ def test_whoever_has_not_voted_may_abort_alone_and_then_votes_no() -> None:
 @pytest.mark.parametrize(
     ("states", "ruling"),
     [
-        ("wwa", Ruling.ABORT),  # TR1
-        ("pa", Ruling.ABORT),
-        ("q", Ruling.ABORT),
-        ("pc", Ruling.COMMIT),  # TR2
-        ("wc", Ruling.COMMIT),
-        ("ww", Ruling.ABORT),  # TR3
-        ("w", Ruling.ABORT),
-        ("wp", Ruling.PREPARE_OTHERS),  # TR4
-        ("pp", Ruling.COMMIT),
+        ("wwa", TerminationAction.ABORT),  # TR1
+        ("pa", TerminationAction.ABORT),
+        ("q", TerminationAction.ABORT),
+        ("pc", TerminationAction.COMMIT),  # TR2
+        ("wc", TerminationAction.COMMIT),
+        ("ww", TerminationAction.ABORT),  # TR3
+        ("w", TerminationAction.ABORT),
+        ("wp", TerminationAction.PREPARE_OTHERS),  # TR4
+        ("pp", TerminationAction.COMMIT),
     ],
 )
-def test_the_termination_rule(states: str, ruling: Ruling) -> None:
+def test_the_termination_rule(states: str, ruling: TerminationAction) -> None:
     assert rule(map(State, states), frozenset()) is ruling
 
 
 @pytest.mark.parametrize(
     ("flaw", "states", "ruling"),
     [
-        ("uncertain_means_commit", "ww", Ruling.COMMIT),
-        ("backup_skips_phase1", "wp", Ruling.COMMIT),
-        ("mixed_means_abort", "wp", Ruling.ABORT),
+        ("uncertain_means_commit", "ww", TerminationAction.COMMIT),
+        ("backup_skips_phase1", "wp", TerminationAction.COMMIT),
+        ("mixed_means_abort", "wp", TerminationAction.ABORT),
     ],
 )
-def test_what_the_flaws_make_of_the_rule(flaw: str, states: str, ruling: Ruling) -> None:
+def test_what_the_flaws_make_of_the_rule(flaw: str, states: str, ruling: TerminationAction) -> None:
     assert rule(map(State, states), frozenset({flaw})) is ruling
 
 

@@ -19,7 +19,7 @@ from quorate.tests.harness.simulation.deployment import ROUGH, Deployment, first
 class Commit(Deployment):
     """Concurrent transactions, coordinated by the first site."""
 
-    vocabulary = vocabulary(persist=core.persist, needs=(sessions.Need.NO_LOSS,))
+    vocabulary = vocabulary(persist=core.persist, needs=(sessions.NetworkGuarantee.NO_LOSS,))
     events = 60
     transactions = 1
     mistakes = ()
@@ -54,7 +54,7 @@ class Commit(Deployment):
 
     def work(self):
         """Sites that stay down return only after the survivors have decided without them."""
-        if not self.calm:
+        if not self.fault_free:
             raise StepRefused("nothing to do")
         for site in self.running():
             for name in self.outcomes:

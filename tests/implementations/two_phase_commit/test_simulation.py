@@ -48,7 +48,7 @@ class Commit(Deployment):
         self.outcomes, self.votes = {}, defaultdict(list)
 
     def work(self):
-        if self.calm and not any(self.sites[name].timers for name in self.names[1:]):
+        if self.fault_free and not any(self.sites[name].timers for name in self.names[1:]):
             self.repair()  # only now: with forwarding, the survivors must decide alone
         for site in self.running():
             while site.memory:
@@ -104,7 +104,8 @@ class Forwarding(Commit):
     """A synchronous network, with time-outs that outlast all forwarding."""
 
     vocabulary = replace(
-        Commit.vocabulary, needs=(sessions.Need.NO_LOSS, sessions.Need.BOUNDED_DELAY)
+        Commit.vocabulary,
+        needs=(sessions.NetworkGuarantee.NO_LOSS, sessions.NetworkGuarantee.BOUNDED_DELAY),
     )
     told = frozenset()
     """(site, transaction) pairs for which a decision was sent since the site's last time-out."""

@@ -9,9 +9,9 @@ import pytest
 
 from quorate.implementations import zab as core
 from quorate.implementations.zab import messages as m
-from quorate.implementations.zab.disk import AcceptedEpoch, CurrentEpoch, Disk, Started
+from quorate.implementations.zab.disk import AcceptedEpoch, CurrentEpoch, DurableState, Started
 from quorate.implementations.zab.election import Leading, Notification, Vote
-from quorate.implementations.zab.link import Frame, Link
+from quorate.implementations.zab.link import Frame, ReliableLink
 from quorate.runtime.contract import LocalError, Received, RemoteError, Send, TimedOut
 from quorate.runtime.storage import MemoryLog, SqliteLog
 
@@ -144,14 +144,14 @@ def test_a_snapshot_of_a_transaction_that_was_never_saved_is_dropped():
 @pytest.mark.parametrize("kept", range(3))
 @pytest.mark.parametrize("write", [SNAPSHOT, m.Change(m.ZERO, (SECOND,), SNAPSHOT)])
 def test_a_crash_before_the_old_records_are_gone_loses_nothing(write, kept):
-    log, disk = MemoryLog(), Disk(())
+    log, disk = MemoryLog(), DurableState(())
     records = Started(4), AcceptedEpoch(3), CurrentEpoch(2), FIRST, SECOND
     core.persist(map(disk.write, records), log)
     for _ in range(3):
         for effect in disk.save(write):
             core.persist([effect], log)
         log.crash(kept=kept)
-        disk = Disk(core.load(log))
+        disk = DurableState(core.load(log))
         assert (disk.starts, disk.accepted_epoch, disk.current_epoch) == (4, 3, 2)
         assert disk.history == [SNAPSHOT, SECOND]
     core.persist(disk.save(write) + disk.save(write), log)
@@ -252,7 +252,7 @@ def test_a_leader_stays_for_a_server_that_has_promised_its_epoch():
 
 
 def test_a_late_frame_takes_no_acknowledgement_back():
-    near, far = Link((1, 1), (1, 7)), Link((1, 7), (1, 1))
+    near, far = ReliableLink((1, 1), (1, 7)), ReliableLink((1, 7), (1, 1))
     late = far.tick()
     far.receive(near.send("x"))
     near.receive(far.tick())
@@ -280,9 +280,9 @@ def test_a_broken_rule_closes_the_connection_and_is_reported():
 
 
 def test_a_link_repairs_loss_and_ignores_other_connections():
-    near, far = Link((1, 1), (1, 7)), Link((1, 7), (1, 1))
+    near, far = ReliableLink((1, 1), (1, 7)), ReliableLink((1, 7), (1, 1))
     first, second = near.send("x"), near.send("y")
-    assert Link((2, 7), (1, 1)).receive(first) == ()
+    assert ReliableLink((2, 7), (1, 1)).receive(first) == ()
     frames = (second, first, near.tick(), first)
     assert [far.receive(one) for one in frames] == [(), ("x",), ("y",), ()]
     near.receive(far.tick())

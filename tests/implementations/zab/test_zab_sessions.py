@@ -5,7 +5,7 @@ import pytest
 from quorate.harness.adapter import StepRefused
 from quorate.implementations import zab as core
 from quorate.implementations.zab.adapter import ZabSession
-from quorate.implementations.zab.adapters.cluster import Cluster
+from quorate.implementations.zab.adapters.cluster import ZabCluster
 
 
 @pytest.mark.parametrize("who", ["itself", "down", "following"])
@@ -22,7 +22,7 @@ def test_a_refused_join_elects_nobody(who):
 
 
 def test_a_cluster_settles_once_all_deliver_a_new_value():
-    cluster = Cluster({"servers": 2}, ())
+    cluster = ZabCluster({"servers": 2}, ())
     values = tuple(core.Transaction(core.Zxid(1, n), str(n)) for n in (1, 2))
     cluster.common["broadcasts"] = values[:1]
     assert cluster.unsettled()

@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from quorate.implementations import zab as core
-from quorate.implementations.zab.adapters.cluster import Cluster
+from quorate.implementations.zab.adapters.cluster import ZabCluster
 from quorate.implementations.zab.disk import last_zxid
 from quorate.tests.depth import by_depth
 from quorate.tests.harness.simulation.deployment import ROUGH, Deployment, first_failure, vocabulary
@@ -16,7 +16,7 @@ FAULTS = replace(ROUGH, crash=2, stale=0.05, slow=0.03, partition=1)
 class Ensemble(Deployment):
     """Each value says how many precede it, as a state update depends on those before it."""
 
-    vocabulary = vocabulary(persist=core.persist, timers=Cluster.vocabulary.timers)
+    vocabulary = vocabulary(persist=core.persist, timers=ZabCluster.vocabulary.timers)
     events = 1200
     diff = True
     flawed = frozenset()
@@ -56,7 +56,7 @@ class Ensemble(Deployment):
                 assert transaction.value == f"ü {len(done)}", "order"
 
     def open_work(self):
-        if self.calm and self.goal is None:
+        if self.fault_free and self.goal is None:
             self.goal = len(self.order) + 1
         behind = self.goal is None or min(map(len, self.done.values())) < self.goal
         return "a server has delivered nothing new" if behind else ""

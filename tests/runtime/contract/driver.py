@@ -253,7 +253,7 @@ SYSTEMS = {
     ),
     "ring": System(each(ring.Process), reports={"a": {"leader": "c"}}),
     "bully": System(each(bully.Elector), reports={"a": {"leader": "c", "members": [*ABC]}}),
-    "heartbeats": System(each(heartbeats.Monitored), reports={"a": {"leader": "c"}}),
+    "heartbeats": System(each(heartbeats.HeartbeatElector), reports={"a": {"leader": "c"}}),
     "scheduler": System(
         each(batch.Scheduler, ["master"], **JOB) | each(batch.Executor, "w"),
         [("master", jobs.Joined("w"), None)],

@@ -7,12 +7,12 @@ from dataclasses import dataclass
 import pytest
 
 from quorate.implementations.two_phase_commit import Flaw, Options
-from quorate.runtime.contract import Flawed, LocalError, hand_over
+from quorate.runtime.contract import Flawed, LocalError, switch_to_flawed
 
 
 class Tally:
     def __init__(self, flaws=()):
-        hand_over(self, flaws)
+        switch_to_flawed(self, flaws)
         self.needed = self.quorum()
 
     def quorum(self):
@@ -72,7 +72,7 @@ def test_flaws_apply_to_subclasses_and_survive_copying(kind, arguments, quorum, 
 
 def test_flaws_are_never_ignored():
     with pytest.raises(LocalError, match="object has no flawed variant"):
-        hand_over(object(), ["half"])
+        switch_to_flawed(object(), ["half"])
 
 
 def test_flawed_options_consist_of_their_fields():

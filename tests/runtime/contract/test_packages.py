@@ -9,7 +9,7 @@ import pytest
 from quorate.checkers.code.mutation.trials import implementation_modules
 from quorate.harness import sessions
 from quorate.harness.simulation import Faults, simulate
-from quorate.harness.simulation.steps import RunOut, Tick
+from quorate.harness.simulation.steps import ClockStep, TimeoutStep
 from quorate.implementations import paxos, three_phase_commit, two_phase_commit
 from quorate.language import Nodes, Spec, UsageError, instantiate, timeout
 from quorate.runtime import contract
@@ -81,7 +81,7 @@ def test_time_outs_are_reported_as_never_taken_unless_a_core_sets_a_timer():
 
 def test_slow_and_fast_sites_read_their_clocks_before_each_event():
     steps = run(contract.SetTimer("bell"), nodes=3, events=100, clock=contract.Clock).steps
-    assert [type(step) for _, step in steps] == 50 * [Tick, RunOut]
+    assert [type(step) for _, step in steps] == 50 * [ClockStep, TimeoutStep]
 
 
 def test_records_are_not_dropped_for_lack_of_a_codec():

@@ -5,7 +5,7 @@ import asyncio
 import pytest
 
 from quorate.runtime.contract import Start
-from quorate.runtime.node.config import Address, Config, ConfigError, Settings
+from quorate.runtime.node.config import Address, ConfigError, NodeConfig, Settings
 from quorate.runtime.node.node import Node
 from quorate.runtime.storage import SqliteLog, StorageError, file
 from quorate.tests.runtime.node.notes import Note, Notes
@@ -17,7 +17,7 @@ def drive(folder, scenario, name="n1", peers=("n2",)):
     """Run a function with a node's first core and the list of all that leaves it."""
 
     async def run():
-        config = Config("notes", name, folder, HERE, HERE, dict.fromkeys(peers, HERE))
+        config = NodeConfig("notes", name, folder, HERE, HERE, dict.fromkeys(peers, HERE))
         node, left = Node(config, Settings(), {}), []
         node.driver.send = lambda *_: left.append("message")
         try:

@@ -5,7 +5,7 @@ import json
 import pytest
 
 from quorate.runtime.event_log import consistent_cut
-from quorate.runtime.node.events import Events
+from quorate.runtime.node.events import NodeEventLog
 
 
 def names(folder):
@@ -15,7 +15,7 @@ def names(folder):
 
 def write(folder, writes, *lines, most=10_000):
     """Start with this count of writes, write lines for theirs, and get killed."""
-    events = Events(folder, "n1", writes, most)
+    events = NodeEventLog(folder, "n1", writes, most)
     for name, number in lines:
         events.add({"event": name})
         events.write(number)
@@ -63,7 +63,7 @@ def test_events_that_depend_on_missing_lines_are_left_out(capsys):
 
 
 def test_a_write_without_events_is_no_gap(tmp_path):
-    events = Events(tmp_path, "n1", 0, 10_000)
+    events = NodeEventLog(tmp_path, "n1", 0, 10_000)
     events.write(1)
     events.close()
     write(tmp_path, 1, ("A", 1))
@@ -71,7 +71,7 @@ def test_a_write_without_events_is_no_gap(tmp_path):
 
 
 def test_a_line_depends_on_frames_that_caused_no_line(tmp_path):
-    events = Events(tmp_path, "c", 0, 10_000)
+    events = NodeEventLog(tmp_path, "c", 0, 10_000)
     events.hear("a", 2)
     events.hear("b", 1)
     events.add({"event": "C"})

@@ -7,16 +7,16 @@ from types import SimpleNamespace
 import msgspec
 import pytest
 
-from quorate.integrations.postgres.stress import TOTAL, Transfers
-from quorate.runtime.postgres.records import Identity, Name, Stage
-from quorate.runtime.postgres.resolve import Log, Outcome, judge
+from quorate.integrations.postgres.stress import TOTAL, TransferWorkload
+from quorate.runtime.postgres.records import CommitStage, LogIdentity, TransactionName
+from quorate.runtime.postgres.resolve import Resolution, TransactionLog, judge
 from quorate.tests.cli.conftest import quorate
 
 __all__ = ["quorate"]
 
 GID = "quorate:aaaaaaaa:0123456789abcdef:cccccccc:aaaaaaaa.bbbbbbbb"
-NAME = Name.of_gid(GID)
-B, P, C, A = Stage
+NAME = TransactionName.of_gid(GID)
+B, P, C, A = CommitStage
 MISSING = "missing"
 
 # The stages of coordinator and participants at which three-phase commit can crash with a prepared
@@ -33,7 +33,9 @@ WORLDS = {
 
 def logs_of(stages):
     return {
-        log: Log(Identity(log, f"n{log[0]}", "", "", ""), {"": {str(NAME): stage} if stage else {}})
+        log: TransactionLog(
+            LogIdentity(log, f"n{log[0]}", "", "", ""), {"": {str(NAME): stage} if stage else {}}
+        )
         for log, stage in zip((NAME.coordinator, *NAME.participants), stages, strict=True)
         if stage != MISSING
     }
@@ -41,10 +43,10 @@ def logs_of(stages):
 
 def test_stored_names_and_identities_are_read():
     assert NAME.gid("aaaaaaaa") == GID
-    assert Name.of_gid("quorate") is Name.of_gid(f"{GID}'") is None
+    assert TransactionName.of_gid("quorate") is TransactionName.of_gid(f"{GID}'") is None
     kept = b"""{"log": "aaaaaaaa", "node": "n1", "protocol": "two-phase-commit", "version": 1,
         "variant": "presumption=nothing", "coordinator": "coordinator", "database": "7/5"}"""
-    assert msgspec.json.decode(kept, type=Identity).database == "7/5"
+    assert msgspec.json.decode(kept, type=LogIdentity).database == "7/5"
 
 
 @pytest.mark.parametrize("given", list(product((True, False), repeat=3)))
@@ -59,12 +61,12 @@ def test_an_outcome_is_given_exactly_if_all_worlds_that_fit_the_logs_have_it(giv
 
 
 def test_the_empty_log_of_a_replaced_node_says_nothing():
-    new = Log(Identity("dddddddd", "nc", "", "", ""), {})
-    assert judge(NAME, {"dddddddd": new, **logs_of((MISSING, P, P))})[0] is Outcome.IN_DOUBT
+    new = TransactionLog(LogIdentity("dddddddd", "nc", "", "", ""), {})
+    assert judge(NAME, {"dddddddd": new, **logs_of((MISSING, P, P))})[0] is Resolution.IN_DOUBT
 
 
 def test_logs_that_disagree_decide_nothing():
-    assert judge(NAME, logs_of((C, P, A)))[0] is Outcome.CONTRADICTION
+    assert judge(NAME, logs_of((C, P, A)))[0] is Resolution.CONTRADICTION
 
 
 @pytest.mark.parametrize("words", [["--database", "password=secret x"], ["--data", "nowhere"]])
@@ -110,5 +112,5 @@ def test_the_audit_finds_each_kind_of_damage(first, second, complaint):
         for number, outcome in enumerate(("ok", "fail", "info"), 1)
     ]
     audit = SimpleNamespace(call=9, result=(first, second))
-    found = list(Transfers().unsettled(transfers, {"n1": [audit]}))
+    found = list(TransferWorkload().unsettled(transfers, {"n1": [audit]}))
     assert [complaint in one for one in found] == [True] * bool(complaint)

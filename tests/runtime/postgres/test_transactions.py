@@ -17,7 +17,7 @@ import pytest
 from quorate.checkers.code.stress.processes import Tree
 from quorate.integrations.postgres import stress
 from quorate.runtime.node.cluster import LocalCluster, free_ports
-from quorate.runtime.postgres.database import Database, Statement
+from quorate.runtime.postgres.database import PostgresDatabase, SqlStatement
 from quorate.tests.cli.conftest import quorate
 from quorate.tests.cli.goldens import assert_golden
 from quorate.tests.depth import when_deep
@@ -238,9 +238,9 @@ def test_a_client_leaves_nothing_in_the_session(server):
     )
 
     async def states():
-        database, seen = Database(server.address("n1"), 60, 60), []
+        database, seen = PostgresDatabase(server.address("n1"), 60, 60), []
         for text in (state, changes, state):
-            connection, results = await database.work([Statement(text)])
+            connection, results = await database.work([SqlStatement(text)])
             await database.prepare(connection, "own")
             await database.finish("own", commit=True)
             seen.append(results)

@@ -17,7 +17,7 @@ from .....language.instance import Instance
 from .....language.retries import Growing
 from .....language.values.core import State
 from .....language.values.labels import Label, Trap
-from .....traces.display.events import SYSTEM, derive
+from .....traces.display.events import SYSTEM, infer_event
 from .....traces.partial_states import Named
 from ..graph import SpecGraph
 from ..moves import edge_coverage
@@ -102,7 +102,7 @@ class LabelFollower:
 
 def client(label: Label) -> str:
     """The node that takes a step. A step without one can overlap with any other."""
-    return derive(label).target
+    return infer_event(label).target
 
 
 def orders(lanes: Sequence[Sequence[OverlappingStep]]) -> Iterator[tuple[OverlappingStep, ...]]:

@@ -12,22 +12,22 @@ from functools import partial
 from itertools import count, takewhile
 from typing import Any, cast
 
-from .....harness.adapter import AnyAdapter, Concurrent, NondeterministicStep, StepRefused
+from .....harness.adapter import AnyAdapter, ConcurrentAdapter, NondeterministicStep, StepRefused
 from .....harness.lockstep.scheduled import LATE
 from .....harness.lockstep.session_run import is_passive
-from .....harness.scheduling.loop import Loop
+from .....harness.scheduling.loop import SimulatedLoop
 from .....harness.scheduling.schedule import Schedule
-from .....harness.scheduling.scheduler import Chooser, Ending, Event, Kind
-from .....harness.scheduling.sessions import Driver, process_name
+from .....harness.scheduling.scheduler import AbortKind, AbortReason, DecisionMaker, PendingEvent
+from .....harness.scheduling.sessions import SessionDriver, process_name
 from .....language.declare.processes import move_of
 from .....language.instance import Instance
 from .....language.values.labels import Label
 from .....support.processes import Pool
-from .....traces.differences import Difference, state_differences
+from .....traces.differences import FieldDiff, state_differences
 from .....traces.display.events import SYSTEM
 from .....traces.formatting import show, step_text
 from .....traces.partial_states import Named
-from .....traces.trace import Outcome, Overlap, Trace, TraceMeta, stored
+from .....traces.trace import Outcome, StepOverlap, Trace, TraceMeta, stored
 from ...interleaving import Interleaving, interleave
 from ...interleaving.result import SavedSchedule
 from ...interleaving.running import run
@@ -48,7 +48,7 @@ class _ClosestOrdering:
     """The order of the steps that comes nearest to what the code did, and the differences."""
 
     order: tuple[Label, ...] = ()
-    differences: tuple[Difference, ...] = ()
+    differences: tuple[FieldDiff, ...] = ()
 
 
 @dataclass
@@ -68,7 +68,7 @@ class OverlapTester:
     ) -> tuple[OverlapCoverage, Group | None]:
         """Search a sample of the cases of a graph. The options are those of `interleave`."""
         deadline = time.monotonic() + seconds
-        concurrent = isinstance(self.adapter, Concurrent) and bool(self.adapter.concurrent)
+        concurrent = isinstance(self.adapter, ConcurrentAdapter) and bool(self.adapter.concurrent)
         cases = OverlapSampler(spec, options["seed"], concurrent=concurrent)
         each = partial(self._each, workers=options["workers"], deadline=deadline)
         returns = any(self._oracle.returns(one.name) for one in self.instance.ir.actions)
@@ -144,7 +144,9 @@ class OverlapTester:
     ) -> bool:
         """Take steps one by one; False if the code fails on the way."""
         program = partial(self._one_by_one, case, order, calls)
-        return run(program, Chooser(Schedule()), patience=math.inf, limit=SECONDS).ending is None
+        return (
+            run(program, DecisionMaker(Schedule()), patience=math.inf, limit=SECONDS).ending is None
+        )
 
     def _fair(self, case: OverlapCase) -> OverlapCase | None:
         """The case as it can be judged; None if the code fails it even one step at a time.
@@ -182,10 +184,10 @@ class OverlapTester:
         calls.append(ObservedCall(None, next(clock), next(clock), await driver.shown()))
         await driver.close()
 
-    async def _arrive(self, case: OverlapCase, calls: list[ObservedCall]) -> Driver:
+    async def _arrive(self, case: OverlapCase, calls: list[ObservedCall]) -> SessionDriver:
         """Start a session, and take it to the state of a case."""
-        driver, clock = Driver(cast(Loop, asyncio.get_running_loop())), count()
-        driver.loop.scheduler.calm = True
+        driver, clock = SessionDriver(cast(SimulatedLoop, asyncio.get_running_loop())), count()
+        driver.loop.scheduler.fault_free = True
         await driver.start(self.adapter, stored(self.instance.parameters), self.flaws)
         await driver.begin(first := self._paths.named(case.states[0]))
         calls.append(ObservedCall(None, next(clock), next(clock), first, is_of_spec=True))
@@ -205,16 +207,16 @@ class OverlapTester:
         try:
             await self._overlap()
         except NondeterministicStep as error:
-            _not_controlled(cast(Loop, asyncio.get_running_loop()), error)
+            _not_controlled(cast(SimulatedLoop, asyncio.get_running_loop()), error)
 
     async def _overlap(self) -> None:
         calls: list[ObservedCall] = []
-        scheduler = cast(Loop, asyncio.get_running_loop()).scheduler
+        scheduler = cast(SimulatedLoop, asyncio.get_running_loop()).scheduler
         case = self._case_of(schedule := scheduler.chooser.schedule)
         if schedule.seed % SEEDS < len(self.cases):  # each case first runs without delays
-            scheduler.chooser = Chooser(schedule)
+            scheduler.chooser = DecisionMaker(schedule)
         driver = await self._arrive(case, calls)
-        scheduler.calm, driver.loop.hidden = False, asyncio.current_task()
+        scheduler.fault_free, driver.loop.hidden = False, asyncio.current_task()
         work = self._free_processes if self._is_of_processes(case) else self._lanes
         for task in await work(driver, case, calls):
             task.cancel()
@@ -222,7 +224,7 @@ class OverlapTester:
         await driver.close()
 
     async def _lanes(
-        self, driver: Driver, case: OverlapCase, calls: list[ObservedCall]
+        self, driver: SessionDriver, case: OverlapCase, calls: list[ObservedCall]
     ) -> list[asyncio.Task[Any]]:
         clock, path = count(2 * len(calls)), len(calls)
         lanes = [self._paths.lane(case.states[-1], lane) for lane in case.lanes]
@@ -240,7 +242,7 @@ class OverlapTester:
         names = [_name(case.lanes, at) for at in range(len(case.lanes))]
         tasks = [_begun(driver, n, partial(lane, one)) for n, one in zip(names, lanes, strict=True)]
         await driver.finished(tasks)
-        driver.loop.scheduler.calm = True
+        driver.loop.scheduler.fault_free = True
         driver.loop.find_unretrieved()
         await driver.settle()
         last = next(clock)
@@ -259,12 +261,12 @@ class OverlapTester:
                 steps = " and ".join(step_text(one) for lane in case.lanes for one in lane)
                 text = f"{_fields(found)} changed after {steps} had ended{pending}"
                 data = _ClosestOrdering(case.steps, found)
-                driver.loop.scheduler.end(Ending(Kind.RAISED, text, "late", data=data))
+                driver.loop.scheduler.end(AbortReason(AbortKind.RAISED, text, "late", data=data))
         return tasks
 
     def _diverge(
         self,
-        driver: Driver,
+        driver: SessionDriver,
         case: OverlapCase,
         lanes: list[list[OverlappingStep]],
         calls: list[ObservedCall],
@@ -285,10 +287,12 @@ class OverlapTester:
         what = f"the state ({fields})" if fields else what
         how = "overlap, and no order of them explains" if lanes[1:] else "ran; the spec differs in"
         text = f"{' and '.join(steps)} {how} {what}"
-        driver.loop.scheduler.end(Ending(Kind.RAISED, text, f"unexplained {fields}", data=nearest))
+        driver.loop.scheduler.end(
+            AbortReason(AbortKind.RAISED, text, f"unexplained {fields}", data=nearest)
+        )
 
     async def _free_processes(
-        self, driver: Driver, case: OverlapCase, calls: list[ObservedCall]
+        self, driver: SessionDriver, case: OverlapCase, calls: list[ObservedCall]
     ) -> list[asyncio.Task[Any]]:
         """Let processes run, and read the state whenever all of them sleep or wait."""
         loop, tasks, seen = driver.loop, list[asyncio.Task[Any]](), list[Named]()
@@ -306,15 +310,15 @@ class OverlapTester:
                 await driver.finished(tasks)
                 await loop.idle()
             if not loop.scheduler.pending:
-                loop.scheduler.calm = True
+                loop.scheduler.fault_free = True
                 seen.append(await driver.shown())
-                loop.scheduler.calm = False
+                loop.scheduler.fault_free = False
                 if all(one.done() for one in tasks) or not loop.deadlines():
                     end = "ended" if all(one.done() for one in tasks) else "stuck"
                     break
             if not await driver.next_timer(math.inf):
                 await loop.idle()
-        loop.scheduler.calm = True
+        loop.scheduler.fault_free = True
         follows = (
             self._oracle.follows(calls, seen, end if case.strict else "idle" * (end == "stuck"))
             if seen
@@ -325,10 +329,10 @@ class OverlapTester:
             how = {"ended": "end with", "stuck": "wait for ever with", "": "come to"}[end]
             text = f"the processes {how} {state}, and no run of the spec does"
             text += driver.pending() if end == "stuck" else ""
-            kind = Kind.RAISED if follows is False else Kind.OUT_OF_TIME
+            kind = AbortKind.RAISED if follows is False else AbortKind.OUT_OF_TIME
             text += "" if follows is False else ", as far as it was searched"
             loop.scheduler.end(
-                Ending(kind, text, f"unexplained {end}", data=_ClosestOrdering(case.steps))
+                AbortReason(kind, text, f"unexplained {end}", data=_ClosestOrdering(case.steps))
             )
         return tasks
 
@@ -353,7 +357,7 @@ class OverlapTester:
             engine="conform",
             processes=self.instance.processes,
             note=reason,
-            overlap=Overlap(len(case.labels), case.lanes, case.strict, found.saved.document()),
+            overlap=StepOverlap(len(case.labels), case.lanes, case.strict, found.saved.document()),
         )
         states = (*case.states, *(state for _, state in taken))
         names = tuple(one.name for one in self.instance.ir.variables)
@@ -376,10 +380,10 @@ async def _called(
     call.ended = next(clock)
 
 
-def _begun(driver: Driver, name: str, work: Callable[[], Any]) -> asyncio.Task[Any]:
+def _begun(driver: SessionDriver, name: str, work: Callable[[], Any]) -> asyncio.Task[Any]:
     """Start a task whose beginning is an event, which can be late."""
     go = asyncio.Event()
-    driver.loop.scheduler.issue(Event(f"{name} begins", name, f"{name} begins", go.set))
+    driver.loop.scheduler.issue(PendingEvent(f"{name} begins", name, f"{name} begins", go.set))
 
     async def when_due() -> None:
         await go.wait()
@@ -393,11 +397,11 @@ def _begun(driver: Driver, name: str, work: Callable[[], Any]) -> asyncio.Task[A
     return driver.spawn(when_due(), name)
 
 
-def _not_controlled(loop: Loop, error: NondeterministicStep) -> None:
-    loop.scheduler.end(Ending(Kind.ESCAPED, f"not under the adapter's control: {error}"))
+def _not_controlled(loop: SimulatedLoop, error: NondeterministicStep) -> None:
+    loop.scheduler.end(AbortReason(AbortKind.ESCAPED, f"not under the adapter's control: {error}"))
 
 
-def _fields(found: Sequence[Difference]) -> str:
+def _fields(found: Sequence[FieldDiff]) -> str:
     return ", ".join(dict.fromkeys(one.field for one in found))
 
 

@@ -18,7 +18,7 @@ from functools import cached_property
 
 from .....language.ir.bounds import bounds_of, lifted
 from .....language.ir.nodes import Property, PropertyKind
-from .....language.progress import assumed, is_budget
+from .....language.progress import assumed_fairness, is_budget
 from .....language.symmetry.order_dependence import permuted
 from ..bfs.search import initial_states
 from ..compiled import Compiled
@@ -108,7 +108,7 @@ class Trial:
         return self._compiled.symmetric and any(permuted(one.type) for one in role.key)
 
     def _blurred(self, claim: Property) -> list[Role]:
-        fairness = assumed(self._spec, claim)
+        fairness = assumed_fairness(self._spec, claim)
         return [one for one in self._roles if one.fairness in fairness and self._names_nodes(one)]
 
     def _row(self, role: Role) -> list[int]:
@@ -225,7 +225,7 @@ class Trial:
 
     def _has_run(self, claim: Property, cases: int, *, anywhere: bool) -> bool:
         """True if a run satisfies the assumptions or leaves the bounds, after `when` was true."""
-        graph, fairness = self._graph, assumed(self._spec, claim)
+        graph, fairness = self._graph, assumed_fairness(self._spec, claim)
         forced = any(one.action.kind.is_fault and one.fairness in fairness for one in self._roles)
         if claim.once is None and not (claim.faults_stop and forced):
             # Any run can go on fairly, by taking the enabled duty that has waited longest.

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from .....language.ir.nodes import Action, Expr, Fairness, Parameter, Property, PropertyKind, SpecIR
-from .....language.progress import Case, cases
+from .....language.progress import ClaimInstance, cases
 from .....language.values.universe import Universe
 from ..kernels.graph import fields as f
 from ..states.layout import layout_of
@@ -18,7 +18,7 @@ from .context import Context
 from .expressions import adapted
 from .text import Pointer, Word
 
-Batch = list[tuple[Property, Case]]
+Batch = list[tuple[Property, ClaimInstance]]
 
 
 def batches(spec: SpecIR) -> list[Batch]:

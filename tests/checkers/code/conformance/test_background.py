@@ -12,8 +12,8 @@ import pytest
 from quorate.checkers.code.conformance import Agreement, conform
 from quorate.harness import Control, StepRefused, check_adapter
 from quorate.harness.conformance import walk
-from quorate.harness.coroutines.background import Background, watching
-from quorate.harness.judgement import Mark, of_correct
+from quorate.harness.coroutines.background import BackgroundTasks, watching
+from quorate.harness.judgement import CodeGrade, of_correct
 from quorate.harness.replay import replay
 from quorate.language import Node, Nodes, Set, Spec, empty, instantiate, request, require, timeout
 from quorate.traces import Outcome
@@ -136,7 +136,7 @@ def test_background_work_that_raises_fails_the_run(kind, patient):
     result = replayed(group.trace, adapter)
     assert result.outcome is Outcome.RAISED
     flawed = TraceMeta("Raffle", flaws=("any",), property="any")
-    assert of_correct(flawed, result).mark is Mark.BAD
+    assert of_correct(flawed, result).mark is CodeGrade.BAD
 
 
 def test_random_walks_fail_too_and_leave_python_as_it_was():
@@ -203,7 +203,7 @@ def test_a_thread_that_raises_once_close_releases_it_fails_the_run():
 
 @pytest.mark.filterwarnings("ignore::pytest.PytestUnhandledThreadExceptionWarning")
 def test_a_thread_of_a_closed_session_is_not_blamed_on_the_next():
-    released, first, second = threading.Event(), Background(), Background()
+    released, first, second = threading.Event(), BackgroundTasks(), BackgroundTasks()
     thread = threading.Thread(target=lambda: released.wait() and fail())
     with watching():
         first.enter()

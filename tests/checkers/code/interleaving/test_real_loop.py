@@ -9,14 +9,14 @@ import time
 import pytest
 
 from quorate.harness.scheduling.intercepting import intercepting
-from quorate.harness.scheduling.loop import Loop
+from quorate.harness.scheduling.loop import SimulatedLoop
 from quorate.harness.scheduling.schedule import Schedule
-from quorate.harness.scheduling.scheduler import Chooser
+from quorate.harness.scheduling.scheduler import DecisionMaker
 from quorate.tests.depth import by_depth
 
 
 def simulated(program):
-    loop = Loop(Chooser(Schedule()))
+    loop = SimulatedLoop(DecisionMaker(Schedule()))
     try:
         with intercepting(), loop.entered():
             return loop.run_until_complete(program)

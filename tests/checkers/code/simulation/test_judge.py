@@ -26,7 +26,7 @@ from quorate.language import (
     step_property,
 )
 from quorate.language.values.core import FrozenMap, State
-from quorate.traces.claims.hidden_values import seen
+from quorate.traces.claims.hidden_values import with_placeholders
 from quorate.traces.trace import TraceMeta
 
 RAFT = {"servers": 3, "values": 2, "max_term": 3, "max_log": 3, "batch": 2, "max_messages": 6}
@@ -42,7 +42,7 @@ SPECS = {
 
 @lru_cache(maxsize=1000)
 def projected(state: State) -> tuple[Any, ...]:
-    return tuple(map(seen, state))
+    return tuple(map(with_placeholders, state))
 
 
 class Kept:
@@ -50,8 +50,12 @@ class Kept:
 
     def __init__(self, names: tuple[str, ...], state: State) -> None:
         self.names = names
-        self.now = {n: self.own(seen(value)) for n, value in zip(names, state, strict=True)}
-        self.before = {n: self.own(seen(value)) for n, value in zip(names, state, strict=True)}
+        self.now = {
+            n: self.own(with_placeholders(value)) for n, value in zip(names, state, strict=True)
+        }
+        self.before = {
+            n: self.own(with_placeholders(value)) for n, value in zip(names, state, strict=True)
+        }
 
     @staticmethod
     def own(value: Any) -> Any:

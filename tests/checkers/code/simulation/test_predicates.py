@@ -5,10 +5,10 @@ from typing import Annotated
 import pytest
 
 from quorate.checkers.code.simulation import Judge
-from quorate.harness.sessions import Translation
+from quorate.harness.sessions import ValueTranslator
 from quorate.language import Spec, between, instantiate, invariant
 from quorate.tests.generated.sources import instance_of
-from quorate.traces.claims.hidden_values import seen
+from quorate.traces.claims.hidden_values import with_placeholders
 from quorate.traces.partial_states import IGNORE
 
 
@@ -59,10 +59,10 @@ SMALL = "dict[Annotated[int, between(0, 3)], int]"
 def verdicts(kind, claim, *values):
     """True, False or None (not judged) for each value of a session."""
     instance = instance_of(DICTS.format(kind, claim))
-    translation = Translation.of(instance.spec, {"nodes": 2})
+    translation = ValueTranslator.of(instance.spec, {"nodes": 2})
     for value in values:
         judge = Judge(instance.ir, instance.universe)
-        state = {"d": seen(translation.variable("d", value))}
+        state = {"d": with_placeholders(translation.variable("d", value))}
         broken = judge.begin(state, state, translation.shape.universe)
         yield None if judge.not_judged else not broken
 
