@@ -11,6 +11,7 @@ from .connections import ConnectedSession
 from .detectors import detector_actions
 from .dialing import DialingSession
 from .guarantees import NetworkGuarantee
+from .in_process import InProcess
 from .networks import (
     CountingNetwork,
     Envelope,
@@ -21,7 +22,7 @@ from .networks import (
     UnorderedNetwork,
 )
 from .partitions import PartitionedSession
-from .session import CoreSession, InProcess
+from .session import CoreSession
 from .site import NodeUnderTest, TimerEffects, ever
 from .translation import MappedSequence, ValueTranslator, Wire
 from .vocabulary import Action, Vocabulary, at_first

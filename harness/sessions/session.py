@@ -6,34 +6,40 @@ from collections import Counter
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping
 from contextlib import suppress
 from copy import copy, deepcopy
-from dataclasses import dataclass
-from functools import partial
 from typing import Any, ClassVar, Generic, TypeVar, cast
 
 from ...language import Node
 from ...language.ir.nodes import Kind
 from ...language.values.core import Value
 from ...language.values.labels import Label
-from ...runtime.contract import Persist
 from ...runtime.storage import Log, MemoryLog
 from ...support.errors import UsageError
 from ...traces.partial_states import Named
 from ...traces.trace import Setting
-from ..adapter import Control, RunningTimer, StepRefused, TornStep
+from ..adapter import RunningTimer, StepRefused, TornStep
 from .bindings import ValueBindings
 from .clients import ClientHistory
 from .clocks import DriftingClocks
+from .effect_usage import EffectUsage
 from .networks import GONE, Envelope, Network, StepArguments, UndoableNetwork, UnorderedNetwork
+from .refusals import PartialRefusal, glimpse
 from .results import detached, effects_of, require_run
 from .site import NodeUnderTest
-from .torn_steps import MessageSent, RecordWritten, torn_steps_of
+from .torn_steps import MessageSent, RecordWritten, StepOutputs
 from .translation import ValueTranslator
 from .vocabulary import Vocabulary
 
 N = TypeVar("N", bound=Network)
 T = TypeVar("T")
 
-_NOT_COPIED = {"translation", "parameters", "label", "chronicle", "_outputs", "_unused", "_read"}
+_NOT_COPIED = {
+    "translation",
+    "parameters",
+    "label",
+    "chronicle",
+    "_effect_usage",
+    "_partial_refusal",
+}
 
 
 class CoreSession(Generic[N]):
@@ -73,19 +79,11 @@ class CoreSession(Generic[N]):
         """The effects of all cores in this step so far."""
         self.chronicle: list[tuple[str, Any]] = []
         """The (site, event or effect) pairs of all sites, oldest first."""
-        self._outputs: dict[str, list[RecordWritten | MessageSent]] = {}
-        """The records and messages of each site in this step, in order."""
-        self._unused: set[type] = set()
-        """The classes of effects and messages that the session itself did nothing with."""
-        self._read: set[type] = {*words.answers, *words.demands.values()}
-        self._probed: int | None = None
-        """The length of the chronicle before a step that is to change nothing."""
-        self._spoilt = False
-        """True if a core changed the state at an event that it refused, late in such a step."""
-        every = (*self.vocabulary.others, *self.names)
-        self.sites = {
-            name: NodeUnderTest(name, self.create(name), read=self._read) for name in every
-        }
+        self._outputs = StepOutputs()
+        self._effect_usage = EffectUsage(read={*words.answers, *words.demands.values()})
+        self._partial_refusal = PartialRefusal()
+        every, read = (*words.others, *self.names), self._effect_usage.read
+        self.sites = {name: NodeUnderTest(name, self.create(name), read=read) for name in every}
         if words.begin is not None:
             for name in self.names:
                 self.feed(name, words.begin)
@@ -94,7 +92,7 @@ class CoreSession(Generic[N]):
         """An independent copy that shares the immutable parts."""
         copied = copy(self)
         copied.chronicle = copy(self.chronicle)
-        copied._outputs = {}
+        copied._partial_refusal = copy(self._partial_refusal)
         for name, value in vars(self).items():
             if name not in _NOT_COPIED:
                 setattr(copied, name, deepcopy(value, memo))
@@ -179,17 +177,11 @@ class CoreSession(Generic[N]):
         """See `harness.adapter.ListsEffects`. An adapter with its own `carry_out_one` sees all."""
         if type(self).carry_out_one is not CoreSession.carry_out_one:
             return {}
-        return {kind.__name__: issubclass(kind, tuple(self._read)) for kind in self._unused}
+        return self._effect_usage.looked_at()
 
     def tears(self, crashes: Collection[Label]) -> Iterator[TornStep]:
         """See `harness.adapter.ReportsTornSteps`."""
-        for name, done in self._outputs.items():
-            if RecordWritten in map(type, done[1:]) and any(
-                self._hits(one, name) for one in crashes
-            ):
-                restarted = partial(self._restarted, name)
-                with suppress(StepRefused):  # it never restarts, so its log does not matter
-                    yield from torn_steps_of(name, done, self.sites[name].log, restarted)
+        return self._outputs.torn_steps(self.sites, crashes, self.concerned, self._restarted)
 
     def running_timers(self) -> Iterator[RunningTimer]:
         """See `harness.adapter.HasTimers`."""
@@ -200,12 +192,6 @@ class CoreSession(Generic[N]):
                 with suppress(StepRefused, self.vocabulary.refusal):
                     copied.run_out(name, key)
                 yield RunningTimer(name, str(key), copied.project())
-
-    def _hits(self, crash: Label, name: str) -> bool:
-        try:
-            return self.concerned(dict(crash.parameters)) == name
-        except StopIteration:  # it names no site, and may mean any
-            return True
 
     def _restarted(self, name: str, log: MemoryLog) -> Named:
         """The state if a site had just recovered from this log. Nothing changes."""
@@ -224,9 +210,9 @@ class CoreSession(Generic[N]):
         """Take the labelled step. A core's refusal is raised as StepRefused."""
         self.label = label
         self.caused.clear()
-        self._outputs.clear()
-        events = len(self.chronicle)
-        self._probed, self._spoilt = events if before == after else None, False
+        self._outputs = StepOutputs()
+        refusal = PartialRefusal(len(self.chronicle), changes_nothing=before == after)
+        self._partial_refusal = refusal
         try:
             self.step(self.given)
             demanded = self.vocabulary.demands.get(label.action)
@@ -235,9 +221,8 @@ class CoreSession(Generic[N]):
         except UsageError:
             raise  # it is a ValueError, which may be the cores' refusal
         except (StepRefused, self.vocabulary.refusal) as error:
-            # Several events may be one step of the spec: the first are not undone.
             refused = StepRefused(str(error))
-            refused.partly = len(self.chronicle) > events and not self._spoilt
+            refused.partly = refusal.is_partial(len(self.chronicle))
             raise refused from error
         self.taken[label.kind] += 1
 
@@ -316,13 +301,7 @@ class CoreSession(Generic[N]):
         site, timers = self.sites[name], self.vocabulary.timers
         if timers is None:
             raise LookupError(f"the adapter has no action {self.label.action!r}, and no timers")
-        if key is None:
-            if len(site.timers) > 1:
-                raise LookupError(f"{name} has several timers: {site.timers}")
-            key = next(iter(site.timers), None)
-        if key not in site.timers:
-            raise StepRefused(f"no timer is running at {name}" + (f": {key}" if key else ""))
-        site.timers.remove(key)
+        key = site.end_timer(key)
         try:
             self.feed(name, timers.ran_out(key))
         except (StepRefused, self.vocabulary.refusal):
@@ -335,13 +314,7 @@ class CoreSession(Generic[N]):
 
     def crash(self, name: str) -> None:
         """Stop a site. It loses its core, its timers and its unforced records."""
-        site = self.sites[name]
-        site.up = False
-        site.crashes += 1
-        site.timers.clear()
-        site.memory.clear()
-        site.journal = None
-        site.log.crash()
+        self.sites[name].crash()
 
     def restart(self, name: str) -> None:
         """A site gets a new core from its log."""
@@ -352,10 +325,7 @@ class CoreSession(Generic[N]):
 
     def wipe(self, name: str) -> None:
         """A site starts again as if it had never run: its log, too, is gone."""
-        site = self.sites[name]
-        site.log, site.journal = MemoryLog(), None
-        site.timers.clear()
-        site.memory.clear()
+        self.sites[name].wipe()
         self.restart(name)
 
     def tick(self, slow: Node | None = None) -> None:
@@ -377,22 +347,16 @@ class CoreSession(Generic[N]):
             raise UsageError(f"feed() takes a site of {list(self.sites)}, not {name!r}{advice}")
         if not site.up:
             raise StepRefused(f"{name} is down")
-        late = self._probed is not None and len(self.chronicle) > self._probed
-        before = self._glimpse() if late else None
+        late = self._partial_refusal.is_late(len(self.chronicle))
+        before = glimpse(self.project) if late else None
         try:
             effects = effects_of(site.core.handle(event))
         except self.vocabulary.refusal:
-            self._spoilt = late and self._glimpse() != before
+            self._partial_refusal.spoilt = late and glimpse(self.project) != before
             raise
         site.history.append(event)
         self.chronicle.append((name, event))
         self.carry_out(site, effects)
-
-    def _glimpse(self) -> Named | None:
-        """The state between two events of a step, where an adapter need not be able to show it."""
-        with suppress(Exception):
-            return self.project()
-        return None
 
     def carry_out(self, site: NodeUnderTest, effects: tuple[Any, ...]) -> None:
         """Carry out effects in order, then feed the application's answers to the core."""
@@ -403,7 +367,7 @@ class CoreSession(Generic[N]):
         for effect in effects:
             rest = self.persist(site, (effect,))
             if not rest or vars(site.log) != vars(log):
-                self._outputs.setdefault(site.name, []).append(RecordWritten(effect, log))
+                self._outputs.add(site.name, RecordWritten(effect, log))
                 log = site.log.copy()
             for one in rest:
                 self.carry_out_one(site, one)
@@ -417,16 +381,7 @@ class CoreSession(Generic[N]):
 
     def persist(self, site: NodeUnderTest, effects: tuple[Any, ...]) -> tuple[Any, ...]:
         """Write the records among some effects to a site's log, and return the rest."""
-        words = self.vocabulary
-        if words.journal is not None:
-            if site.journal is None:
-                site.journal = words.journal(site.log)
-            return effects_of(site.journal.write(effects))
-        if words.persist is not None:
-            return effects_of(words.persist(effects, site.log))
-        if any(isinstance(effect, Persist) for effect in effects):
-            raise UsageError(f"{site.name} writes a record: the vocabulary needs `persist`")
-        return effects
+        return self.vocabulary.write_records(site, effects)
 
     def carry_out_one(self, site: NodeUnderTest, effect: Any) -> None:
         """Send a message, start or stop a timer; nothing for other effects but to remember them."""
@@ -440,7 +395,7 @@ class CoreSession(Generic[N]):
         elif timers and isinstance(effect, timers.stop):
             site.timers.discard(timers.key_of(effect))
         else:
-            self._unused.add(type(effect))
+            self._effect_usage.unused.add(type(effect))
 
     def observe(self, site: NodeUnderTest) -> None:
         """Hook called after each event, for recording history that the effects do not show."""
@@ -449,9 +404,9 @@ class CoreSession(Generic[N]):
         """Put a message into the network, unless the spec leaves it out or it cannot get there."""
         image = self.image(sender, to, message)
         if image is None:
-            self._unused.add(type(message))
+            self._effect_usage.unused.add(type(message))
         elif self.reaches(sender, to):
-            self._outputs.setdefault(sender, []).append(MessageSent(image))
+            self._outputs.add(sender, MessageSent(image))
             self.network.send(Envelope(sender, to, message, image))
 
     def reaches(self, sender: str, to: str) -> bool:
@@ -464,7 +419,7 @@ class CoreSession(Generic[N]):
 
     def past(self, kind: type[T]) -> Iterator[tuple[str, T]]:
         """All events or effects of a class that sites ever had, with their names, oldest first."""
-        self._read.add(kind)
+        self._effect_usage.read.add(kind)
         return ((name, one) for name, one in self.chronicle if isinstance(one, kind))
 
     def in_flight(self, *variables: str) -> dict[str, frozenset[Value]]:
@@ -501,39 +456,3 @@ class CoreSession(Generic[N]):
             return {nodes[s.name]: getattr(value(s), name, defaults[name]) for s in sites}
 
         return {name: field_of(name) for name in defaults}
-
-
-@dataclass(frozen=True)
-class InProcess:
-    """An adapter that starts such sessions, from the parameters and flaws of a trace.
-
-    `synchronous` says that time-outs are accurate: they occur only where the spec allows them.
-    `simulated` is another session class for simulations, needed if `session` scripts steps that
-    deployed cores take by themselves. `assumed` names actions whose guards are assumptions about
-    the environment, which no core can enforce.
-    """
-
-    session: Callable[[Mapping[str, Setting], tuple[str, ...]], CoreSession[Any]]
-    synchronous: bool = False
-    simulated: type[CoreSession[Any]] | None = None
-    assumed: tuple[str, ...] = ()
-    control: ClassVar[Control] = Control.IN_PROCESS
-
-    @property
-    def variables(self) -> tuple[str, ...]:
-        """See `harness.adapter.DeclaresVariables`."""
-        words: Vocabulary | None = getattr(self.session, "vocabulary", None)
-        return () if words is None else words.variables
-
-    @property
-    def trusted(self) -> tuple[str | Kind, ...]:
-        """See `harness.adapter.TrustingAdapter`."""
-        words: Vocabulary | None = getattr(self.session, "vocabulary", None)
-        actions = self.assumed if words is None else (*words.once, *self.assumed)
-        return (*actions, Kind.TIMEOUT) if self.synchronous else actions
-
-    def start(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> CoreSession[Any]:
-        """A fresh system."""
-        session = self.session(parameters, flaws)
-        session.vocabulary.require_known()
-        return session

@@ -9,6 +9,7 @@ from typing import Any, TypeVar
 
 from ...runtime import contract
 from ...runtime.storage import Log, MemoryLog
+from ..adapter import StepRefused
 
 T = TypeVar("T")
 
@@ -88,6 +89,34 @@ class NodeUnderTest:
     def running(self) -> Any:
         """The core, or None while the site is down."""
         return self.core if self.up else None
+
+    def crash(self) -> None:
+        """Go down, and lose the timers, the memory and the unforced records."""
+        self.up = False
+        self.crashes += 1
+        self._forget()
+        self.log.crash()
+
+    def wipe(self) -> None:
+        """Lose the timers, the memory and the whole log."""
+        self._forget()
+        self.log = MemoryLog()
+
+    def _forget(self) -> None:
+        self.timers.clear()
+        self.memory.clear()
+        self.journal = None
+
+    def end_timer(self, key: Hashable = None) -> Hashable:
+        """Remove a running timer and return its key; without `key`, the only one."""
+        if key is None:
+            if len(self.timers) > 1:
+                raise LookupError(f"{self.name} has several timers: {self.timers}")
+            key = next(iter(self.timers), None)
+        if key not in self.timers:
+            raise StepRefused(f"no timer is running at {self.name}" + (f": {key}" if key else ""))
+        self.timers.remove(key)
+        return key
 
     def note(self, **seen: Any) -> None:
         """Record in `first` the first value other than None given for each name."""

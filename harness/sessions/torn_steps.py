@@ -2,13 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from contextlib import suppress
+from functools import partial
 from typing import Any, NamedTuple
 
 from ...language.values.core import Value
+from ...language.values.labels import Label
 from ...runtime.storage import MemoryLog
 from ...traces.partial_states import Named
-from ..adapter import TornStep
+from ..adapter import StepRefused, TornStep
+from .networks import StepArguments
+from .site import NodeUnderTest
 
 
 class RecordWritten(NamedTuple):
@@ -22,6 +27,41 @@ class MessageSent(NamedTuple):
     """A site has sent a message that the spec has."""
 
     image: Value
+
+
+class StepOutputs:
+    """The records and messages of each site in one step, in order."""
+
+    def __init__(self) -> None:
+        self._by_site: dict[str, list[RecordWritten | MessageSent]] = {}
+
+    def __deepcopy__(self, memo: dict[int, Any]) -> StepOutputs:
+        """A copy of a session begins between two steps."""
+        return StepOutputs()
+
+    def add(self, name: str, output: RecordWritten | MessageSent) -> None:
+        """Record the next output of a site."""
+        self._by_site.setdefault(name, []).append(output)
+
+    def torn_steps(
+        self,
+        sites: Mapping[str, NodeUnderTest],
+        crashes: Collection[Label],
+        concerned: Callable[[StepArguments], str],
+        restarted: Callable[[str, MemoryLog], Named],
+    ) -> Iterator[TornStep]:
+        """The crashes within the step, at the sites that are `concerned` by one of `crashes`."""
+
+        def hits(crash: Label, name: str) -> bool:
+            try:
+                return concerned(dict(crash.parameters)) == name
+            except StopIteration:  # it names no site, and may mean any
+                return True
+
+        for name, done in self._by_site.items():
+            if RecordWritten in map(type, done[1:]) and any(hits(one, name) for one in crashes):
+                with suppress(StepRefused):  # it never restarts, so its log does not matter
+                    yield from torn_steps_of(name, done, sites[name].log, partial(restarted, name))
 
 
 def torn_steps_of(

@@ -16,7 +16,8 @@ from ...runtime.storage import Log
 from ...support.errors import UsageError
 from .guarantees import NetworkGuarantee
 from .networks import Network, StepArguments, UnorderedNetwork
-from .site import TimerEffects
+from .results import effects_of
+from .site import NodeUnderTest, TimerEffects
 from .translation import Wire, itself
 
 Action: TypeAlias = Callable[[Any, StepArguments], object] | object
@@ -109,6 +110,18 @@ class Vocabulary:
     def variables(self) -> tuple[str, ...]:
         """The names of the spec's variables."""
         return tuple(one.name for one in variable_attributes(self.spec))
+
+    def write_records(self, site: NodeUnderTest, effects: tuple[Any, ...]) -> tuple[Any, ...]:
+        """Write the records among some effects to a site's log, and return the rest."""
+        if self.journal is not None:
+            if site.journal is None:
+                site.journal = self.journal(site.log)
+            return effects_of(site.journal.write(effects))
+        if self.persist is not None:
+            return effects_of(self.persist(effects, site.log))
+        if any(isinstance(effect, contract.Persist) for effect in effects):
+            raise UsageError(f"{site.name} writes a record: the vocabulary needs `persist`")
+        return effects
 
     def require_steps(self, shape: Shape) -> None:
         """Raise UsageError for a step name that looks like a typo.
