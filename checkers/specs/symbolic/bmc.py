@@ -18,6 +18,7 @@ import z3
 from ....language.instance import Instance
 from ....language.ir.nodes import Property, PropertyKind
 from ....language.values.core import State
+from ....support.interrupts import held
 from ....support.memory import peak_memory
 from ....support.plurals import counted
 from ....traces.trace import Trace
@@ -39,7 +40,6 @@ from ..strings import untried_strings
 from . import bits
 from .bits import Bit
 from .crosscheck import cross_checked
-from .interrupts import held
 from .lassos import Lassos
 from .queries import Clock, GaveUp, OutOfTime, Solver
 from .selection import Selection, select

@@ -7,11 +7,11 @@ from dataclasses import replace
 
 from ....language.base.diagnostics import SpecErrors
 from ....language.instance import Instance
+from ....support.interrupts import at_once
 from ....support.plurals import counted
 from ...errors import InternalDisagreement
 from ...result import INTERRUPTED, CheckResult, PropertyVerdict, Verdict
 from ..assertions import TRAP_KINDS
-from .interrupts import at_once
 from .queries import Clock
 
 SECONDS = 3.0

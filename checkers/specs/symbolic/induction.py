@@ -15,6 +15,7 @@ from ....language.instance import Instance
 from ....language.ir.nodes import PropertyKind
 from ....language.values.core import State
 from ....support.errors import UsageError
+from ....support.interrupts import held
 from ....support.memory import peak_memory
 from ....support.plurals import counted
 from ....traces.formatting import show
@@ -35,7 +36,6 @@ from ..strings import untried_strings
 from . import bits, bmc
 from .conjuncts import Conjunct, conjuncts
 from .crosscheck import cross_checked
-from .interrupts import held
 from .queries import Answer, Clock, OutOfTime, Solver
 from .selection import Selection, select
 from .steps import Broken, Steps, judged, left_bounds

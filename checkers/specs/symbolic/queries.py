@@ -14,10 +14,10 @@ from enum import Enum
 
 import z3
 
+from ....support.interrupts import at_once, hear
 from ...result import Query
 from . import bits
 from .bits import Bit
-from .interrupts import at_once, hear
 
 SEED = 20240229
 _LET_GO = 0.1

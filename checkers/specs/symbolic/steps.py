@@ -19,13 +19,13 @@ from ....language.instance import Instance
 from ....language.ir.nodes import Property
 from ....language.values.core import State
 from ....language.values.labels import Trap, Trapped
+from ....support.interrupts import at_once
 from ...result import INTERRUPTED, Query, Verdict, Violation
 from ..assertions import TRAP_KINDS, failure
 from ..confirmation import ReferenceRun, TraceConfirmer
 from . import bits
 from .bits import Bit
 from .conjuncts import Conjunct
-from .interrupts import at_once
 from .queries import Answer, Clock, OutOfTime, Solver
 from .unrolling import Unrolling
 

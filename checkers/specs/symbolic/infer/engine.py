@@ -22,12 +22,12 @@ from typing import Any
 from .....language.instance import Instance
 from .....language.ir.nodes import PropertyKind
 from .....support.errors import UsageError
+from .....support.interrupts import at_once, held
 from .....support.plurals import counted
 from ....result import INTERRUPTED, CheckResult, Query, Verdict
 from ...explorer import explore
 from ...explorer.queries.visited import visited
 from .. import induction
-from ..interrupts import at_once, held
 from ..prove.engine import prove
 from ..prove.lifting import Lifted, NotGeneric, lifted
 from ..queries import Clock, OutOfTime

@@ -25,6 +25,7 @@ from .....language.ir.nodes import Apply, Const, Op, Property, PropertyKind, Spe
 from .....language.ir.types import BOOL
 from .....language.ir.walk import find, types_of
 from .....support.errors import UsageError
+from .....support.interrupts import held
 from .....support.memory import peak_memory
 from .....support.plurals import counted
 from ....errors import InternalDisagreement
@@ -40,7 +41,6 @@ from ....result import (
 from ... import assertions
 from ...strings import untried_strings
 from ..conjuncts import Conjunct, conjuncts, place_of
-from ..interrupts import held
 from ..queries import Answer, Clock, OutOfTime
 from .asserted import passes, returns
 from .crosscheck import Raised, second_opinion, shown

@@ -8,10 +8,10 @@ from dataclasses import dataclass, field
 from .....language.instance import Instance
 from .....language.ir.nodes import Const, Property, PropertyKind, Require
 from .....language.ir.types import BOOL
+from .....support.interrupts import at_once
 from .....support.plurals import counted
 from ....result import EVERY_STATE, CheckResult, Verdict, Violation
 from ...explorer import explore
-from ..interrupts import at_once
 
 STATES = 1_000_000
 """States of an instance that are looked at."""

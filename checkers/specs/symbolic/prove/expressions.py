@@ -38,9 +38,9 @@ from .....language.ir.types import (
     SetType,
     UnionType,
 )
+from .....support.interrupts import hear
 from .. import bits
 from ..bits import Bit
-from ..interrupts import hear
 from . import integers
 from .compare import Meanings
 from .lifting import LIMIT, Ordered, Unsteady

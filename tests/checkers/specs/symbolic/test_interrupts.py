@@ -6,8 +6,8 @@ import signal
 
 import pytest
 
-from quorate.checkers.specs.symbolic.interrupts import at_once, hear, held
 from quorate.checkers.specs.symbolic.queries import Clock
+from quorate.support.interrupts import at_once, hear, held
 
 
 def test_an_interrupt_waits_until_the_clock_is_looked_at() -> None:
