@@ -4,12 +4,11 @@ from __future__ import annotations
 
 import copy
 import functools
-import math
-import time
 from collections.abc import Callable
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Concatenate, ParamSpec, TypeVar, cast
 
+from ..support.limits import Deadline
 from .base.diagnostics import Code, SpecErrors
 from .ir.capacity import OutOfRoom, RoomLimitError
 
@@ -32,7 +31,7 @@ def with_room(instance: Instance, work: Callable[[], R], seconds: float | None =
         # The outermost work starts over: half a proof with less room proves nothing.
         return work()
     token = _under_way.set(_under_way.get() | {id(instance)})
-    deadline = time.monotonic() + (seconds or math.inf)
+    deadline = Deadline(seconds or None)
     short: OutOfRoom | None = None
     try:
         while True:
@@ -40,7 +39,7 @@ def with_room(instance: Instance, work: Callable[[], R], seconds: float | None =
                 return work()
             except OutOfRoom as error:
                 short = error.with_traceback(None)  # frees the states of this attempt
-            if time.monotonic() > deadline:
+            if deadline.is_over:
                 raise RoomLimitError(short, "the time limit was reached")
             instance.grow(short)
     except SpecErrors as errors:

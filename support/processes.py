@@ -18,7 +18,6 @@ import signal
 import sys
 import tempfile
 import threading
-import time
 import traceback
 from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
@@ -26,6 +25,7 @@ from multiprocessing.connection import Connection, wait
 from typing import IO, Any, Generic, TypeVar, cast
 
 from . import lifeline
+from .limits import NO_DEADLINE, Deadline, LimitReached
 
 Task = TypeVar("Task")
 Result = TypeVar("Result")
@@ -41,13 +41,9 @@ class ProcessDied(Exception):
     """The end of its output, if that was captured."""
 
 
-class Overdue(Exception):
-    """A task exceeded its time limit or the pool's deadline."""
-
-
 @dataclass(frozen=True)
 class Finished(Generic[Task, Result]):
-    """A task with its result, or with an error: ProcessDied, Overdue or the one it raised."""
+    """A task with its result, or with an error: ProcessDied, LimitReached or the one it raised."""
 
     number: int
     task: Task
@@ -78,8 +74,8 @@ class Pool:
     """Hide the workers' output."""
     time_limit: Callable[[Any], float] = lambda _: math.inf
     """Gives the seconds that a task may take."""
-    deadline: float = math.inf
-    """The `time.monotonic()` at which all unfinished tasks are overdue."""
+    deadline: Deadline = NO_DEADLINE
+    """All tasks that are unfinished by then end with LimitReached."""
     on_wait: Callable[[], None] = _nothing
     """Called several times a second while tasks run."""
     on_interrupt: Callable[[], None] | None = None
@@ -103,10 +99,10 @@ class Pool:
             while True:
                 free = self.workers - sum(worker.busy for worker in workers)
                 for number, task in itertools.islice(waiting, free if len(done) < _AHEAD else 0):
-                    if time.monotonic() < self.deadline:
+                    if not self.deadline.is_over:
                         self._assign(workers, work, number, task)
                     else:
-                        done[number] = Finished(number, task, error=Overdue())
+                        done[number] = Finished(number, task, error=LimitReached())
                 due = yielded if self.ordered else next(iter(done), -1)
                 if due in done:
                     yield done.pop(due)
@@ -132,7 +128,7 @@ class Pool:
             with contextlib.suppress(ConnectionError):  # `poll` reports its death
                 worker.pipe.send(task)
         worker.busy, worker.number, worker.task = True, number, task
-        worker.deadline = min(self.deadline, time.monotonic() + self.time_limit(task))
+        worker.deadline = self.deadline.within(self.time_limit(task))
 
     def _collect(self, workers: list[_Worker]) -> Iterator[Finished[Any, Any]]:
         """Wait briefly, and yield the tasks that have ended."""
@@ -193,10 +189,10 @@ class Aside(Generic[Result]):
                 self._worker = _Worker(Pool(capture=True), lambda _: work(), None)
 
     def result(self, seconds: float) -> Result:
-        """Wait for the result. Raises Overdue, ProcessDied, or the error of the task."""
+        """Wait for the result. Raises LimitReached, ProcessDied, or the error of the task."""
         if self._worker is None:
             return self._work()
-        self._worker.deadline = time.monotonic() + seconds
+        self._worker.deadline = Deadline(seconds)
         while (answer := self._worker.poll()) is None:
             wait([self._worker.pipe], _POLL)
         return Finished[None, Result](0, None, *answer).result()
@@ -214,7 +210,7 @@ class _Worker:
     busy: bool
     number: int
     task: Any
-    deadline: float
+    deadline: Deadline
 
     def __init__(self, pool: Pool, work: Callable[[Any], Any], task: Any) -> None:
         self.pipe, theirs = multiprocessing.Pipe()
@@ -231,7 +227,7 @@ class _Worker:
                 value, error = self.pipe.recv()
                 return value, error
         elif alive:
-            return None if time.monotonic() < self.deadline else (None, Overdue())
+            return (None, LimitReached()) if self.deadline.is_over else None
         return None, self._death()
 
     def kill(self) -> None:

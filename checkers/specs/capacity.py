@@ -9,6 +9,8 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
+from ...support.limits import LimitReached
+
 if TYPE_CHECKING:
     from ...language.instance import Instance
     from ..result import CheckResult
@@ -48,7 +50,6 @@ def _answer(
     name: str, instance: Instance, check: Callable[..., CheckResult], options: dict[str, Any]
 ) -> CheckResult:
     # Processes that only compile import the explorer's package, and need none of these.
-    from ...language.ir.capacity import LimitError
     from ...language.retries import with_room
     from ...support.memory import peak_memory
     from ..result import CheckResult, PropertyVerdict, Verdict
@@ -71,7 +72,7 @@ def _answer(
     seconds = getattr(options.get("budget"), "time_limit", options.get("time_limit"))
     try:
         return with_room(instance, confirmed, seconds)
-    except LimitError as limit:
+    except LimitReached as limit:
         if isinstance(so_far := limit.so_far, CheckResult) and so_far.engine == name:
             return (
                 so_far

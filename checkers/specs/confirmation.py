@@ -13,11 +13,11 @@ from operator import eq
 
 from ...language.evaluation.traps import ASSERTIONS
 from ...language.instance import Instance
-from ...language.ir.capacity import LimitError
 from ...language.ir.nodes import Property, PropertyKind, Refinement, TrapKind
 from ...language.semantics import Semantics
 from ...language.values.core import State
 from ...language.values.labels import Label, Transition, Trap, Trapped
+from ...support.limits import Limit, LimitReached
 from ...traces.claims import lassos
 from ...traces.claims.verification import trapping_property, verify_claim
 from ...traces.trace import Trace, TraceMeta, TrapStep, stored
@@ -124,10 +124,10 @@ class TraceConfirmer:
         return self.trace(run, item.name, item.kind.value)
 
     def shown(self, trace: Trace) -> Trace:
-        """Confirm the claim of a trace. Raises LimitError if the reference cannot decide it."""
+        """Confirm the claim of a trace. Raises LimitReached if the reference cannot decide it."""
         found = verify_claim(trace, self.reference, self.instance.ir, self.instance.universe)
         if found.answer is None:
-            raise LimitError(found.reason)
+            raise LimitReached(found.reason, Limit.METHOD)
         if not found.answer:
             raise self.disagreement(trace.claim, trace.states[-1])
         return trace

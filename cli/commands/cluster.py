@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 import shlex
 import time
 from collections.abc import Sequence
@@ -14,6 +13,7 @@ from typing import Annotated
 from ...runtime.node.cluster import LocalCluster, LocalNode
 from ...runtime.node.config import USUAL_TIMEOUT
 from ...support.errors import UsageError
+from ...support.limits import Deadline
 from ..running.serving import (
     ProtocolArgument,
     SettingOption,
@@ -45,7 +45,7 @@ def command(
     time_limit: Annotated[float | None, seconds_option("Stop after this time.")] = None,
 ) -> Status:
     """Run a cluster on this machine and show what each node is doing, until Ctrl-C."""
-    began = time.monotonic()
+    deadline = Deadline(time_limit or None)
     options = [f"--timeout={timeout}", *(f"--set={one}" for one in set_ or ())]
     options += [f"--flaw={one}" for one in flaw or ()]
     with needing_the_runtime():
@@ -58,30 +58,30 @@ def command(
                 suppress(KeyboardInterrupt),
                 LocalCluster(protocol, roles, Path(folder), options, port) as cluster,
             ):
-                return _watch(cluster.nodes, began, began + (time_limit or math.inf))
+                return _watch(cluster.nodes, deadline)
         except (FileExistsError, NotADirectoryError, PermissionError) as error:
             raise UsageError(f"{error.filename}: {error.strerror}") from None
     return Status.HOLDS
 
 
-def _watch(nodes: Sequence[LocalNode], began: float, end: float) -> Status:
+def _watch(nodes: Sequence[LocalNode], deadline: Deadline) -> Status:
     """Print a line whenever a node's state has changed."""
     for node in nodes:
         assert node.process is not None
         tell(f"{node.name}  http://127.0.0.1:{node.port}  pid {node.process.pid}  {node.data}")
     shown: dict[str, str] = {}
     started = False
-    while time.monotonic() < end:
+    while not deadline.is_over:
         answers = [node.request("GET", "/health", timeout=_PAUSE) for node in nodes]
         ready = all(status == 200 for status, _ in answers)
-        quiet = not (started or ready) and time.monotonic() < began + _STARTING
+        quiet = not (started or ready) and deadline.elapsed < _STARTING
         for node, (_, health) in zip(nodes, answers, strict=True):
             if not health and not started:
                 if _has_crashed(node):
                     return Status.INTERNAL
             elif not quiet and (state := _state(node, health)) != shown.get(node.name):
                 shown[node.name] = state
-                tell(f"{time.monotonic() - began:7.2f} s  {node.name}  {state}")
+                tell(f"{deadline.elapsed:7.2f} s  {node.name}  {state}")
         if ready and not started:
             started = True
             tell(f"ready; for the routes: curl http://127.0.0.1:{nodes[0].port}/", bold=True)

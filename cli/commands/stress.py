@@ -19,6 +19,7 @@ from ...checkers.code.stress.target import StressTarget
 from ...checkers.code.stress.workloads import WORKLOADS
 from ...reports.timeline import page, timeline
 from ...support.errors import UsageError
+from ...support.limits import Deadline
 from ...support.plurals import counted
 from ...traces.display.fitting import Line
 from ..catalog.targets import faults_named, find_target, with_settings
@@ -84,7 +85,7 @@ def command(
     limit = time_limit or 60.0
     spent = time.perf_counter() - interrupts.began() if interrupts.ours() else 0.0
     rest = 0.03 * limit + min(1, limit / 8)  # for the report, and for Python to start and end
-    deadline = time.monotonic() - spent + limit - rest
+    deadline = Deadline(limit - rest, spent)
     data, report = JsonOutput(json), Output(html, "--html")
     if html is not None and html == json:
         raise UsageError("--html and --json need different targets")

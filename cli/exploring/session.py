@@ -18,6 +18,7 @@ from ...language.retries import with_room
 from ...reports.contents import Glossary
 from ...reports.exploring import address, next_part, run_part
 from ...support.errors import UsageError
+from ...support.limits import Limit, LimitReached
 from ...support.plurals import counted
 from ...traces import itf
 from ...traces.display.glossary import roles_of
@@ -110,9 +111,9 @@ class Session:
             found = with_room(
                 opened.instance, lambda: opened.shortest(None if anew else here, goal, seconds)
             )
-        except TimeoutError as limit:
+        except Limit.TIME.reached() as limit:
             advice = "`--time-limit` gives more time" if anew else "it is faster from the start"
-            seen = counted(limit.args[0], "state")
+            seen = counted(limit.done, "state")
             found, told = None, f"Not decided: it is in none of the nearest {seen}; {advice}."
         if found is None:
             why = opened.walker.undefined.get(goal)
@@ -202,7 +203,7 @@ class _Opened:
             return walker.shortest({state: here}, goal, seconds)
         if not self.instance.compiled:
             return walker.shortest(walker.initial, goal, seconds)
-        with contextlib.suppress(TimeoutError):
+        with Limit.TIME.suppressed():
             return walker.shortest(walker.initial, goal, _QUICK)
         return self._compiled(goal, seconds)
 
@@ -221,7 +222,7 @@ class _Opened:
         if trace := traces.get(goal):
             return self.walker.way_of(trace)[0]
         if result.verdict is Verdict.INCONCLUSIVE:
-            raise TimeoutError(result.distinct_states)
+            raise LimitReached(done=result.distinct_states or 0)
         if any(traces.values()):  # A failing step has ended the search, which Python goes past.
             return self.walker.shortest(self.walker.initial, goal, seconds)
         return None

@@ -12,8 +12,8 @@ from typing import Any
 
 from ...checkers.errors import SpecProblem
 from ...language.base.diagnostics import SpecErrors
-from ...language.ir.capacity import LimitError
 from ...support.errors import UsageError
+from ...support.limits import LimitReached
 from ..watching.files import SOURCES, Stamp, Use, drop_bytecode, record, saved, stamp
 from .questions import Options, Question
 
@@ -93,7 +93,7 @@ def _serve(pipe: Connection) -> None:
         try:
             session = session or Session(options)
             answer = session.answer(question)
-        except (UsageError, SpecErrors, SpecProblem, LimitError) as error:
+        except (UsageError, SpecErrors, SpecProblem, LimitReached) as error:
             answer = {"error": str(error)}
         read = (one for one in uses if one.path.endswith(SOURCES) and not one.written)
         pipe.send((answer, {one.path: one.stamp for one in read}))

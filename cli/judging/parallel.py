@@ -10,7 +10,6 @@ import contextlib
 import functools
 import math
 import re
-import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import zip_longest
@@ -18,9 +17,10 @@ from pathlib import Path
 
 from ...reports.judged import Judged
 from ...support.errors import UsageError
+from ...support.limits import Deadline, Limit, LimitReached
 from ...support.memory import machine_memory
 from ...support.plurals import counted
-from ...support.processes import Finished, Overdue, Pool, ProcessDied
+from ...support.processes import Finished, Pool, ProcessDied
 from ..cache.verdicts import engine_version
 from ..catalog.loading import is_file, split
 from ..catalog.registry import spec_place
@@ -197,7 +197,7 @@ class _Run:
             cluster or Pool(workers),
             capture=True,
             time_limit=lambda parcel: each * len(parcel.cases),
-            deadline=math.inf if budget.total is None else time.monotonic() + budget.total,
+            deadline=Deadline(budget.total),
         )
         self._limits = Limits(
             max_states=budget.max_states,
@@ -228,9 +228,9 @@ class _Run:
         """Report a case whose worker failed."""
         total, seconds = self._budget.total, self._budget.seconds or 0
         match error:
-            case Overdue() if time.monotonic() >= self._pool.deadline:
+            case LimitReached(limit=Limit.TIME) if self._pool.deadline.is_over:
                 return case.unanswered(f"the {total} seconds of the whole run were over")
-            case Overdue():
+            case LimitReached(limit=Limit.TIME):
                 return case.unanswered(f"no answer within {counted(seconds, 'second')}")
             case MemoryError():
                 return case.unanswered("out of memory")

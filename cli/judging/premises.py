@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import inspect
 import tempfile
-import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
@@ -20,7 +19,6 @@ from ...language.declare.declarations import assume
 from ...language.declare.flaws import GENERATED
 from ...language.declare.members import DeclarationErrors
 from ...language.instance import Instance
-from ...language.ir.capacity import LimitError
 from ...language.ir.nodes import Kind
 from ...language.progress import is_bound, without_assumption
 from ...language.schema.shape import shape_of
@@ -29,6 +27,7 @@ from ...language.spec import Spec
 from ...reports.contents import Case, Premise, states
 from ...reports.counterexample import counterexample
 from ...support.errors import UsageError
+from ...support.limits import Deadline, LimitReached
 from ...traces.display.glossary import roles_of
 from ..catalog.registry import Model
 from ..catalog.settings import assignments, settle, values
@@ -55,7 +54,7 @@ def premises(
 ) -> tuple[Premise, ...]:
     """The assumptions under which claims hold. All searches together take about `seconds`."""
     holding = [one for one in cases if one.holds and not (one.flaws or one.is_proof)]
-    trials = _Trials(model, time.monotonic() + seconds, seconds / 3)
+    trials = _Trials(model, Deadline(seconds), seconds / 3)
     limits = list(_limits(cases, holding, meanings, trials))
     found = [
         *(premise for _, premise in limits),
@@ -200,7 +199,7 @@ def _of_settings(
 def _of_condition(condition: Assumption, holding: Sequence[Case], trials: _Trials) -> Premise:
     """An `@assume`, tried with the smallest changes of one parameter that make it false."""
     found = Premise(condition.text.removesuffix("."), "a condition on the parameters")
-    if not holding or trials.is_over:
+    if not holding or trials.deadline.is_over:
         return found
     model, told = trials.model, []
     same = {name: getattr(model.spec, name) for name in ("__module__", "__qualname__", "__doc__")}
@@ -259,23 +258,18 @@ def _changed(
 class _Trials:
     """Searches that end by `deadline`, and take at most `each` seconds."""
 
-    def __init__(self, model: Model, deadline: float, each: float) -> None:
-        self.model, self._deadline, self._each = model, deadline, each
-
-    @property
-    def is_over(self) -> bool:
-        """True if no time is left."""
-        return time.monotonic() >= self._deadline
+    def __init__(self, model: Model, deadline: Deadline, each: float) -> None:
+        self.model, self.deadline, self._each = model, deadline, each
 
     def tried(self, premise: Premise, case: Case, search: _Search, change: str = "") -> Premise:
         """The premise with the result of a search; unchanged if no time is left."""
-        left = round(min(self._deadline - time.monotonic(), self._each), 1)
+        left = round(min(self.deadline.remaining, self._each), 1)
         if left <= 0:
             return premise
         where = f"In the instance {case.judged.instance}{change}"
         try:
             instance, result = search(Limits(max_states=MOST_STATES, time_limit=left))
-        except (UsageError, SpecErrors, SpecProblem, LimitError) as error:
+        except (UsageError, SpecErrors, SpecProblem, LimitReached) as error:
             return replace(premise, told=f"{where}, it cannot be tried: {error}")
         if result.verdict is Verdict.HOLDS:
             return replace(premise, told=f"{where}, {_NOTHING_BREAKS}")

@@ -10,10 +10,10 @@ from ...checkers.errors import InternalDisagreement
 from ...checkers.specs.confirmation import TraceConfirmer
 from ...language.base.diagnostics import SpecErrors
 from ...language.instance import Instance
-from ...language.ir.capacity import LimitError
 from ...language.retries import growing
 from ...language.values.labels import Trap
 from ...support.errors import UsageError
+from ...support.limits import LimitReached
 from ...support.processes import apart
 from ...support.suggestions import unknown
 from ...traces.formatting import step_text
@@ -67,6 +67,6 @@ def _fault(manifest: Manifest, entry: RunEntry) -> str:
         return str(error)
     except InternalDisagreement:
         return f"{entry.name}: its last state does not violate {entry.violates}"
-    except (UsageError, SpecErrors, LimitError) as error:
+    except (UsageError, SpecErrors, LimitReached) as error:
         return f"{entry.name}: {error}"
     return ""

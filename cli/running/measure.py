@@ -28,10 +28,10 @@ from ...language import witness
 from ...language.base.diagnostics import SpecErrors
 from ...language.base.kinds import Kind
 from ...language.declare.declarations import mark_of
-from ...language.ir.capacity import LimitError
 from ...language.spec import Spec
 from ...reports.measures import Measurement, Point
 from ...support.errors import UsageError
+from ...support.limits import LimitReached
 from ...support.suggestions import brief, unknown
 from ..catalog.manifest import RATE_TABLES, MeasureEntry
 from ..catalog.registry import Model, manifests
@@ -256,7 +256,7 @@ def for_report(model: Model, entry: MeasureEntry) -> Measurement:
             model, instance=entry.instance or None, set_=assignments(entry.parameters)
         )
         found = run(model, settings, entry, rates_of(model, entry), Limits())
-    except (UsageError, SpecErrors, SpecProblem, LimitError) as error:
+    except (UsageError, SpecErrors, SpecProblem, LimitReached) as error:
         return Measurement(entry.name, model.name, problem=str(error))
     return replace(found, name=entry.name)
 

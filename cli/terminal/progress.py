@@ -7,7 +7,6 @@ import logging
 import math
 import shutil
 import sys
-import time
 from collections.abc import Callable, Iterable
 from types import TracebackType
 from typing import TYPE_CHECKING, Self
@@ -15,6 +14,7 @@ from typing import TYPE_CHECKING, Self
 from ...checkers.specs.growth import keeps_growing
 from ...support.escaping import plain
 from ...support.files import from_here
+from ...support.limits import Deadline
 from ...support.memory import machine_memory, size
 from .detail import is_quiet
 from .stages import erase, shown, speaks
@@ -38,7 +38,7 @@ class Progress:
     def __init__(self, *, quiet: bool = False) -> None:
         self._terminal = sys.stderr.isatty()
         self._silent = is_quiet() or (quiet and not self._terminal)
-        self._said = time.perf_counter()
+        self._pause = Deadline(_PLAIN_EVERY)
         self._width = 0
         self._noted = False
         self._growing: set[str] = set()
@@ -133,8 +133,8 @@ class Progress:
             shown(text, read=True)
         elif speaks():
             shown(text, read=False)
-        elif time.perf_counter() - self._said > _PLAIN_EVERY:
-            self._said = time.perf_counter()
+        elif self._pause.is_over:
+            self._pause = Deadline(_PLAIN_EVERY)
             sys.stderr.write(text + "\n")
 
 

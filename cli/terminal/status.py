@@ -14,9 +14,10 @@ from typing import NoReturn, ParamSpec
 
 from ...checkers.errors import SpecProblem
 from ...language.base.diagnostics import SpecErrors
-from ...language.ir.capacity import LimitError, OutOfRoom
+from ...language.ir.capacity import OutOfRoom
 from ...support.errors import UsageError
 from ...support.escaping import plain
+from ...support.limits import LimitReached
 from ...support.memory import is_out_of_memory
 from .detail import is_quiet
 from .interrupts import answered, began, ours, release
@@ -176,7 +177,7 @@ def outcome(command: Callable[[], Status]) -> Status:
     except KeyboardInterrupt:
         say("interrupted: inconclusive")
         return Status.INCONCLUSIVE
-    except (LimitError, OutOfRoom) as limit:
+    except (LimitReached, OutOfRoom) as limit:
         say(f"inconclusive: {limit}")
         return Status.INCONCLUSIVE
     except BrokenPipeError:

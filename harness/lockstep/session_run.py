@@ -17,6 +17,7 @@ from ...language.ir.nodes import Kind, SpecIR
 from ...language.ir.types import is_string
 from ...language.ir.walk import types_of
 from ...language.values.labels import Label
+from ...support.limits import Deadline
 from ...support.plurals import counted
 from ...traces.differences import FieldDiff, first_text, state_differences
 from ...traces.formatting import step_text
@@ -492,11 +493,11 @@ class SessionRun:
             self.compared.pending.update(self.background.pending())
 
     def _await_quiet(self, session: ReportsQuiescence, what: str) -> None:
-        deadline = time.monotonic() + self._patience
+        deadline = Deadline(self._patience)
         pause, longest = _PAUSES
         while not (quiet := self._calls("quiet", session.quiet)):
             self._require_sound()
-            if time.monotonic() > deadline:
+            if deadline.is_over:
                 reason = f"not quiet within {counted(self._patience, 'second')} after {what}"
                 raise ReplayStopped(Outcome.INCONCLUSIVE, reason + self.still_running())
             self._calls.pause(pause)

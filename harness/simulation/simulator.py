@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import gc
-import math
-import time
 from collections import Counter
 from collections.abc import Hashable, Iterator
 from contextlib import contextmanager
@@ -16,6 +14,7 @@ from typing import Any, NamedTuple
 from ...language.instance import Instance
 from ...language.ir.nodes import Kind
 from ...support.errors import UsageError
+from ...support.limits import Deadline
 from ..adapter import Adapter
 from ..sessions.clients import ClientHistory
 from ..sessions.results import require_run
@@ -415,9 +414,8 @@ def simulate(
     """
     chosen = ALL_FAULTS.some(Random(f"faults of {seed}")) if faults is None else faults
     world = ClusterSimulator(instance, adapter, seed, chosen, watch)
-    until = math.inf if time_limit is None else time.perf_counter() + time_limit
-    length = 0
-    while length < events and length <= len(world.run.steps) and time.perf_counter() <= until:
+    deadline, length = Deadline(time_limit), 0
+    while length < events and length <= len(world.run.steps) and not deadline.is_over:
         length = min(length + PIECE, events)
         world.go_on(length)
     if settle and world.run.violated is None and settles(adapter):

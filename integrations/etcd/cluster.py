@@ -14,6 +14,8 @@ from http.client import HTTPConnection, HTTPException
 from tempfile import TemporaryDirectory
 from typing import Any
 
+from ...support.limits import Deadline
+
 HOST = "127.0.0.1"
 PATIENCE = 40
 """The seconds after which a call or a wait fails."""
@@ -25,8 +27,8 @@ class EtcdError(Exception):
 
 def attempts(goal: str) -> Iterator[None]:
     """Yield until the caller leaves its loop. Raises EtcdError if that takes too long."""
-    deadline = time.monotonic() + PATIENCE
-    while time.monotonic() < deadline:
+    deadline = Deadline(PATIENCE)
+    while not deadline.is_over:
         yield
         time.sleep(0.1)
     raise EtcdError(f"waited {PATIENCE} s for {goal}")

@@ -12,6 +12,7 @@ from collections.abc import Callable, Mapping
 from contextlib import ExitStack, closing
 from pathlib import Path
 
+from ...support.limits import Deadline
 from .client import HOST, ZooKeeperClient, mode
 
 SERVERS = (1, 2, 3)
@@ -120,12 +121,12 @@ class Ensemble:
 
     def wait(self, done: Callable[[], bool], what: str) -> None:
         """Wait for a condition. Raises OSError if a server ends, or if it takes too long."""
-        deadline = time.monotonic() + _PATIENCE
+        deadline = Deadline(_PATIENCE)
         while not done():
             for server, process in self._running.items():
                 if process.poll() is not None:
                     raise OSError(f"server {server} ended: {self.log(server).read_text()[-500:]}")
-            if time.monotonic() > deadline:
+            if deadline.is_over:
                 raise TimeoutError(f"waited {_PATIENCE} s for {what}")
             time.sleep(0.2)
 

@@ -14,6 +14,7 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 from typing import Any, Generic, Self, TypeVar
 
+from ...support.limits import Limit, LimitReached
 from .types import (
     INT,
     INT_MAX,
@@ -138,18 +139,12 @@ class OutOfRoom(BaseException):
         return f"{self.subject or 'a collection'} grows to {self.needed:,} elements"
 
 
-class LimitError(Exception):
-    """A limit of the engines leaves the answer inconclusive."""
-
-    so_far: object = None
-
-
-class RoomLimitError(LimitError):
+class RoomLimitError(LimitReached):
     """More room is needed than can be given: the answer is inconclusive."""
 
     def __init__(self, short: OutOfRoom, why: str = "") -> None:
-        super().__init__(short, why)
-        self.so_far = short.so_far
+        super().__init__(limit=Limit.CAPACITY)
+        self.args, self.so_far = (short, why), short.so_far
 
     def __str__(self) -> str:
         advice = "there is no room for more: limit it with `within(...)` or a @constraint"

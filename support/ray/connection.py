@@ -15,7 +15,6 @@ import signal
 import socket
 import sys
 import threading
-import time
 import warnings
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
@@ -24,6 +23,7 @@ from typing import Any
 from .. import lifeline
 from ..errors import UsageError
 from ..installation import PACKAGES, ROOT
+from ..limits import Deadline
 from ..version import VERSION
 from . import local
 
@@ -231,11 +231,11 @@ def watching(head: str, seconds: float = _SILENT_HEAD) -> Iterator[None]:
     left = threading.Event()
 
     def watch() -> None:
-        heard = time.monotonic()
+        silence = Deadline(seconds)
         while not left.wait(seconds / 10):
             with contextlib.suppress(OSError), _dial(head):
-                heard = time.monotonic()
-            if time.monotonic() - heard > seconds:
+                silence = Deadline(seconds)
+            if silence.is_over:
                 with contextlib.suppress(OSError):
                     os.write(2, f"error: the cluster's head at {head} is gone\n".encode())
                 os._exit(2)

@@ -11,7 +11,6 @@ import functools
 import os
 import shutil
 import sys
-import time
 import uuid
 from collections.abc import Callable, Generator, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -20,7 +19,8 @@ from typing import Any
 
 from .. import lifeline
 from ..errors import UsageError
-from ..processes import Assistant, Finished, Overdue, Pool, ProcessDied, Result, Task
+from ..limits import LimitReached
+from ..processes import Assistant, Finished, Pool, ProcessDied, Result, Task
 from . import local
 from .connection import RayConnection, gist
 from .file_transfer import DriverFolders, WorkerFolders, packed, received, sent
@@ -153,12 +153,12 @@ class _RayPool(Pool):
         references = [one.reference for one in workers]
         ray.wait(references, timeout=_POLL)
         ready = set(ray.wait(references, num_returns=len(references), timeout=0)[0])
-        late = time.monotonic() >= self.deadline
+        late = self.deadline.is_over
         for one in [one for one in workers if late or one.reference in ready]:
             workers.remove(one)
             if one.reference not in ready:
                 one.kill()
-                yield Finished(one.number, one.task, error=Overdue())
+                yield Finished(one.number, one.task, error=LimitReached())
                 continue
             try:
                 answer, mirror = ray.get(one.reference)

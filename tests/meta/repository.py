@@ -14,7 +14,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator
 from functools import cache
 from pathlib import Path
-from typing import NamedTuple
+from typing import NamedTuple, TypeGuard
 
 import networkx
 
@@ -70,6 +70,15 @@ HANDLER = re.compile(
     r"quorate\.language\.compiler\.(build\.(?!visitor)|primitives\.|extensions\.(library\.)?)\w+"
 )
 CLAIM = re.compile(r" *@(invariant|step_property|always_\w+|eventually\w*|leads_to)\b")
+CLOCK = re.compile(r"(time\.)?(monotonic|perf_counter)(_ns)?|time\.time")
+OWN_CLOCKS = (
+    "support.limits",
+    # The timers of a server are part of its protocol, and most of this code may not import support.
+    "runtime.",
+    "implementations.",
+    "checkers.specs.explorer.jit.cache",  # the age of a file
+    "integrations.etcd.recorder",  # logs the ticks of a lease
+)
 CODE = ("implementations.", "integrations.")
 NOT_SHIPPED = {"tests", "benchmarks", "docs"}
 TEMPLATE = ("cli", "starting", "template")  # a user's project, not modules of ours
@@ -475,3 +484,24 @@ def machine_paths(root: Path) -> list[str]:
 def _tracked(root: Path, path: Path) -> bool:
     parts = path.relative_to(root).parts
     return parts[0] in {*LAYERS, ".ci"} or len(parts) == 1
+
+
+def deadlines(root: Path) -> list[str]:
+    """The source may measure time, but only `Deadline` adds to the clock or compares with it."""
+    return [
+        f"{path.relative_to(root)}:{node.lineno}: use a Deadline of support/limits.py"
+        for path in python_files(root)
+        if not module_name(root, path).startswith((*OWN_CLOCKS, *NOT_SHIPPED))
+        for node in ast.walk(ast.parse(path.read_text(encoding="utf-8")))
+        if _limits_time(node)
+    ]
+
+
+def _limits_time(node: ast.AST) -> TypeGuard[ast.expr]:
+    if isinstance(node, ast.BinOp) and isinstance(node.op, ast.Add):
+        return _is_clock(node.left) or _is_clock(node.right)
+    return isinstance(node, ast.Compare) and any(map(_is_clock, ast.walk(node)))
+
+
+def _is_clock(node: ast.AST) -> bool:
+    return isinstance(node, ast.Call) and bool(CLOCK.fullmatch(ast.unparse(node.func)))

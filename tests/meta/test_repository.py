@@ -27,6 +27,7 @@ RULES: list[Rule] = [
     repository.public_names,
     repository.dead_modules,
     repository.machine_paths,
+    repository.deadlines,
 ]
 
 PROJECT = """
@@ -125,6 +126,9 @@ def test_the_made_up_repository_keeps_every_rule(tree: Path) -> None:
         (repository.dead_modules, "language/unused.py", "", "nothing uses it"),
         (repository.dead_modules, "cli/main.py", "", "words.py: nothing uses it"),
         (repository.machine_paths, "docs/x.md", "see /" + "home/me/x\n", "docs/x.md:1"),
+        (repository.deadlines, "cli/x.py", "end = time.monotonic() + 5\n", "x.py:1"),
+        (repository.deadlines, "cli/x.py", "late = perf_counter() - began > 5\n", "x.py:1"),
+        (repository.deadlines, "cli/x.py", "\nlate = end < time.time()\n", "x.py:2"),
     ],
 )
 def test_a_breach_is_found(tree: Path, rule: Rule, name: str, text: str, complaint: str) -> None:

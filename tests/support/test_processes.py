@@ -15,7 +15,8 @@ from pathlib import Path
 
 import pytest
 
-from quorate.support.processes import Overdue, Pool, ProcessDied, apart, shared
+from quorate.support.limits import Deadline, LimitReached
+from quorate.support.processes import Pool, ProcessDied, apart, shared
 
 BUSY = """
 import fcntl, os, time
@@ -104,7 +105,7 @@ def test_a_failure_affects_one_task(reuse: bool, capfd: pytest.CaptureFixture[st
         "signal.raise_signal(signal.SIGINT)": "None",
         "{}[1]": "KeyError(1)",
         "exec('class Local(Exception): pass\\nraise Local(1)', {})": "RuntimeError('Local: 1')",
-        "signal.pause()": "Overdue()",
+        "signal.pause()": "LimitReached('the time limit was reached')",
         "6 * 7": "None",
     }
     pool = Pool(2, True, reuse, capture=True, time_limit=lambda task: 0 if "pause" in task else 60)
@@ -127,8 +128,8 @@ def test_a_death_is_noticed_though_a_grandchild_holds_the_pipe(tmp_path: Path) -
 
 
 def test_the_deadline_ends_running_and_waiting_tasks() -> None:
-    found = Pool(deadline=time.monotonic() + 0.05).run(time.sleep, [60, 0, 0])
-    assert [type(one.error) for one in found] == [Overdue] * 3
+    found = Pool(deadline=Deadline(0.05)).run(time.sleep, [60, 0, 0])
+    assert [type(one.error) for one in found] == [LimitReached] * 3
 
 
 def test_workers_can_finish_after_an_interrupt(tmp_path: Path) -> None:

@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from itertools import chain, islice
 
 import numpy as np
@@ -14,6 +13,7 @@ from ....harness.coroutines import strict_awaiting
 from ....harness.lockstep.session_run import LONG_WAIT, call_limit
 from ....language.instance import Instance
 from ....language.ir.bounds import bounds
+from ....support.limits import NO_DEADLINE, Deadline
 from ....support.plurals import counted
 from ....traces.claims.lassos import finite_runs_note
 from ....traces.claims.verification import variables_read
@@ -54,11 +54,11 @@ class ConformanceOptions:
 
 def run(instance: Instance, adapter: Adapter, options: ConformanceOptions) -> Conformance:
     """See `conform`."""
-    started = time.perf_counter()
+    deadline = Deadline(options.time_limit)
     options.progress("exploring")
     explored = graph_of if instance.compiled else python_graph
     graph = explored(instance, max_states=options.max_states, time_limit=options.time_limit)
-    engine = _ConformanceEngine(graph, adapter, options, started)
+    engine = _ConformanceEngine(graph, adapter, options, deadline)
     with strict_awaiting(adapter):
         engine.drive()
         result = engine.result()
@@ -77,9 +77,7 @@ def _with_overlaps(result: Conformance, engine: _ConformanceEngine) -> Conforman
     """Let steps overlap. A search that was hindered makes the result inconclusive."""
     from .overlap.running import SCHEDULES, SECONDS, OverlapTester
 
-    options, left = engine.options, 1e9
-    if options.time_limit is not None:
-        left = max(1, options.time_limit - (time.perf_counter() - engine.started))
+    options, left = engine.options, max(1, min(engine.deadline.remaining, 1e9))
     overlaps, group = OverlapTester(engine.graph.instance, engine.adapter, options.flaws).searched(
         engine.spec,
         options.schedules or SCHEDULES,
@@ -107,12 +105,12 @@ class _ConformanceEngine:
     graph: Graph
     adapter: Adapter
     options: ConformanceOptions
-    started: float
+    deadline: Deadline
     ended: StopReason = StopReason.DONE
-    explored: float = field(default_factory=time.perf_counter)
 
     def __post_init__(self) -> None:
         """Nothing is driven yet."""
+        self.explored = self.deadline.elapsed
         moves = (
             pairs(self.graph) if self.options.cover is Cover.PATHS else edge_coverage(self.graph)
         )
@@ -216,8 +214,7 @@ class _ConformanceEngine:
         Earlier results are taken into account. If `done` is given, it replaces them and there is no
         deadline.
         """
-        limit, patience = self.options.time_limit, self.options.step_limit
-        deadline = None if limit is None or done is not None else self.started + limit
+        deadline, patience = self.deadline if done is None else NO_DEADLINE, self.options.step_limit
         done = done or WalkResults(self.done.covered.copy(), self.done.failing.copy())
         flaws = self.options.flaws
         drive = WalkDriver(
@@ -244,7 +241,7 @@ class _ConformanceEngine:
 
     def _tell(self, steps: int) -> None:
         steps += self.done.steps
-        seconds = time.perf_counter() - self.explored
+        seconds = self.deadline.elapsed - self.explored
         rate = steps / max(seconds, 1e-9)
         self.options.progress(
             f"{self.moves.number:,} transitions, {steps:,} steps, {rate:,.0f}/s, {seconds:.0f} s"
@@ -260,7 +257,7 @@ class _ConformanceEngine:
     def result(self) -> Conformance:
         """Summarise coverage and failures."""
         graph, done = self.graph, self.done
-        seconds = time.perf_counter() - self.explored
+        seconds = self.deadline.elapsed - self.explored
         driven = np.zeros(graph.edges, bool)
         driven[self.moves.edge[done.covered]] = True
         ir = graph.instance.ir
@@ -285,7 +282,7 @@ class _ConformanceEngine:
             steps=done.steps,
             sessions=done.sessions,
             least=None if self.options.cover is Cover.ACTIONS else least_steps(self.moves),
-            graph_seconds=self.explored - self.started,
+            graph_seconds=self.explored,
             seconds=seconds,
             divergences=tuple(map(findings.divergence, done.failures)),
             groups=findings.groups(done.failures),

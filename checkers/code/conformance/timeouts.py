@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import threading
-import time
 from collections.abc import Callable
 from concurrent.futures import Future, wait
 from contextlib import closing
@@ -11,6 +10,7 @@ from enum import Enum
 
 from ....harness.lockstep.session_run import InlineExecutor
 from ....language.base.stack import on_large_stack
+from ....support.limits import NO_DEADLINE, Deadline
 
 _EVERY = 0.1  # polling interval in seconds
 
@@ -29,19 +29,18 @@ def run_with_timeouts(
     calls: InlineExecutor,
     *,
     call_limit: float,
-    deadline: float | None,
+    deadline: Deadline = NO_DEADLINE,
     tick: Callable[[], None],
     give_up: Callable[[], None],
 ) -> StopReason:
     """Run work that makes adapter calls, and call `tick` regularly.
 
-    `deadline` is a `time.perf_counter()` value. `give_up` asks the work to stop early; it then has
-    `call_limit` seconds to finish its current call.
+    `give_up` asks the work to stop early; it then has `call_limit` seconds to finish its call.
     """
     future: Future[None] = Future()
     # A daemon: a call that never returns must not keep the process from ending.
     threading.Thread(target=_done, args=(work, calls, future), daemon=True).start()
-    number, since = -1, time.perf_counter()
+    number, call = -1, Deadline(call_limit)
     ended = StopReason.DONE
     while True:
         try:
@@ -52,13 +51,12 @@ def run_with_timeouts(
         except KeyboardInterrupt:
             ended = StopReason.INTERRUPTED
             give_up()
-        now = time.perf_counter()
         if calls.number != number:
-            number, since = calls.number, now
-        elif now - since > call_limit:
+            number, call = calls.number, Deadline(call_limit)
+        elif call.is_over:
             give_up()
             return StopReason.STUCK if ended is StopReason.DONE else ended
-        if ended is StopReason.DONE and deadline is not None and now > deadline:
+        if ended is StopReason.DONE and deadline.is_over:
             ended = StopReason.LATE
             give_up()
 

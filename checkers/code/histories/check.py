@@ -12,11 +12,12 @@ from os import PathLike
 from typing import Any
 
 from ....support.errors import UsageError
+from ....support.limits import Limit, LimitReached
 from ...result import Verdict
 from .deciding import FailingPrefixSearch, Linearizer, NoLinearization
 from .explaining import ViolationExplainer
 from .history import NEVER, History, Operation, before
-from .limits import Budget, Tired, Undecided
+from .limits import Budget
 from .models import MODELS, BadOperation, SequentialModel
 from .reading import read_history
 from .recorder import Recorder
@@ -103,7 +104,7 @@ def judge_history(
                 history.fill(enumerate(source, 1), budget, order)
                 if not history.lines:
                     raise UsageError("the history has no events")
-        except Undecided as stop:
+        except LimitReached as stop:
             found = replace(found, reason=f"{stop} while reading")
         else:
             found = _HistoryCheck(found, model, budget).run(independent=independent)
@@ -126,7 +127,7 @@ class _HistoryCheck:
             )
             every = [self._operations] if parts is None else list(parts.values())
             (self._sequential if self.found.sequential else self._linear)(judge, every)
-        except Undecided as stop:
+        except LimitReached as stop:
             self._note(reason=str(stop))
         except KeyboardInterrupt:
             if self.found.verdict is not Verdict.VIOLATED:
@@ -155,7 +156,7 @@ class _HistoryCheck:
     def _first_refuted(
         self, judge: Linearizer, parts: Sequence[Part]
     ) -> tuple[Part, NoLinearization] | None:
-        """Decide the parts, with more effort in each round. Raises Undecided."""
+        """Decide the parts, with more effort in each round. Raises LimitReached."""
         reached = {at: part[0].call for at, part in enumerate(parts) if part}
         waiting, effort, stopped = list(reached), _FIRST_EFFORT, None
         while waiting:
@@ -166,14 +167,14 @@ class _HistoryCheck:
                     alone = at == todo[-1] and not waiting
                     with self._budget.effort(math.inf if alone else effort + 50 * len(parts[at])):
                         refuted = judge.refute([one for one in parts[at] if one.outcome != "fail"])
-                except Undecided as stop:
-                    reached[at] = max(reached[at], stop.reached)
-                    if isinstance(stop, Tired):
+                except LimitReached as stop:
+                    reached[at] = max(reached[at], stop.done)
+                    if stop.limit is Limit.STEPS:
                         waiting.append(at)
                     else:
                         stopped = stop.with_traceback(None)  # which would hold the search's memory
                     if self._budget.is_over:
-                        stop.reached = min(reached.values())
+                        stop.done = min(reached.values())
                         raise
                     continue
                 if refuted:
@@ -181,15 +182,15 @@ class _HistoryCheck:
                 del reached[at]
             effort *= 8
         if stopped is not None:
-            stopped.reached = min(reached.values())
+            stopped.done = min(reached.values())
             raise stopped
         return None
 
     def _linear(self, judge: Linearizer, parts: Sequence[Part]) -> None:
         try:
             first = self._first_refuted(judge, parts)
-        except Undecided as stop:
-            self._note(right=stop.reached)
+        except LimitReached as stop:
+            self._note(right=stop.done)
             raise
         if first is None:
             self._note(verdict=Verdict.HOLDS, right=len(self.found.history.lines))
@@ -207,7 +208,7 @@ class _HistoryCheck:
                         break
                     prefix, part = FailingPrefixSearch(judge, *first), first[0]
             self._note(right=prefix.right)
-        except Undecided as stop:
+        except LimitReached as stop:
             alone = len(parts) == 1 and parts[0] is part
             self._note(reason=str(stop), right=prefix.right if alone else None)
         self._note(wrong=prefix.wrong)
@@ -221,13 +222,13 @@ class _HistoryCheck:
     def _sequential(self, judge: Linearizer, parts: Sequence[Part]) -> None:
         """Sequential consistency of each object is necessary, but not enough for the whole."""
         if not _overlaps_itself(self._operations):
-            with suppress(Undecided), self._budget.effort(_PREFIX_EFFORT):
+            with suppress(LimitReached), self._budget.effort(_PREFIX_EFFORT):
                 if self._first_refuted(judge, parts) is None:
                     self._note(verdict=Verdict.HOLDS)
                     return
         judge, first = replace(judge, sequential=True), None
         if len(parts) > 1:
-            with suppress(Undecided), self._budget.effort(_PREFIX_EFFORT):
+            with suppress(LimitReached), self._budget.effort(_PREFIX_EFFORT):
                 first = self._first_refuted(judge, parts)
             judge = judge if first else replace(judge, model=self._model.whole())
         first = first or self._first_refuted(judge, [self._operations])

@@ -6,8 +6,9 @@ from bisect import bisect_left
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from ....support.limits import Limit, LimitReached
 from .history import NEVER, Operation, before
-from .limits import Budget, Undecided
+from .limits import Budget
 from .models import SequentialModel
 from .search import LinearizationSearch
 from .unique_writes import OrderConflict, unwritten
@@ -31,7 +32,7 @@ class Linearizer:
     sequential: bool = False
 
     def refute(self, operations: Sequence[Operation]) -> NoLinearization | None:
-        """None if the operations have an order. Raises Undecided."""
+        """None if the operations have an order. Raises LimitReached."""
         model, budget = self.model, self.budget
         cells = model.cells(operations, budget)
         conflict = None if self.sequential else model.quickly(operations, cells, budget)
@@ -43,9 +44,9 @@ class Linearizer:
         if search.run():
             return None
         if model.failure:
-            stop = Undecided(model.failure)
-            stop.reached = 0 if self.sequential else search.reached
-            raise stop
+            raise LimitReached(
+                model.failure, Limit.METHOD, 0 if self.sequential else search.reached
+            )
         return NoLinearization(operations, search=search)
 
 
@@ -78,7 +79,7 @@ class FailingPrefixSearch:
         return self._ends[self._high]
 
     def narrow(self) -> None:
-        """Go on until `right` is `wrong`. Raises Undecided."""
+        """Go on until `right` is `wrong`. Raises LimitReached."""
         guess, step, misses = self._guess(), 1, 0
         while self._low < self._high:
             at = max(self._low, min(guess, self._high - 1))

@@ -8,16 +8,15 @@ them took effect.
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from contextlib import suppress
 from dataclasses import replace
 from operator import attrgetter
 from typing import Any
 
+from ....support.limits import Limit
 from ....support.shrinking import shrink
 from .deciding import Linearizer, NoLinearization
 from .history import ASKING, NEVER, Operation
 from .kernel import ADD, ANY, IS, SET
-from .limits import Tired
 from .models import NOTHING, SWAPS, CounterModel, LockModel
 from .search import LinearizationSearch
 from .values import FALSE, named, shown
@@ -48,10 +47,10 @@ class ViolationExplainer:
         self.reasons = [refuted.conflict.reason] if refuted.conflict and not self._closed else []
 
     def work(self) -> None:
-        """Shrink, and find the reasons. Raises Undecided."""
+        """Shrink, and find the reasons. Raises LimitReached."""
         budget = self._judge.budget
         if self._closed:
-            with suppress(Tired), budget.effort(_EFFORT + 2 * budget.steps):
+            with Limit.STEPS.suppressed(), budget.effort(_EFFORT + 2 * budget.steps):
                 self._forget_the_past()
                 self._shrink()
         last = max((one for one in self.core if one.answered != NEVER), key=attrgetter("answered"))
@@ -59,7 +58,7 @@ class ViolationExplainer:
             self._add_sources(last)
         self.reasons[:0] = self._orders()
         if self._closed and len(self._refuted.operations) <= 200_000:
-            with suppress(Tired), budget.effort(_EFFORT // 4):
+            with Limit.STEPS.suppressed(), budget.effort(_EFFORT // 4):
                 self._add_alternatives(last)
 
     def _search(self, operations: Sequence[Operation], *, asking: bool) -> LinearizationSearch:
@@ -118,7 +117,7 @@ class ViolationExplainer:
                 with budget.effort(each):
                     if search.run(required):
                         return None
-            except Tired:
+            except Limit.STEPS.reached():
                 unsure = True
                 return None
             self.core, unsure = required, False
@@ -188,7 +187,7 @@ class ViolationExplainer:
         """Say what the last operation could have answered, or in which states it was tried."""
         model, every = self._judge.model, self._refuted.operations
         search, whole = self._search(self._near, asking=True), False
-        with suppress(Tired), self._judge.budget.effort(_EFFORT // 40):
+        with Limit.STEPS.suppressed(), self._judge.budget.effort(_EFFORT // 40):
             whole = not search.run() and self._near is every
         states = search.states_before(last)[::-1]
         results = [result for one in states[:200] for result, _ in model.outcomes(one, last)]
@@ -205,7 +204,7 @@ class ViolationExplainer:
         right = []
         for answer in tries[: max(1, min(20, 100_000 // len(every)))]:
             changed = replace(last, result=answer)
-            with suppress(Tired):
+            with Limit.STEPS.suppressed():
                 if not self._judge.refute([changed if one is last else one for one in every]):
                     right.append(shown(answer))
         if right:

@@ -77,7 +77,7 @@ class History:
         return UsageError(f"{self.name}:{line}: {message}")
 
     def fill(self, events: Iterable[Event], budget: Budget, order: str | None = None) -> None:
-        """Pair the events of an empty history. Raises UsageError, Undecided.
+        """Pair the events of an empty history. Raises UsageError, LimitReached.
 
         Without an `order`, it is that of the times, if all events have one and some go backwards.
         """

@@ -1,33 +1,23 @@
-"""The limits of time and memory, which every long loop looks at."""
+"""The limits of time, memory and steps, which every long loop checks.
+
+When one is reached, the events before position `done` of the exception are known to be right.
+"""
 
 from __future__ import annotations
 
 import math
-import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from itertools import chain
 from typing import TypeVar
 
+from ....support.limits import Deadline, Limit, LimitReached
 from ....support.memory import free_memory, resident_memory
 
 T = TypeVar("T")
 
 USUAL_MEMORY = 4 << 30
 _PIECE = 10_000
-
-
-class Undecided(Exception):
-    """The work has stopped without an answer; the message is the reason.
-
-    The events before position `reached` are known to be right.
-    """
-
-    reached = 0
-
-
-class Tired(Undecided):
-    """The steps that `Budget.effort` allowed are spent."""
 
 
 class Budget:
@@ -42,34 +32,32 @@ class Budget:
             memory, in_all = min(free // 2, USUAL_MEMORY), False
         self._base = 0 if in_all else used
         self._ceiling = min(self._base + memory, used + free * 9 // 10)
-        self._seconds, self._looked = seconds, -math.inf
-        self._deadline = time.monotonic() + (math.inf if seconds is None else seconds)
+        self._deadline, self._next_look = Deadline(seconds), Deadline(0)
         self.steps = 0
         """The work of all searches so far. Unlike time, it is the same in every run."""
         self.most_steps = math.inf
         self.configurations = 0
 
     def check(self, more: int = 0) -> None:
-        """Raise Undecided at a limit, or if `more` bytes would exceed that of memory."""
-        now = time.monotonic()
-        if now > self._deadline:
-            raise Undecided(f"the time limit of {self._seconds:g} s was reached")
-        if more > 1 << 18 or now > self._looked + 0.005:
+        """Raise LimitReached at a limit, or if `more` bytes would exceed that of memory."""
+        if more > 1 << 18 or self._next_look.is_over:
+            if self._deadline.is_over:
+                raise LimitReached(f"the time limit of {self._deadline.seconds:g} s was reached")
             if resident_memory() + more > self._ceiling:
                 size = (self._ceiling - self._base) / 2**20
-                raise Undecided(f"the memory limit of {size:,.0f} MiB was reached")
-            self._looked = now
+                raise LimitReached(f"the memory limit of {size:,.0f} MiB was reached", Limit.MEMORY)
+            self._next_look = self._deadline.within(0.005)
 
     @property
     def is_over(self) -> bool:
         """True if the time or the effort is spent. Unlike memory, they do not come back."""
-        return self.steps > self.most_steps or time.monotonic() > self._deadline
+        return self.steps > self.most_steps or self._deadline.is_over
 
     def spend(self, steps: int) -> None:
         """Count some work, and check all limits."""
         self.steps += steps
         if self.steps > self.most_steps:
-            raise Tired("the search is too long")
+            raise LimitReached("the search is too long", Limit.STEPS)
         self.check()
 
     def each(self, items: Sequence[T]) -> Iterator[T]:
@@ -83,7 +71,7 @@ class Budget:
 
     @contextmanager
     def effort(self, steps: float) -> Iterator[None]:
-        """Within it, searches raise Tired after so many further steps."""
+        """Within it, searches reach their limit after so many further steps."""
         before, self.most_steps = self.most_steps, min(self.most_steps, self.steps + steps)
         try:
             yield

@@ -13,8 +13,9 @@ from collections.abc import Iterator, Sequence
 from operator import attrgetter
 from typing import Any, NamedTuple
 
+from ....support.limits import LimitReached
 from .history import NEVER, Operation
-from .limits import Budget, Undecided
+from .limits import Budget
 
 _COST = 100
 """The time of a configuration, in steps of the kernel."""
@@ -41,7 +42,7 @@ class _PendingOps(NamedTuple):
 
 
 def has_order(operations: Sequence[Operation], budget: Budget) -> bool:
-    """True if some operations, none of them failed, are linearizable. Raises Undecided."""
+    """True if some operations, none of them failed, are linearizable. Raises LimitReached."""
     puts = [one for one in budget.each(operations) if one.f == "enqueue"]
     takes = [one for one in budget.each(operations) if one.f != "enqueue"]
     todo = [(_PendingOps().without(None, puts), _PendingOps().without(None, takes), -1)]
@@ -58,8 +59,8 @@ def has_order(operations: Sequence[Operation], budget: Budget) -> bool:
                 if (after := (*left, max(latest, take.call))) not in seen:
                     seen.add(after)
                     todo.append(after)
-    except Undecided as stop:
-        stop.reached = reached
+    except LimitReached as stop:
+        stop.done = reached
         raise
     return False
 

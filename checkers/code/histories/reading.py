@@ -41,7 +41,7 @@ def read_history(
     order: str | None = None,
     drop_cut_line: bool = False,
 ) -> None:
-    """Fill a history from a file, or from stdin for `-`. Raises UsageError, Undecided."""
+    """Fill a history from a file, or from stdin for `-`. Raises UsageError, LimitReached."""
     history.name = "stdin" if file == "-" else fspath(file)
     try:
         with ExitStack() as stack:

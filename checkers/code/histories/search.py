@@ -7,9 +7,10 @@ from collections.abc import Hashable, Sequence
 from heapq import heappush, heapreplace
 from typing import Any
 
+from ....support.limits import Limit, LimitReached
 from . import kernel as k
 from .history import NEVER, Operation
-from .limits import Budget, Tired, Undecided
+from .limits import Budget
 from .models import Cell, SequentialModel
 
 Kind = tuple[int, int, int, int, int]
@@ -163,7 +164,7 @@ class LinearizationSearch:
         self._open_writes = [self._rows[operations[at]] for at in writes if kinds[at][0] != k.ASK]
 
     def run(self, required: Sequence[Operation] | None = None) -> bool:
-        """True if there is an order. Raises Undecided.
+        """True if there is an order. Raises LimitReached.
 
         If only some answered operations are `required`, the order may leave the others out.
         """
@@ -174,7 +175,7 @@ class LinearizationSearch:
             try:
                 with self._budget.effort(_PATIENCE * (len(self._rows) + 1000)):
                     return self._run(required, ())
-            except Tired:
+            except Limit.STEPS.reached():
                 if not self._run(required, self._open_writes):
                     return False
         return self._run(required, ())
@@ -203,8 +204,8 @@ class LinearizationSearch:
                 self.stuck = c[k.REACHED]
                 self.reached = self.reached if endless else max(self.reached, self.stuck)
                 self._budget.configurations += c[k.TOP] // width - 1
-        except Undecided as stop:
-            stop.reached = 0 if self._sequential else self.reached
+        except LimitReached as stop:
+            stop.done = 0 if self._sequential else self.reached
             raise
 
     def _searched(self, c: array[int], ops: array[int], heads: array[int]) -> bool:

@@ -11,7 +11,6 @@ import math
 import multiprocessing
 import os
 import sys
-import time
 import warnings
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
@@ -25,9 +24,10 @@ from ....harness.scheduling.intercepting import intercepting
 from ....harness.scheduling.schedule import CANCEL, CRASH, FAULTS, PARTITION, Schedule, duration
 from ....harness.scheduling.scheduler import AbortKind, AbortReason, DecisionMaker
 from ....support.errors import UsageError
+from ....support.limits import Deadline, LimitReached
 from ....support.memory import usable_cores
 from ....support.plurals import counted
-from ....support.processes import Overdue, Pool, ProcessDied
+from ....support.processes import Pool, ProcessDied
 from .result import INTERRUPTED, Interleaving, SavedSchedule
 from .running import Program, ScheduledRun, run
 from .set_order import hash_by_number
@@ -139,12 +139,8 @@ class _ScheduleSearch:
     """True if each run needs a new process."""
 
     def __post_init__(self) -> None:
-        self.began, self.limit, self.tally = (
-            time.monotonic(),
-            min(self.time_limit, 120),
-            _BatchResult(),
-        )
-        self.deadline = self.began + self.time_limit
+        self.limit, self.tally = min(self.time_limit, 120), _BatchResult()
+        self.deadline = Deadline(self.time_limit)
         self.first = ScheduledRun(self.plain)
 
     # -- runs --------------------------------------------------------------------------------------
@@ -160,7 +156,7 @@ class _ScheduleSearch:
         return found
 
     def _apart(self, work: Callable[[], T], seconds: float, *, loud: bool = False) -> T:
-        """Do work in a new process. Raises ProcessDied, Overdue, KeyboardInterrupt."""
+        """Do work in a new process. Raises ProcessDied, LimitReached, KeyboardInterrupt."""
         pool = Pool(time_limit=lambda _: seconds + _GRACE, on_wait=self._require_wanted)
         (finished,) = pool.run(partial(run_silenced, lambda _: work(), loud=loud), [None])
         return finished.result()
@@ -175,7 +171,7 @@ class _ScheduleSearch:
         work = partial(self._run, DecisionMaker(schedule), traced=traced)
         try:
             return self._apart(work, self._limit(traced=traced), loud=loud)
-        except (ProcessDied, Overdue) as error:
+        except (ProcessDied, LimitReached) as error:
             return ScheduledRun(schedule, _lost(error))
 
     def _fails(self, found: ScheduledRun) -> bool:
@@ -213,7 +209,7 @@ class _ScheduleSearch:
             schedule = replace(self.plain, seed=self.plain.seed + number)
             found = self._run(strategy(schedule, self.first.shape, budget))
             self._count(tally, found)
-            if tally.failed or self.shared[1] or time.monotonic() > self.deadline:
+            if tally.failed or self.shared[1] or self.deadline.is_over:
                 break
             if found.ending is not None and found.ending.kind is AbortKind.OUT_OF_TIME:
                 break  # a thread may still be running
@@ -223,7 +219,7 @@ class _ScheduleSearch:
         most = 1 if self.isolated else max(1, min(500, int(_BATCH / self.first.seconds)))
         for doubled in count(4):
             size = min(most, 1 << min(doubled, 10), self.most - start)
-            if size <= 0 or time.monotonic() > self.deadline:
+            if size <= 0 or self.deadline.is_over:
                 return
             yield range(start, start := start + int(size))
 
@@ -282,7 +278,7 @@ class _ScheduleSearch:
 
         try:
             again = self._apart(second, 2 * self.limit)
-        except (ProcessDied, Overdue):
+        except (ProcessDied, LimitReached):
             again = ScheduledRun(self.plain)
         self.isolated = again.course != self.first.course
         self.first = self.first if self.isolated else again  # its time is without imports
@@ -292,14 +288,14 @@ class _ScheduleSearch:
         pool = Pool(
             self.workers,
             ordered=True,
-            deadline=self.deadline + self.limit + 1,
+            deadline=Deadline(self.deadline.remaining + self.limit + 1),
             on_wait=self._require_wanted,
         )
         if not (shape.events or shape.durations or shape.timers or self.plain.faults):
             self.most = min(self.most, 200)  # only `random` and the clock can differ
         with closing(pool.run(partial(run_silenced, self._batch), self._batches(start))) as batches:
             for one in batches:
-                if isinstance(one.error, ProcessDied | Overdue):
+                if isinstance(one.error, ProcessDied | LimitReached):
                     self.tally.notes[f"were lost: {_lost(one.error).text}"] += 1
                     continue
                 self.tally.add(tally := one.result())
@@ -316,26 +312,28 @@ class _ScheduleSearch:
 
         def other() -> ScheduledRun:
             found, budget = best, self.max_delay or MAX_DELAY
-            deadline = time.monotonic() + 4 * _BATCH
+            deadline = Deadline(4 * _BATCH)
             for seed in range(first, first + _OTHERS):
                 schedule = replace(self.plain, seed=self.plain.seed + seed)
                 one = self._run(strategy(schedule, self.first.shape, budget))
                 if self._fails(one) and one.course[0] == best.course[0]:
                     one = replace(one, schedule=shrunk(one.schedule, self._like(one, deadline)))
                     found = min(found, one, key=lambda each: len(each.schedule.decisions))
-                if len(found.schedule.decisions) < 2 or time.monotonic() > deadline:
+                if len(found.schedule.decisions) < 2 or deadline.is_over:
                     break
             return found
 
-        with suppress(ProcessDied, Overdue):
+        with suppress(ProcessDied, LimitReached):
             return self._apart(other, self.limit)
         return best
 
-    def _like(self, failed: ScheduledRun, deadline: float) -> Callable[[Schedule], Schedule | None]:
+    def _like(
+        self, failed: ScheduledRun, deadline: Deadline
+    ) -> Callable[[Schedule], Schedule | None]:
         """The test for shrinking: does a schedule fail in the same way?"""
 
         def fails(schedule: Schedule) -> Schedule | None:
-            if time.monotonic() > deadline:
+            if deadline.is_over:
                 return None
             found = self._fresh(schedule) if self.isolated else self._run(DecisionMaker(schedule))
             is_like = self._fails(found) and found.course[0] == failed.course[0]
@@ -344,14 +342,14 @@ class _ScheduleSearch:
         return fails
 
     def _shrunk(self, failed: ScheduledRun) -> ScheduledRun:
-        deadline = time.monotonic() + max(TIME_LIMIT, self.time_limit)
+        deadline = Deadline(max(TIME_LIMIT, self.time_limit))
         work = partial(shrunk, failed.schedule, self._like(failed, deadline))
         try:
-            seconds = deadline - time.monotonic() + self.limit
+            seconds = deadline.remaining + self.limit
             schedule = work() if self.isolated else self._apart(work, seconds)
-        except (ProcessDied, Overdue):
+        except (ProcessDied, LimitReached):
             return failed
-        if time.monotonic() > deadline:
+        if deadline.is_over:
             self.tally.notes["there was no time to shrink the failure fully"] = 0
         return replace(failed, schedule=schedule)
 
@@ -367,7 +365,7 @@ class _ScheduleSearch:
         ):
             self.patience = max(self.patience, once.shape.turns) * 2  # it was only long
             return None
-        if self.isolated and (self.workers == 1 or time.monotonic() > self.deadline):
+        if self.isolated and (self.workers == 1 or self.deadline.is_over):
             self.tally.notes[f"{_NOT_REPEATED}: {_text(failed)}"] += 1
         self.workers, self.isolated = 1 if self.isolated else self.workers, True
         return None
@@ -412,7 +410,7 @@ class _ScheduleSearch:
             obstacle,
             tally.runs,
             len(tally.digests),
-            time.monotonic() - self.began,
+            self.deadline.elapsed,
             self.max_delay or MAX_DELAY,
             {kind: tally.faults[kind] for kind, _, _ in asked},
             tuple(notes if obstacle else (*hindrances, *notes)),
@@ -426,7 +424,7 @@ def _text(found: ScheduledRun) -> str:
 
 
 def _lost(error: Exception) -> AbortReason:
-    if isinstance(error, Overdue):
+    if isinstance(error, LimitReached):
         return AbortReason(AbortKind.OUT_OF_TIME, "it blocks in native code")
     return AbortReason(AbortKind.ESCAPED, f"its process ended with {error}")
 

@@ -98,7 +98,6 @@ class Stretch:
             lambda: drive(walks),
             drive.calls,
             call_limit=STEP,
-            deadline=None,
             tick=lambda: None,
             give_up=give_up,
         )

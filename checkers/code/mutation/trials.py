@@ -24,7 +24,8 @@ from types import CodeType, FrameType, MethodType, ModuleType
 from typing import Any
 
 from ....language.base.diagnostics import read_source
-from ....support.processes import Overdue, Pool, ProcessDied, shared
+from ....support.limits import Limit
+from ....support.processes import Pool, ProcessDied, shared
 from ...specs.mutation.judging import Judged
 from .checks import Part, select, turns
 from .import_hook import Mistaken
@@ -234,7 +235,7 @@ def _tried(
     (trial,) = Pool(time_limit=lambda _: patience).run(partial(_trial, stale, parts), [wrong])
     try:
         return trial.result()
-    except Overdue:
+    except Limit.TIME.reached():
         return "it does not end"
     except ProcessDied:
         return "it ends its process"

@@ -14,6 +14,7 @@ from random import Random
 from typing import Any
 
 from ....support.errors import UsageError
+from ....support.limits import Deadline
 from .calls import Call, Refused, Workload
 from .cluster import NodeProcess, ProcessCluster
 from .loopback import NonLoopbackAddress, confined
@@ -183,7 +184,7 @@ class ClientPool:
         self._going.set()
 
     def insist(
-        self, nodes: Sequence[NodeProcess], calls: Iterable[Call], until: float
+        self, nodes: Sequence[NodeProcess], calls: Iterable[Call], until: Deadline
     ) -> RetriedCalls:
         """Start repeating each call at one of the nodes until it succeeds."""
         errand, session = RetriedCalls(), _ClientSession(self, next(self._numbers), nodes)
@@ -230,9 +231,9 @@ class ClientPool:
                 session.move()
 
     def _repeat(
-        self, session: _ClientSession, calls: list[Call], until: float, errand: RetriedCalls
+        self, session: _ClientSession, calls: list[Call], until: Deadline, errand: RetriedCalls
     ) -> None:
-        while calls and time.monotonic() < until and not self._over.is_set():
+        while calls and not until.is_over and not self._over.is_set():
             if session.connected():
                 position = session.perform(calls[0])
                 if calls[0].outcome == "ok":

@@ -6,11 +6,11 @@ import json
 import shlex
 import subprocess
 import sys
-import time
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
+from ....support.limits import Deadline
 from .cluster import ProcessCluster
 from .processes import Tree
 from .target import EventLogSettings
@@ -37,18 +37,18 @@ def collect(cluster: ProcessCluster, events: EventLogSettings, path: Path) -> No
                     joined.writelines(line for line in lines if line.endswith(b"\n"))
 
 
-def validate(path: Path, arguments: list[str], until: float) -> EventLogVerdict:
-    """Run `quorate validate` until a monotonic time at most, in a process that can be killed."""
+def validate(path: Path, arguments: list[str], until: Deadline) -> EventLogVerdict:
+    """Run `quorate validate` until the deadline at most, in a process that can be killed."""
     words = ["validate", str(path), *arguments]
     command, result = shlex.join(["quorate", *words]), path.with_suffix(".json")
     with path.with_suffix(".txt").open("wb") as text:
         # The command's own limit leaves it time to say how far it came, and misses the reading.
-        limit = ["--time-limit", f"{max(0.1, 0.8 * (until - time.monotonic()) - 3):.1f}"]
+        limit = ["--time-limit", f"{max(0.1, 0.8 * until.remaining - 3):.1f}"]
         program = [sys.executable, "-c", _QUORATE, *words, *limit, "--json", str(result)]
         tree = Tree(program, output=text, errors=text)
     try:
         with suppress(subprocess.TimeoutExpired):
-            tree.keeper.wait(max(0.0, until - time.monotonic()))
+            tree.keeper.wait(max(0.0, until.remaining))
         status = tree.keeper.returncode
     finally:
         tree.kill()

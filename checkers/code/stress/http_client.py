@@ -13,6 +13,7 @@ from itertools import count
 from typing import Any
 from urllib.parse import quote, urlsplit
 
+from ....support.limits import Deadline
 from .calls import Call, Endpoint, Refused
 from .loopback import require_host
 from .templates import FIELD
@@ -117,7 +118,7 @@ class HttpTemplateClient:
     def _exchange(
         self, method: str, path: str, body: bytes | None, headers: Mapping[str, str]
     ) -> tuple[int, bytes]:
-        deadline = time.monotonic() + self._node.timeout
+        deadline = Deadline(self._node.timeout)
         for _ in range(_REDIRECTS):
             self._link.request(method, path, body, headers)
             with self._link.getresponse() as answer:
@@ -154,7 +155,7 @@ class JsonClient:
         """The answer's JSON, or `missing` for a 404. A `Refused` begins with the status."""
         self._link.request(method, path, json.dumps(body) if body else None)
         with self._link.getresponse() as answer:
-            data = _body(answer, time.monotonic() + self._timeout)
+            data = _body(answer, Deadline(self._timeout))
         if answer.status == 200:
             return json.loads(data)
         if answer.status == 404 and missing is not None:
@@ -167,11 +168,11 @@ class JsonClient:
         self._link.close()
 
 
-def _body(answer: HTTPResponse, deadline: float) -> bytes:
+def _body(answer: HTTPResponse, deadline: Deadline) -> bytes:
     data = bytearray()
     while piece := answer.read1(1 << 16):
         data += piece
-        if len(data) > _MOST_BYTES or time.monotonic() > deadline:
+        if len(data) > _MOST_BYTES or deadline.is_over:
             raise HTTPException("the answer is too long, or too slow")
     if answer.length:
         raise HTTPException("the answer is cut off")

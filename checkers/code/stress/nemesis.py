@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 
 from ....support.errors import UsageError
+from ....support.limits import Deadline
 from .clients import ClientPool
 from .schedule import ScheduledFault
 
@@ -46,19 +47,19 @@ class Nemesis:
         self.usage: list[tuple[float, list[tuple[int | None, int]]]] = []
         """Times, with the memory and disk of each node. They get sparser as a run gets longer."""
 
-    def wait(self, done: Callable[[], object], until: float, *, starting: bool = False) -> bool:
-        """Watch the nodes until `done` or a monotonic time. Raises UsageError."""
+    def wait(self, done: Callable[[], object], until: Deadline, *, starting: bool = False) -> bool:
+        """Watch the nodes until `done` or the deadline. Raises UsageError."""
         while True:
             self._watch(starting=starting)
             if done():
                 return True
-            if (left := until - time.monotonic()) <= 0:
+            if (left := until.remaining) <= 0:
                 return False
             time.sleep(min(_TICK, left))
 
-    def strike(self, clock: float, until: float) -> None:
-        """Follow the schedule up to a time of its own, or a monotonic one."""
-        zero = time.monotonic() - self.clock
+    def strike(self, clock: float, until: Deadline) -> None:
+        """Follow the schedule up to a time of its own, or the deadline."""
+        watch = Deadline(spent=self.clock)
         while self._suspended:
             self._begin(self._suspended.pop(0))
         while True:
@@ -67,9 +68,9 @@ class Nemesis:
                 _due(first) if first else math.inf,
                 self._next.at if self._next else math.inf,
             )
-            self.wait(bool, min(zero + min(begin, end, clock), until))
-            self.clock = min(time.monotonic() - zero, clock)
-            if min(begin, end) > clock or time.monotonic() >= until:
+            self.wait(bool, until.within(min(begin, end, clock) - watch.elapsed))
+            self.clock = min(watch.elapsed, clock)
+            if min(begin, end) > clock or until.is_over:
                 return
             if first and end <= begin:
                 self._end(first)

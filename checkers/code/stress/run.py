@@ -5,7 +5,6 @@ from __future__ import annotations
 import errno
 import math
 import sys
-import time
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import ExitStack
@@ -15,12 +14,13 @@ from pathlib import Path
 from typing import Any
 
 from ....support.errors import UsageError
+from ....support.limits import Deadline, LimitReached
 from ....support.plurals import counted
 from ...result import Verdict
 from ..histories import Judgement
 from ..histories.check import judge_history, model_of
 from ..histories.history import History, Operation
-from ..histories.limits import Budget, Undecided
+from ..histories.limits import Budget
 from ..histories.reading import read_history
 from . import events
 from .calls import Workload
@@ -41,11 +41,11 @@ _LINE = 60e-6  # seconds to judge and report one line of a history, on a busy ma
 
 @dataclass(frozen=True)
 class StressSettings:
-    """The settings that all runs of a search share. `deadline` is a monotonic time."""
+    """The settings that all runs of a search share."""
 
     target: StressTarget
     seed: int
-    deadline: float
+    deadline: Deadline
     max_memory: int | None = None
     progress: Callable[[str], None] = lambda _: None
 
@@ -159,7 +159,7 @@ class _StressRun:
             self._cluster.stop()
             if target.events:
                 events.collect(self._cluster, target.events, found.folder / "events.ndjson")
-        self._judge(min(setup.deadline, time.monotonic() + 5 if found.interrupted else math.inf))
+        self._judge(setup.deadline.within(5 if found.interrupted else math.inf))
         self._sum_up()
         if target.events and self._nemesis.usage and not (found.interrupted or found.is_wrong):
             found.validated = self._validate(target.events.validate)
@@ -168,36 +168,37 @@ class _StressRun:
     def _work(self, seconds: float) -> None:
         """Leave time at the end: for the nodes to recover, for the judge and for the event logs."""
         found, nemesis, target = self._found, self._nemesis, self._target
-        whole, patience = self._setup.deadline - time.monotonic(), target.patience
+        whole, patience = self._setup.deadline.remaining, target.patience
         after = 0.2 + min(whole / (4 if target.events and seconds == math.inf else 50), 60)
         recovery = min(
             patience + 2 * target.timeout + 1, 0.6 * whole if self._eventual else 1 + whole / 10
         )
 
-        def end() -> float:
-            return self._setup.deadline - after - recovery - _LINE * self._journal.lines
+        def end(early: float = recovery) -> Deadline:
+            spare = after + early + _LINE * self._journal.lines
+            return Deadline(self._setup.deadline.remaining - spare)
 
         if not self._start(end()):
             return
         began, check_at = self._journal.now(), FIRST_CHECK if seconds == math.inf else seconds
         while True:
             self._clients.go()
-            while nemesis.clock < check_at and time.monotonic() < end():
+            while nemesis.clock < check_at and not end().is_over:
                 nemesis.strike(min(check_at, nemesis.clock + 1), end())
                 found.window = began, self._journal.now()
                 with self._journal.lock:
                     self._under_faults = self._journal.outcomes.copy()
                 faults = counted(len(nemesis.injected), "fault")
                 self._setup.progress(f"{faults}, {self._under_faults.total() // 2:,} operations")
-            over, check_at = check_at >= seconds or time.monotonic() >= end(), 2 * check_at
+            over, check_at = check_at >= seconds or end().is_over, 2 * check_at
             if not (over or self._eventual):
-                self._judge(min(end(), time.monotonic() + max(1, check_at / 20)))
+                self._judge(end().within(max(1, check_at / 20)))
             if over or found.is_wrong or self._eventual:
-                self._recover(end() + recovery)
-                if over or found.is_wrong or time.monotonic() >= end():
+                self._recover(end(0))
+                if over or found.is_wrong or end().is_over:
                     return
 
-    def _start(self, until: float) -> bool:
+    def _start(self, until: Deadline) -> bool:
         nodes = self._cluster.nodes.values()
         self._setup.progress("starting the nodes")
         if not self._nemesis.wait(lambda: all(one.up for one in nodes), until, starting=True):
@@ -213,38 +214,36 @@ class _StressRun:
                 self._found.nothing += "; if 404 means no such key, write `missing = [404]`"
         return bool(errand.complete)
 
-    def _recover(self, until: float) -> None:
+    def _recover(self, until: Deadline) -> None:
         """End the faults, and read at every node until all is settled or patience has run out."""
         found, nemesis, target = self._found, self._nemesis, self._target
         self._setup.progress("the last reads")
         nemesis.heal()
-        nemesis.wait(self._clients.halt(), min(until, time.monotonic() + 2 * target.timeout))
+        nemesis.wait(self._clients.halt(), until.within(2 * target.timeout))
         nodes, pause = self._cluster.nodes.values(), 0.1
-        nemesis.wait(
-            lambda: all(x.up for x in nodes), min(until, time.monotonic() + target.patience)
-        )
-        due, exits = time.monotonic() + target.patience, len(nemesis.exits)
+        nemesis.wait(lambda: all(x.up for x in nodes), until.within(target.patience))
+        due, exits = Deadline(target.patience), len(nemesis.exits)
         while True:
-            asked = time.monotonic()
-            self._read_last(min(until, asked + (1 if found.is_wrong else target.patience)))
+            is_late = due.is_over
+            self._read_last(until.within(1 if found.is_wrong else target.patience))
             if not self._eventual:
                 return
             unsettled = self._judge(self._setup.deadline)
             if not unsettled or found.is_wrong:
                 self._has_settled |= bool(self._last)
                 return
-            if asked >= due and len(nemesis.exits) == exits and all(one.up for one in nodes):
+            if is_late and len(nemesis.exits) == exits and all(one.up for one in nodes):
                 found.complaints += [
                     f"{one}, {target.patience:g} s after the faults" for one in unsettled
                 ]
                 return
-            if asked >= due or time.monotonic() + pause >= until:
+            if is_late or pause >= until.remaining:
                 found.notes.append(f"{unsettled[0]}, and the nodes had no time to settle")
                 return
-            nemesis.wait(bool, min(due, time.monotonic() + pause))
+            nemesis.wait(bool, due.within(pause))
             pause = min(2 * pause, 1.0)
 
-    def _read_last(self, until: float) -> None:
+    def _read_last(self, until: Deadline) -> None:
         with self._journal.lock:
             errands = {
                 one.place.name: self._clients.insist([one], self._workload.last(), until)
@@ -253,7 +252,7 @@ class _StressRun:
         self._nemesis.wait(lambda: all(x.complete is not None for x in errands.values()), until)
         self._last = {name: one.positions for name, one in errands.items() if one.complete}
 
-    def _judge(self, until: float) -> list[str]:
+    def _judge(self, until: Deadline) -> list[str]:
         """Judge the history so far. Returns the complaints that time may mend."""
         found, workload = self._found, self._workload
         if self._judged == self._journal.lines or not self._journal.lines:
@@ -261,11 +260,11 @@ class _StressRun:
         self._judged, history = self._journal.lines, History(str(found.history))
         if not found.is_wrong:
             found.judgement = None  # for its memory
-        seconds = round(max(until - time.monotonic(), 1), 1)
+        seconds = round(max(until.remaining, 1), 1)
         budget = Budget(seconds, self._setup.max_memory, in_all=True)
         try:
             read_history(found.history, history, budget, order="lines", drop_cut_line=True)
-        except Undecided as stop:
+        except LimitReached as stop:
             if not found.is_wrong:
                 model = workload.model or ""
                 found.judgement = Judgement(history, model, Verdict.INCONCLUSIVE, reason=str(stop))

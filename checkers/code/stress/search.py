@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import shutil
-import time
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
@@ -11,6 +10,7 @@ from itertools import count, takewhile
 from pathlib import Path
 
 from ....support.errors import UsageError
+from ....support.limits import LimitReached
 from ....support.plurals import counted
 from ....support.shrinking import shrink
 from .run import FIRST_CHECK, StressRunResult, StressSettings, run
@@ -34,10 +34,6 @@ class StressSearchResult:
     runs: int = 1
 
 
-class _OutOfTime(Exception):
-    pass
-
-
 def search(
     setup: StressSettings, folder: Path, only: Collection[int] | None = None
 ) -> StressSearchResult:
@@ -50,7 +46,7 @@ def search(
     found = StressSearchResult(run(setup, _schedule(setup), folder))
     if found.first.violated:
         found.faults = _before_failure(found.first)
-        with suppress(_OutOfTime, KeyboardInterrupt):
+        with suppress(LimitReached, KeyboardInterrupt):
             _shrink(setup, found)
         shutil.rmtree(folder / "trial", ignore_errors=True)
     return found
@@ -75,10 +71,10 @@ def _repeat(setup: StressSettings, folder: Path, only: Collection[int]) -> Stres
     if len(faults) < len(only):
         raise UsageError(f"the seed has no fault {most}")
     for runs in count(1):
-        began = time.monotonic()
+        before = setup.deadline.elapsed
         outcome = _briefly(setup, faults, folder)
         ends = outcome.violated or outcome.interrupted or outcome.nothing
-        if ends or 2.5 * time.monotonic() - 1.5 * began > setup.deadline:
+        if ends or 1.5 * (setup.deadline.elapsed - before) > setup.deadline.remaining:
             return StressSearchResult(outcome, tuple(faults), runs=runs)
         for log in folder.glob("*.log"):
             log.unlink()
@@ -107,8 +103,8 @@ def _shrink(setup: StressSettings, found: StressSearchResult) -> None:
     ) -> tuple[ScheduledFault, ...] | None:
         while passed.get(faults, 0) < tries:
             needed = first.window[0] + max(packed(faults)[1] + _AFTER, FIRST_CHECK)
-            if time.monotonic() + 1.5 * needed + 1 > setup.deadline:
-                raise _OutOfTime
+            if 1.5 * needed + 1 > setup.deadline.remaining:
+                raise LimitReached
             shutil.rmtree(trial, ignore_errors=True)
             trial.mkdir()
             setup.progress(
@@ -125,8 +121,8 @@ def _shrink(setup: StressSettings, found: StressSearchResult) -> None:
                 numbers = {one.number for one in found.faults}
                 found.faults = tuple(one for one in faults if one.number in numbers)
                 return found.faults
-            if outcome.interrupted or time.monotonic() > setup.deadline - 1:
-                raise _OutOfTime
+            if outcome.interrupted or setup.deadline.remaining < 1:
+                raise LimitReached
             passed[faults] = passed.get(faults, 0) + 1
         return None
 

@@ -13,6 +13,8 @@ from contextlib import suppress
 from pathlib import Path
 from random import Random
 
+from ....support.limits import Deadline
+
 SECTOR = 512
 _MOST = 1 << 28
 _PATIENCE = 0.3
@@ -50,8 +52,8 @@ class TornWrite:
 
     def wait(self) -> None:
         """Give the node a moment to write."""
-        deadline = time.monotonic() + _PATIENCE
-        while self._file and time.monotonic() < deadline and stamps(self._folder) == self._before:
+        deadline = Deadline(_PATIENCE)
+        while self._file and not deadline.is_over and stamps(self._folder) == self._before:
             time.sleep(0.001)
 
     def apply(self, random: Random) -> bool:

@@ -49,7 +49,7 @@ class DepthFirstLogSearch:
         self._next: dict[Cut, tuple[tuple[tuple[Event, Cut], ...], frozenset[Node]]] = {}
 
     def run(self) -> bool:
-        """True if some run reaches the end of the log. Raises LimitReachedError."""
+        """True if some run reaches the end of the log. Raises LimitReached."""
         begin = self.cut, self.count
         return any(self._from(self._place(begin[0], s, begin[1])) for s in tuple(self.states))
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, field
 from itertools import islice
@@ -13,6 +12,7 @@ from ....language.ir.nodes import TrapKind
 from ....language.ir.types import cardinality
 from ....language.values.core import FrozenBag, State, Value
 from ....language.values.labels import Trap
+from ....support.limits import NO_DEADLINE, Deadline, Limit, LimitReached
 from ....support.plurals import counted
 from .log import CandidateAction, Event, LoggedValue
 from .order import Cut, PerNodeEvents
@@ -45,10 +45,6 @@ class Limits:
     seconds: float | None = None
 
 
-class LimitReachedError(Exception):
-    """A search that was not finished; the text says why."""
-
-
 @dataclass
 class LogPosition:
     """Events that have happened, and the states that are possible then."""
@@ -73,7 +69,7 @@ class LogStepper:
     limits: Limits
     full: tuple[tuple[int, float], ...] = ()
     growing: Collection[str] = ()
-    begun: float = field(default_factory=time.monotonic)
+    deadline: Deadline = NO_DEADLINE
     crowded: bool = False
     trail: list[LogPosition] = field(default_factory=list)
     possible: States = ()
@@ -86,12 +82,13 @@ class LogStepper:
     )
 
     def watch(self) -> None:
-        """Raise LimitReachedError where a search has taken too long."""
-        seconds = self.limits.seconds
-        if seconds is not None and time.monotonic() > self.begun + seconds:
-            raise LimitReachedError(f"the time limit of {counted(seconds, 'second')} was reached")
+        """Raise LimitReached where a search has taken too long."""
+        if (seconds := self.deadline.seconds) is not None and self.deadline.is_over:
+            raise LimitReached(f"the time limit of {counted(seconds, 'second')} was reached")
         if self.effort > self.limits.effort:
-            raise LimitReachedError(f"{self.limits.effort:,} steps were tried to get past it")
+            raise LimitReached(
+                f"{self.limits.effort:,} steps were tried to get past it", Limit.STEPS
+            )
 
     def near(self, cut: Cut) -> Iterator[tuple[Event, Cut]]:
         """The events that may come next, and are not moved too far."""
@@ -211,15 +208,18 @@ class LogStepper:
         if isinstance(told, ExactPattern):
             values = (told.value,)
         elif is_open(parameter.type) and self.steps.evaluator.source(action, depth) is None:
-            raise LimitReachedError(f"{action.name}: {parameter.name} has no bounds: log its value")
+            raise LimitReached(
+                f"{action.name}: {parameter.name} has no bounds: log its value", Limit.METHOD
+            )
         else:
             frame = Frame(variables, None, bound)
             values = map(shared, self.steps.evaluator.candidates(action, depth, frame))
         for number, value in enumerate(values):
             if number == LISTED:
                 size = cardinality(parameter.type)
-                raise LimitReachedError(
-                    f"{action.name}: {parameter.name} has {size} values: log its value"
+                raise LimitReached(
+                    f"{action.name}: {parameter.name} has {size} values: log its value",
+                    Limit.METHOD,
                 )
             if told is None or told.admits(value):
                 yield from self._bound(candidate, {**bound, parameter.name: value}, variables)

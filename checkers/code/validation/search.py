@@ -15,12 +15,13 @@ from collections.abc import Iterable
 from functools import cached_property
 
 from ....language.values.core import State
+from ....support.limits import Limit, LimitReached
 from ....support.memory import without_collector
 from ....support.plurals import counted
 from .depth_first import DepthFirstLogSearch
 from .independence import EventIndependence
 from .log import Event
-from .moves import LimitReachedError, LogPosition, LogStepper, States
+from .moves import LogPosition, LogStepper, States
 from .order import Cut, Order
 from .renaming import NodeSymmetry
 
@@ -44,7 +45,7 @@ class LogMatchSearch(LogStepper):
         """Go as far as possible; the event that cannot come next, None at the end of the log.
 
         `trail` has the positions passed, the last one furthest on; `possible`, once an event cannot
-        come next, all states found there. Raises LimitReachedError.
+        come next, all states found there. Raises LimitReached.
         """
         self._window = self.limits.window
         self.trail = [self._start()]
@@ -87,7 +88,7 @@ class LogMatchSearch(LogStepper):
                 (),
             )
         if self._cut_short or self._held_back:
-            raise LimitReachedError(self._cut_short or self._near_only())
+            raise LimitReached(self._cut_short or self._near_only(), Limit.STATES)
         head = next(self.runs.next(depth.cut), None)
         return self.runs.waiting(depth.cut) if head is None else head[0]
 
@@ -124,7 +125,7 @@ class LogMatchSearch(LogStepper):
         orders = self.runs.order is not Order.LOG
         if not orders and not self.unlogged:
             if self._cut_short:
-                raise LimitReachedError(self._cut_short)
+                raise LimitReached(self._cut_short, Limit.STATES)
             return False
         self.effort, self._cut_short = 0, ""
         back, far = 0, len(self.trail) - 1
@@ -142,7 +143,7 @@ class LogMatchSearch(LogStepper):
         if orders:
             return self._get_past_in_any_order(event)
         if self._cut_short:
-            raise LimitReachedError(self._cut_short)
+            raise LimitReached(self._cut_short, Limit.STATES)
         return False
 
     def _get_past_in_any_order(self, event: Event) -> bool:
@@ -154,13 +155,13 @@ class LogMatchSearch(LogStepper):
             found = self._any_path(event)
             self._window = self.limits.window
             if found is not None and window == math.inf:
-                raise LimitReachedError(self._near_only())
+                raise LimitReached(self._near_only(), Limit.STATES)
             if found is not None:
                 self.trail, self.possible = [self._start()], ()
                 self._keep(found)
                 return True
             if self._cut_short:
-                raise LimitReachedError(self._cut_short)
+                raise LimitReached(self._cut_short, Limit.STATES)
             if not self._held_back:
                 break
         self.possible = possible

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-import time
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum
@@ -19,9 +18,10 @@ from ....language.values.core import State
 from ....language.values.domains import values_of
 from ....language.values.universe import Universe
 from ....support.errors import UsageError
+from ....support.limits import Deadline, LimitReached
 from ...specs.assertions import require_start
 from .log import UNLOGGED, CandidateAction, Event, is_declared
-from .moves import LimitReachedError, Limits
+from .moves import Limits
 from .order import Order, PerNodeEvents, chosen, unused
 from .patterns import ExactPattern
 from .reasons import Reason, reasons
@@ -90,9 +90,9 @@ def validate(
     parts: dict[str, list[Event]] = {} if events else {"": []}
     for event in events:
         parts.setdefault(event.run, []).append(event)
-    order, begun, passed = chosen(events, order), time.monotonic(), 0
+    order, deadline, passed = chosen(events, order), Deadline(limits.seconds), 0
     for part in parts.values():
-        found = _validate_run(instance, part, log_map, PerNodeEvents(part, order), limits, begun)
+        found = _validate_run(instance, part, log_map, PerNodeEvents(part, order), limits, deadline)
         passed += found.passed
         if found.verdict is not Verdict.VALID:
             break
@@ -105,7 +105,7 @@ def _validate_run(
     log_map: LogMap,
     runs: PerNodeEvents,
     limits: Limits,
-    begun: float,
+    deadline: Deadline,
 ) -> Validation:
     if (contradiction := runs.contradiction()) is not None:
         never, why = contradiction
@@ -115,9 +115,9 @@ def _validate_run(
             (Reason(why),),
         )  # fmt: skip
     growing = rooms(instance.ir, events)
-    search, stuck, limit = _searched(instance, log_map, runs, limits, growing, begun)
+    search, stuck, limit = _searched(instance, log_map, runs, limits, growing, deadline)
     if stuck is not None and search.crowded:  # by what may have been lost
-        search, stuck, limit = _searched(instance, log_map, runs, limits, {}, begun)
+        search, stuck, limit = _searched(instance, log_map, runs, limits, {}, deadline)
     here = search.trail[-1]
     if limit:
         stuck = next((event for event, _ in runs.next(here.cut)), None)
@@ -158,7 +158,7 @@ def _current(events: Sequence[Event], instance: Instance) -> Sequence[Event]:
 def _reasons(search: LogMatchSearch, states: tuple[State, ...], stuck: Event) -> tuple[Reason, ...]:
     try:
         return reasons(search, states, stuck)
-    except LimitReachedError:
+    except LimitReached:
         return ()
 
 
@@ -168,7 +168,7 @@ def _searched(
     runs: PerNodeEvents,
     limits: Limits,
     growing: Mapping[str, float],
-    begun: float,
+    deadline: Deadline,
 ) -> tuple[LogMatchSearch, Event | None, str]:
     """A search, the event that cannot come next, and the limit that was reached.
 
@@ -182,10 +182,10 @@ def _searched(
         sizes = [growing.get(one.name, math.inf) for one in ir.variables]
         full = tuple((place, size) for place, size in enumerate(sizes) if size < math.inf)
     steps = CompiledActions(ir, instance.universe)
-    search = LogMatchSearch(steps, runs, candidates, limits, full, growing, begun)
+    search = LogMatchSearch(steps, runs, candidates, limits, full, growing, deadline)
     try:
         return search, search.run(), ""
-    except LimitReachedError as reached:
+    except LimitReached as reached:
         return search, None, str(reached)
 
 

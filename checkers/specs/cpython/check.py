@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import dataclasses
 import dis
-import time
 from collections.abc import Callable, Iterator, Sequence
 from itertools import accumulate
 
@@ -13,6 +12,7 @@ from ....language.cpython.machine import Machine
 from ....language.cpython.semantics import ExactState
 from ....language.cpython.trials import PERMUTED
 from ....support.errors import UsageError
+from ....support.limits import LimitReached
 from ....support.memory import peak_memory
 from ....support.plurals import counted
 from ....traces.trace import Trace, TraceMeta, TrapStep
@@ -30,7 +30,7 @@ from ...result import (
 )
 from .. import growth
 from . import cycles
-from .search import Finding, LimitReached, Limits, Search, reason_for
+from .search import Finding, Limits, Search, reason_for
 
 DEEPEST = 10_000
 """The default limit of depth: a lone counter would otherwise run until the memory is full."""
@@ -85,7 +85,7 @@ class _Check:
     def report(self, progress: Callable[[str], None], announce: Callable[[str], None]) -> None:
         """Show the figures so far and, once, the variables that keep growing."""
         search = self._search
-        seconds = time.perf_counter() - search.begun
+        seconds = search.deadline.elapsed
         if seconds > self._next_look and search.expanded < len(search.states):
             self._next_look *= 2
             if found := self._growing():
@@ -98,7 +98,7 @@ class _Check:
         """Search, judge, and sum up."""
         search = self._search
         reason = search.run()
-        seconds = time.perf_counter() - search.begun
+        seconds = search.deadline.elapsed
         complete = not (reason or search.failures)
         for finding in search.failures.values():
             self._add(finding)

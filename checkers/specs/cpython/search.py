@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections import Counter
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
@@ -14,6 +13,7 @@ from ....language.cpython.machine import Cut, Machine, Step
 from ....language.cpython.rules import Claim
 from ....language.cpython.snapshots import NestingError, Snapshot
 from ....language.values.labels import Label, Trap, Trapped
+from ....support.limits import Deadline, Limit, LimitReached
 from ....support.memory import free_memory, peak_memory
 from ....support.plurals import counted
 from ...result import INTERRUPTED
@@ -38,10 +38,6 @@ class Limits(NamedTuple):
     depth: int | None = None
     seconds: float | None = None
     memory: int | None = None
-
-
-class LimitReached(Exception):
-    """The search has to stop. The message says why."""
 
 
 class Path(NamedTuple):
@@ -103,7 +99,7 @@ class Search:
         self.failures: dict[str, Finding] = {}
         self.witnesses: dict[str, Finding] = {}
         self.on_look: Callable[[], None] = lambda: None
-        self.begun = self._looked = time.perf_counter()
+        self.deadline, self._next_look = Deadline(limits.seconds), Deadline(_LOOK_EVERY)
         self._numbers: dict[Snapshot | tuple[Snapshot, Images], int] = {}
         self._parents: list[int | None] = []
         self._labels: list[Label | None] = []
@@ -138,17 +134,18 @@ class Search:
 
     def require_limits(self) -> None:
         """Raise LimitReached at a limit of states, time or memory."""
-        limits, now = self.limits, time.perf_counter()
+        limits = self.limits
         if limits.states is not None and len(self.states) > limits.states:
-            raise LimitReached(f"the limit of {counted(limits.states, 'state')} was reached")
-        if limits.seconds is not None and now - self.begun > limits.seconds:
+            reason = f"the limit of {counted(limits.states, 'state')} was reached"
+            raise LimitReached(reason, Limit.STATES)
+        if limits.seconds is not None and self.deadline.is_over:
             raise LimitReached(f"the limit of {counted(limits.seconds, 'second')} was reached")
-        if now - self._looked > _LOOK_EVERY:
-            self._looked, free = now, free_memory()
+        if self._next_look.is_over:
+            self._next_look, free = Deadline(_LOOK_EVERY), free_memory()
             if free < min(_RESERVE, self._free / 2) or self._free - free > (
                 limits.memory or 0.8 * self._free
             ):
-                raise LimitReached(f"{NO_MEMORY} at {peak_memory() >> 20:,} MiB")
+                raise LimitReached(f"{NO_MEMORY} at {peak_memory() >> 20:,} MiB", Limit.MEMORY)
             self.on_look()
 
     def _start(self) -> None:

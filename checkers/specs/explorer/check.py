@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import math
-import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
@@ -13,6 +11,7 @@ from ....language.ir.bounds import lifted
 from ....language.ir.capacity import OutOfRoom, is_open
 from ....language.ir.nodes import Fairness, For, PropertyKind
 from ....support.errors import UsageError
+from ....support.limits import Deadline
 from ...result import (
     CheckResult,
 )
@@ -90,10 +89,9 @@ class CheckAttempt:
         if options.partial_order:
             from .stubborn.search import searcher  # other checks do not pay for the import
 
-            started = time.perf_counter() - spent
-            deadline = started + (options.limits.seconds or math.inf)
+            deadline = Deadline(options.limits.seconds or None, spent)
             search, self.unskipped = searcher(compiled, options.deadlock, deadline)
-            spent = time.perf_counter() - started
+            spent = deadline.elapsed
         functions = compiled.functions()
         self._code = [compiled.native, *compiled.abstract]
         if options.deadlock and compiled.native.bounds:
@@ -214,4 +212,4 @@ def check(
             return under_way.run()
         except Doubt as doubt:
             doubted.append(doubt.loop)
-            spent = under_way.search.elapsed()
+            spent = under_way.search.deadline.elapsed

@@ -10,6 +10,7 @@ from __future__ import annotations
 import time
 from dataclasses import replace
 
+from ....support.limits import Deadline
 from .compiled import Compiled
 from .jit.codegen import FAST
 from .jit.functions import Functions
@@ -86,10 +87,9 @@ class Upgrade:
         begun = self._under_way or self._kernels
         if begun is None:
             return
-        now = time.perf_counter()
-        latest = now + LONGER * (now - self._since)
+        deadline = Deadline(LONGER * (time.perf_counter() - self._since))
         while not begun.done():
-            if time.perf_counter() > latest:
+            if deadline.is_over:
                 return
             time.sleep(_LOOK)
         begun.finish()

@@ -159,7 +159,7 @@ def _changes(chain: MarkovChain, nodes: Flags, among: set[int]) -> Iterator[tupl
     states, mover = np.flatnonzero((nodes & ~chain.bound)[: chain.start]), chain.mover
     states = np.random.default_rng(0).permutation(states)
     for begin in range(0, len(states) * bool(among), _BATCH):
-        clock.look()
+        clock.check_deadline()
         rows = chain.rows[states[begin : begin + _BATCH]]
         moves, before = mover(rows), list(map(mover.stepper.state, rows))
         for source, effect, row in zip(moves.source, moves.effect, moves.rows, strict=True):

@@ -178,16 +178,16 @@ class _MarkovChainBuilder:
 
 
 def chain_of(mover: RateAssigner, most: int) -> MarkovChain:
-    """The chain of all reachable states. Raises TooLarge beyond `most`, TimeIsUp, FileError."""
+    """The chain of all reachable states. Raises TooLarge beyond `most`, LimitReached, FileError."""
     builder = _MarkovChainBuilder(mover)
     builder.begin()
     if _follows_every_step(mover):
         mover(builder.rows[0])  # a missing rate is better told before a long search
-        if (every := mover.stepper.every_state(most, clock.left())) is not None:
+        if (every := mover.stepper.every_state(most, clock.check_deadline())) is not None:
             builder.numbered(every)
     done = batches = edges = 0
     while batches < len(builder.rows):
-        clock.look()
+        clock.check_deadline()
         waiting = builder.rows[batches : batches + _BATCH]
         taken = max(1, int(np.searchsorted(np.cumsum(list(map(len, waiting))), _BATCH, "right")))
         rows = np.concatenate(waiting[:taken])

@@ -15,7 +15,7 @@ from functools import cache
 
 import networkx
 
-from ....language.ir.capacity import LimitError
+from ....support.limits import Limit, LimitReached
 from . import units
 from .figures import MetricValue
 from .tables import Entry, meant
@@ -166,7 +166,9 @@ class _DecisionDiagram:
         key = test, then, otherwise
         if key not in self._known:
             if len(self._known) > _MOST_NODES:
-                raise LimitError("the dependencies are too entangled to be counted exactly")
+                raise LimitReached(
+                    "the dependencies are too entangled to be counted exactly", Limit.METHOD
+                )
             part = min(self._nodes[one][0] for one in key)
             branches = (self._nodes[n][1:] if self._nodes[n][0] == part else (n, n) for n in key)
             works, failed = zip(*branches, strict=True)

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from ....language.instance import Instance
 from ....language.retries import with_room
+from ....support.limits import Limit
 from .answers import computed
 from .chain import MarkovChain, chain_of
 from .figures import MeasureQuery, MeasureResult, property_of
@@ -52,8 +53,8 @@ def measure(
                 return attempt(options.symmetry)
             except AsymmetricStep:
                 return attempt(False)
-        except clock.TimeIsUp:
-            return MeasureResult(question, refusals=["the time limit was reached"])
+        except Limit.TIME.reached() as late:
+            return MeasureResult(question, refusals=[str(late)])
 
 
 def _measured(

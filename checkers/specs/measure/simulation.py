@@ -6,7 +6,6 @@ is taken from the latest half of the runs, and only if the quarter before agrees
 
 from __future__ import annotations
 
-import contextlib
 import math
 from collections import Counter
 from dataclasses import dataclass, field
@@ -18,6 +17,7 @@ from scipy import special
 from ....language.ir.bounds import bounds_of
 from ....language.ir.nodes import SpecIR
 from ....support.errors import FileError
+from ....support.limits import Limit, LimitReached
 from .boundaries import START_UP, bound_text, has_budget
 from .chain import unweighed
 from .figures import (
@@ -167,7 +167,7 @@ class _MonteCarloEstimator:
         self.seen: set[str] = set()  # the actions that have been possible
 
     def _step(self, runs: _SimulatedRuns) -> _SampledSteps:
-        clock.look()
+        clock.check_deadline()
         self.steps += len(runs.rows)
         return runs.step()
 
@@ -223,7 +223,7 @@ class _MonteCarloEstimator:
     def long_run(self) -> None:
         runs, down = _SimulatedRuns(self.mover, self.count, self.random), np.zeros(self.count)
         length, doubt, last = 50, "the time limit was reached", _BatchTotals()
-        with contextlib.suppress(clock.TimeIsUp):
+        with Limit.TIME.suppressed():
             while 2 * length * self.count <= self.budget:
                 before, last = last, self._period(runs, length, down)
                 effects = self.mover.effects.items
@@ -262,7 +262,7 @@ class _MonteCarloEstimator:
         runs.keep(~holds(question, question.reach, runs.truth))
         while len(going):
             if self.steps > most:
-                raise clock.TimeIsUp
+                raise LimitReached("the runs take too many steps", Limit.STEPS)
             self.steps += max(self.count - len(going), 0)  # few runs take as long as many
             taken = self._step(runs)
             times[going] += taken.time
@@ -277,7 +277,7 @@ class _MonteCarloEstimator:
     def reach(self) -> None:
         """Only whole batches count, since the runs that end first are not typical."""
         times, lost, most = np.zeros(0), 0, self.steps + self.budget
-        with contextlib.suppress(clock.TimeIsUp):
+        with Limit.TIME.suppressed(), Limit.STEPS.suppressed():
             while len(times) < _MOST_RUNS:
                 more, cut = self._arrivals(min(max(len(times), self.count), 16 * self.count), most)
                 times, lost = np.append(times, more), lost + cut

@@ -11,8 +11,9 @@ from ....language.base.diagnostics import SpecErrors
 from ....language.instance import Instance
 from ....language.ir.analysis.guarded_parameters import to_try
 from ....support.errors import UsageError
+from ....support.limits import Limit
 from ....support.plurals import counted
-from ....support.processes import Overdue, Pool
+from ....support.processes import Pool
 from ...errors import InternalDisagreement, SpecProblem
 from ...result import CheckResult, Verdict
 from ..explorer import explore
@@ -122,7 +123,7 @@ def _in_time(expected: Expected, mistake: Mistake) -> tuple[tuple[str, ...], str
     (trial,) = Pool(time_limit=lambda _: DEADLINE).run(partial(_noticed, expected), [mistake])
     try:
         return trial.result()
-    except Overdue:
+    except Limit.TIME.reached():
         return (), f"too much to search: no verdict after {DEADLINE:.0f} s"
 
 

@@ -16,12 +16,12 @@ from ....language.cpython.snapshots import Snapshot
 from ....language.declare.members import DeclarationError
 from ....language.evaluation.evaluator import Evaluator
 from ....language.instance import Instance
-from ....language.ir.capacity import LimitError
 from ....language.ir.nodes import Refinement
 from ....language.reference import same_failure
 from ....language.retries import Growing
 from ....language.values.core import State
 from ....language.values.labels import Label, Trap, Trapped
+from ....support.limits import LimitReached
 from ....traces.formatting import show_briefly, step_text
 from ....traces.trace import Trace
 from ...result import SecondOpinion
@@ -80,7 +80,7 @@ class Comparison:
                 difference = f"{differs}{cause and '; '}{cause}"
             except OutsideError as error:
                 difference = error.message
-            except (DeclarationError, NoOpinion, LimitError) as error:
+            except (DeclarationError, NoOpinion, LimitReached) as error:
                 obstacle = str(error)
         figures = len(self._states), self._whole, self._depth, self._runs
         return SecondOpinion(*figures, self._failed, difference, obstacle)

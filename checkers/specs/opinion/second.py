@@ -11,7 +11,8 @@ from ....language.base.diagnostics import SpecErrors
 from ....language.instance import Instance
 from ....language.outline import Outline
 from ....support.errors import UsageError
-from ....support.processes import Aside, Overdue, ProcessDied
+from ....support.limits import Limit
+from ....support.processes import Aside, ProcessDied
 from ....traces.trace import stored
 from ...result import CheckResult, SecondOpinion, Verdict
 from .sharing import may_differ
@@ -70,7 +71,7 @@ class Asking:
     def _awaited(self, aside: Aside[SecondOpinion]) -> SecondOpinion:
         try:
             return aside.result(_GRACE * max(self._seconds, 1))
-        except Overdue:
+        except Limit.TIME.reached():
             return SecondOpinion(obstacle="a step takes too long")
         except ProcessDied as error:
             return SecondOpinion(obstacle=f"its process has ended ({error})")

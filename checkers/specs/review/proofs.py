@@ -17,14 +17,15 @@ from ....language.ir.nodes import Apply, Expr, Property, PropertyKind, SpecIR, T
 from ....language.ir.walk import find, state_read, types_of
 from ....language.progress import cases
 from ....support.errors import UsageError
+from ....support.limits import Deadline, Limit
 from ..mutation.schema import SELECTOR
 from ..symbolic import bits, compare
 from ..symbolic.bits import Bit
-from ..symbolic.queries import Clock, GaveUp, OutOfTime, Solver
+from ..symbolic.queries import GaveUp, Solver
 from ..symbolic.system import Snapshot, System
 
-_NO_ANSWER = (OutOfTime, GaveUp, UsageError, SpecErrors, OutOfRoom)
-"""The solver has no time, or the types are too large for formulas."""
+_NO_ANSWER = (GaveUp, UsageError, SpecErrors, OutOfRoom)
+"""The solver gives up, or the types are too large for formulas."""
 
 
 def follows_from_types(instance: Instance, claim: Property, seconds: float) -> bool | None:
@@ -34,9 +35,9 @@ def follows_from_types(instance: Instance, claim: Property, seconds: float) -> b
     read = state_read(claim)
     variables = tuple(one for one in instance.ir.variables if one.name in read)
     instance = instance.edited(lambda ir: SpecIR(ir.name, ir.sorts, variables, ()))
-    with suppress(*_NO_ANSWER):
-        clock = Clock(seconds)
-        system, solver = System.of(instance, clock), Solver(clock, [])
+    with Limit.TIME.suppressed(), suppress(*_NO_ANSWER):
+        deadline = Deadline(seconds)
+        system, solver = System.of(instance, deadline), Solver(deadline, [])
         before, after = system.snapshot("before"), system.snapshot("after")
         failures = []
         for case in cases(claim, instance.universe):
@@ -55,9 +56,9 @@ def breaking(instance: Instance, claim: Property, seconds: float) -> set[int] | 
     if claim.kind not in (PropertyKind.ALWAYS, PropertyKind.STEP) or _is_provisional(instance.ir):
         return None
     selector = next((one for one in instance.ir.variables if one.name == SELECTOR), None)
-    with suppress(*_NO_ANSWER):
-        clock, found = Clock(seconds), set[int]()
-        system = System.of(instance, clock)
+    with Limit.TIME.suppressed(), suppress(*_NO_ANSWER):
+        deadline, found = Deadline(seconds), set[int]()
+        system = System.of(instance, deadline)
         before = system.snapshot("before")
 
         def chosen(number: int) -> Bit:
@@ -67,7 +68,7 @@ def breaking(instance: Instance, claim: Property, seconds: float) -> set[int] | 
             return compare.equal(before.variables[SELECTOR], value)
 
         for failure in _failures(system, claim, before):
-            solver = Solver(clock, [])
+            solver = Solver(deadline, [])
             solver.add(bits.every((failure, *(bits.negation(chosen(one)) for one in found))))
             if solver.finds("the spec breaks the claim", solver.literal(chosen(0))):
                 return None

@@ -13,11 +13,12 @@ from typing import NamedTuple
 
 from ....language.base.diagnostics import SpecErrors
 from ....language.instance import Instance
-from ....language.ir.capacity import Key, LimitError, OutOfRoom
+from ....language.ir.capacity import Key, OutOfRoom
 from ....language.ir.nodes import Bind, Const, Do, Expr, Local, Property, Require, Span, SpecIR
 from ....language.ir.walk import find, parts_of, rewritten
 from ....language.retries import with_room
 from ....support.errors import UsageError
+from ....support.limits import Limit, LimitReached
 from ...errors import SpecProblem
 from ...result import NEVER_TRUE, CheckResult, PropertyVerdict
 from ..cpython.search import Limits
@@ -220,7 +221,7 @@ class InstanceReviewer:
         for kind, some in self._by_hunter(claims).items():
             try:
                 catch |= self._hunt(kind, version, some, effort)
-            except LimitError:
+            except LimitReached:
                 pass
             except (SpecErrors, SpecProblem):  # a version that is refused violates nothing
                 catch |= KillReport(kept=frozenset(some))
@@ -314,13 +315,13 @@ class InstanceReviewer:
     def differs(self, parameters: Parameters, effort: CheckBudget) -> bool:
         """True if other parameters change a claim, a state or a count of steps.
 
-        Raises LimitError if there is no answer within the limits.
+        Raises LimitReached if there is no answer within the limits.
         """
         ours, theirs = self._instance, self._built(parameters, self._case.flaws)
         if theirs is None or theirs.ir == ours.ir:
             return False
         if not theirs.compiled:
-            raise LimitError(theirs.not_compiled)
+            raise LimitReached(theirs.not_compiled, Limit.METHOD)
         if _claims(ours.ir) != _claims(theirs.ir):
             return True
         self._counts = self._counts or self._counted(ours, effort)
@@ -335,7 +336,7 @@ class InstanceReviewer:
     def _counted(self, instance: Instance, effort: CheckBudget) -> tuple[object, ...]:
         result = self._checked(instance, (), effort)
         if result.cut_short and (result.distinct_states or 0) < effort.states:
-            raise LimitError(result.reason)
+            raise LimitReached(result.reason, Limit.METHOD)
         return result.levels, result.coverage, result.verdict
 
 
@@ -345,7 +346,7 @@ def _same_states(ours: Instance, theirs: Instance, *, symmetry: bool) -> bool:
         if ours.ir.variables == theirs.ir.variables:
             return set(map(tuple, rows))
         if len(rows) > _UNPACKED:
-            raise LimitError("there are too many states to compare")
+            raise LimitReached("there are too many states to compare", Limit.STATES)
         code = Compiled.of(instance, (), symmetry)
         return {repr(code.unpack(row)) for row in rows}
 

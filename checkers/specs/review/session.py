@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
+import math
 import time
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import suppress
+from contextlib import closing, suppress
 from dataclasses import dataclass
 from typing import Any, Concatenate, ParamSpec, TypeVar, cast
 
-from ....language.ir.capacity import LimitError
-from ....support.processes import Assistant, Overdue, Pool, ProcessDied
+from ....support.limits import Deadline, Limit, LimitReached
+from ....support.processes import Assistant, Pool, ProcessDied
 from ..explorer.jit.native import NativeError
 from .inputs import ReviewedInstance, ReviewedModel
 from .reviewer import BaselineCheck, InstanceReviewer
@@ -24,10 +25,6 @@ _SHARE = 1 / 3
 """The part of the whole time that one step may take."""
 _GRACE = 5.0
 """Seconds after its own limit at which a step is ended by force: compiling ignores the clock."""
-
-
-class _OutOfTime(Exception):
-    """The time limit of the review is reached."""
 
 
 @dataclass(frozen=True)
@@ -48,7 +45,7 @@ class ReviewScheduler:
 
     def __init__(self, subject: ReviewedModel, seconds: float, workers: int) -> None:
         self.subject = subject
-        self._deadline = time.monotonic() + seconds
+        self._deadline = Deadline(seconds)
         self._step, self._workers = seconds * _SHARE, workers
         self._used = 0.0  # processor time, so that the order is the same on a busy machine
         self._benches = {case.name: InstanceReviewer(subject, case) for case in subject.cases}
@@ -57,7 +54,7 @@ class ReviewScheduler:
     def _work(self, task: tuple[Callable[..., Any], str, Any, Any]) -> tuple[Any, float]:
         step, name, args, kwargs = task
         answer, begun = None, time.process_time()
-        with suppress(LimitError, NativeError, MemoryError):
+        with suppress(LimitReached, NativeError, MemoryError):
             answer = step(self._benches[name], *args, **kwargs)
         return answer, time.process_time() - begun
 
@@ -70,9 +67,7 @@ class ReviewScheduler:
 
     def effort(self, states: int = 1 << 40) -> CheckBudget:
         """The limits of a search that begins now."""
-        return CheckBudget(
-            states, min(self._deadline, time.monotonic() + self._step), self._workers
-        )
+        return CheckBudget(states, self._deadline.within(self._step), self._workers)
 
     def ask(
         self,
@@ -82,12 +77,10 @@ class ReviewScheduler:
         **kwargs: P.kwargs,
     ) -> R | None:
         """Take a step on an instance; None if a limit has ended it."""
-        seconds = min(self._deadline - time.monotonic(), self._step + _GRACE)
-        if seconds <= 0:
-            raise _OutOfTime
+        seconds = min(self._deadline.check() or math.inf, self._step + _GRACE)
         try:
             answer, used = self._assistant.do((step, case.name, args, kwargs), seconds).result()
-        except (Overdue, ProcessDied):
+        except (LimitReached, ProcessDied):
             answer, used = None, seconds
         self._used += used
         return cast("R | None", answer)
@@ -95,8 +88,8 @@ class ReviewScheduler:
     def run(self, parts: Sequence[ReviewTask], progress: Callable[[str], None]) -> None:
         """Advance the part that is furthest below its share, until all are done or time is up."""
         spent = {part: part.delay for part in parts}
-        try:
-            while spent and time.monotonic() < self._deadline:
+        with closing(self._assistant), Limit.TIME.suppressed():
+            while spent and not self._deadline.is_over:
                 part = min(spent, key=lambda one: spent[one] / one.weight())
                 begun = self._used + time.process_time()
                 progress(f"reviewing {part.name}; {len(spent)} of {len(parts)} parts to go")
@@ -104,7 +97,3 @@ class ReviewScheduler:
                 spent[part] += self._used + time.process_time() - begun
                 if is_done:
                     del spent[part]
-        except _OutOfTime:
-            pass
-        finally:
-            self._assistant.close()

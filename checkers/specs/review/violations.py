@@ -7,7 +7,6 @@ what either hides may be the only violation of another claim. It builds no trace
 from __future__ import annotations
 
 import ctypes
-import time
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing, contextmanager
@@ -20,6 +19,7 @@ from ....language.instance import Instance
 from ....language.ir.bounds import lifted
 from ....language.ir.nodes import Fairness, For, PropertyKind, SpecIR
 from ....language.values.labels import Trap, Trapped
+from ....support.limits import Deadline, Limit
 from ...errors import AsymmetricSpec
 from ..explorer.bfs.search import Found, Goals, Limits, Reason, Search, SearchHit
 from ..explorer.compiled import Compiled, chosen
@@ -49,16 +49,16 @@ class KillReport:
 
 @dataclass(frozen=True)
 class CheckBudget:
-    """The limits of a search; `deadline` is a `time.monotonic()`."""
+    """The limits of a search."""
 
     states: int
-    deadline: float
+    deadline: Deadline
     workers: int = 1
 
     @property
     def seconds(self) -> float:
         """The time that is left, above 0."""
-        return max(self.deadline - time.monotonic(), 1e-3)
+        return max(self.deadline.remaining, 1e-3)
 
 
 def safety_claims(ir: SpecIR) -> set[str]:
@@ -236,7 +236,9 @@ class LivenessBugFinder(ViolationFinder):
             vars(self).pop("_batches", None)
             vars(self).pop("_unbounded", None)
             return self.hunt(claims, effort, mutant)
-        except (ValuelessError, TimeoutError, StoreError):
+        except Limit.TIME.reached():
+            return KillReport()
+        except (ValuelessError, StoreError):
             return KillReport()
 
     def _judged(self, claims: frozenset[str], effort: CheckBudget, mutant: int) -> KillReport:

@@ -10,7 +10,7 @@ from __future__ import annotations
 import itertools
 import random
 from collections import Counter
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum, auto
 from functools import cache
@@ -20,6 +20,7 @@ from ....language.ir.nodes import Property, PropertyKind
 from ....language.progress import FairnessObligation, assumed_fairness, cases, obligations_met
 from ....language.values.core import Value
 from ....language.values.labels import Label, Trapped
+from ....support.limits import Deadline
 from ....support.plurals import counted
 from ...result import Violation
 from .code import Valueless
@@ -84,14 +85,14 @@ class FairRuns:
         self._steps = steps
         self._spent = 0
 
-    def go_on(self, walk: Walk, drawn: int, in_time: Callable[[], bool]) -> Violation | None:
+    def go_on(self, walk: Walk, drawn: int, deadline: Deadline) -> Violation | None:
         """Continue a run without a finding, if the `drawn` random steps so far pay for that."""
         if not self._claims or self._spent > FREE * len(self._claims) + drawn // SHARE:
             return None
         claim = next(self._turns)
         case = _Case(claim, self._chance.choice(claim.cases).arguments)
         walk = case.prefix(walk, self._chance)
-        end = case.extend(walk, self._chance, self._steps, in_time)
+        end = case.extend(walk, self._chance, self._steps, deadline)
         self._spent += max(len(walk.states), case.truth.cache_info().currsize)
         if end is not None:
             claim.ends[end] += 1
@@ -213,7 +214,7 @@ class _Case:
         return walk.until((settled or waiting or [len(states)])[-1])
 
     def extend(
-        self, walk: Walk, chance: random.Random, steps: int, in_time: Callable[[], bool]
+        self, walk: Walk, chance: random.Random, steps: int, deadline: Deadline
     ) -> _End | None:
         """Take up to so many fair steps. None means that the run has a finding, or is a lasso."""
         begun, others = len(walk.states), chance.choice((0, 0.5))
@@ -228,7 +229,7 @@ class _Case:
                     return _End.MET if waits or self._item.when is None else _End.IDLE
                 if self._loop(walk.states) is not None:
                     break
-                if not (steps and in_time()):
+                if not steps or deadline.is_over:
                     return _End.CUT if steps else self._after(walk.states[begun:])
                 moves, is_fair = self._options(state, met_at, chance, others)
                 if not moves:

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import sys
-import time
 from collections.abc import Sequence
 from dataclasses import replace
 
 from ....language.instance import Instance
 from ....language.ir.bounds import bounds
+from ....support.limits import Deadline
 from ....support.plurals import counted
 from ...result import INTERRUPTED, NO_START, CheckResult, PropertyVerdict, Violation
 from ..capacity import retries_with_capacity
@@ -52,13 +52,12 @@ class _LongWalks(RandomSearch):
         asked = chosen(instance.ir, names)
         super().__init__(instance, names_of(asked.properties, ()), (), budget, None, None)
         self._asked = names_of(asked.properties, asked.refinements)
-        self._deadline = self.started + (budget.time_limit or SECONDS)
         self._found_after: float | None = None
 
     def _draw(self) -> Walk:
         drawn = self._begin()
         try:
-            self._extend(drawn, self.walker.length, self._deadline)
+            self._extend(drawn, self.walker.length, self.deadline)
         finally:  # an interrupted walk counts too
             self.atlas.count(drawn)
         return drawn
@@ -67,17 +66,17 @@ class _LongWalks(RandomSearch):
         starts = self.stepper.initial
         return self.walker.begin(starts[int(self.chance.random() * len(starts))])
 
-    def _extend(self, drawn: Walk, length: int, deadline: float) -> None:
+    def _extend(self, drawn: Walk, length: int, deadline: Deadline) -> None:
         while self.walker.extend(drawn, self.chance, min(length, len(drawn.states) + STEPS)):
-            if len(drawn.states) == length or time.perf_counter() > deadline:
+            if len(drawn.states) == length or deadline.is_over:
                 return
 
     def _violation(self, walk: Walk, finding: Observation) -> Violation:
         """Look for a shorter walk first: deleting steps takes time quadratic in the length."""
         self.findings.require_room(walk, finding)
-        self._found_after = time.perf_counter() - self.started
-        deadline = time.perf_counter() + AGAIN
-        while len(walk.states) > 2 and time.perf_counter() < deadline:
+        self._found_after = self.deadline.elapsed
+        deadline = Deadline(AGAIN)
+        while len(walk.states) > 2 and not deadline.is_over:
             self._extend(again := self._begin(), len(walk.states) - 1, deadline)
             if again.finding == finding:
                 walk = again

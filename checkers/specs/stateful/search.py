@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import random
-import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
@@ -12,6 +11,7 @@ from ....language.ir.bounds import bounds
 from ....language.ir.nodes import PropertyKind, SpecIR
 from ....language.values.labels import Trap
 from ....support.errors import UsageError
+from ....support.limits import Deadline
 from ....support.memory import peak_memory
 from ....support.plurals import counted
 from ....traces.trace import Outcome
@@ -106,7 +106,7 @@ class RandomSearch:
         self.longest = 0
         self.violations: list[Violation] = []
         self.chance = random.Random(budget.seed)
-        self.started = time.perf_counter()
+        self.deadline = Deadline(budget.time_limit)
 
     def run(self) -> CheckResult:
         """Search until something is found or a limit is reached."""
@@ -122,7 +122,7 @@ class RandomSearch:
             return NO_START
         limit = self.budget.time_limit
         while self.atlas.runs < self.runs:
-            if limit is not None and not self._in_time():
+            if limit is not None and self.deadline.is_over:
                 return f"the limit of {counted(limit, 'second')} was reached"
             walk = self._draw()
             self._note(walk)
@@ -131,15 +131,11 @@ class RandomSearch:
             elif self.against is not None and (reason := self._compared(walk)):
                 return reason
             if not self.violations:
-                found = self.fair.go_on(walk, self.atlas.steps, self._in_time)
+                found = self.fair.go_on(walk, self.atlas.steps, self.deadline)
                 self.violations += [found] if found else []
             if self.violations or self._all_shown():
                 return ""
         return f"the limit of {counted(self.runs, 'run')} was reached"
-
-    def _in_time(self) -> bool:
-        limit = self.budget.time_limit
-        return limit is None or time.perf_counter() - self.started <= limit
 
     def _draw(self) -> Walk:
         """Draw the next run, and enter it in the atlas."""
@@ -167,7 +163,7 @@ class RandomSearch:
         for finding, length in walk.witnesses.items():
             self.witnesses[finding] = min(length, self.witnesses.get(finding, length))
         if self.progress is not None and self.atlas.runs % _SAY_EVERY == 0:
-            seconds = time.perf_counter() - self.started
+            seconds = self.deadline.elapsed
             runs, steps = counted(self.atlas.runs, "run"), counted(self.atlas.steps, "step")
             self.progress(f"{runs}, {steps}, {seconds:.0f} s")
 
@@ -210,7 +206,7 @@ class RandomSearch:
             distinct_states=None,
             generated_states=None,
             depth=self.longest,
-            seconds=time.perf_counter() - self.started,
+            seconds=self.deadline.elapsed,
             peak_memory_bytes=peak_memory(),
             engine_bytes=0,
             properties=answers,

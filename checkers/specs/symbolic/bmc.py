@@ -19,6 +19,7 @@ from ....language.instance import Instance
 from ....language.ir.nodes import Property, PropertyKind
 from ....language.values.core import State
 from ....support.interrupts import held
+from ....support.limits import Deadline, Limit
 from ....support.memory import peak_memory
 from ....support.plurals import counted
 from ....traces.trace import Trace
@@ -41,7 +42,7 @@ from . import bits
 from .bits import Bit
 from .crosscheck import cross_checked
 from .lassos import Lassos
-from .queries import Clock, GaveUp, OutOfTime, Solver
+from .queries import GaveUp, Solver
 from .selection import Selection, select
 from .system import Predicate
 from .unrolling import Unrolling
@@ -86,9 +87,9 @@ def search(
     selection = select(instance.ir, properties, named, _KINDS, ENGINE)
     if max_depth is None and time_limit is None:
         time_limit = SECONDS
-    clock = Clock(time_limit)
-    result = _Search(instance, selection, max_depth, clock, progress).run()
-    return cross_checked(instance, result, clock) if cross_check else result
+    deadline = Deadline(time_limit)
+    result = _Search(instance, selection, max_depth, deadline, progress).run()
+    return cross_checked(instance, result, deadline) if cross_check else result
 
 
 @dataclass(frozen=True)
@@ -114,17 +115,17 @@ class _Search:
         instance: Instance,
         selection: Selection,
         max_depth: int | None,
-        clock: Clock,
+        deadline: Deadline,
         progress: Callable[[str], None] | None,
     ) -> None:
         self.instance = instance
         self.selection = selection
         self.properties = selection.chosen
         self.max_depth = max_depth
-        self.clock = clock
+        self.deadline = deadline
         self.progress = progress
         self.queries: list[Query] = []
-        self.solver = Solver(clock, self.queries)
+        self.solver = Solver(deadline, self.queries)
         self.confirmed = TraceConfirmer(instance, ENGINE, selection.chosen)
         self.depth = 0  # levels whose states have all been looked at
         self.violations: list[Violation] = []
@@ -139,8 +140,8 @@ class _Search:
         """Search until something is found, all is covered, or a limit is reached."""
         try:
             reason = self._rounds()
-        except OutOfTime:
-            reason = f"the limit of {counted(self.clock.seconds or 0, 'second')} was reached"
+        except Limit.TIME.reached():
+            reason = f"the limit of {counted(self.deadline.seconds or 0, 'second')} was reached"
         except GaveUp as why:
             reason = f"the solver gave up ({why})"
         except KeyboardInterrupt:
@@ -152,8 +153,8 @@ class _Search:
     def _rounds(self) -> str:
         """Level by level. Why the search ended before all was covered, or nothing."""
         self._say("encoding")
-        self.formulas = Unrolling(self.instance, self.clock)
-        lassos = Lassos(self.formulas, self.confirmed, self.clock, self.queries)
+        self.formulas = Unrolling(self.instance, self.deadline)
+        lassos = Lassos(self.formulas, self.confirmed, self.deadline, self.queries)
         self.judged = [(p, self.formulas.judged(p)) for p in self.properties if not p.kind.of_runs]
         self.judged += [(claim.item, claim.of_a_state) for claim in lassos.claims]
         self._begin()
@@ -181,7 +182,7 @@ class _Search:
         self.solver.add(formulas.initial())
         self.solver.add(formulas.state(1).fits)
         for condition, trap in formulas.start.endings:
-            alone = Solver(self.clock, self.queries)
+            alone = Solver(self.deadline, self.queries)
             alone.add(condition)
             if alone.finds(f"the start: {trap.message}"):
                 self.violations.append(assertions.start_failure(self.instance, trap))
@@ -351,7 +352,7 @@ class _Search:
 
     def _say(self, text: str) -> None:
         if self.progress is not None:
-            self.progress(f"{text}, {self.clock.passed:.0f} s")
+            self.progress(f"{text}, {self.deadline.elapsed:.0f} s")
 
     def _result(self, reason: str) -> CheckResult:
         self._decide()
@@ -370,7 +371,7 @@ class _Search:
             verdict=verdict,
             reason=why,
             depth=max(self.depth, self.looped),
-            seconds=self.clock.passed,
+            seconds=self.deadline.elapsed,
             peak_memory_bytes=peak_memory(),
             properties=answers,
             violations=tuple(self.violations),

@@ -8,11 +8,11 @@ from dataclasses import replace
 from ....language.base.diagnostics import SpecErrors
 from ....language.instance import Instance
 from ....support.interrupts import at_once
+from ....support.limits import Deadline
 from ....support.plurals import counted
 from ...errors import InternalDisagreement
 from ...result import INTERRUPTED, CheckResult, PropertyVerdict, Verdict
 from ..assertions import TRAP_KINDS
-from .queries import Clock
 
 SECONDS = 3.0
 STATES = 50_000
@@ -32,7 +32,7 @@ def searched(instance: Instance, names: Sequence[str], seconds: float, states: i
     return found.ended()
 
 
-def cross_checked(instance: Instance, result: CheckResult, clock: Clock) -> CheckResult:
+def cross_checked(instance: Instance, result: CheckResult, deadline: Deadline) -> CheckResult:
     """Search for a run against what a result says about all states.
 
     A run that ends in an exception becomes the verdict. Raises InternalDisagreement for another.
@@ -41,7 +41,7 @@ def cross_checked(instance: Instance, result: CheckResult, clock: Clock) -> Chec
     if not claimed and result.verdict is not Verdict.HOLDS:
         return result
     names = [item.name for item in instance.ir.properties if item.name in claimed]
-    left = SECONDS if clock.seconds is None else clock.seconds - clock.passed
+    left = SECONDS if deadline.seconds is None else deadline.remaining
     try:
         found = searched(instance, names, min(SECONDS, max(left, 0.1)), STATES)
     except SpecErrors as errors:

@@ -99,8 +99,8 @@ class Expressions:
             self.troubles.append(Trouble(condition, trap_at(kind, node)))
 
     def value(self, expr: Expr, frame: Frame) -> Symbolic:
-        """The value of an expression; raises OutOfTime."""
-        self.types.clock.left()
+        """The value of an expression; raises LimitReached."""
+        self.types.deadline.check()
         match expr:
             case Const(kind, value):
                 if isinstance(kind, EnumType):

@@ -16,6 +16,7 @@ from ....language.ir.nodes import PropertyKind
 from ....language.values.core import State
 from ....support.errors import UsageError
 from ....support.interrupts import held
+from ....support.limits import Deadline, Limit
 from ....support.memory import peak_memory
 from ....support.plurals import counted
 from ....traces.formatting import show
@@ -36,7 +37,7 @@ from ..strings import untried_strings
 from . import bits, bmc
 from .conjuncts import Conjunct, conjuncts
 from .crosscheck import cross_checked
-from .queries import Answer, Clock, OutOfTime, Solver
+from .queries import Answer, Solver
 from .selection import Selection, select
 from .steps import Broken, Steps, judged, left_bounds
 from .unrolling import Unrolling
@@ -71,8 +72,10 @@ def prove(
     selection = select(instance.ir, properties, named, kinds, ENGINE)
     if not selection.chosen and not assertions.asserts(instance.ir):
         raise UsageError(f"{instance.name}: there is no invariant to prove among what is checked")
-    clock = Clock(time_limit or SECONDS)
-    return cross_checked(instance, _Proof(instance, selection, k, clock, progress).run(), clock)
+    deadline = Deadline(time_limit or SECONDS)
+    return cross_checked(
+        instance, _Proof(instance, selection, k, deadline, progress).run(), deadline
+    )
 
 
 class _Proof:
@@ -81,13 +84,13 @@ class _Proof:
         instance: Instance,
         selection: Selection,
         k: int,
-        clock: Clock,
+        deadline: Deadline,
         progress: Callable[[str], None] | None,
     ) -> None:
         self.instance = instance
         self.selection = selection
         self.k = k
-        self.clock = clock
+        self.deadline = deadline
         self.progress = progress
         self.parts = tuple(part for item in selection.chosen for part in conjuncts(item))
         self.queries: list[Query] = []
@@ -106,8 +109,8 @@ class _Proof:
                 self._steps()
                 if self.open_bounds and not (self.violations or self.unproved):
                     reason = self._explored()
-        except OutOfTime:
-            reason = f"the limit of {counted(self.clock.seconds or 0, 'second')} was reached"
+        except Limit.TIME.reached():
+            reason = f"the limit of {counted(self.deadline.seconds or 0, 'second')} was reached"
         except KeyboardInterrupt:
             reason = INTERRUPTED
         return self._result(reason)
@@ -117,9 +120,11 @@ class _Proof:
     def _base(self) -> str:
         """The first k levels. Why it was not decided, or nothing."""
         self._say("the start")
-        formulas = Unrolling(self.instance, self.clock)
-        self.steps = Steps(formulas, self.parts, self.confirmed, self.clock, self.queries, k=self.k)
-        solver = Solver(self.clock, self.queries)
+        formulas = Unrolling(self.instance, self.deadline)
+        self.steps = Steps(
+            formulas, self.parts, self.confirmed, self.deadline, self.queries, k=self.k
+        )
+        solver = Solver(self.deadline, self.queries)
         solver.add(formulas.initial())
         solver.add(formulas.state(1).fits)
         for number, part in enumerate(self.parts):
@@ -131,7 +136,7 @@ class _Proof:
             self.instance,
             properties=names,
             max_depth=self.k,
-            time_limit=self.clock.left(),
+            time_limit=self.deadline.check(),
             cross_check=False,
         )
         self.queries += found.queries
@@ -152,7 +157,7 @@ class _Proof:
                     if answer is Answer.SAT and part.item.name not in broken:
                         broken[part.item.name] = self.steps.shown(number, place)
             self.open_bounds |= self.steps.out_of_bounds()
-        except OutOfTime:
+        except Limit.TIME.reached():
             self._judge(list(broken.values()))
             raise
         self._judge(list(broken.values()))
@@ -166,7 +171,7 @@ class _Proof:
         """Find the counterexamples to induction that start in reachable states."""
         if broken:
             self._say("asking the explorer")
-        for found in judged(broken, self.confirmed, self.clock):
+        for found in judged(broken, self.confirmed, self.deadline):
             (self.unproved if found.kind == "inductive" else self.violations).append(found)
 
     def _explored(self) -> str:
@@ -175,7 +180,7 @@ class _Proof:
         Such a step has no next state in which a conjunct could fail, so nothing is proved of it.
         """
         self._say("asking the explorer")
-        found = left_bounds(self.instance, self.clock)
+        found = left_bounds(self.instance, self.deadline)
         if found is None:
             names = ", ".join(self.open_bounds)
             what = "fail" if assertions.asserts(self.instance.ir) else "leave a bound"
@@ -201,7 +206,7 @@ class _Proof:
 
     def _say(self, text: str) -> None:
         if self.progress is not None:
-            self.progress(f"{text}, {self.clock.passed:.0f} s")
+            self.progress(f"{text}, {self.deadline.elapsed:.0f} s")
 
     def _result(self, reason: str) -> CheckResult:
         failed = [one for one in self.obligations if one.answer != "proved"]
@@ -224,7 +229,7 @@ class _Proof:
             verdict=verdict,
             reason=reason,
             depth=self.depth,
-            seconds=self.clock.passed,
+            seconds=self.deadline.elapsed,
             peak_memory_bytes=peak_memory(),
             properties=self._properties(verdict),
             violations=tuple(self.violations),

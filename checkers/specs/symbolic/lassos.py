@@ -19,6 +19,7 @@ import z3
 from ....language.ir.nodes import Property, PropertyKind
 from ....language.progress import FairnessObligation, assumed_fairness, cases, obligations_met
 from ....language.values.core import State
+from ....support.limits import Deadline
 from ....support.plurals import counted
 from ....traces.claims.lassos import judge_lasso
 from ...result import Query, Violation
@@ -26,7 +27,7 @@ from ..confirmation import TraceConfirmer
 from . import bits, compare
 from .bits import Bit
 from .names import added, numbered
-from .queries import Clock, Solver
+from .queries import Solver
 from .system import Predicate, Step
 from .unrolling import Unrolling, unknowns
 
@@ -69,7 +70,11 @@ class Lassos:
     """
 
     def __init__(
-        self, formulas: Unrolling, confirmed: TraceConfirmer, clock: Clock, queries: list[Query]
+        self,
+        formulas: Unrolling,
+        confirmed: TraceConfirmer,
+        deadline: Deadline,
+        queries: list[Query],
     ) -> None:
         self.claims = [Claim(one, formulas) for one in confirmed.properties if one.kind.of_runs]
         self.searched = 0
@@ -77,15 +82,15 @@ class Lassos:
         self._formulas = formulas
         self._confirmed = confirmed
         self._ir = confirmed.instance.ir
-        self._clock, self._queries = clock, queries
-        self._solver = Solver(clock, queries)
+        self._deadline, self._queries = deadline, queries
+        self._solver = Solver(deadline, queries)
         self._in_loop: dict[int, z3.BoolRef] = {}  # by level
         self._known: dict[FairnessObligation, _Known] = {}
 
     def longer(self) -> Iterator[Violation]:
         """Yield a lasso with one more state for each claim that has one.
 
-        Raises OutOfTime, GaveUp and InternalDisagreement.
+        Raises LimitReached, GaveUp and InternalDisagreement.
         """
         if self.exhausted:
             return
@@ -195,7 +200,7 @@ class Lassos:
         enabled = bits.term(
             bits.some(bits.both(given, self._leaves(step)) for step, _, given in self._steps(duty))
         )
-        solver = Solver(self._clock, self._queries)
+        solver = Solver(self._deadline, self._queries)
         solver.add(formulas.before.fits)
         solver.add(system.is_state(system.known(state).variables, formulas.before))
         solver.add(bits.both(enabled, bits.negation(bits.some(known.enabling))))

@@ -181,7 +181,7 @@ class Operators:
                 found: Symbolic = collections.empty(target, self.types)
                 fine = []
                 for there, element in collections.items(as_collection(value)):
-                    self.types.clock.left()
+                    self.types.deadline.check()
                     item, fits = self.coerced(element, inner, wanted)
                     fine.append(bits.implies(there, fits))
                     more = collections.added(found, item, bits.both(there, fits))
@@ -191,7 +191,7 @@ class Operators:
                 found = collections.empty(target, self.types)
                 fine = []
                 for there, element in collections.items(as_collection(value)):
-                    self.types.clock.left()
+                    self.types.deadline.check()
                     item, fits = self.coerced(element, inner, wanted)
                     number = collections.count(value, element)
                     few = numbers.no_more(number, numbers.known(copies))

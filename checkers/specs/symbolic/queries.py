@@ -1,4 +1,4 @@
-"""Questions to Z3: with a clock, a fixed seed, and a record of each.
+"""Questions to Z3: with a deadline, a fixed seed, and a record of each.
 
 Z3 is asked from a thread of its own, so that the time limit and an interrupt are heard while it
 works. Where it stops without an answer, that is `UNKNOWN`, and nothing may be concluded.
@@ -9,12 +9,12 @@ from __future__ import annotations
 import gc
 import threading
 import time
-from dataclasses import dataclass, field
 from enum import Enum
 
 import z3
 
-from ....support.interrupts import at_once, hear
+from ....support.interrupts import at_once
+from ....support.limits import Deadline, Limit
 from ...result import Query
 from . import bits
 from .bits import Bit
@@ -40,34 +40,8 @@ class Answer(Enum):
         return {"sat": "failed", "unsat": "proved"}.get(self.value, self.value)
 
 
-class OutOfTime(Exception):
-    """The time limit was reached."""
-
-
 class GaveUp(Exception):
     """Z3 gave up before the deadline. The message has its reason."""
-
-
-@dataclass
-class Clock:
-    """An engine's deadline; None for no limit."""
-
-    seconds: float | None
-    started: float = field(default_factory=time.perf_counter)
-
-    @property
-    def passed(self) -> float:
-        """Seconds since the start."""
-        return time.perf_counter() - self.started
-
-    def left(self) -> float | None:
-        """Seconds that are left; raises OutOfTime where none are, and KeyboardInterrupt."""
-        hear()
-        if self.seconds is None:
-            return None
-        if self.passed >= self.seconds:
-            raise OutOfTime
-        return self.seconds - self.passed
 
 
 class Solver:
@@ -77,12 +51,16 @@ class Solver:
     """
 
     def __init__(
-        self, clock: Clock, log: list[Query], solver: z3.Solver | None = None, seed: int = SEED
+        self,
+        deadline: Deadline,
+        log: list[Query],
+        solver: z3.Solver | None = None,
+        seed: int = SEED,
     ) -> None:
         self._solver = z3.SolverFor("QF_FD") if solver is None else solver
         self._solver.set("random_seed", seed)
         self._solver.set("ctrl_c", False)  # Python hears it, and says so
-        self._clock = clock
+        self._deadline = deadline
         self._log = log
         self._literals = 0
 
@@ -102,9 +80,9 @@ class Solver:
         """Check satisfiability of the assertions together with some literals.
 
         `seconds` is how much work this question may take, at most; None: as long as there is time.
-        Raises OutOfTime, and KeyboardInterrupt once Z3 has let go.
+        Raises LimitReached, and KeyboardInterrupt once Z3 has let go.
         """
-        self._clock.left()
+        self._deadline.check()
         begun = time.perf_counter()
         found: list[object] = []
         done = threading.Event()
@@ -140,7 +118,7 @@ class Solver:
         if isinstance(found[0], z3.Z3Exception) and "cancel" not in str(found[0]):
             raise found[0]
         if answer is Answer.UNKNOWN:
-            self._clock.left()
+            self._deadline.check()
         return answer
 
     def finds(self, purpose: str, *assumptions: z3.BoolRef) -> bool:
@@ -160,8 +138,8 @@ class Solver:
         with at_once():
             while not done.is_set():
                 try:
-                    left = self._clock.left()
-                except OutOfTime:
+                    left = self._deadline.check()
+                except Limit.TIME.reached():
                     return
                 if seconds is not None:
                     work = begun + seconds - time.process_time()

@@ -20,13 +20,14 @@ from ....language.ir.nodes import Property
 from ....language.values.core import State
 from ....language.values.labels import Trap, Trapped
 from ....support.interrupts import at_once
+from ....support.limits import Deadline, Limit
 from ...result import INTERRUPTED, Query, Verdict, Violation
 from ..assertions import TRAP_KINDS, failure
 from ..confirmation import ReferenceRun, TraceConfirmer
 from . import bits
 from .bits import Bit
 from .conjuncts import Conjunct
-from .queries import Answer, Clock, OutOfTime, Solver
+from .queries import Answer, Solver
 from .unrolling import Unrolling
 
 REACH_STATES = 2_000_000
@@ -51,7 +52,7 @@ class Steps:
         formulas: Unrolling,
         parts: Sequence[Conjunct],
         confirmed: TraceConfirmer,
-        clock: Clock,
+        deadline: Deadline,
         queries: list[Query],
         k: int = 1,
     ) -> None:
@@ -60,7 +61,7 @@ class Steps:
         self.confirmed = confirmed
         self.k = k
         self.conditions = [self._condition(part) for part in parts]
-        self._solver = solver = Solver(clock, queries)
+        self._solver = solver = Solver(deadline, queries)
         for level in range(1, k + 2):
             solver.add(formulas.state(level).fits)
         for level in range(1, k + 1):
@@ -108,7 +109,7 @@ class Steps:
                 continue
             try:
                 answer = solver.ask(f"a simpler step: {conjunct.text}", *kept, alike)
-            except OutOfTime:
+            except Limit.TIME.reached():
                 break
             if answer is Answer.SAT:
                 model = solver.model()
@@ -171,7 +172,7 @@ def _any(traps: Sequence[tuple[Bit, Trap]]) -> Bit:
     return bits.some(condition for condition, _ in traps)
 
 
-def left_bounds(instance: Instance, clock: Clock) -> list[Violation] | None:
+def left_bounds(instance: Instance, deadline: Deadline) -> list[Violation] | None:
     """Look for a run that leaves a declared bound. None means unknown."""
     from ..explorer import explore
 
@@ -182,7 +183,7 @@ def left_bounds(instance: Instance, clock: Clock) -> list[Violation] | None:
                 workers=1,
                 properties=(),
                 max_states=REACH_STATES,
-                time_limit=_seconds(clock),
+                time_limit=_seconds(deadline),
                 once=True,
             )
     except SpecErrors:  # too large for the explorer
@@ -193,12 +194,14 @@ def left_bounds(instance: Instance, clock: Clock) -> list[Violation] | None:
     return violations if violations or found.verdict is Verdict.HOLDS else None
 
 
-def _seconds(clock: Clock) -> float:
-    left = clock.left()
+def _seconds(deadline: Deadline) -> float:
+    left = deadline.check()
     return REACH_SECONDS if left is None else min(left, REACH_SECONDS)
 
 
-def judged(found: Sequence[Broken], confirmed: TraceConfirmer, clock: Clock) -> list[Violation]:
+def judged(
+    found: Sequence[Broken], confirmed: TraceConfirmer, deadline: Deadline
+) -> list[Violation]:
     """Turn counterexamples to induction into results.
 
     Out of a reachable state one is a violation, with the run that leads there. Others say only that
@@ -210,10 +213,12 @@ def judged(found: Sequence[Broken], confirmed: TraceConfirmer, clock: Clock) -> 
 
     firsts = [one.run.states[0] for one in found]
     try:
-        limit = _seconds(clock)
+        limit = _seconds(deadline)
         with at_once():
             answers = reached(confirmed.instance, firsts, max_states=REACH_STATES, time_limit=limit)
-    except (OutOfTime, SpecErrors):  # no time left, or too large for the explorer
+    except Limit.TIME.reached():
+        return [unproved(one, confirmed, unreachable=False) for one in found]
+    except SpecErrors:  # too large for the explorer
         return [unproved(one, confirmed, unreachable=False) for one in found]
     return [
         unproved(one, confirmed, unreachable=answer.unreachable)

@@ -11,11 +11,11 @@ from ....language.instance import Instance
 from ....language.ir.nodes import Action, Expr, SpecIR
 from ....language.values.core import State, Value
 from ....language.values.labels import Label, Trap
+from ....support.limits import Deadline
 from . import bits, compare
 from .bits import Bit
 from .expressions import Expressions, Frame
 from .names import named
-from .queries import Clock
 from .shapes import Symbolic
 from .statements import Body, Choice, Statements
 from .types import Types
@@ -69,12 +69,12 @@ class System:
     _names: dict[str, int] = field(default_factory=dict)
 
     @classmethod
-    def of(cls, instance: Instance, clock: Clock | None = None) -> System:
+    def of(cls, instance: Instance, deadline: Deadline | None = None) -> System:
         """The formulas of an instance; raises UsageError where its types are too large.
 
-        With a `clock`, OutOfTime is raised where building them takes longer than it allows.
+        With a `deadline`, LimitReached is raised where building them takes longer than it allows.
         """
-        return cls(instance.ir, Types(instance.universe, clock))
+        return cls(instance.ir, Types(instance.universe, deadline))
 
     def snapshot(self, name: str) -> Snapshot:
         """A state of unknowns whose names begin with `name`."""

@@ -25,11 +25,11 @@ from ....language.values.enums import name_of
 from ....language.values.tuples import field_value
 from ....language.values.universe import Universe
 from ....support.errors import UsageError
+from ....support.limits import Deadline
 from . import bits, compare, numbers
 from .bits import Bit
 from .names import added, named, numbered
 from .numbers import Num
-from .queries import Clock
 from .shapes import (
     LARGEST,
     Dense,
@@ -51,12 +51,12 @@ from .shapes import (
 class Types:
     """Domains, constants and fresh unknowns for the types of an instance.
 
-    Formulas can take long to build: the `clock` is looked at while they are.
+    Formulas can take long to build: the `deadline` is looked at while they are.
     """
 
-    def __init__(self, universe: Universe, clock: Clock | None = None) -> None:
+    def __init__(self, universe: Universe, deadline: Deadline | None = None) -> None:
         self.universe = universe
-        self.clock = clock or Clock(None)
+        self.deadline = deadline or Deadline()
         self._domains: dict[Type, Domain] = {}
 
     def domain(self, kind: Type) -> Domain:
@@ -74,8 +74,8 @@ class Types:
         return self._domains[kind]
 
     def constant(self, value: Value, kind: Type) -> Symbolic:
-        """A frozen value of a type in a formula; raises OutOfTime."""
-        self.clock.left()
+        """A frozen value of a type in a formula; raises LimitReached."""
+        self.deadline.check()
         match kind:
             case BoolType():
                 return bool(value)

@@ -15,10 +15,10 @@ from ....language.instance import Instance
 from ....language.ir.nodes import Expr, Property
 from ....language.values.core import State
 from ....language.values.labels import Trap
+from ....support.limits import Deadline
 from . import bits
 from .bits import Bit
 from .names import named
-from .queries import Clock
 from .system import Predicate, Snapshot, Step, System
 from .terms import applications
 
@@ -36,9 +36,9 @@ class Unrolling:
     steps are constrained by nothing: `fits` of a state has to be asserted once for each level.
     """
 
-    def __init__(self, instance: Instance, clock: Clock | None = None) -> None:
-        """Raises UsageError where the instance is too large for formulas, and OutOfTime."""
-        self.system = System.of(instance, clock)
+    def __init__(self, instance: Instance, deadline: Deadline | None = None) -> None:
+        """Raises UsageError where the instance is too large for formulas, and LimitReached."""
+        self.system = System.of(instance, deadline)
         self.before = self.system.snapshot("x")
         self.after = self.system.snapshot("y")
         self.start = self.system.start()

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import time
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property, lru_cache
@@ -14,6 +13,7 @@ from ....language.instance import Instance
 from ....language.values.core import State
 from ....language.values.labels import Transition, Trap, Trapped
 from ....support.errors import UsageError
+from ....support.limits import Deadline, LimitReached
 from ....traces.claims.properties import property_values
 from ....traces.formatting import step_text
 from ....traces.trace import Trace, TraceMeta, TrapStep
@@ -157,13 +157,13 @@ class Walker:
     def shortest(self, roots: dict[State, Way], goal: str, seconds: float) -> Way | None:
         """A shortest path to where a property has its `SOUGHT` value, or to a deadlock.
 
-        None if there is none. Raises TimeoutError with the number of states that were seen.
+        None if there is none. Raises LimitReached with the number of states that were seen.
         """
-        deadline = time.monotonic() + seconds
+        deadline = Deadline(seconds)
         kind = next((one.kind for one in self.ir.properties if one.name == goal), None)
         for count, (state, way) in enumerate(self.reached(roots)):
-            if time.monotonic() > deadline:
-                raise TimeoutError(count)
+            if deadline.is_over:
+                raise LimitReached(done=count)
             if kind is None:
                 if self.goes_on(state) and not (self.moves(state) or self.semantics.cut(state)):
                     return way

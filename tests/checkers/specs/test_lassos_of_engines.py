@@ -15,7 +15,6 @@ from quorate.checkers.specs.stateful.fair_runs import FairRuns
 from quorate.checkers.specs.stateful.search import Budget, RandomSearch, search
 from quorate.checkers.specs.symbolic import bmc, induction
 from quorate.checkers.specs.symbolic.lassos import Lassos
-from quorate.checkers.specs.symbolic.queries import Clock
 from quorate.checkers.specs.symbolic.unrolling import Unrolling
 from quorate.language import (
     Instance,
@@ -34,6 +33,7 @@ from quorate.language import (
     within,
 )
 from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
 from quorate.tests.depth import by_depth
 from quorate.tests.generated.ir.progress import progress_instance, progress_source
 from quorate.tests.generated.sources import instance_of
@@ -203,7 +203,7 @@ def test_bmc_finds_exactly_the_short_lassos(seed: int) -> None:
     small = "number: Annotated[int, between(0, 2)]"  # Z3 takes long for remainders of 64 bits
     instance = instance_of(progress_source(seed, claims=8).replace("number: int", small), nodes=2)
     confirmed = TraceConfirmer(instance, "bmc", instance.ir.properties)
-    lassos = Lassos(Unrolling(instance), confirmed, Clock(None), [])
+    lassos = Lassos(Unrolling(instance), confirmed, Deadline(), [])
     found: dict[str, int] = {}
     for _ in range(LENGTH):
         found |= {one.property: len(one.trace) for one in lassos.longer()}

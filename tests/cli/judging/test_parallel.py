@@ -14,7 +14,7 @@ from quorate.cli.judging.parallel import AnyCase, Budget, judge_all
 from quorate.cli.judging.specs import Case, cases_of
 from quorate.cli.running.engines import Limits
 from quorate.reports.judged import Judged, Standing
-from quorate.support.processes import Overdue
+from quorate.support.limits import LimitReached
 from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST, write
 
 
@@ -127,5 +127,5 @@ def test_a_process_has_the_time_of_all_its_cases(
     (one, _) = cases(tmp_path)
     run = parallel._Run(Budget(seconds=0.25), 2, {one.manifest.path: tmp_path})
     ends = {len(end.task): end for end in run.all(slow, [(one,), (one,) * 12])}
-    assert isinstance(ends[1].error, Overdue)
+    assert isinstance(ends[1].error, LimitReached)
     assert len(ends[12].result()) == 12

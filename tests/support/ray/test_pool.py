@@ -4,14 +4,14 @@ import itertools
 import os
 import signal
 import subprocess
-import time
 from contextlib import ExitStack, chdir, closing
 from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
-from quorate.support.processes import Overdue, Pool, ProcessDied
+from quorate.support.limits import Deadline, LimitReached
+from quorate.support.processes import Pool, ProcessDied
 from quorate.support.ray.connection import connect
 from quorate.support.ray.pool import RETRIES, pool_on
 from quorate.tests.depth import when_deep
@@ -41,8 +41,8 @@ def test_results_and_failures_are_those_of_a_local_pool():
         found = ends(pool)
         assert found == ends(Pool(2))
         assert found[2] == (None, "ProcessDied('exit status 7')", "last words")
-        late = replace(pool, deadline=time.monotonic() + 0.2).run(act, ["hang"] * 4)
-        assert [type(one.error) for one in late] == [Overdue] * 4
+        late = replace(pool, deadline=Deadline(0.2)).run(act, ["hang"] * 4)
+        assert [type(one.error) for one in late] == [LimitReached] * 4
 
 
 def wait_in(task):

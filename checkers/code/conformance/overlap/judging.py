@@ -13,12 +13,13 @@ from .....language.instance import Instance
 from .....language.ir.nodes import Kind
 from .....language.values.labels import Label, Trap
 from .....support.errors import UsageError
+from .....support.limits import LimitReached
 from .....traces.differences import differences, state_differences
 from .....traces.formatting import show
 from .....traces.partial_states import Named
 from ...histories.deciding import Linearizer
 from ...histories.history import Operation
-from ...histories.limits import Budget, Undecided
+from ...histories.limits import Budget
 from ...histories.models import NOTHING, Outcome
 from ...histories.specs import SpecModel
 
@@ -67,7 +68,7 @@ class SpecOracle(SpecModel):
         with self._machine.entered():
             try:
                 return not Linearizer(self, Budget()).refute(operations)
-            except Undecided as error:
+            except LimitReached as error:
                 raise UsageError(str(error)) from None
 
     def returns(self, action: str) -> bool:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import math
-import time
 from collections.abc import Callable, Sequence
 from copy import deepcopy
 from dataclasses import dataclass, field, replace
@@ -22,6 +21,7 @@ from .....harness.scheduling.sessions import SessionDriver, process_name
 from .....language.declare.processes import move_of
 from .....language.instance import Instance
 from .....language.values.labels import Label
+from .....support.limits import Deadline
 from .....support.processes import Pool
 from .....traces.differences import FieldDiff, state_differences
 from .....traces.display.events import SYSTEM
@@ -67,7 +67,7 @@ class OverlapTester:
         self, spec: SpecGraph, schedules: int, seconds: float, **options: Any
     ) -> tuple[OverlapCoverage, Group | None]:
         """Search a sample of the cases of a graph. The options are those of `interleave`."""
-        deadline = time.monotonic() + seconds
+        deadline = Deadline(seconds)
         concurrent = isinstance(self.adapter, ConcurrentAdapter) and bool(self.adapter.concurrent)
         cases = OverlapSampler(spec, options["seed"], concurrent=concurrent)
         each = partial(self._each, workers=options["workers"], deadline=deadline)
@@ -79,7 +79,7 @@ class OverlapTester:
         self.cases = [one for one in fair if one is not None]
         found, most = Interleaving(), min(schedules, 200 * len(self.cases))
         if self.cases:
-            left = max(deadline - time.monotonic(), 1)
+            left = max(deadline.remaining, 1)
             found = interleave(
                 self.overlap, schedules=most, time_limit=left, max_delay=_DELAY, **options
             )
@@ -101,15 +101,15 @@ class OverlapTester:
         work: Callable[[OverlapCase], OverlapCase | None],
         cases: list[OverlapCase],
         workers: int,
-        deadline: float,
+        deadline: Deadline,
     ) -> list[OverlapCase | None]:
         """Work on cases in other processes, for as many as there is time."""
 
         def share(first: int) -> list[OverlapCase | None]:
-            early = takewhile(lambda _: time.monotonic() < deadline, cases[first::workers])
+            early = takewhile(lambda _: not deadline.is_over, cases[first::workers])
             return list(map(work, early))
 
-        pool = Pool(workers, ordered=True, deadline=deadline + 2 * SECONDS)
+        pool = Pool(workers, ordered=True, deadline=Deadline(deadline.remaining + 2 * SECONDS))
         tasks = range(workers if cases else 0)
         shares = [one.result() for one in pool.run(partial(run_silenced, share), tasks)]
         return [one[at] for at in range(len(cases)) for one in shares if at < len(one)]

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import ctypes
-import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import nullcontext
 from dataclasses import dataclass, field
@@ -12,6 +11,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from .....support.errors import UsageError
+from .....support.limits import NO_DEADLINE, Deadline
 from .....support.memory import peak_memory
 from .. import control as c
 from ..crew.memory import address_of, budget
@@ -176,8 +176,7 @@ class Search:
         self._faster = faster
         self._checkpoint = checkpoint
         self._hopeless = hopeless
-        self._reported = 0.0
-        self._started = 0.0
+        self.deadline = self._next_report = NO_DEADLINE  # until the search runs
         self._spent = spent
         self._earlier = 0.0  # seconds before the checkpoint that this search resumes
         self._initial = 0
@@ -185,8 +184,8 @@ class Search:
 
     def run(self) -> Reason:
         """Search, and say why it ended. Raises UsageError for a checkpoint that does not fit."""
-        self._reported = time.perf_counter()
-        self._started = self._reported - self._spent
+        self.deadline = Deadline(self.limits.seconds, self._spent)
+        self._next_report = Deadline(_EVERY)
         goals = self.goals
         masks = {c.ALWAYS_MASK: goals.always, c.STEP_MASK: goals.steps, c.DEADLOCK: goals.deadlock}
         self.space.look_for(masks)
@@ -211,16 +210,6 @@ class Search:
         if total > self.budget:
             raise MemoryError
         self.figures.engine_bytes = max(self.figures.engine_bytes, total)
-
-    def elapsed(self) -> float:
-        """The seconds that count against the time limit."""
-        return time.perf_counter() - self._started
-
-    def require_time(self) -> None:
-        """Raise TimeoutError where the time limit has passed."""
-        limit = self.limits.seconds
-        if limit is not None and self.elapsed() > limit:
-            raise TimeoutError
 
     def renew(self) -> None:
         """Take over faster functions, if there are any by now. No kernel runs meanwhile."""
@@ -248,7 +237,7 @@ class Search:
 
     def _advance(self) -> Reason | None:
         """Let the kernels work for a moment. Why the search is at its end, if it is."""
-        begun = time.perf_counter()
+        turn = Deadline(_SLICE)
         try:
             outcome = self.space.advance(self._quantum, self._levels_left(), self.limits.max_states)
         finally:
@@ -262,7 +251,7 @@ class Search:
             return Reason.COMPLETE
         if outcome is Outcome.LEVEL and self.figures.depth == self.limits.max_depth:
             return Reason.MAX_DEPTH
-        if time.perf_counter() - begun >= _SLICE:
+        if turn.is_over:
             self._quantum = max(1, self._quantum // 2)
         elif outcome is Outcome.MORE:
             self._quantum = min(2 * self._quantum, _LONGEST)
@@ -304,7 +293,7 @@ class Search:
         hits = [hit for witnesses in found.values() for hit in witnesses.values()]
         notes = {
             "initial": self._initial,
-            "seconds": self._earlier + self.elapsed(),
+            "seconds": self._earlier + self.deadline.elapsed,
             "witnesses": [(h.kind.value, h.number, h.level, h.before, h.after) for h in hits],
         }
         self._checkpoint.save(self.space, notes)
@@ -368,17 +357,15 @@ class Search:
                 return Reason.INTERRUPTED
             if self._checkpoint.is_due(len(self.space.levels)):
                 self._save()
-        limit = self.limits.seconds
-        if limit is not None and self.elapsed() > limit:
+        if self.deadline.is_over:
             return Reason.TIME_LIMIT
         return self._hopeless(self.space.distinct())
 
     def report(self, stage: str = "") -> None:
         """Report progress or the current phase, at a limited rate."""
-        now = time.perf_counter()
-        if self._progress is None or now - self._reported <= _EVERY:
+        if self._progress is None or not self._next_report.is_over:
             return
-        self._reported = now
+        self._next_report = Deadline(_EVERY)
         if not stage:
             self._count()
         figures = self.figures
@@ -390,7 +377,7 @@ class Search:
                 frontier=self.space.frontier(),
                 rate=figures.distinct / max(figures.seconds, 1e-9),
                 memory_bytes=peak_memory(),
-                seconds=self._earlier + now - self._started,
+                seconds=self._earlier + self.deadline.elapsed,
                 stage=stage,
                 levels=tuple(self.space.levels) if figures.depth < _DEEP else (),
                 engine_bytes=figures.engine_bytes,
@@ -429,7 +416,7 @@ class Search:
         figures.left_out = list(counters.coverage[self.functions.actions :])
         figures.generated = self._initial + sum(figures.coverage)
         figures.engine_bytes = max(figures.engine_bytes, self.space.peak())
-        figures.seconds = self._earlier + self.elapsed()
+        figures.seconds = self._earlier + self.deadline.elapsed
 
 
 _KINDS = {

@@ -141,7 +141,7 @@ class Ways:
         """The loop with a part left out or replaced by one move, if it stays fair."""
         visits = [home, *(move.target for move in loop)]
         for start, number in enumerate(visits):
-            self._graph.search.require_time()
+            self._graph.search.deadline.check()
             moves = self.exits(number).moves.values()
             bridges = {move.target: [move] for move in moves if move.allowed} | {number: []}
             for end in range(len(loop), start, -1):

@@ -58,7 +58,7 @@ def evaluated(function: int, state: Words) -> tuple[int, int]:
 class StoredGraph:
     """`graph[FIELD]` reads the first worker's block, and sets those of all.
 
-    Methods that run kernels raise TimeoutError, MemoryError and KeyboardInterrupt. After one of
+    Methods that run kernels raise LimitReached, MemoryError and KeyboardInterrupt. After one of
     these the graph can only be closed.
     """
 
@@ -215,7 +215,7 @@ class StoredGraph:
     def _look_around(self) -> None:
         """Check the limits, and hand faster code to the kernels: both versions stay callable."""
         search = self.search
-        search.require_time()
+        search.deadline.check()
         search.charge(self._bytes())
         search.report(f"{self.stage}: {self[f.VISITS]:,} states of {self.states:,} visited")
         search.renew()

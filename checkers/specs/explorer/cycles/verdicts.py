@@ -8,6 +8,7 @@ from contextlib import closing
 from typing import NamedTuple
 
 from .....language.ir.nodes import Property, PropertyKind
+from .....support.limits import Limit
 from ....result import INTERRUPTED, NEVER_ASKED, Violation
 from ..bfs.paths import path_to
 from ..bfs.search import Search
@@ -20,7 +21,6 @@ from .progress import Finding, Trial
 from .stored import StoredGraph
 
 _STOPS = {
-    TimeoutError: "the time limit was reached",
     StoreError: "its states could not be read or written",
     MemoryError: "the memory limit was reached",
     KeyboardInterrupt: INTERRUPTED,
@@ -55,6 +55,8 @@ def answers(compiled: Compiled, search: Search, witness: Witness) -> Iterator[An
             for answer in _decided(graph, compiled, witness):
                 left.remove(answer.name)
                 yield answer
+    except Limit.TIME.reached() as late:
+        why = str(late)
     except tuple(_STOPS) as stop:
         why = next(text for kind, text in _STOPS.items() if isinstance(stop, kind))
     else:

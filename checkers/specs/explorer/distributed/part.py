@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import ctypes
-import time
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import accumulate
@@ -11,6 +10,7 @@ from typing import Any, NamedTuple
 
 import zstandard
 
+from .....support.limits import Deadline
 from .. import control as c
 from ..crew.memory import Buffer, address_of, budget, exactly
 from ..crew.workers import Candidates, Words, Worker
@@ -93,18 +93,18 @@ class Part(LocalSpace):
 
     def send(self, *, expand: bool) -> list[Parcel]:
         """Expand for a round, or until the table is flushed. Returns a parcel for each part."""
-        begun = time.perf_counter()
+        deadline = Deadline(ROUND)
         if self._just_closed:
             self._review()
         self._speed_up()
         while expand and not self._is_done and not any(self._parcels):
-            if time.perf_counter() - begun > ROUND:
+            if deadline.is_over:
                 break
             self._expand(_QUANTUM, None)
             self._is_done = self._is_expanded()
         if (self._is_done or not expand) and self._table.count():
             self._shrink(None)
-        self._worked += time.perf_counter() - begun
+        self._worked += deadline.elapsed
         parcels, self._parcels = self._parcels, [[] for _ in range(self._parts)]
         away = (parcel for part, parcel in enumerate(parcels) if part != self._number)
         self._sent += sum(len(data) for parcel in away for _, data in parcel)

@@ -15,7 +15,6 @@ import os
 import signal
 import struct
 import threading
-import time
 import zlib
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, suppress
@@ -24,6 +23,7 @@ from pathlib import Path
 from typing import Any
 
 from .....support.errors import UsageError
+from .....support.limits import Deadline
 from .disk import blaming, write_at
 from .space import Counters, Kind, Record, Saved, Space, StoreError
 
@@ -48,7 +48,7 @@ class Checkpoint:
         self._identity: Mapping[str, Any] = {}
         self._saved: list[Saved] = []
         self._length = 0
-        self._tried = 0, time.monotonic()  # the levels and the time of the last save
+        self._tried = 0, Deadline(self._every)  # the levels of the last save; the pause after it
         self.summary = self._read() if resume else {}
         try:
             self._states = self._opened(resume)
@@ -115,7 +115,7 @@ class Checkpoint:
 
     def is_due(self, levels: int) -> bool:
         """True if there are new levels, and the last save is long enough ago."""
-        return levels > self._tried[0] and time.monotonic() >= self._tried[1] + self._every
+        return levels > self._tried[0] and self._tried[1].is_over
 
     def save(self, space: Space, notes: Mapping[str, Any]) -> None:
         """Add the closed levels. If that fails, the last save stays and a warning says so."""
@@ -134,7 +134,7 @@ class Checkpoint:
             self.failure = f"the checkpoint was not saved: {str(error) or 'out of memory'}"
             if self.failure != before:
                 logging.getLogger("quorate").warning("warning: %s", self.failure)
-        self._tried = len(space.levels), time.monotonic()
+        self._tried = len(space.levels), Deadline(self._every)
 
     def _append(self, records: Iterator[Record]) -> int:
         length = self._length
@@ -193,7 +193,7 @@ class Checkpoint:
         summary = self.summary
         counters = Counters(**summary["counters"])
         self._saved = space.restore(self._records(summary["length"]), self.levels, counters)
-        self._length, self._tried = summary["length"], (self.levels, time.monotonic())
+        self._length, self._tried = summary["length"], (self.levels, Deadline(self._every))
         return dict(summary["notes"])
 
     def _records(self, length: int) -> Iterator[Record]:

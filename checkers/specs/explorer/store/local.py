@@ -8,11 +8,11 @@ the level ends or the table is full. The oldest runs go to disk to keep the budg
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 
+from .....support.limits import Deadline
 from .. import control as c
 from ..crew.memory import Region, exactly, most_workers, reservable
 from ..crew.workers import MOST_LEVELS, Candidates, Crew, Words, Worker, least
@@ -59,7 +59,7 @@ class LocalSpace:
         self._table = Table(crew, max(reservable(budget) // tables.COST, _LEAST))
         self._stored = Stored(crew, budget, folder or usual_folder())
         self._equip(crew.workers[0])
-        self._begun = time.perf_counter()
+        self._alone = Deadline(ALONE)
         if workers:
             self._hire()
         self._table.resize(min(tables.FIRST, self._table.most // 4))
@@ -115,7 +115,7 @@ class LocalSpace:
         """See `Space`."""
         if self._just_closed:
             self._review()
-        if self.levels[-1:] >= [_SHARED] and time.perf_counter() - self._begun > ALONE:
+        if self.levels[-1:] >= [_SHARED] and self._alone.is_over:
             self._hire()
         if not self._stored.packed:
             outcome = self._work(states, 1 if self._review_due else min(levels, MOST_LEVELS), most)

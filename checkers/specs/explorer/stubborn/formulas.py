@@ -7,16 +7,16 @@ every simplification here keeps that value.
 
 from __future__ import annotations
 
-import math
-import time
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from enum import IntEnum
 from itertools import groupby
 from operator import attrgetter
 
+from .....support.limits import NO_DEADLINE
 from .places import Place, Route, Via
 
+_CHECK_EVERY = 1024  # operations: reading the clock costs as much as one
 MOST_WORK = 1_500_000
 """Operations of one analysis, at most: a larger circuit would take a millisecond a state.
 
@@ -101,19 +101,19 @@ class Formulas:
 
     def __init__(self) -> None:
         self.work = 0
-        self.deadline = math.inf  # of `time.perf_counter`
+        self.deadline = NO_DEADLINE
         self._made: dict[object, Formula] = {}
         self._joins: dict[object, Formula] = {}
         self._cells: dict[object, Cell] = {}
         self._bases: dict[object, Basis] = {(): NOTHING}
 
     def spend(self, work: int) -> None:
-        """Count operations. Raises TooLargeError, or TimeoutError after the deadline."""
+        """Count operations. Raises TooLargeError, or LimitReached after the deadline."""
         self.work += work
         if self.work > MOST_WORK:
             raise TooLargeError
-        if time.perf_counter() > self.deadline:
-            raise TimeoutError
+        if self.work % _CHECK_EVERY < work:
+            self.deadline.check()
 
     def cell(self, place: Place) -> Cell:
         """The cell at a place."""

@@ -6,7 +6,6 @@ that cannot be moved in front of those, and turns LOST on if they may reach a go
 
 from __future__ import annotations
 
-import math
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
@@ -14,6 +13,7 @@ from dataclasses import dataclass
 from .....language.ir.nodes import Expr, PropertyKind, SpecIR
 from .....language.values.core import State
 from .....language.values.universe import Universe
+from .....support.limits import NO_DEADLINE, Deadline
 from .circuit import OFF, ON, Circuit
 from .effects import Transition, Write, transitions
 from .envelope import Envelope
@@ -50,11 +50,11 @@ def rules_of(
     universe: Universe,
     initial: Iterable[State],
     deadlock: bool,
-    deadline: float = math.inf,
+    deadline: Deadline = NO_DEADLINE,
 ) -> Rules:
     """Analyse a spec whose properties are invariants and witnesses.
 
-    Raises TooLargeError, or TimeoutError once `time.perf_counter` is past the deadline.
+    Raises TooLargeError, or LimitReached after the deadline.
     """
     builder = _Builder(spec, universe, initial, deadline)
     builder.add_transitions()
@@ -67,7 +67,7 @@ class _Builder:
     """Wires the circuit of one spec."""
 
     def __init__(
-        self, spec: SpecIR, universe: Universe, initial: Iterable[State], deadline: float
+        self, spec: SpecIR, universe: Universe, initial: Iterable[State], deadline: Deadline
     ) -> None:
         self.spec = spec
         self.run = run = Execution(spec, universe)

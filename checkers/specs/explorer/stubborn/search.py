@@ -8,6 +8,7 @@ from functools import partial
 from typing import Any
 
 from .....language.ir.nodes import PropertyKind, SpecIR
+from .....support.limits import Deadline, Limit
 from .....support.memory import without_collector
 from ..bfs.search import Goals, Limits, Reason, Search, initial_states
 from ..compiled import Compiled
@@ -41,7 +42,7 @@ def obstacle(spec: SpecIR, deadlock: bool) -> str:
 
 
 def searcher(
-    compiled: Compiled, deadlock: bool, deadline: float
+    compiled: Compiled, deadlock: bool, deadline: Deadline
 ) -> tuple[Callable[..., Search], str]:
     """The constructor of the search for a check, and the reason if it does not reduce."""
     native, spec, universe = compiled.native, compiled.native.spec, compiled.instance.universe
@@ -53,7 +54,7 @@ def searcher(
     try:
         with without_collector():
             rules = rules_of(spec, universe, initial, deadlock, deadline)
-    except TimeoutError:
+    except Limit.TIME.reached():
         return Search, "the time ran out while the steps were analysed"
     except (TooLargeError, RecursionError):
         return Search, "the steps have too many cases to analyse; tighter bounds may help"

@@ -1,36 +1,27 @@
-"""The time limit of a measurement, which its long loops look at."""
+"""The deadline of the current measurement, which its long loops check."""
 
 from __future__ import annotations
 
 import contextlib
 import math
-import time
 from collections.abc import Iterator
 from contextvars import ContextVar
 
-_end = ContextVar("end", default=math.inf)
+from .....support.limits import NO_DEADLINE
 
-
-class TimeIsUp(Exception):
-    """The time limit was reached."""
+_deadline = ContextVar("deadline", default=NO_DEADLINE)
 
 
 @contextlib.contextmanager
 def limited(seconds: float | None) -> Iterator[None]:
-    """Within it, `look` raises after so many seconds."""
-    token = _end.set(min(_end.get(), time.monotonic() + (seconds or math.inf)))
+    """Within it, `check_deadline` raises after so many seconds."""
+    token = _deadline.set(_deadline.get().within(seconds or math.inf))
     try:
         yield
     finally:
-        _end.reset(token)
+        _deadline.reset(token)
 
 
-def left() -> float | None:
-    """The seconds until the limit, if there is one."""
-    return None if _end.get() == math.inf else max(_end.get() - time.monotonic(), 1e-3)
-
-
-def look() -> None:
-    """Raise TimeIsUp after the limit."""
-    if time.monotonic() > _end.get():
-        raise TimeIsUp
+def check_deadline() -> float | None:
+    """See `Deadline.check`."""
+    return _deadline.get().check()

@@ -129,7 +129,7 @@ class ReducedSystem:
         self._rounds: list[EliminationRound] = []
         best, work = (0, rates, leak), 0
         while len(leak) > SMALL and (len(leak) > DENSE or rates.nnz < len(leak) ** 2 / 100):
-            clock.look()
+            clock.check_deadline()
             chosen, growth = independent(rates)
             work += rates.nnz
             if rates.nnz + growth > max(most, best[1].nnz) or work > 30 * max(most, best[1].nnz):

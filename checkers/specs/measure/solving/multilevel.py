@@ -88,7 +88,7 @@ class _AggregationLevel:
 
     def cycle(self, start: Floats) -> Floats:
         """An approximate solution, linear in `start`."""
-        clock.look()
+        clock.check_deadline()
         times = np.zeros(len(start))
         self.sweep(start, times, 1)
         left = sum_at(self.group, start - self.net(times))

@@ -113,7 +113,7 @@ class FirstPassageTime:
         """The probability at each end after each step. `step` gives times and where runs are."""
         where, arrived = self._start, [self._at_once]
         for _ in range(count):
-            clock.look()
+            clock.check_deadline()
             times, where = step(where)
             arrived.append(times @ self._ends)
         return np.cumsum(arrived, axis=0)

@@ -192,7 +192,7 @@ class _PolicyIteration:
         """Lead all runs to the policy's best part. Return that policy, its ratio, and for each
         option its advantage and the rounding error of that.
         """
-        clock.look()
+        clock.check_deadline()
         process = self.process
         chain, (gain, per) = self._under(policy)
         parts = [chain._steady(chain.part == one) for one in chain.closed(process.reachable)]

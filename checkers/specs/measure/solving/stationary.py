@@ -117,7 +117,7 @@ class _RefinedSolution:
         """Correct the visits until the residual is `wanted` times `scale`; return what it is."""
         seen: list[float] = []
         while True:
-            clock.look()
+            clock.check_deadline()
             residual = self._high + self._low
             seen.append(float(((abs(residual) + 1e-29 * self._sizes) / scale).max()))
             stuck = len(seen) > 4 and not seen[-1] < seen[-4] / 2

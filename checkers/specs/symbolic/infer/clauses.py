@@ -12,7 +12,7 @@ import operator
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from ..queries import Clock
+from .....support.limits import Deadline
 from .patterns import Grammar
 from .truth import Literal, Truth
 
@@ -41,11 +41,11 @@ class Template:
     literals: int = 3
 
 
-def candidates(seen: Sequence[Truth], template: Template, clock: Clock) -> list[Clause]:
+def candidates(seen: Sequence[Truth], template: Template, deadline: Deadline) -> list[Clause]:
     """The minimal clauses that are true in all states.
 
     `seen` are states of instances of different sizes. The simplest clauses come first. Raises
-    OutOfTime.
+    LimitReached.
     """
     found: dict[Clause, None] = {}
     ranges = list(seen[0].grammar.ranges)
@@ -54,18 +54,18 @@ def candidates(seen: Sequence[Truth], template: Template, clock: Clock) -> list[
     for variables in itertools.combinations_with_replacement(ranges, number):
         everywhere = (1 << sum(truth.size(variables) for truth in seen)) - 1
         sizes = range(1, template.literals + 1)
-        for chosen in _covering(_falses(seen, variables, clock), everywhere, sizes, clock):
+        for chosen in _covering(_falses(seen, variables, deadline), everywhere, sizes, deadline):
             found[_named(variables, chosen)] = None
     return sorted(found, key=lambda clause: (clause.cost, clause.literals))
 
 
 def weaker(
-    truth: Truth, clauses: Iterable[Clause], template: Template, clock: Clock
+    truth: Truth, clauses: Iterable[Clause], template: Template, deadline: Deadline
 ) -> list[Clause]:
     """Extend refuted clauses with literals until they hold in all states.
 
     So a clause that says too much makes room for what it had kept out of the candidates. Raises
-    OutOfTime.
+    LimitReached.
     """
     found: dict[Clause, None] = {}
     falses: dict[tuple[str, ...], dict[Literal, int]] = {}
@@ -76,13 +76,13 @@ def weaker(
         for more in itertools.combinations_with_replacement(ranges, free if room else 0):
             variables = (*clause.variables, *more)
             if variables not in falses:
-                falses[variables] = _falses((truth,), variables, clock)
+                falses[variables] = _falses((truth,), variables, deadline)
             known = falses[variables]
             false = functools.reduce(operator.and_, (known[one] for one in clause.literals))
             others = {
                 one: where for one, where in known.items() if one.negated not in clause.literals
             }
-            for chosen in _covering(others, false, room, clock):
+            for chosen in _covering(others, false, room, deadline):
                 found[_named(variables, (*clause.literals, *chosen))] = None
     return list(found)
 
@@ -114,13 +114,15 @@ def _atoms(grammar: Grammar, variables: tuple[str, ...]) -> Iterator[Literal]:
                 yield Literal(number, at, True)
 
 
-def _falses(seen: Sequence[Truth], variables: tuple[str, ...], clock: Clock) -> dict[Literal, int]:
+def _falses(
+    seen: Sequence[Truth], variables: tuple[str, ...], deadline: Deadline
+) -> dict[Literal, int]:
     """The bit mask where each literal is false. Quorum literals are never negated."""
     whole = (1 << sum(truth.size(variables) for truth in seen)) - 1
     grammar = seen[0].grammar
     found = {}
     for atom in _atoms(grammar, variables):
-        clock.left()
+        deadline.check()
         true = 0
         for truth in seen:
             true = true << truth.size(variables) | truth.over(atom, variables)
@@ -131,7 +133,7 @@ def _falses(seen: Sequence[Truth], variables: tuple[str, ...], clock: Clock) -> 
 
 
 def _covering(
-    falses: Mapping[Literal, int], false: int, sizes: Iterable[int], clock: Clock
+    falses: Mapping[Literal, int], false: int, sizes: Iterable[int], deadline: Deadline
 ) -> Iterator[tuple[Literal, ...]]:
     """Minimal choices of literals of which one is true wherever `false` has a bit."""
     known = [(literal, false & other) for literal, other in falses.items()]
@@ -141,7 +143,7 @@ def _covering(
     found: set[tuple[int, ...]] = set()
 
     def extend(chosen: tuple[int, ...], false: int, missing: int) -> Iterator[tuple[int, ...]]:
-        clock.left()
+        deadline.check()
         for place in range(chosen[-1] + 1 if chosen else 0, len(known)):
             if opposites[place] in chosen:
                 continue  # one or the other is true of anything

@@ -23,6 +23,7 @@ from .....language.instance import Instance
 from .....language.ir.nodes import PropertyKind
 from .....support.errors import UsageError
 from .....support.interrupts import at_once, held
+from .....support.limits import Deadline, Limit
 from .....support.plurals import counted
 from ....result import INTERRUPTED, CheckResult, Query, Verdict
 from ...explorer import explore
@@ -30,7 +31,6 @@ from ...explorer.queries.visited import visited
 from .. import induction
 from ..prove.engine import prove
 from ..prove.lifting import Lifted, NotGeneric, lifted
-from ..queries import Clock, OutOfTime
 from .clauses import Clause, Template, candidates
 from .filtering import Choice, Filter
 from .patterns import Grammar
@@ -75,7 +75,7 @@ class _Search:
     goals: tuple[str, ...]
     template: Template
     command: str
-    clock: Clock
+    deadline: Deadline
     progress: Callable[[str], None] | None
     seen: list[Truth] = field(default_factory=list)
     sizes: list[Filter] = field(default_factory=list)
@@ -88,7 +88,7 @@ class _Search:
         self.lifted = self._lifted()
         self._explore()
         self._say("making candidates")
-        self.candidates = candidates(self.seen, self.template, self.clock)
+        self.candidates = candidates(self.seen, self.template, self.deadline)
         self.sizes = [self._filter(truth.grammar) for truth in self.seen]
         small: set[Clause] = set()  # what is kept in small sizes only
         for _ in range(TRIES):
@@ -99,7 +99,7 @@ class _Search:
             wrong = {clause for clause, name in named if name in failed}
             if choice.open or not wrong or answer.result.reason == INTERRUPTED:
                 break
-            self.clock.left()
+            self.deadline.check()
             small |= wrong
         return answer
 
@@ -109,7 +109,7 @@ class _Search:
         grammar = Grammar(self.instance) if not self.seen else self.seen[0].grammar
         found = module(grammar, best, f"Not proved: {reason}.\n\nFound by: {self.command}")
         result = replace(
-            first, verdict=Verdict.INCONCLUSIVE, reason=reason, seconds=self.clock.passed
+            first, verdict=Verdict.INCONCLUSIVE, reason=reason, seconds=self.deadline.elapsed
         )
         with loaded(found) as lemmas:
             return Inference(found, result, self.build({}, lemmas), self._learnt(len(best)))
@@ -149,7 +149,7 @@ class _Search:
             sizes += [self.build({name: parameters[name] + 1}, {}) for name in names]
         for instance in sizes:
             self._say(f"exploring {shown(instance)}")
-            left = self.clock.left()
+            left = self.deadline.check()
             with at_once():
                 there = visited(instance, most=LEARNT, max_states=MOST_STATES, time_limit=left)
             self.states += there.number
@@ -166,7 +166,7 @@ class _Search:
     def _filter(self, grammar: Grammar) -> Filter:
         by_name = {item.name: item for item in grammar.instance.ir.properties}
         goals = [by_name[name] for name in self.goals]
-        return Filter(grammar, self.template, goals, self.clock, self.queries, self.progress)
+        return Filter(grammar, self.template, goals, self.deadline, self.queries, self.progress)
 
     def _answer(self, choice: Choice) -> Inference:
         """The proof with what was found, as it is written."""
@@ -182,11 +182,11 @@ class _Search:
                 result = induction.prove(
                     instance,
                     properties=names,
-                    time_limit=self.clock.left(),
+                    time_limit=self.deadline.check(),
                     progress=self.progress,
                 )
         result = replace(
-            result, seconds=self.clock.passed, queries=(*self.queries, *result.queries)
+            result, seconds=self.deadline.elapsed, queries=(*self.queries, *result.queries)
         )
         return Inference(found, result, instance, self._learnt(len(choice.clauses)))
 
@@ -201,7 +201,7 @@ class _Search:
                 instance,
                 lambda sizes: self.build(sizes, lemmas),
                 properties=names,
-                time_limit=self.clock.left(),
+                time_limit=self.deadline.check(),
                 progress=self.progress,
             )
         except UsageError:
@@ -210,7 +210,7 @@ class _Search:
 
     def _say(self, text: str) -> None:
         if self.progress is not None:
-            self.progress(f"{text}, {self.clock.passed:.0f} s")
+            self.progress(f"{text}, {self.deadline.elapsed:.0f} s")
 
 
 @held()
@@ -236,20 +236,24 @@ def infer(
         raise UsageError(
             f"{wrong[0]} is not an invariant of {instance.name} (invariants: {', '.join(known)})"
         )
-    clock = Clock(time_limit or SECONDS)
+    deadline = Deadline(time_limit or SECONDS)
     with at_once():
         first = explore(
-            instance, workers=1, properties=goals, max_states=MOST_STATES, time_limit=clock.seconds
+            instance,
+            workers=1,
+            properties=goals,
+            max_states=MOST_STATES,
+            time_limit=deadline.seconds,
         )
     if first.verdict in (Verdict.VIOLATED, Verdict.ERROR):
         return Inference(Module("", (), {}), first, instance, "")
     search = _Search(
-        instance, build, tuple(goals), template or Template(), command, clock, progress
+        instance, build, tuple(goals), template or Template(), command, deadline, progress
     )
     try:
         return search.run()
-    except OutOfTime:
-        reason = f"the limit of {counted(clock.seconds or 0, 'second')} was reached"
+    except Limit.TIME.reached():
+        reason = f"the limit of {counted(deadline.seconds or 0, 'second')} was reached"
     except KeyboardInterrupt:
         reason = INTERRUPTED
     return search.so_far(reason, first)

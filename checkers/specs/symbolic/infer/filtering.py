@@ -16,13 +16,14 @@ import z3
 from .....language.ir.nodes import Property
 from .....language.values.core import State
 from .....language.values.labels import Trapped
+from .....support.limits import Deadline
 from .....support.plurals import counted
 from ....result import Query
 from .. import bits
 from ..bits import Bit
 from ..conjuncts import conjuncts
 from ..expressions import Expressions, Frame
-from ..queries import Answer, Clock, Solver
+from ..queries import Answer, Solver
 from ..unrolling import Unrolling
 from .clauses import Clause, Template, failing, weaker
 from .patterns import Filling, Grammar, hole
@@ -57,7 +58,7 @@ class Filter:
     grammar: Grammar
     template: Template
     goals: Sequence[Property]
-    clock: Clock
+    deadline: Deadline
     queries: list[Query] = field(default_factory=list)
     progress: Callable[[str], None] | None = None
     best: tuple[Clause, ...] = ()
@@ -66,7 +67,7 @@ class Filter:
     def __post_init__(self) -> None:
         self._semantics = self.grammar.instance.evaluator()
         self._formulas = formulas = Unrolling(self.grammar.instance)
-        self._solver = Solver(self.clock, self.queries)
+        self._solver = Solver(self.deadline, self.queries)
         for level in (1, 2):
             self._solver.add(formulas.state(level).fits)
         self._solver.add(formulas.at(formulas.transition, 1))
@@ -90,7 +91,7 @@ class Filter:
     def escape(self, clauses: Sequence[Clause], *, goals: bool = True) -> Escape | None:
         """A step out of a state with the goals and the clauses that breaks one of them, if any.
 
-        Without `goals`, one that breaks a clause. Raises OutOfTime.
+        Without `goals`, one that breaks a clause. Raises LimitReached.
         """
         self._asked += 1
         wanted = z3.Bool(f"asked{self._asked}")
@@ -139,7 +140,7 @@ class Filter:
 
     def _weaker(self, state: State, clauses: Iterable[Clause]) -> list[Clause]:
         """Weaken the clauses that are false in a state."""
-        return weaker(Truth(self.grammar, (state,)), clauses, self.template, self.clock)
+        return weaker(Truth(self.grammar, (state,)), clauses, self.template, self.deadline)
 
     def _false(self, state: State, clauses: Sequence[Clause]) -> list[Clause]:
         """The clauses that are false in a state."""
@@ -155,7 +156,7 @@ class Filter:
     def _say(self, left: int, chosen: int) -> None:
         if self.progress is not None:
             text = f"{counted(left, 'candidate')}, {chosen} chosen"
-            self.progress(f"{text}, {self.clock.passed:.0f} s")
+            self.progress(f"{text}, {self.deadline.elapsed:.0f} s")
 
     def simpler(self, choice: Choice) -> Choice:
         """With the clauses that say most replaced by shorter ones, where those are enough."""

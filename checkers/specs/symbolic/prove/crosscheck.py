@@ -15,12 +15,12 @@ from .....language.instance import Instance
 from .....language.ir.nodes import TrapKind
 from .....language.values.labels import Trap
 from .....support.errors import UsageError
+from .....support.limits import Deadline, Limit
 from .....support.plurals import counted
 from ....errors import InternalDisagreement
 from ....result import CheckResult, OtherSize, Verdict, Violation
 from ...assertions import TRAP_KINDS
 from ..crosscheck import SECONDS, STATES, searched
-from ..queries import Clock, OutOfTime
 from .lifting import Build
 
 LEAST, MOST = 2, 6
@@ -36,20 +36,20 @@ class Raised(Exception):
 
 
 def second_opinion(
-    build: Build, sizes: Mapping[str, int], names: Sequence[str], clock: Clock
+    build: Build, sizes: Mapping[str, int], names: Sequence[str], deadline: Deadline
 ) -> tuple[OtherSize, ...]:
     """Explore instances of other sizes: the invariants of these `names` are proved to hold there.
 
     Raises InternalDisagreement where one does not, Raised, and KeyboardInterrupt.
     """
     found: list[OtherSize] = []
-    own = Clock(SECONDS)
+    own = Deadline(SECONDS)
     for other in _others(build, sizes):
         try:
-            budget = own.left() if len(found) >= LEAST else SECONDS / LEAST
-            seconds = [left for left in (budget, clock.left()) if left is not None]
+            budget = own.check() if len(found) >= LEAST else SECONDS / LEAST
+            seconds = [left for left in (budget, deadline.check()) if left is not None]
             instance = build(other)
-        except OutOfTime:
+        except Limit.TIME.reached():
             break
         except (UsageError, SpecErrors):
             continue

@@ -26,6 +26,7 @@ from .....language.ir.types import BOOL
 from .....language.ir.walk import find, types_of
 from .....support.errors import UsageError
 from .....support.interrupts import held
+from .....support.limits import Deadline, Limit
 from .....support.memory import peak_memory
 from .....support.plurals import counted
 from ....errors import InternalDisagreement
@@ -41,7 +42,7 @@ from ....result import (
 from ... import assertions
 from ...strings import untried_strings
 from ..conjuncts import Conjunct, conjuncts, place_of
-from ..queries import Answer, Clock, OutOfTime
+from ..queries import Answer
 from .asserted import passes, returns
 from .crosscheck import Raised, second_opinion, shown
 from .evidence import Evidence, evidence
@@ -88,7 +89,7 @@ def prove(
     others = [name for name in properties if name not in ranked]
     items = _invariants(instance, others) if others or not ranked else ()
     _refuse_checks(instance, instance.ir, items)
-    clock = Clock(time_limit)
+    deadline = Deadline(time_limit)
     found = lifted(instance, build, [*(item.name for item in items), *ranked])
     provable(found.ir, ranked)
     _refuse_checks(instance, found.ir, found.ir.properties)  # those that these sizes fold away
@@ -96,7 +97,7 @@ def prove(
     parts = tuple(part for item in items for part in conjuncts(_asserting(by_name[item.name])))
     try:
         claims = Claims(Theory(found), parts)
-        return _Proof(instance, build, items, claims, clock, progress, announce).run()
+        return _Proof(instance, build, items, claims, deadline, progress, announce).run()
     except Outside as outside:
         where = place_of(outside.span)
         raise UsageError(
@@ -152,7 +153,7 @@ class _Proof:
         build: Build,
         items: tuple[Property, ...],
         claims: Claims,
-        clock: Clock,
+        deadline: Deadline,
         progress: Callable[[str], None] | None,
         announce: Callable[[str], None] | None,
     ) -> None:
@@ -160,17 +161,19 @@ class _Proof:
         self.items = items
         self.claims = claims
         self.found = found = claims.theory.lifted
-        self.clock = clock
+        self.deadline = deadline
         self.progress = progress
         self.announce = announce
-        self.asked = Questions(clock)
+        self.asked = Questions(deadline)
         self.conditions: list[list[Question]] = []  # of each conjunct, and last of the assertions
         self.left = set(range(len(claims.items)))  # the places of those that follow from no others
         self.answers: dict[Question, Answer] = {}
         self.fragment: list[str] = []
         self.evidence = Evidence()
         self.sizes = {name: instance.parameters[name] for name in (*found.nodes, *found.ordered)}
-        self.examples = Examples(build, self.sizes, claims.items, ENGINE, clock, self.asked.queries)
+        self.examples = Examples(
+            build, self.sizes, claims.items, ENGINE, deadline, self.asked.queries
+        )
         self.ranked = Progress(instance, claims, self._ask)
         self.others: tuple[OtherSize, ...] | None = None  # before they were explored
         self.raised: tuple[Violation, ...] = ()  # in other sizes
@@ -183,30 +186,30 @@ class _Proof:
         try:
             self._prepare()
             self._say("exploring the instance at hand")
-            self.evidence = evidence(self.instance, self.items, self.clock.left())
+            self.evidence = evidence(self.instance, self.items, self.deadline.check())
             self._prove()
             if not (self._open() or self.evidence.violations):
-                self.ranked.prove(self.clock)
+                self.ranked.prove(self.deadline)
             self._show_states()
             self._doubt()
         except Raised as raised:
             self.raised = raised.violations
-        except OutOfTime:
-            reason = f"the limit of {counted(self.clock.seconds or 0, 'second')} was reached"
+        except Limit.TIME.reached():
+            reason = f"the limit of {counted(self.deadline.seconds or 0, 'second')} was reached"
         except KeyboardInterrupt:
             reason = INTERRUPTED
         return self._result(reason)
 
     def _say(self, what: str) -> None:
         if self.progress is not None:
-            self.progress(f"{what}, {self.clock.passed:.0f} s")
+            self.progress(f"{what}, {self.deadline.elapsed:.0f} s")
 
     def _prepare(self) -> None:
         """Build the conditions, and say whether Z3 can decide them all."""
         items = self.claims.items
         for item in items:
             self._say(f"proof obligations of {item.item.name}")
-            self.clock.left()
+            self.deadline.check()
             initial = Question(self.claims.initial(item), "the initial states")
             kept = [Question(one, one.action) for one in self.claims.kept(item, items)]
             self.conditions.append([initial, *kept])
@@ -240,7 +243,7 @@ class _Proof:
     # --- Asking ---
 
     def _prove(self) -> None:
-        """Ask about every conjunct that does not follow from the others; raises OutOfTime."""
+        """Ask about every conjunct that does not follow from the others; raises LimitReached."""
         for place in range(len(self.claims.items)):
             self._follows(place, QUICK)
         for place in (*sorted(self.left), -1):
@@ -319,7 +322,7 @@ class _Proof:
             name = claim.item.item.name
             if name not in shown | self.states.keys():
                 self._say("looking for a state")
-                found = counterexample(self.claims, claim, what, self.clock, self.asked.queries)
+                found = counterexample(self.claims, claim, what, self.deadline, self.asked.queries)
                 self.states |= {name: found} if found else {}
         for one in self._open():  # Without a state, the encoding may be to blame.
             if one.claim.item.item.name not in shown | self.states.keys():
@@ -352,7 +355,7 @@ class _Proof:
         questions = (Question(one, f"{one.action or 'a state'} raises nothing") for one in claims)
         try:
             return all(self.asked.ask(one, QUICK) is Answer.UNSAT for one in questions)
-        except OutOfTime:
+        except Limit.TIME.reached():
             return False
 
     def _doubt(self) -> None:
@@ -370,7 +373,7 @@ class _Proof:
         if self.sizes:
             self._say("exploring other sizes")
             names = [item.name for item in self.items] + self.ranked.proved
-            self.others = second_opinion(self.examples.build, self.sizes, names, self.clock)
+            self.others = second_opinion(self.examples.build, self.sizes, names, self.deadline)
         if self.sizes or not self.evidence.complete:
             self.may_raise = self._raising()
 
@@ -397,7 +400,7 @@ class _Proof:
             verdict=verdict,
             reason=reason,
             depth=self.evidence.depth,
-            seconds=self.clock.passed,
+            seconds=self.deadline.elapsed,
             peak_memory_bytes=peak_memory(),
             properties={
                 item.name: PropertyVerdict.VIOLATED if item.name in broken else each

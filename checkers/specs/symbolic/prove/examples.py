@@ -16,11 +16,12 @@ from .....language.base.diagnostics import SpecErrors
 from .....language.evaluation.traps import ASSERTIONS
 from .....language.instance import Instance
 from .....support.errors import UsageError
+from .....support.limits import Deadline, Limit
 from ....result import CheckResult, PropertyVerdict, Query, Violation
 from ...confirmation import TraceConfirmer
 from .. import bmc
 from ..conjuncts import Conjunct, conjuncts
-from ..queries import Answer, Clock, OutOfTime
+from ..queries import Answer
 from ..steps import Broken, Steps, unproved
 from ..unrolling import Unrolling
 from .crosscheck import exceptions
@@ -46,7 +47,7 @@ class Examples:
     sizes: Mapping[str, int]
     items: Sequence[Conjunct]
     engine: str
-    clock: Clock
+    deadline: Deadline
     queries: list[Query]
     found: dict[str, Violation] = field(default_factory=dict)
     shown: set[Claim] = field(default_factory=set)
@@ -54,20 +55,20 @@ class Examples:
     _stepped: bool = False  # a conjunct was looked at; assertions are only explored
 
     def look(self, claims: Sequence[Claim]) -> None:
-        """Go through instances until there is something for each property; raises OutOfTime."""
-        left = self.clock.left()
-        clock = Clock(SECONDS if left is None else min(left, SECONDS))
+        """Go through instances until there is something for each property; raises LimitReached."""
+        left = self.deadline.check()
+        deadline = Deadline(SECONDS if left is None else min(left, SECONDS))
         for sizes in self._smallest_first():
             claims = [claim for claim in claims if claim.item.item.name not in self.found]
             if not claims:
                 return
             try:
                 instance = self.build(sizes)
-                self._look(instance, claims, clock)
+                self._look(instance, claims, deadline)
             except (UsageError, SpecErrors):
                 continue  # sizes that the spec does not allow, or types too large for formulas
-            except OutOfTime:
-                self.clock.left()
+            except Limit.TIME.reached():
+                self.deadline.check()
                 return
             self.seen.append(sizes)
 
@@ -85,12 +86,12 @@ class Examples:
         for sizes in sorted(itertools.product(*choices), key=lambda sizes: (sum(sizes), sizes)):
             yield dict(zip(self.sizes, sizes, strict=True))
 
-    def _look(self, instance: Instance, claims: Sequence[Claim], clock: Clock) -> None:
+    def _look(self, instance: Instance, claims: Sequence[Claim], deadline: Deadline) -> None:
         """Look for counterexamples to the claims in one instance."""
         by_name = {item.name: item for item in instance.ir.properties}
         items = tuple(by_name[name] for name in dict.fromkeys(i.item.name for i in self.items))
         if any(one.item.item.name == ASSERTIONS for one in claims):
-            result = explored(instance, [], clock.left())
+            result = explored(instance, [], deadline.check())
             self._note(instance, result, [ASSERTIONS])
             claims = [one for one in claims if one.item.item.name != ASSERTIONS]
             if not claims:
@@ -99,20 +100,22 @@ class Examples:
         self._stepped = True
         queries: list[Query] = []
         try:
-            self._starts(instance, [one for one in claims if not one.action], clock, queries)
+            self._starts(instance, [one for one in claims if not one.action], deadline, queries)
             parts = [part for item in items for part in conjuncts(item)]
-            steps = Steps(Unrolling(instance, clock), parts, confirmed, clock, queries)
+            steps = Steps(Unrolling(instance, deadline), parts, confirmed, deadline, queries)
             broken = self._broken(steps, [one for one in claims if one.action])
         finally:
             sizes = ", ".join(f"{name}={value}" for name, value in instance.parameters.items())
             self.queries += [replace(q, purpose=f"with {sizes}: {q.purpose}") for q in queries]
         if broken:
-            self._judge(broken, confirmed, clock)
+            self._judge(broken, confirmed, deadline)
 
-    def _judge(self, broken: Sequence[Broken], confirmed: TraceConfirmer, clock: Clock) -> None:
+    def _judge(
+        self, broken: Sequence[Broken], confirmed: TraceConfirmer, deadline: Deadline
+    ) -> None:
         """Explore the small instance to see if a violation is reachable."""
         names = [item.name for item in confirmed.properties]
-        result = explored(confirmed.instance, names, clock.left())
+        result = explored(confirmed.instance, names, deadline.check())
         self._note(confirmed.instance, result, names)
         for one in broken:
             name = one.conjunct.item.name
@@ -127,7 +130,7 @@ class Examples:
         self.found |= {one.property: one for one in (*found, *exceptions(instance, result))}
 
     def _starts(
-        self, instance: Instance, claims: Sequence[Claim], clock: Clock, queries: list[Query]
+        self, instance: Instance, claims: Sequence[Claim], deadline: Deadline, queries: list[Query]
     ) -> None:
         """Initial states in which conjuncts fail."""
         names = {claim.item.item.name for claim in claims}
@@ -137,7 +140,7 @@ class Examples:
             instance,
             properties=sorted(names),
             max_depth=1,
-            time_limit=clock.left(),
+            time_limit=deadline.check(),
             cross_check=False,
         ).ended()
         queries += result.queries

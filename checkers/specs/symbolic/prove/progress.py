@@ -10,9 +10,10 @@ from .....language.ir.bounds import bounds_of
 from .....language.ir.nodes import SpecIR
 from .....language.progress import is_budget
 from .....support.errors import UsageError
+from .....support.limits import Deadline
 from ....errors import InternalDisagreement
 from ....result import Obligation, PropertyVerdict, Violation
-from ..queries import Answer, Clock
+from ..queries import Answer
 from .evidence import explored
 from .obligations import Claim, Claims
 from .queries import Question
@@ -62,14 +63,14 @@ class Progress:
         self.fair_runs: Mapping[str, bool] = {}
         self.reasons: list[str] = []
 
-    def prove(self, clock: Clock) -> None:
+    def prove(self, deadline: Deadline) -> None:
         """Check the rankings, once the invariants are proved, and compare with the explorer.
 
-        Raises OutOfTime and InternalDisagreement.
+        Raises LimitReached and InternalDisagreement.
         """
         if not self._rankings:
             return
-        result = explored(self._instance, list(self._rankings), clock.left())
+        result = explored(self._instance, list(self._rankings), deadline.check())
         self.violations, self.fair_runs = result.violations, result.fair_runs
         for name, ranking in self._rankings.items():
             own = list(ranking.obligations())

@@ -8,8 +8,9 @@ from dataclasses import dataclass, field
 
 import z3
 
+from .....support.limits import Deadline
 from ....result import Query
-from ..queries import SEED, Answer, Clock, Solver
+from ..queries import SEED, Answer, Solver
 from .fragment import Dependence, obstacle
 from .obligations import Claim
 
@@ -53,11 +54,11 @@ class Question:
 class Questions:
     """Asks Z3, and notes each query."""
 
-    clock: Clock
+    deadline: Deadline
     queries: list[Query] = field(default_factory=list)
 
     def ask(self, question: Question, rounds: Iterable[int]) -> Answer:
-        """Ask in some of the rounds; raises OutOfTime."""
+        """Ask in some of the rounds; raises LimitReached."""
         if question.form is None:
             return Answer.UNSAT
         for number in rounds:
@@ -76,7 +77,7 @@ class Questions:
         # What Z3 does depends on the numbers of its terms: in a context of its own, a question has
         # the same each time, whatever came before.
         context = z3.Context()
-        solver = Solver(self.clock, self.queries, z3.Solver(ctx=context), seed=SEED + number)
+        solver = Solver(self.deadline, self.queries, z3.Solver(ctx=context), seed=SEED + number)
         for formula in form:
             solver.add(formula.translate(context))
         return solver.ask(purpose, seconds=SECONDS[number])

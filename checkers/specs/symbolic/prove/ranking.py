@@ -101,7 +101,7 @@ class Ranking:
         ]
 
     def obligations(self) -> Iterator[Obligation]:
-        """Put the conditions to Z3, one after the other. Raises OutOfTime."""
+        """Put the conditions to Z3, one after the other. Raises LimitReached."""
         item = self.item
         for move in self._claims.moves if item.when is not None else ():
             kept = bits.either(self._true(item.when, move.after), self._met(move.after))

@@ -16,9 +16,10 @@ import z3
 
 from .....language.ir.types import DictType, EnumType, OptionType, RecordType, UnionType
 from .....language.values.core import singular
+from .....support.limits import Deadline
 from ....result import Query, Violation
 from .. import bits
-from ..queries import Answer, Clock, Solver
+from ..queries import Answer, Solver
 from ..system import holds
 from .obligations import Claim, Claims
 from .values import Individual, Integer, MapOf, Meaning, Optional, Point, SetOf, Tuple, Variants
@@ -30,12 +31,12 @@ SECONDS = 2.0
 
 
 def counterexample(
-    claims: Claims, claim: Claim, what: str, clock: Clock, queries: list[Query]
+    claims: Claims, claim: Claim, what: str, deadline: Deadline, queries: list[Query]
 ) -> Violation | None:
-    """Describe a state that goes against a claim, after `what` fails. Raises OutOfTime."""
+    """Describe a state that goes against a claim, after `what` fails. Raises LimitReached."""
     assert claim.bad is not None
     for size in SIZES:
-        solver = Solver(clock, queries, z3.Solver())
+        solver = Solver(deadline, queries, z3.Solver())
         for formula in (*claim.axioms, *claim.given, claim.bad):
             solver.add(formula)
         members = {}

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from quorate.checkers.code.histories import check_history, limits, native
+from quorate.checkers.code.histories import check_history, native
 from quorate.tests.checkers.code.histories.generated import history
 
 
@@ -34,8 +34,10 @@ def test_the_memory_limit():
 
 
 def test_the_time_limit_is_looked_at_within_the_search(monkeypatch):
-    clock = count()
-    monkeypatch.setattr(limits, "time", SimpleNamespace(monotonic=lambda: next(clock)))
+    clock = count(step=0.25)
+    monkeypatch.setattr(
+        "quorate.support.limits.time", SimpleNamespace(monotonic=lambda: next(clock))
+    )
     found = check_history(HARD, "counter", time_limit=100)
     assert (found.word, found.reason) == ("not decided", "the time limit of 100 s was reached")
     assert 0 < found.configurations < 1_000_000

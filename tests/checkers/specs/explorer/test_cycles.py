@@ -36,6 +36,7 @@ from quorate.language import (
 )
 from quorate.language.instance import Instance
 from quorate.language.ir.text.parser import parse_ir
+from quorate.support.limits import LimitReached
 from quorate.tests.generated.ir.progress import progress_instance
 
 
@@ -211,7 +212,7 @@ def test_always_possible_agrees_with_networkx(seed):
 
 @pytest.mark.parametrize(
     ("stop", "reason"),
-    [(KeyboardInterrupt, "interrupted"), (TimeoutError, "stops: the time limit was reached")],
+    [(KeyboardInterrupt, "interrupted"), (LimitReached, "stops: the time limit was reached")],
 )
 def test_a_stop_during_the_analysis_is_inconclusive(stop, reason, monkeypatch):
     stages = []

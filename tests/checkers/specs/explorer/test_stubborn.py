@@ -168,8 +168,9 @@ def test_the_analysis_counts_against_the_time_limit(monkeypatch):
         spend(self, work)
 
     monkeypatch.setattr(formulas.Formulas, "spend", slowly)
-    monkeypatch.setattr("time.perf_counter", lambda: float(len(operations)))
-    result = explore(instance, partial_order=True, time_limit=3, once=True)
+    monkeypatch.setattr(formulas, "_CHECK_EVERY", 1)
+    monkeypatch.setattr("time.monotonic", lambda: float(len(operations)))
+    result = explore(instance, partial_order=True, time_limit=3.5, once=True)
     assert (result.verdict, len(operations)) == (Verdict.INCONCLUSIVE, 4)
     assert "time ran out" in result.unskipped
 

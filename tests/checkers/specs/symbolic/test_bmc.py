@@ -19,7 +19,7 @@ from quorate.checkers.specs.confirmation import TraceConfirmer
 from quorate.checkers.specs.symbolic import bmc
 from quorate.checkers.specs.symbolic.bmc import search
 from quorate.checkers.specs.symbolic.induction import prove
-from quorate.checkers.specs.symbolic.queries import Answer, Clock, OutOfTime, Solver
+from quorate.checkers.specs.symbolic.queries import Answer, Solver
 from quorate.cli.catalog.manifest import InstanceEntry
 from quorate.cli.catalog.registry import Model, find
 from quorate.cli.running.instances import build
@@ -36,6 +36,7 @@ from quorate.language import (
     start,
 )
 from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline, LimitReached
 from quorate.tests.generated.ir.specs import random_spec
 
 SPECS = 40
@@ -192,9 +193,9 @@ def hard() -> z3.BoolRef:
 
 def test_a_query_ends_with_the_time() -> None:
     log: list[Query] = []
-    solver = Solver(Clock(0.5), log)
+    solver = Solver(Deadline(0.5), log)
     solver.add(hard())
-    with pytest.raises(OutOfTime):
+    with pytest.raises(LimitReached):
         solver.ask("factors")
     assert [(query.purpose, query.answer) for query in log] == [("factors", "unknown")]
     assert 0.1 < log[0].seconds < 5
@@ -202,7 +203,7 @@ def test_a_query_ends_with_the_time() -> None:
 
 def test_a_query_can_be_interrupted() -> None:
     log: list[Query] = []
-    solver = Solver(Clock(None), log)
+    solver = Solver(Deadline(), log)
     solver.add(hard())
     begun, at_work = time.monotonic(), len(sys._current_frames())
     this = threading.get_ident()
@@ -216,7 +217,7 @@ def test_a_query_can_be_interrupted() -> None:
 
 def test_what_was_assumed_does_not_last() -> None:
     log: list[Query] = []
-    solver = Solver(Clock(None), log)
+    solver = Solver(Deadline(), log)
     a, b = z3.Bools("a b")
     solver.add(z3.Implies(a, b))
     assert solver.ask("both", a, z3.Not(b)) is Answer.UNSAT

@@ -10,7 +10,6 @@ from quorate.checkers.errors import InternalDisagreement
 from quorate.checkers.result import PropertyVerdict, Verdict
 from quorate.checkers.specs.symbolic import bmc, crosscheck, induction, steps
 from quorate.checkers.specs.symbolic.expressions import Expressions
-from quorate.checkers.specs.symbolic.queries import OutOfTime
 from quorate.checkers.specs.symbolic.system import Predicate, System
 from quorate.language import (
     Set,
@@ -24,6 +23,7 @@ from quorate.language import (
     require,
     witness,
 )
+from quorate.support.limits import LimitReached
 
 engines = pytest.mark.parametrize("engine", [bmc.search, induction.prove])
 
@@ -125,7 +125,7 @@ def test_a_step_that_may_leave_a_bound_is_shown(monkeypatch):
 
 def test_a_failed_induction_keeps_its_step_when_the_time_runs_out(monkeypatch):
     def late(*_):
-        raise OutOfTime
+        raise LimitReached
 
     monkeypatch.setattr(steps, "_seconds", late)
     found = induction.prove(instantiate(Even), properties=["not_five"])

@@ -6,17 +6,17 @@ import signal
 
 import pytest
 
-from quorate.checkers.specs.symbolic.queries import Clock
 from quorate.support.interrupts import at_once, hear, held
+from quorate.support.limits import Deadline
 
 
 def test_an_interrupt_waits_until_the_clock_is_looked_at() -> None:
-    clock = Clock(None)
+    deadline = Deadline()
     with held():
         signal.raise_signal(signal.SIGINT)
         with pytest.raises(KeyboardInterrupt):
-            clock.left()
-        clock.left()  # it came once, and is heard once
+            deadline.check()
+        deadline.check()  # it came once, and is heard once
 
 
 def test_an_interrupt_is_heard_at_once_where_nothing_is_cut_short() -> None:

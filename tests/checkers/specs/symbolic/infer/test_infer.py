@@ -18,7 +18,6 @@ from quorate.checkers.specs.symbolic.infer.patterns import Grammar
 from quorate.checkers.specs.symbolic.infer.source import module
 from quorate.checkers.specs.symbolic.infer.truth import Literal, Truth
 from quorate.checkers.specs.symbolic.prove.lifting import lifted
-from quorate.checkers.specs.symbolic.queries import Clock
 from quorate.cli.catalog.registry import from_manifest, manifests
 from quorate.cli.running.instances import build
 from quorate.language import (
@@ -34,6 +33,7 @@ from quorate.language import (
     invariant,
     require,
 )
+from quorate.support.limits import Deadline
 from quorate.tests.depth import sample, when_deep
 
 Make = Callable[[Mapping[str, Any], Mapping[str, Any]], Instance]
@@ -161,7 +161,7 @@ def learnt(name: str, template: Template) -> tuple[Make, Grammar, Truth, list[Cl
     kinds = [v.type for v in lifted(instance, lambda sizes: make(sizes, {})).ir.variables]
     grammar = Grammar(instance, kinds)
     truth = Truth(grammar, visited(instance).states)
-    return make, grammar, truth, candidates([truth], template, Clock(None))
+    return make, grammar, truth, candidates([truth], template, Deadline())
 
 
 @pytest.mark.parametrize(

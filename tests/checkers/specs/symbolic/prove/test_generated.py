@@ -21,8 +21,9 @@ from quorate.checkers.specs.symbolic.prove.obligations import Claims
 from quorate.checkers.specs.symbolic.prove.queries import Question, Questions
 from quorate.checkers.specs.symbolic.prove.theory import Theory
 from quorate.checkers.specs.symbolic.prove.values import Outside
-from quorate.checkers.specs.symbolic.queries import Answer, Clock
+from quorate.checkers.specs.symbolic.queries import Answer
 from quorate.language import Instance, Spec, SpecErrors, instantiate
+from quorate.support.limits import Deadline
 from quorate.tests.depth import by_depth
 from quorate.tests.generated.any_size import spec_source
 from quorate.tests.reference_search import reference_search
@@ -45,7 +46,7 @@ def spec_of(seed: int, folder: Path, monkeypatch: pytest.MonkeyPatch) -> type[Sp
 
 def kept(found: Lifted) -> list[str]:
     """The invariants that are proved together: those that some step breaks are left out."""
-    theory, asked = Theory(found), Questions(Clock(None))
+    theory, asked = Theory(found), Questions(Deadline())
 
     def fails(claim: Any) -> bool:
         return asked.ask(Question(claim, "it"), range(1)) is not Answer.UNSAT

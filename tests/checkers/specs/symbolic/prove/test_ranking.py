@@ -23,7 +23,6 @@ from quorate.checkers.specs.symbolic.prove.ranking import (
     Ranking,
 )
 from quorate.checkers.specs.symbolic.prove.theory import Theory
-from quorate.checkers.specs.symbolic.queries import Clock
 from quorate.cli.catalog.registry import from_manifest, manifests
 from quorate.cli.running.instances import build
 from quorate.language import instantiate
@@ -31,6 +30,7 @@ from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.text.printer import print_ir
 from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
 from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.generated.sources import instance_of, loaded
 from quorate.tests.reference_progress import Answer, Runs
@@ -119,7 +119,7 @@ def in_any_size(engine: Callable[..., Any], source: str, **options: Any) -> Any:
 def unproved(source: str) -> dict[str, set[str]]:
     """The conditions that fail for each claim, without the explorer's opinion."""
     found = in_any_size(lifted, source)
-    claims, ask = Claims(Theory(found), ()), Questions(Clock(None)).ask
+    claims, ask = Claims(Theory(found), ()), Questions(Deadline()).ask
     return {
         p.name: {o.conjunct for o in Ranking(claims, p, ask).obligations() if o.answer != "proved"}
         for p in found.ir.properties

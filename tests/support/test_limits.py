@@ -1,0 +1,66 @@
+"""Deadlines, on a clock that the test moves, and handlers for one kind of limit."""
+
+import math
+import pickle
+from types import SimpleNamespace
+
+import pytest
+
+from quorate.language.ir.capacity import OutOfRoom, Room, RoomLimitError
+from quorate.support import limits
+from quorate.support.limits import Deadline, Limit, LimitReached
+
+
+@pytest.fixture
+def clock(monkeypatch):
+    clock = SimpleNamespace(now=100.0, monotonic=lambda: clock.now)
+    monkeypatch.setattr(limits, "time", clock)
+    return clock
+
+
+def test_a_deadline_counts_what_was_spent_before(clock):
+    deadline = Deadline(10, spent=3)
+    clock.now += 5
+    assert (deadline.elapsed, deadline.remaining, deadline.check()) == (8, 2, 2)
+    assert not deadline.is_over
+    clock.now += 2
+    assert deadline.is_over
+    with pytest.raises(LimitReached, match="the time limit was reached") as raised:
+        deadline.check()
+    assert raised.value.limit is Limit.TIME
+
+
+def test_without_a_limit_the_time_is_never_over(clock):
+    deadline = Deadline()
+    clock.now += 1e9
+    assert (deadline.is_over, deadline.remaining, deadline.check()) == (False, math.inf, None)
+
+
+def test_a_part_of_the_work_ends_with_the_whole(clock):
+    assert [Deadline(10).within(one).remaining for one in (4, 20, math.inf)] == [4, 10, 10]
+
+
+@pytest.mark.parametrize("kind", Limit)
+def test_a_handler_lets_other_kinds_pass(kind):
+    def handled(error):
+        try:
+            with Limit.STEPS.suppressed():
+                raise error
+        except Limit.TIME.reached():
+            return Limit.TIME
+        except Exception:  # noqa: BLE001
+            return None
+        return Limit.STEPS
+
+    assert handled(LimitReached("why", kind)) is (
+        kind if kind in (Limit.TIME, Limit.STEPS) else None
+    )
+    assert handled(TimeoutError()) is None
+
+
+def test_the_kind_survives_the_way_from_a_worker():
+    copy = pickle.loads(pickle.dumps(LimitReached("why", Limit.MEMORY, 7)))
+    assert (str(copy), copy.limit, copy.done) == ("why", Limit.MEMORY, 7)
+    full = RoomLimitError(OutOfRoom(Room(4, "queue"), 5, "queue"), "why")
+    copy = pickle.loads(pickle.dumps(full))
+    assert (str(copy), copy.limit) == ("queue grows to 5 elements; why", Limit.CAPACITY)
