@@ -17,7 +17,7 @@ from .. import control as c
 from ..crew.memory import address_of, budget
 from ..crew.workers import MOST_LEVELS, Candidate, Words
 from ..jit.functions import Functions
-from ..store.local import LocalSpace
+from ..store.local import LocalStateStore
 from ..store.space import Outcome, Space, StoreError
 
 if TYPE_CHECKING:
@@ -166,7 +166,7 @@ class Search:
         self.limits = limits or Limits()
         self.budget = budget(workers or 1, self.limits.memory_bytes)
         folder = checkpoint.folder if checkpoint else None
-        self.space: Space = space or LocalSpace(functions, workers, self.budget, folder)
+        self.space: Space = space or LocalStateStore(functions, workers, self.budget, folder)
         self.figures = Figures()
         self.failure = ""
         self.findings: list[SearchHit] = []

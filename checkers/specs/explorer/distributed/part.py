@@ -18,7 +18,7 @@ from ..jit.codegen import FAST, QUICK, linked, object_code
 from ..jit.functions import Functions
 from ..jit.kernel_code import kernels_of
 from ..jit.native import NativeSpec
-from ..store.local import LocalSpace
+from ..store.local import LocalStateStore
 from ..store.space import Counters, Outcome, Record, Saved
 from ..store.table import Keys, scratch_for
 from ..tiers import PATIENCE
@@ -68,7 +68,7 @@ class Report(NamedTuple):
     sent: int
 
 
-class Part(LocalSpace):
+class Part(LocalStateStore):
     """Flushes send the table's states to their owners, and `absorb` adds those that arrive."""
 
     def __init__(
@@ -78,6 +78,7 @@ class Part(LocalSpace):
         # The other half is for states on their way.
         allowed = budget(workers, memory) // 2
         super().__init__(program.compiled(QUICK, self._code), workers, allowed)
+        self._reorganizer.may_unpack = False  # only runs can take the states that arrive
         self._number, self._parts = number, parts
         self._parcels: list[Parcel] = [[] for _ in range(parts)]
         self._saved = [Saved()] * parts
@@ -94,14 +95,13 @@ class Part(LocalSpace):
     def send(self, *, expand: bool) -> list[Parcel]:
         """Expand for a round, or until the table is flushed. Returns a parcel for each part."""
         deadline = Deadline(ROUND)
-        if self._just_closed:
-            self._review()
+        self._review()
         self._speed_up()
         while expand and not self._is_done and not any(self._parcels):
             if deadline.is_over:
                 break
             self._expand(_QUANTUM, None)
-            self._is_done = self._is_expanded()
+            self._is_done = self._frontier.is_expanded()
         if (self._is_done or not expand) and self._table.count():
             self._shrink(None)
         self._worked += deadline.elapsed
@@ -118,7 +118,7 @@ class Part(LocalSpace):
 
     def _flush(self, sources: Sequence[Keys], most: int | None) -> Outcome | None:
         """Sorted states have much in common, which makes them small and quick to encode."""
-        self._candidates += sum(keys.size for keys in sources)
+        self._reorganizer.candidates += sum(keys.size for keys in sources)
         ranges = self._stored.sorter.sort(sources, self._table.scratch)
         divided = self._crew.map(self._divide, [Keys(one.keys, one.count) for one in ranges])
         for parcels in divided:
@@ -160,10 +160,10 @@ class Part(LocalSpace):
                 batch.append(pieces.pop())
                 count += batch[-1][0]
             self._add(batch, count)
-        self._capacity(self._table.capacity)
-        self._stored.runs.tidy(self._room() // 4)
+        self._memory.capacity(self._table.capacity)
+        self._stored.runs.tidy(self._memory.room() // 4)
         figures = self.counters(), self.peak(), self.on_disk(), self._sent
-        return Report(self._is_done, self._open(), self.frontier(), *figures)
+        return Report(self._is_done, self._stored.open_count(), self.frontier(), *figures)
 
     def _add(self, pieces: Parcel, count: int) -> None:
         keys, scratch = exactly(8 * count), exactly(scratch_for(count, self._crew))
@@ -175,8 +175,8 @@ class Part(LocalSpace):
         while todo := [piece for rest in self._encode(todo) for piece in rest]:
             self._grow_tree(None)
         ranges = self._stored.sorter.sort([Keys(keys.address, count)], lambda _: scratch.address)
-        self._keep(ranges, None)
-        self._note_peak(keys.size + scratch.size)
+        self._stored.add_new(ranges, None)
+        self._memory.note_peak(keys.size + scratch.size)
 
     def _encode(self, pieces: list[tuple[Keys, bytes]]) -> list[list[tuple[Keys, bytes]]]:
         """Write the keys of pieces. Returns, by worker, those that the tree had no room for."""
@@ -193,9 +193,6 @@ class Part(LocalSpace):
             return []
 
         return self._crew.each(encode)
-
-    def _is_deep(self) -> bool:
-        return False  # only runs can take the states that arrive
 
     def end_level(self, *, close: bool) -> Candidates:
         """Take the findings, and close the level if any part has states in it."""

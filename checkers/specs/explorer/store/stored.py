@@ -12,11 +12,11 @@ from pathlib import Path
 
 from .. import control as c
 from ..crew.memory import Buffer, Region, exactly, reservable
-from ..crew.workers import Crew, Worker
+from ..crew.workers import Crew, Words, Worker
 from .runs import Runs
 from .shape import Shape, balanced, fitted, nodes_for
-from .sorting import Segment, Sorter
-from .space import Kind, Record, Saved, StoreError
+from .sorting import Range, Segment, Sorter
+from .space import Kind, Outcome, Record, Saved, StoreError
 from .table import Keys
 from .tree import Tree
 
@@ -62,6 +62,28 @@ class Stored:
         totals = list(map(sum, zip(*(one[len(self.sizes) :] for one in self._ends), strict=True)))
         self.sizes += [end - start for start, end in pairwise(totals)]
         self.total = totals[-1]
+
+    def open_count(self) -> int:
+        """The number of states in the open level of the runs."""
+        return sum(segment.count for segment in self.runs.open)
+
+    def add_new(self, ranges: Sequence[Range], most: int | None) -> Outcome | None:
+        """Add the new ones of sorted keys to the open level, and check their states."""
+        crew, sorter, runs = self._crew, self.sorter, self.runs
+        crew.map(lambda worker, keys: sorter.subtract(worker, keys, runs.index), ranges)
+        new = sum(keys.count for keys in ranges)
+        left = new if most is None else most - self.total - self.open_count()
+        outcome = Outcome.OUT_OF_STATES if new > left else None
+        for keys in ranges:
+            keys.count = max(0, min(keys.count, left))
+            left -= keys.count
+
+        def keep(worker: Worker, keys: Range) -> list[Segment]:
+            crew.kernels["check"](worker.address, keys.keys, keys.count)
+            return sorter.pack(keys, runs.home)
+
+        runs.add([segment for run in crew.map(keep, ranges) for segment in run])
+        return outcome
 
     def close_level(self) -> None:
         """Close the open level of the runs."""
@@ -157,6 +179,18 @@ class Stored:
                 wanted.words[done : done + len(here)] = [view[number - start] for number in here]
             done, start = done + len(here), end
         return self.rows(Keys(wanted.address, len(numbers)))
+
+    def look_for_predecessor(self, target: Words, level: int, count: int) -> None:
+        """Let `count` workers search a level for a step to `target`, which becomes a finding."""
+        crew, pieces = self._crew, list(self.pieces(level, level))
+
+        def look(worker: Worker) -> bool:
+            worker.put(c.TARGET, target)
+            kernel, own = crew.kernels["predecessor"], self.opened(pieces[worker.number :: count])
+            return all(kernel(worker.address, *keys) != c.OVERFULL for keys in own)
+
+        while not all(crew.each(look, count)):  # a limit has kept some states from being expanded
+            crew.make_room(4 * crew[c.RAW_LIMIT])
 
     # Another tree
 

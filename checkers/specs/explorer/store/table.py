@@ -12,6 +12,9 @@ from ..crew.workers import Crew, Worker
 COST = 24
 """Bytes for each key of a capacity: a word in an arena, and two for the table or for sorting."""
 
+LEAST = 1 << 10
+"""The least capacity."""
+
 FIRST = 3 << 12
 """The capacity that a search begins with."""
 

@@ -6,7 +6,15 @@ import math
 
 from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.explorer.bfs import search
-from quorate.checkers.specs.explorer.store import local, runs, sorting, stored, table, tree
+from quorate.checkers.specs.explorer.store import (
+    local,
+    reorganizing,
+    runs,
+    sorting,
+    stored,
+    table,
+    tree,
+)
 from quorate.cli.catalog import registry
 from quorate.cli.catalog.settings import settle
 from quorate.cli.running.instances import build
@@ -29,8 +37,8 @@ def squeeze(monkeypatch, *, most=64, disk=True):
     if disk:
         monkeypatch.setattr(runs.Runs, "spill", lambda self, _: spill(self, 0))
     for module, name, value in (
-        (local, "_LEAST", 4),
-        (local, "_AGAIN", 2),
+        (table, "LEAST", 4),
+        (reorganizing, "_AGAIN", 2),
         (local, "_SHARED", 2),
         (local, "ALONE", 0.0),
         (table, "FIRST", 4),

@@ -61,7 +61,7 @@ def test_a_search_goes_on_after_workers_found_no_memory(during, monkeypatch, tmp
     """Both a new shape and a save are given up then."""
     plain, failed, calls = checker("zab/two-servers")(), [], itertools.count()
     squeeze(monkeypatch, most=400 if during == "records" else 64)
-    begin, advance = getattr(stored.Stored, during), local.LocalSpace.advance
+    begin, advance = getattr(stored.Stored, during), local.LocalStateStore.advance
 
     def no_memory(*_):
         failed.append(during)
@@ -80,7 +80,7 @@ def test_a_search_goes_on_after_workers_found_no_memory(during, monkeypatch, tmp
 
     monkeypatch.setattr(stored.Stored, during, failing)
     monkeypatch.setattr(stored.Stored, "better_shape", lambda self: self.tree.shape)
-    monkeypatch.setattr(local.LocalSpace, "advance", counted)
+    monkeypatch.setattr(local.LocalStateStore, "advance", counted)
     result = checker("zab/two-servers")(checkpoint=tmp_path, checkpoint_every=1e-9)
     assert failed
     assert facts(result) == facts(plain)

@@ -12,7 +12,7 @@ from quorate.checkers.specs.explorer.bfs import search
 from quorate.checkers.specs.explorer.crew import memory
 from quorate.checkers.specs.explorer.judging import growth
 from quorate.checkers.specs.explorer.queries.visited import visited
-from quorate.checkers.specs.explorer.store import local, sorting, stored
+from quorate.checkers.specs.explorer.store import local, reorganizing, sorting, stored
 from quorate.checkers.specs.explorer.store.space import StoreError
 from quorate.language import Spec, action, always_possible, between, instantiate, invariant, require
 from quorate.language.instance import Instance
@@ -198,7 +198,7 @@ def test_a_search_that_becomes_thin_goes_back_to_the_table(workers, monkeypatch,
     subject, unpack, depths = instantiate(Grid), stored.Stored.unpack, []
     plain = explore(subject)
     explore(subject, checkpoint=tmp_path, max_depth=60)
-    monkeypatch.setattr(local, "DEEP", 64)
+    monkeypatch.setattr(reorganizing, "DEEP", 64)
     monkeypatch.setattr(stored.Stored, "unpack", lambda s: depths.append(len(s.sizes)) or unpack(s))
     assert facts(explore(subject, resume=tmp_path, workers=workers)) == facts(plain)
     assert facts(explore(subject, resume=tmp_path, workers=workers)) == facts(plain)

@@ -1,0 +1,118 @@
+"""Chooses the form of the closed levels: in the table or packed, and in which tree."""
+
+from __future__ import annotations
+
+from .. import control as c
+from ..crew.workers import Crew
+from . import table as tables
+from .budget import StoreBudget
+from .frontier import PackedFrontier
+from .stored import Stored
+from .table import Keys, Table
+
+LARGE = 90_000
+"""The states from which on a search fits its tree to them, and packs its levels if it is broad."""
+
+BROAD = 8
+"""A search is broad while its last level has one in so many of all states.
+
+Each level is compared with all packed ones, so a deep search is better off with the table.
+"""
+
+DEEP = 96
+"""Levels after which a search that has become thin goes back to the table, if that has room."""
+
+_LEVEL = 4000  # keys that are unpacked in the time that a packed level takes at least
+_AGAIN = 8  # times the states at which the shape of the tree is looked at again
+_REMEMBERED = 1 << 19, 1 << 24  # bytes of a worker's cache of right steps in a large search
+
+
+class LevelReorganizer:
+    """Packs, unpacks and encodes anew the closed levels of a store, whenever that pays."""
+
+    def __init__(
+        self,
+        crew: Crew,
+        table: Table,
+        stored: Stored,
+        frontier: PackedFrontier,
+        memory: StoreBudget,
+    ) -> None:
+        self.is_due = False  # the table has become large: the kernels are to stop after this level
+        self.may_unpack = True
+        self.candidates = 0  # keys that the table has collected for the open level
+        self._crew = crew
+        self._table = table
+        self._stored = stored
+        self._frontier = frontier
+        self._memory = memory
+        self._large = self._reshape_at = min(LARGE, table.most // 4)
+
+    def note_growth(self) -> None:
+        """Note that the table has grown."""
+        self.is_due = self._table.count() >= self._large
+
+    def note_resumption(self) -> None:
+        """Note that levels were restored, in a tree that fits them."""
+        self.candidates = self._frontier.count()
+        self._reshape_at = max(self._reshape_at, 2 * self._stored.total)
+
+    def review(self) -> None:
+        """Between two levels: see whether the states are better kept in another way."""
+        stored, due = self._stored, self.is_due or self._stored.packed
+        low, high = _REMEMBERED
+        size = min(max(low, stored.total // 4), high, self._memory.budget // (16 * self._crew.most))
+        for worker in self._crew.workers:
+            worker.remember_steps(size)
+        if stored.packed:
+            self._table.empty(self._memory.next_capacity(self.candidates))
+        self.is_due, self.candidates = False, 0
+        if due and stored.total >= self._reshape_at:
+            self._reshape_at = _AGAIN * stored.total
+            self._reshape()
+        if due and not stored.packed and BROAD * stored.sizes[-1] >= stored.total:
+            self.pack()
+            self._table.empty(self._memory.next_capacity(stored.sizes[-1]))
+        elif stored.packed and self.may_unpack and self._is_deep():
+            self._unpack()
+
+    def _is_deep(self) -> bool:
+        """True if thin levels have cost about as much as unpacking all would, and they fit."""
+        sizes, total = self._stored.sizes, self._stored.total
+        if len(sizes) <= DEEP or 4 * BROAD * sizes[-1] > total:
+            return False
+        paid = BROAD * (total - sum(sizes[: DEEP // 2])) + _LEVEL * len(sizes)
+        fits = self._table.holds(2 * total) and 3 * tables.COST * total < self._memory.room()
+        return fits and paid >= total
+
+    def _unpack(self) -> None:
+        last = self._stored.unpack()
+        self._table.resize(max(tables.LEAST, 3 * self._stored.total // 2))
+        self._crew.kernels["offer"](self._crew.workers[0].address, *last)
+        self._frontier.clear()
+
+    def _reshape(self) -> None:
+        stored = self._stored
+        if stored.tree is None or stored.tree.bytes() > self._memory.room():
+            return
+        if shape := stored.better_shape():
+            self._table.release()
+            stored.runs.spill(self._memory.room() // 4)
+            self._memory.note_peak(stored.reshape(shape, self._memory.room() // 4))
+            self._table.resize(self._table.capacity)
+            if stored.packed:
+                self._frontier.begin_level()
+
+    def pack(self) -> list[Keys]:
+        """Move the closed levels from the table to runs, and return the other keys.
+
+        These and the keys on offer stay where they are until the level ends.
+        """
+        table = self._table
+        self._memory.note_peak()
+        table.release()
+        self._stored.pack(self._memory.room() // 4)
+        fresh = table.fresh()
+        self._frontier.keep_arenas(table)
+        self._crew[c.OPEN] = 1
+        return fresh
