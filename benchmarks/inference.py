@@ -11,20 +11,20 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from ..checkers.result import Verdict
-from ..checkers.specs.symbolic.infer.clauses import Template
-from ..checkers.specs.symbolic.infer.engine import Inference, infer
+from ..checkers.specs.symbolic.infer.clauses import ClauseTemplate
+from ..checkers.specs.symbolic.infer.engine import InferenceResult, infer
 from ..cli.catalog.registry import find
 from ..cli.running.instances import build
 from ..language.instance import Instance
 
 TASKS = (
-    ("two-phase-commit", "AC1", Template()),
-    ("lock-service", "OneWriterPerToken", Template()),
-    ("raft-election", "ElectionSafety", Template(variables=4)),
+    ("two-phase-commit", "AC1", ClauseTemplate()),
+    ("lock-service", "OneWriterPerToken", ClauseTemplate()),
+    ("raft-election", "ElectionSafety", ClauseTemplate(variables=4)),
 )
 
 
-def inferred(name: str, goal: str, template: Template | None = None) -> Inference:
+def inferred(name: str, goal: str, template: ClauseTemplate | None = None) -> InferenceResult:
     """Infer invariants for one property, with the model's other properties removed."""
     model = find(name)
     parameters = model.instances[0].parameters

@@ -5,8 +5,8 @@ from __future__ import annotations
 from quorate.benchmarks.measure import prepare
 from quorate.checkers.result import CheckResult
 from quorate.checkers.specs.explorer import explore
-from quorate.checkers.specs.opinion import verdict
-from quorate.checkers.specs.opinion.second import Asking
+from quorate.checkers.specs.second_opinion import verdict
+from quorate.checkers.specs.second_opinion.background import BackgroundCrossCheck
 from quorate.cli.catalog.registry import find
 from quorate.cli.running.instances import build, under_python
 
@@ -27,7 +27,9 @@ def main() -> None:
         small = (under_python(model, {"rms": 5}, ()) for _ in range(ROUNDS))
         plain = _rate([verdict.under_python(one, properties=properties) for one in small])
         print(f"{name}: {plain:,.0f} states/s, 1/{native / plain:,.0f} of {native:,.0f}")
-    with Asking(large, lambda: under_python(model, {"rms": 8}, ()), None, 1.0) as asking:
+    with BackgroundCrossCheck(
+        large, lambda: under_python(model, {"rms": 8}, ()), None, 1.0
+    ) as asking:
         print(*asking.opinion().lines())
 
 

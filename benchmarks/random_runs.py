@@ -15,7 +15,7 @@ from collections.abc import Sequence
 from statistics import median
 
 from ..checkers.specs.stateful import coverage
-from ..checkers.specs.stateful.search import Budget, search
+from ..checkers.specs.stateful.search import RandomSearchLimits, search
 from ..cli.catalog.manifest import InstanceEntry
 from ..cli.catalog.registry import Model, find
 from ..support.errors import UsageError
@@ -53,7 +53,7 @@ def measure(model: Model, entry: InstanceEntry, seeds: int, runs: int) -> None:
                 instance,
                 properties=[entry.violates],
                 named=[entry.violates],
-                budget=Budget(runs=runs, seed=seed),
+                budget=RandomSearchLimits(runs=runs, seed=seed),
             )
             for seed in range(seeds)
         ]

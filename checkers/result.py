@@ -54,7 +54,7 @@ class Violation:
 
 
 @dataclass(frozen=True)
-class Query:
+class SolverQuery:
     """A solver query: its purpose, its answer (`sat`, `unsat`, `unknown`) and its duration."""
 
     purpose: str
@@ -63,7 +63,7 @@ class Query:
 
 
 @dataclass(frozen=True)
-class Obligation:
+class ProofObligation:
     """A part of a proof: that a conjunct of a property is true at the start, or kept by an action.
 
     `action` is empty for the start, `place` the conjunct's `file:line`, `conjunct` its text.
@@ -78,7 +78,7 @@ class Obligation:
 
 
 @dataclass(frozen=True)
-class OtherSize:
+class OtherSizeCheck:
     """An instance of another size, explored to cross-check a proof.
 
     `cut` is the reason if the search was incomplete, else empty.
@@ -145,7 +145,7 @@ INTERRUPTED = "interrupted"
 
 
 @dataclass(frozen=True)
-class Reach:
+class RandomCoverage:
     """Coverage of a random search.
 
     `states` counts abstract states, and `latest` is the last run that found a new one. `branches`
@@ -237,12 +237,12 @@ class CheckResult:
     covered: str = EVERY_STATE
     assumptions: tuple[str, ...] = ()
     any_value: tuple[str, ...] = ()
-    queries: tuple[Query, ...] = ()
+    queries: tuple[SolverQuery, ...] = ()
     events: int | None = None
-    obligations: tuple[Obligation, ...] = ()
+    obligations: tuple[ProofObligation, ...] = ()
     unproved: tuple[Violation, ...] = ()
-    reach: Reach | None = None
-    other_sizes: tuple[OtherSize, ...] = ()
+    reach: RandomCoverage | None = None
+    other_sizes: tuple[OtherSizeCheck, ...] = ()
     unreduced: tuple[str, ...] = ()
     left_out: Mapping[str, int] = field(default_factory=dict)
     proposed_bounds: Mapping[str, str] = field(default_factory=dict)

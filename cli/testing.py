@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 from ..checkers.code.conformance import Conformance
 from ..checkers.result import CheckResult, Verdict, Violation
-from ..checkers.specs.growth import keeps_growing
+from ..checkers.specs.growth import growth_note
 from ..harness.judgement import CodeGrade
 from ..harness.lockstep.coverage import unshown_lines
 from ..language.spec import Spec
@@ -120,7 +120,7 @@ def _told(report: CheckReport, violates: str | None) -> Iterator[str]:
     reason = f" ({result.reason})" if result.reason else ""
     yield f"{report.model.name} is expected {wanted}: {result.verdict.value}{reason}"
     if result.growing:
-        yield keeps_growing(result.growing, result.growth_limits)
+        yield growth_note(result.growing, result.growth_limits)
     for violation in result.violations:
         yield from _violation(report, violation)
     yield f"check again: {report.command}"

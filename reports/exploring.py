@@ -8,8 +8,8 @@ from collections.abc import Callable
 from typing import NamedTuple
 from urllib.parse import urlencode
 
-from ..checkers.specs.walking.guards import forbidden
-from ..checkers.specs.walking.walker import Walker, Way
+from ..checkers.specs.stepping.guards import disabled_steps
+from ..checkers.specs.stepping.navigator import NamedPath, StateNavigator
 from ..language.declare.processes import ALL_ENDED
 from ..language.values.labels import Trap
 from ..support.files import from_here
@@ -42,11 +42,11 @@ class Move(NamedTuple):
     failure: str = ""
 
 
-def address(trace: str, way: Way | None, at: int) -> str:
+def address(trace: str, path: NamedPath | None, at: int) -> str:
     """The address of a step of a path; without a path, of the recorded `trace`."""
     pairs: list[tuple[str, object]] = [("trace", trace)] if trace else []
-    if way is not None:
-        pairs += [("start", way.start), *(("step", name) for name in way.steps)]
+    if path is not None:
+        pairs += [("start", path.start), *(("step", name) for name in path.steps)]
     return "#" + urlencode([*pairs, ("at", at)], safe="(),=")
 
 
@@ -62,62 +62,75 @@ def frame() -> tuple[str, str]:
     return template("explore.html").render(style=style, script=script, more_keys=_KEYS), policy
 
 
-def run_part(walker: Walker, trace: Trace, glossary: Glossary) -> str:
+def run_part(navigator: StateNavigator, trace: Trace, glossary: Glossary) -> str:
     """The steps of a path, as the stepper reads them."""
-    shown = counterexample(trace, walker.semantics, walker.ir, walker.instance.universe, {})
+    shown = counterexample(
+        trace, navigator.semantics, navigator.ir, navigator.instance.universe, {}
+    )
     return template("walk.html").render(shown=shown, usual="", glossary=glossary)
 
 
 def next_part(
-    walker: Walker, trace: Trace, way: Way, at: int, glossary: Glossary, opened: str
+    navigator: StateNavigator,
+    trace: Trace,
+    path: NamedPath,
+    at: int,
+    glossary: Glossary,
+    opened: str,
 ) -> str:
     """The steps that may and may not follow a state of a path, and the graph around it."""
     if at >= len(trace):  # The step has no next state.
         return ""
 
-    def link(to: Way) -> str:
-        ahead = to == way.first(len(to.steps))  # The rest of the path is kept until it branches.
-        return address(opened, way if ahead else to, len(to.steps))
+    def link(to: NamedPath) -> str:
+        ahead = to == path.first(len(to.steps))  # The rest of the path is kept until it branches.
+        return address(opened, path if ahead else to, len(to.steps))
 
     state = trace.states[at]
-    goes_on = walker.goes_on(state)
+    goes_on = navigator.goes_on(state)
     return template("next.html").render(
-        moves=_moves(walker, trace, way.first(at), glossary, link),
-        total=len(walker.moves(state)),
-        starts=_starts(walker, trace, link) if at == 0 else (),
+        moves=_moves(navigator, trace, path.first(at), glossary, link),
+        total=len(navigator.moves(state)),
+        starts=_starts(navigator, trace, link) if at == 0 else (),
         goes_on=goes_on,
-        forbidden=[one for one in forbidden(walker, state) if one[0] != ALL_ENDED]
+        forbidden=[one for one in disabled_steps(navigator, state) if one[0] != ALL_ENDED]
         if goes_on
         else (),
-        graph=picture(walker, way.first(at), trace.states[: at + 1]),
+        graph=picture(navigator, path.first(at), trace.states[: at + 1]),
         link=link,
         from_here=from_here,
     )
 
 
 def _moves(
-    walker: Walker, trace: Trace, way: Way, glossary: Glossary, link: Callable[[Way], str]
+    navigator: StateNavigator,
+    trace: Trace,
+    path: NamedPath,
+    glossary: Glossary,
+    link: Callable[[NamedPath], str],
 ) -> list[Move]:
-    at, found = len(way.steps), []
-    already = walker.violated([trace.states[at]])
-    for name, step in list(walker.moves(trace.states[at]).items())[:MOST_MOVES]:
-        move = Move(name, link(way.then(name)), glossary.steps.get(step.label.action, ""))
+    at, found = len(path.steps), []
+    already = navigator.violated([trace.states[at]])
+    for name, step in list(navigator.moves(trace.states[at]).items())[:MOST_MOVES]:
+        move = Move(name, link(path.then(name)), glossary.steps.get(step.label.action, ""))
         if isinstance(step.target, Trap):
             found.append(move._replace(failure=step.target.message))
             continue
         after = dict(zip(trace.variables, step.target, strict=True))
         changes = tuple(changes_of(trace.named(at), after))
-        now = walker.violated([trace.states[at], step.target])
+        now = navigator.violated([trace.states[at], step.target])
         violated = tuple(name for name in now if name not in already)
         found.append(move._replace(changes=changes, violated=violated))
     return sorted(found, key=lambda one: not (one.changes or one.failure))
 
 
-def _starts(walker: Walker, trace: Trace, link: Callable[[Way], str]) -> list[tuple[str, str]]:
+def _starts(
+    navigator: StateNavigator, trace: Trace, link: Callable[[NamedPath], str]
+) -> list[tuple[str, str]]:
     """The other first states, each by the variables in which it differs."""
     found = []
-    for state, way in list(walker.roots.items())[:MOST_MOVES]:
+    for state, path in list(navigator.roots.items())[:MOST_MOVES]:
         values = zip(trace.variables, trace.states[0], state, strict=True)
         if other := [f"{name} = {show_briefly(new)}" for name, old, new in values if old != new]:
-            found.append((", ".join(other), link(way)))
+            found.append((", ".join(other), link(path)))
     return found

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from ..checkers.specs.growth import keeps_growing
+from ..checkers.specs.growth import growth_note
 from ..support.plurals import counted
 from ..traces.itf.document import ItfDocument, read_document
 from ..traces.itf.untyped import as_trace
@@ -77,7 +77,7 @@ def findings(judged: Iterable[Judged]) -> Iterator[ReportedFinding]:
             case Standing.INCONCLUSIVE:
                 reason = f"inconclusive: {one.document['reason']}"
                 if names := one.document.get("growing"):
-                    reason += f"\n{keeps_growing(names, one.document.get('growth_limits'))}"
+                    reason += f"\n{growth_note(names, one.document.get('growth_limits'))}"
                 yield ReportedFinding(one, INSTANCE, reason, _place(one, one.violates), open=True)
             case Standing.SURPRISING:
                 yield from _surprising(one)

@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from itertools import groupby, islice, pairwise, takewhile
 
-from ..checkers.specs.walking.walker import Walker, Way
+from ..checkers.specs.stepping.navigator import NamedPath, StateNavigator
 from ..language.values.core import State
 
 WIDTH = 720
@@ -26,7 +26,7 @@ class Dot:
 
     x: int
     y: int
-    way: Way
+    path: NamedPath
     label: list[str]
     marks: str
     violated: tuple[str, ...]
@@ -43,15 +43,15 @@ class Picture:
     width: int = WIDTH
 
 
-def picture(walker: Walker, way: Way, states: Sequence[State]) -> Picture:
-    """The whole graph if it is small, else that around the last of `states`, which `way` visits."""
-    ways = walker.whole
-    if ways is None or states[-1] not in ways:
-        ways = _around(walker, way, states)
-    ordered = sorted(ways, key=lambda state: len(ways[state].steps))
-    columns = [list(one) for _, one in groupby(ordered, key=lambda state: len(ways[state].steps))]
+def picture(navigator: StateNavigator, path: NamedPath, states: Sequence[State]) -> Picture:
+    """The whole graph if it is small, else that around the last of the `states` on `path`."""
+    paths = navigator.whole
+    if paths is None or states[-1] not in paths:
+        paths = _around(navigator, path, states)
+    ordered = sorted(paths, key=lambda state: len(paths[state].steps))
+    columns = [list(one) for _, one in groupby(ordered, key=lambda state: len(paths[state].steps))]
     gap = WIDTH / len(columns)
-    labels = {state: _label(own, int(gap / _LETTER) - 1) for state, own in ways.items()}
+    labels = {state: _label(own, int(gap / _LETTER) - 1) for state, own in paths.items()}
     below = _LINE * max(map(len, labels.values()))
     height = (_ROW + below) * max(2, *map(len, columns))
     places = {
@@ -60,16 +60,18 @@ def picture(walker: Walker, way: Way, states: Sequence[State]) -> Picture:
         for y, state in enumerate(column)
     }
     dots = []
-    for state, own in ways.items():
+    for state, own in paths.items():
         marks = "here" if state == states[-1] else "walked" * (state in states)
-        dots.append(Dot(*places[state], own, labels[state], marks, tuple(walker.violated([state]))))
-    lines = _lines(walker, places, states)
-    return Picture(tuple(dots), lines, height, ways is walker.whole)
+        dots.append(
+            Dot(*places[state], own, labels[state], marks, tuple(navigator.violated([state])))
+        )
+    lines = _lines(navigator, places, states)
+    return Picture(tuple(dots), lines, height, paths is navigator.whole)
 
 
-def _label(way: Way, letters: int) -> list[str]:
+def _label(path: NamedPath, letters: int) -> list[str]:
     """The last step in lines, broken between words; only its action if the rest has no room."""
-    step = way.steps[-1] if way.steps else "start"
+    step = path.steps[-1] if path.steps else "start"
     for text in (step, step.partition("(")[0]):
         lines = [""]
         for word in re.split(r"(?<=[_( =])", text):
@@ -81,23 +83,25 @@ def _label(way: Way, letters: int) -> list[str]:
     return []
 
 
-def _around(walker: Walker, way: Way, states: Sequence[State]) -> dict[State, Way]:
+def _around(
+    navigator: StateNavigator, path: NamedPath, states: Sequence[State]
+) -> dict[State, NamedPath]:
     """The last states of a path, the other steps from the one before, and what lies ahead."""
     last = len(states) - 1
-    ways = {states[at]: way.first(at) for at in range(max(0, last - _BEFORE), last + 1)}
+    paths = {states[at]: path.first(at) for at in range(max(0, last - _BEFORE), last + 1)}
     for at, depth, most in ((last, 2, NEAR), (last - 1, 1, NEAR // 3)):
         if at >= 0:
-            reached = islice(walker.reached({states[at]: way.first(at)}), most + 1)
-            ways = dict(takewhile(lambda one: len(one[1].steps) <= at + depth, reached)) | ways  # noqa: B023
-    return ways
+            reached = islice(navigator.reached({states[at]: path.first(at)}), most + 1)
+            paths = dict(takewhile(lambda one: len(one[1].steps) <= at + depth, reached)) | paths  # noqa: B023
+    return paths
 
 
 def _lines(
-    walker: Walker, places: Mapping[State, tuple[int, int]], states: Sequence[State]
+    navigator: StateNavigator, places: Mapping[State, tuple[int, int]], states: Sequence[State]
 ) -> tuple[tuple[str, str, str], ...]:
     walked, names = set(pairwise(states)), dict[tuple[State, State], list[str]]()
     for state in places:
-        for name, step in walker.moves(state).items():
+        for name, step in navigator.moves(state).items():
             if isinstance(step.target, tuple) and step.target in places and step.target != state:
                 names.setdefault((state, step.target), []).append(name)
     return tuple(

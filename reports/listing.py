@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from ..checkers.specs.lines import Lines
+from ..checkers.specs.line_coverage import LineCoverage
 from ..support.files import lines_of, read_python
 
 RAN, NEVER, EITHER, JUDGED, OFF = "ran", "never", "either", "judged", "off"
@@ -49,7 +49,7 @@ class Listing:
         return 100 * ran // (ran + never) if ran + never else None
 
 
-def listing(path: Path, shown: str, instance: str, lines: Lines) -> Listing:
+def listing(path: Path, shown: str, instance: str, lines: LineCoverage) -> Listing:
     """Annotate a file with coverage. `shown` is its display name."""
     text = read_python(path)
     known = lines.ran.keys() | lines.either | lines.judged

@@ -16,13 +16,13 @@ _SIGNALS = (signal.SIGINT, signal.SIGTERM)
 
 
 @dataclass
-class _State:
+class _InterruptState:
     held: bool = False
     came: bool = False
     at_once: bool = False
 
 
-_state = _State()
+_state = _InterruptState()
 
 
 def _note(number: int, frame: object) -> None:
@@ -32,8 +32,8 @@ def _note(number: int, frame: object) -> None:
 
 
 @contextmanager
-def held() -> Iterator[None]:
-    """Within it, an interrupt that would raise KeyboardInterrupt waits for `hear` or `at_once`.
+def deferring_interrupts() -> Iterator[None]:
+    """Within it, a KeyboardInterrupt waits for `raise_if_interrupted` or `allowing_interrupts`.
 
     One that comes too late for them is dropped: the work is done.
     """
@@ -52,7 +52,7 @@ def held() -> Iterator[None]:
         _state.held = False
 
 
-def hear() -> None:
+def raise_if_interrupted() -> None:
     """Raise KeyboardInterrupt if one came since."""
     if _state.came:
         _state.came = False
@@ -60,9 +60,9 @@ def hear() -> None:
 
 
 @contextmanager
-def at_once() -> Iterator[None]:
+def allowing_interrupts() -> Iterator[None]:
     """Within it, nothing of Z3 can be cut short: an interrupt is heard as it comes."""
-    hear()
+    raise_if_interrupted()
     _state.at_once = True
     try:
         yield

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from enum import Enum
 
-from .interrupts import hear
+from .interrupts import raise_if_interrupted
 
 
 class Limit(Enum):
@@ -74,7 +74,7 @@ class Deadline:
 
     def check(self) -> float | None:
         """Return the time limit from now. Raises LimitReached, or an interrupt that was held."""
-        hear()
+        raise_if_interrupted()
         if (left := self._end - time.monotonic()) <= 0:
             raise LimitReached
         return None if left == math.inf else left

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from ..checkers.code.mutation.testing import TESTS
-from ..checkers.specs.mutation.judging import Judged
+from ..checkers.specs.mutation.judging import MutantVerdict
 from ..checkers.specs.mutation.sites import MutationSite
 from ..cli.catalog.registry import find, manifests
 from ..cli.catalog.survivors import reasons, score
@@ -49,7 +49,9 @@ def row(result: Mapping[str, Any]) -> tuple[str, str]:
     if result.get("interrupted"):
         raise UsageError(f"the run for {result['model']} was interrupted and is incomplete")
     model, against = find(result["model"]), result["against"]
-    judged = [Judged(**{**one, "place": MutationSite(**one["place"])}) for one in result["mutants"]]
+    judged = [
+        MutantVerdict(**{**one, "place": MutationSite(**one["place"])}) for one in result["mutants"]
+    ]
     found = score(judged, reasons(model, against), whole=True)
     counted = sum(set(one.noticed) <= set(_COUNTS) for one in found.noticed)
     tested = sum(one.noticed[0].startswith(TESTS) for one in found.noticed)

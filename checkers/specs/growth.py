@@ -21,13 +21,13 @@ _DEEPEST = 8  # parts within parts; plain objects may contain themselves
 _ELEMENTS, _VALUES = ("{}", ""), ("{}.values()", "")
 
 
-def is_far(depth: int, states: int) -> bool:
+def is_deep_enough(depth: int, states: int) -> bool:
     """True if a search has come far enough to tell growth from its start."""
     return depth >= (3 if states > 100_000 else 6)
 
 
-def keeps_growing(names: Iterable[str], limits: Mapping[str, str] | None = None) -> str:
-    """Format a note on variables that may make a search endless. `limits` are from `growing`."""
+def growth_note(names: Iterable[str], limits: Mapping[str, str] | None = None) -> str:
+    """Format a note on variables that may grow for ever. `limits` are from `growing_variables`."""
     condition = " and ".join(dict.fromkeys((limits or {}).values())) or "..."
     return (
         f"still growing: {', '.join(sorted(names))}; if nothing stops that, the search cannot end: "
@@ -35,7 +35,7 @@ def keeps_growing(names: Iterable[str], limits: Mapping[str, str] | None = None)
     )
 
 
-def growing(thirds: Sequence[Iterable[Mapping[str, object]]]) -> dict[str, str]:
+def growing_variables(thirds: Sequence[Iterable[Mapping[str, object]]]) -> dict[str, str]:
     """The variables that reached new sizes in both later thirds of a search, each with a limit.
 
     `thirds` has a sample of the states up to a third, two thirds and all of the depth, as values

@@ -10,7 +10,7 @@ from .manifest import SurvivorEntry
 from .registry import Model
 
 if TYPE_CHECKING:
-    from ...checkers.specs.mutation.judging import Judged
+    from ...checkers.specs.mutation.judging import MutantVerdict
     from ...checkers.specs.mutation.sites import MutationSite
 
 
@@ -21,9 +21,9 @@ class Score:
     `stale` has the reasons whose mutants no longer exist or are now detected.
     """
 
-    noticed: tuple[Judged, ...]
-    explained: tuple[tuple[Judged, SurvivorEntry], ...]
-    left: tuple[Judged, ...]
+    noticed: tuple[MutantVerdict, ...]
+    explained: tuple[tuple[MutantVerdict, SurvivorEntry], ...]
+    left: tuple[MutantVerdict, ...]
     stale: tuple[SurvivorEntry, ...]
 
     @property
@@ -32,7 +32,9 @@ class Score:
         return len(self.noticed) + len(self.explained) + len(self.left)
 
 
-def score(judged: Iterable[Judged], reasons: Sequence[SurvivorEntry], *, whole: bool) -> Score:
+def score(
+    judged: Iterable[MutantVerdict], reasons: Sequence[SurvivorEntry], *, whole: bool
+) -> Score:
     """Partition the mutants. Stale reasons are reported only for a `whole` run."""
     noticed, explained, left = [], [], []
     for one in judged:

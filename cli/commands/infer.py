@@ -42,8 +42,8 @@ from ..terminal.status import Status, guarded, say, tell, unread
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from ...checkers.specs.symbolic.infer.clauses import Template
-    from ...checkers.specs.symbolic.infer.engine import Inference
+    from ...checkers.specs.symbolic.infer.clauses import ClauseTemplate
+    from ...checkers.specs.symbolic.infer.engine import InferenceResult
     from ...language.instance import Instance
 
 ENGINE = "infer"
@@ -68,13 +68,13 @@ def command(
     json: JsonOption = None,
 ) -> Status:
     """Find auxiliary invariants that make a property inductive."""
-    from ...checkers.specs.symbolic.infer.clauses import Template
+    from ...checkers.specs.symbolic.infer.clauses import ClauseTemplate
 
     found, settings = select(find(model), instance, set_, (), property_)
     return infer(
         found,
         settings,
-        template=Template(variables, literals),
+        template=ClauseTemplate(variables, literals),
         time_limit=time_limit,
         out=out,
         trace_dir=trace_dir,
@@ -86,7 +86,7 @@ def infer(
     model: Model,
     settings: Settings,
     *,
-    template: Template,
+    template: ClauseTemplate,
     time_limit: float | None,
     out: Path | None,
     trace_dir: Path | None,
@@ -140,11 +140,11 @@ def _ours(file: Path) -> bool:
 def _asked(
     model: Model,
     settings: Settings,
-    template: Template,
+    template: ClauseTemplate,
     time_limit: float | None,
     *,
     quiet: bool,
-) -> Inference:
+) -> InferenceResult:
     from ...checkers.specs.symbolic.infer.engine import infer as inferred
 
     def with_lemmas(
@@ -184,7 +184,7 @@ def _invariants(instance: Instance, settings: Settings) -> Sequence[str]:
     return found
 
 
-def _command(model: Model, settings: Settings, template: Template) -> str:
+def _command(model: Model, settings: Settings, template: ClauseTemplate) -> str:
     """The command that repeats this run."""
     words = ["quorate", "infer", model.name, *instance_options(settings, settings.parameters)]
     for name in settings.given.properties:
@@ -196,7 +196,7 @@ def _command(model: Model, settings: Settings, template: Template) -> str:
     return shlex.join(words)
 
 
-def _parts(report: CheckReport, found: Inference, out: Path | None) -> Iterator[Part]:
+def _parts(report: CheckReport, found: InferenceResult, out: Path | None) -> Iterator[Part]:
     yield from parts_of(report)
     if found.learnt:
         yield f"\nlearnt from {found.learnt}"

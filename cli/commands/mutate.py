@@ -27,7 +27,7 @@ from ..terminal.screen import heading, more, show, verdict
 from ..terminal.status import Status, guarded, say
 
 if TYPE_CHECKING:
-    from ...checkers.specs.mutation.judging import Expected, Judged
+    from ...checkers.specs.mutation.judging import ExpectedResults, MutantVerdict
 
 
 @dataclass(frozen=True)
@@ -82,7 +82,7 @@ def mutate(
     output = JsonOutput(json)
     against = None if of_code is None else of_code.against
     entries = _entries(model, instances)
-    judged: list[Judged] = []
+    judged: list[MutantVerdict] = []
     stopped = False
     with Progress(quiet=output.on_stdout) as progress:
         try:
@@ -113,7 +113,7 @@ def _document(
     model: str,
     against: str | None,
     entries: Sequence[InstanceEntry],
-    judged: Sequence[Judged],
+    judged: Sequence[MutantVerdict],
     result: Score,
     *,
     interrupted: bool,
@@ -133,22 +133,24 @@ def _document(
 
 def _in_spec(
     model: Model, entries: Sequence[InstanceEntry], progress: Progress
-) -> Iterator[Judged]:
-    from ...checkers.specs.mutation.judging import survey
+) -> Iterator[MutantVerdict]:
+    from ...checkers.specs.mutation.judging import judge_mutants
 
     expected = [_expected(model, entry) for entry in entries]
-    return survey(expected, elsewhere=inherited_files(model), progress=progress.say)
+    return judge_mutants(expected, elsewhere=inherited_files(model), progress=progress.say)
 
 
-def _in_code(model: Model, of_code: OfCode, progress: Progress) -> Iterator[Judged]:
+def _in_code(model: Model, of_code: OfCode, progress: Progress) -> Iterator[MutantVerdict]:
     """Mistakes in an implementation and its adapters."""
-    from ...checkers.code.mutation.trials import trials
+    from ...checkers.code.mutation.trials import judge_code_mutants
     from ..judging.code_mutation import code_of
 
     code = code_of(model, of_code.against, of_code.tests)
     workers = of_code.workers or os.cpu_count() or 1
     try:
-        yield from trials(code, most=of_code.most, workers=workers, progress=progress.say)
+        yield from judge_code_mutants(
+            code, most=of_code.most, workers=workers, progress=progress.say
+        )
     except ValueError as error:
         raise UsageError(f"{of_code.against}: {error}") from None
 
@@ -169,11 +171,11 @@ def _entries(model: Model, names: Sequence[str]) -> list[InstanceEntry]:
     return clean
 
 
-def _expected(model: Model, entry: InstanceEntry) -> Expected:
+def _expected(model: Model, entry: InstanceEntry) -> ExpectedResults:
     """Explore the unmutated spec as a baseline. Raises UsageError unless it holds."""
     from ...checkers.result import Verdict
     from ...checkers.specs.explorer import explore
-    from ...checkers.specs.mutation.judging import Expected
+    from ...checkers.specs.mutation.judging import ExpectedResults
 
     settings = settle(model, instance=entry.name)
     instance = require_same(model, build(model, settings.parameters, settings.flaws))
@@ -192,7 +194,7 @@ def _expected(model: Model, entry: InstanceEntry) -> Expected:
         raise UsageError(f"{model.name} {entry.name} is {result.verdict.value} without a mistake")
     if entry.partial_order:  # mutants are searched in full, so its counts say nothing about them
         entry = dataclasses.replace(entry, distinct=None, generated=None, depth=None)
-    return Expected(
+    return ExpectedResults(
         entry.name,
         instance,
         properties,
@@ -246,7 +248,7 @@ def _noticed(result: Score) -> Iterator[Line]:
         yield from _survivor(one, reason.because)
 
 
-def _survivor(one: Judged, why: str) -> Iterator[str]:
+def _survivor(one: MutantVerdict, why: str) -> Iterator[str]:
     yield f"  {from_here(one.place.file)}:{one.place.line}: {one.place.within}: {one.mistake}"
     yield f"    {one.place.text}"
     yield f"    {why}"

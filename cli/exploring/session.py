@@ -11,8 +11,8 @@ from pathlib import Path
 from typing import Any
 
 from ...checkers.result import Verdict
-from ...checkers.specs.walking import conditions
-from ...checkers.specs.walking.walker import DEADLOCK, SOUGHT, Walker, Way
+from ...checkers.specs.stepping import conditions
+from ...checkers.specs.stepping.navigator import DEADLOCK, SOUGHT, NamedPath, StateNavigator
 from ...language.instance import Instance
 from ...language.retries import with_room
 from ...reports.contents import Glossary
@@ -75,20 +75,20 @@ class Session:
                 yield path.name
 
     def _view(self, opened: _Opened, question: Question) -> dict[str, Any]:
-        way, trace, note = opened.walked(question)
+        path, trace, note = opened.walked(question)
         at = min(question.at, len(trace.labels) + (trace.meta.trap is not None))
-        walker, glossary = opened.walker, opened.glossary
-        found = {"next": next_part(walker, trace, way, at, glossary, question.trace), "at": at}
+        navigator, glossary = opened.navigator, opened.glossary
+        found = {"next": next_part(navigator, trace, path, at, glossary, question.trace), "at": at}
         if not question.whole:
             return found
         flaws = [f"with the flaw {name}" for name in opened.instance.flaws]
         goals = {
             one.name: f"{one.name} is {'true' if SOUGHT[one.kind] else 'violated'}"
-            for one in walker.ir.properties
+            for one in navigator.ir.properties
             if one.kind in SOUGHT
         }
         return found | {
-            "run": run_part(walker, trace, glossary),
+            "run": run_part(navigator, trace, glossary),
             "title": opened.model.name,
             "settings": " ".join([*assignments(opened.meta.parameters), *flaws]),
             "note": note,
@@ -97,15 +97,15 @@ class Session:
         }
 
     def _search(self, opened: _Opened, question: Question) -> dict[str, Any]:
-        way, trace, _ = opened.walked(question)
-        here = way.first(min(question.at, len(trace.labels)))
+        path, trace, _ = opened.walked(question)
+        here = path.first(min(question.at, len(trace.labels)))
         goal, seconds = question.text.strip(), self._options.seconds
         if goal != DEADLOCK and not any(
             one.name == goal and one.kind in SOUGHT for one in opened.instance.ir.properties
         ):
             opened, goal = opened.with_condition(goal), conditions.NAME
         # Compiled code can begin only at the initial states.
-        anew = question.anew or not (here.steps or opened.walker.starts[1:])
+        anew = question.anew or not (here.steps or opened.navigator.starts[1:])
         told = f"No run leads there{'' if anew else ' from this state'} within the bounds."
         try:
             found = with_room(
@@ -116,7 +116,7 @@ class Session:
             seen = counted(limit.done, "state")
             found, told = None, f"Not decided: it is in none of the nearest {seen}; {advice}."
         if found is None:
-            why = opened.walker.undefined.get(goal)
+            why = opened.navigator.undefined.get(goal)
             return {"told": told + (f" In some states it has no value: {why}." if why else "")}
         steps = counted(len(found.steps) - (0 if anew else len(here.steps)), "step")
         link = address(question.trace, found, len(found.steps))
@@ -140,7 +140,7 @@ class _Opened:
     model: Model
     instance: Instance
     recorded: Trace | None = None
-    _walker: Walker | None = None
+    _walker: StateNavigator | None = None
 
     @classmethod
     def of(cls, loaded: replay.Loaded) -> _Opened:
@@ -151,9 +151,11 @@ class _Opened:
         return self.recorded.meta.model if self.recorded else self.model.name
 
     @property
-    def walker(self) -> Walker:
+    def navigator(self) -> StateNavigator:
         if self._walker is None or self._walker.ir is not self.instance.ir:  # It has grown.
-            self._walker = Walker(self.instance, self.recorded.states[0] if self.recorded else None)
+            self._walker = StateNavigator(
+                self.instance, self.recorded.states[0] if self.recorded else None
+            )
         return self._walker
 
     @cached_property
@@ -170,19 +172,19 @@ class _Opened:
             roles=roles_of(self.model.spec),
         )
 
-    def walked(self, question: Question) -> tuple[Way, Trace, str]:
+    def walked(self, question: Question) -> tuple[NamedPath, Trace, str]:
         """The path of a question, its run, and a note if the spec does not take all its steps."""
-        way = Way(question.start or 0, question.steps)
+        path = NamedPath(question.start or 0, question.steps)
         if self.recorded is not None:
-            own, lost = self.walker.way_of(self.recorded)
-            if question.start is None or way == own:
+            own, lost = self.navigator.path_of(self.recorded)
+            if question.start is None or path == own:
                 note = f"The spec no longer takes step {lost} as this trace has recorded it."
                 return own, self.recorded, note if lost else ""
-        trace = self.walker.follow(way, self.meta)
+        trace = self.navigator.follow(path, self.meta)
         taken = len(trace.labels) + (trace.meta.trap is not None)
-        if taken == len(way.steps):
-            return way, trace, ""
-        return way, trace, f"Step {taken + 1} of this path is not possible: {way.steps[taken]}."
+        if taken == len(path.steps):
+            return path, trace, ""
+        return path, trace, f"Step {taken + 1} of this path is not possible: {path.steps[taken]}."
 
     def with_condition(self, text: str) -> _Opened:
         """The same, with a typed condition among the properties."""
@@ -195,19 +197,19 @@ class _Opened:
         document = itf.encode(self.recorded, self.instance.ir, self.instance.universe)
         return _Opened(model, instance, _decoded(document, instance))
 
-    def shortest(self, here: Way | None, goal: str, seconds: float) -> Way | None:
-        """A shortest path on from `here`, or from any initial state. See `Walker.shortest`."""
-        walker = self.walker
+    def shortest(self, here: NamedPath | None, goal: str, seconds: float) -> NamedPath | None:
+        """A shortest path on from `here` or any initial state. See `StateNavigator.shortest`."""
+        navigator = self.navigator
         if here is not None:
-            state = walker.follow(here, self.meta).states[-1]
-            return walker.shortest({state: here}, goal, seconds)
+            state = navigator.follow(here, self.meta).states[-1]
+            return navigator.shortest({state: here}, goal, seconds)
         if not self.instance.compiled:
-            return walker.shortest(walker.initial, goal, seconds)
+            return navigator.shortest(navigator.initial, goal, seconds)
         with Limit.TIME.suppressed():
-            return walker.shortest(walker.initial, goal, _QUICK)
+            return navigator.shortest(navigator.initial, goal, _QUICK)
         return self._compiled(goal, seconds)
 
-    def _compiled(self, goal: str, seconds: float) -> Way | None:
+    def _compiled(self, goal: str, seconds: float) -> NamedPath | None:
         from ...checkers.specs.explorer import explore
 
         result = explore(
@@ -220,11 +222,11 @@ class _Opened:
         )
         traces = {one.property: one.trace for one in result.violations} | {**result.witness_traces}
         if trace := traces.get(goal):
-            return self.walker.way_of(trace)[0]
+            return self.navigator.path_of(trace)[0]
         if result.verdict is Verdict.INCONCLUSIVE:
             raise LimitReached(done=result.distinct_states or 0)
         if any(traces.values()):  # A failing step has ended the search, which Python goes past.
-            return self.walker.shortest(self.walker.initial, goal, seconds)
+            return self.navigator.shortest(self.navigator.initial, goal, seconds)
         return None
 
 

@@ -10,7 +10,7 @@ from functools import cache, partial
 from pathlib import Path
 from types import ModuleType
 
-from ...checkers.code.mutation.checks import Part, Recorded, Stretch
+from ...checkers.code.mutation.checks import ConformanceSample, MutantCheck, RecordedReplay
 from ...checkers.code.mutation.trials import MutationTarget, implementation_modules, spec_modules
 from ...support.errors import UsageError
 from ..catalog.built_in import CODE_PACKAGES, CORPUS
@@ -43,11 +43,11 @@ def code_of(model: Model, name: str, tests: Sequence[str] = ()) -> MutationTarge
         if not Path(path.partition("::")[0]).exists():
             raise UsageError(f"--tests {path}: there is no such file or folder")
     modules: dict[str, None] = {}
-    course: list[Part] = []
+    course: list[MutantCheck] = []
     for other, called in together(model, name):
         modules |= dict.fromkeys(_modules(other.adapter_module(called)))
         course += _parts(other, called)
-    course.sort(key=lambda part: isinstance(part, Stretch))
+    course.sort(key=lambda part: isinstance(part, ConformanceSample))
     kept = frozenset(spec_modules(model.spec) - {model.adapter_module(name).__name__})
     mutated = tuple(one for one in modules if one not in kept)
     return MutationTarget(mutated, tuple(course), tuple(tests), kept)
@@ -72,7 +72,7 @@ def together(model: Model, name: str) -> Iterator[tuple[Model, str]]:
                 yield other, entry.name
 
 
-def _parts(model: Model, name: str) -> Iterator[Part]:
+def _parts(model: Model, name: str) -> Iterator[MutantCheck]:
     """Yield the clean instances and the recorded counterexamples."""
     adapter = partial(model.adapter, name)
     for entry in model.instances:
@@ -80,10 +80,10 @@ def _parts(model: Model, name: str) -> Iterator[Part]:
         if clean(entry):
             settings = settle(model, instance=entry.name)
             instance = build(model, settings.parameters, settings.flaws)
-            yield Stretch(told, adapter, instance)
+            yield ConformanceSample(told, adapter, instance)
         elif entry.implementation == name and (CORPUS / corpus_file(model, entry)).is_file():
             kept = load(CORPUS / corpus_file(model, entry))
-            yield Recorded(told, adapter, kept.instance, kept.trace)
+            yield RecordedReplay(told, adapter, kept.instance, kept.trace)
 
 
 def clean(entry: InstanceEntry) -> bool:

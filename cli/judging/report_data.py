@@ -299,13 +299,13 @@ def _conformed(judged: Judged) -> Conformed:
 
 def _listing(model: Model, instance: Instance, entry: str, effort: Effort) -> Listing | None:
     """Measure line coverage; None if the spec is not compiled, or a step fails."""
-    from ...checkers.specs.lines import lines_of
+    from ...checkers.specs.line_coverage import line_coverage
 
     if not (instance.compiled and effort.seconds):
         return None
     path = Path(sys.modules[model.spec.__module__].__file__ or "")
     try:
-        lines = lines_of(instance, max_states=effort.max_states, time_limit=effort.seconds)
+        lines = line_coverage(instance, max_states=effort.max_states, time_limit=effort.seconds)
     except (SpecProblem, RoomLimitError):
         return None
     return listing(path, relative(str(path)), entry, lines)

@@ -10,7 +10,7 @@ from typing import Any
 from ...checkers.errors import SpecProblem
 from ...checkers.specs.explorer.compiled import chosen
 from ...checkers.specs.explorer.queries.structure import Meaning, meaning
-from ...checkers.specs.opinion.sharing import may_differ
+from ...checkers.specs.second_opinion.aliasing import may_differ
 from ...language.base.diagnostics import SpecErrors
 from ...language.declare.declarations import mark_of
 from ...language.instance import Instance

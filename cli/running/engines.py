@@ -154,7 +154,7 @@ def _explore(job: _Job) -> CheckResult:
 
 def _python(job: _Job) -> CheckResult:
     from ...checkers.specs.cpython.search import Limits as Budget
-    from ...checkers.specs.opinion.verdict import under_python
+    from ...checkers.specs.second_opinion.verdict import under_python
 
     limits, settings = job.limits, job.settings
     result = under_python(
@@ -178,18 +178,22 @@ def _stateful(job: _Job) -> CheckResult:
 
 
 def _guided(job: _Job) -> CheckResult:
-    from ...checkers.specs.stateful.findings import Against
-    from ...checkers.specs.stateful.search import Budget, search
+    from ...checkers.specs.stateful.findings import ImplementationUnderTest
+    from ...checkers.specs.stateful.search import RandomSearchLimits, search
 
     limits, against = job.limits, None
     if limits.against is not None:
-        against = Against(*implementation(job.model, limits.against, job.settings.flaws))
+        against = ImplementationUnderTest(
+            *implementation(job.model, limits.against, job.settings.flaws)
+        )
     with stdout_is_ours():
         return search(
             job.instance,
             properties=job.settings.properties,
             named=job.named,
-            budget=Budget(limits.runs, limits.max_depth, limits.time_limit, limits.seed or 0),
+            budget=RandomSearchLimits(
+                limits.runs, limits.max_depth, limits.time_limit, limits.seed or 0
+            ),
             against=against,
             progress=job.progress.say,
         )

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 
-from ...checkers.code.lifting.chain import Chain, refinements_to
-from ...checkers.code.lifting.engine import Lifting
+from ...checkers.code.lifting.chain import RefinementChain, refinements_to
+from ...checkers.code.lifting.engine import TraceLifter
 from ...harness.replay import replay
 from ...language.instance import Instance
 from ...language.retries import with_room
@@ -32,7 +32,7 @@ class Lift:
     target: Model
     implementation: str
 
-    def search(self, trace: Trace, instance: Instance) -> tuple[Lifting, LiftedTrace | str]:
+    def search(self, trace: Trace, instance: Instance) -> tuple[TraceLifter, LiftedTrace | str]:
         """Lift a trace of an abstract instance. Raises ManifestError, SpecErrors."""
         entry, target = self.entry, self.target
         with _blamed(self.abstract, entry):
@@ -48,7 +48,7 @@ class Lift:
                 flaws=flaws,
                 processes=concrete.processes,
             )
-            lifting = Lifting(trace, Chain(concrete, instance, names), entry.ignore)
+            lifting = TraceLifter(trace, RefinementChain(concrete, instance, names), entry.ignore)
             with doing(f"lifting the trace to {target.name}"):
                 found = lifting.find(meta, max_states=entry.max_states, detour=entry.detour)
                 if isinstance(found, LiftedTrace) and self._shows_nothing(lifting, found.run):
@@ -58,7 +58,7 @@ class Lift:
                     )
             return lifting, found
 
-    def _shows_nothing(self, lifting: Lifting, run: Trace) -> bool:
+    def _shows_nothing(self, lifting: TraceLifter, run: Trace) -> bool:
         """True if correct code takes the run, and the claim is false of it without the flaws."""
         about, chain = lifting.trace.meta, lifting.chain
         if not (about.flaws and about.property):
@@ -70,7 +70,9 @@ class Lift:
         )
         if ended.outcome is not Outcome.REPRODUCED:
             return False
-        correct = Chain(concrete, without_flaws(self.abstract, chain.abstract), chain.names)
+        correct = RefinementChain(
+            concrete, without_flaws(self.abstract, chain.abstract), chain.names
+        )
         return not replace(lifting, chain=correct).is_shown_by(run)
 
     def _parameters(self, instance: Instance) -> dict[str, Setting]:

@@ -17,8 +17,8 @@ from ...checkers.result import (
     SecondOpinion,
     Verdict,
 )
-from ...checkers.specs.opinion.second import Asking
-from ...checkers.specs.opinion.sharing import may_differ
+from ...checkers.specs.second_opinion.aliasing import may_differ
+from ...checkers.specs.second_opinion.background import BackgroundCrossCheck
 from ...language.base.diagnostics import Code, SpecErrors
 from ...language.handover import SLOWER
 from ...language.instance import Instance
@@ -75,7 +75,9 @@ def decided(
     if limits.against is not None:  # The verdict is about code.
         return instance, answer(engine, model, instance, settings, limits, quiet=quiet)
     result = None
-    with Asking(instance, python, settings.properties, budget(limits.confirm)) as asking:
+    with BackgroundCrossCheck(
+        instance, python, settings.properties, budget(limits.confirm)
+    ) as asking:
         try:
             result = answer(engine, model, instance, settings, limits, quiet=quiet)
         except SpecErrors as errors:  # Some limits show only in native code.
@@ -118,7 +120,7 @@ def require_same(model: Model, instance: Instance) -> Instance:
     if not (seconds := budget()) or not may_differ(instance):
         return instance
     python = partial(under_python, model, stored(instance.parameters), instance.flaws)
-    with Asking(instance, python, (), seconds) as asking:
+    with BackgroundCrossCheck(instance, python, (), seconds) as asking:
         opinion = asking.opinion()
     if opinion.difference:
         needs = "this command needs the spec compiled, and compiled code differs from CPython"
@@ -134,6 +136,6 @@ def trusted(model: Model, settings: Settings) -> tuple[Instance, list[str]]:
     if not instance.compiled:
         return instance, [instance.not_compiled]
     python = partial(under_python, model, settings.parameters, settings.flaws)
-    with Asking(instance, python, (), budget()) as asking:
+    with BackgroundCrossCheck(instance, python, (), budget()) as asking:
         opinion = asking.opinion()
     return (python(), opinion.lines()) if opinion.difference else (instance, opinion.lines()[1:])

@@ -11,8 +11,15 @@ from typing import IO
 
 from rich.text import Text
 
-from ...checkers.result import CheckResult, PropertyVerdict, Reach, Verdict, Violation, premises
-from ...checkers.specs.growth import keeps_growing
+from ...checkers.result import (
+    CheckResult,
+    PropertyVerdict,
+    RandomCoverage,
+    Verdict,
+    Violation,
+    premises,
+)
+from ...checkers.specs.growth import growth_note
 from ...support.memory import size
 from ...support.plurals import counted
 from ...traces.claims.verification import variables_read
@@ -76,7 +83,7 @@ def _evidence(report: CheckReport, *, sparse: bool) -> Iterator[Line]:
     if result.unskipped:
         doubts.append(f"partial order reduction not used: {result.unskipped}")
     if result.growing:
-        doubts.append(keeps_growing(result.growing, result.growth_limits))
+        doubts.append(growth_note(result.growing, result.growth_limits))
     yield from (Text(one, style="yellow") for one in doubts)
     if result.resumable:
         yield f"to go on, run this check with --resume {shlex.quote(result.resumable)}"
@@ -180,7 +187,7 @@ def figures(result: CheckResult, *, brief: bool = False) -> str:
     )
 
 
-def _drawn(result: CheckResult, reach: Reach, *, brief: bool) -> str:
+def _drawn(result: CheckResult, reach: RandomCoverage, *, brief: bool) -> str:
     """The figures of an engine that takes random runs."""
     rate = reach.steps / result.seconds if result.seconds > 0 else 0
     taken = reach.branches - len(reach.missed)

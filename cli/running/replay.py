@@ -9,7 +9,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any, TypeVar
 
-from ...checkers.code.lifting.engine import Lifting
+from ...checkers.code.lifting.engine import TraceLifter
 from ...harness.adapter import Adapter, Control
 from ...harness.judgement import ReplayVerdict, judge_replay, of_correct
 from ...harness.replay import IMPLEMENTATION, PARTED, ReplayResult, follow, replay, unproven
@@ -48,7 +48,7 @@ class Loaded:
     model: Model
     instance: Instance
     trace: Trace
-    searched: dict[str, tuple[Lifting, LiftedTrace | str]] = field(
+    searched: dict[str, tuple[TraceLifter, LiftedTrace | str]] = field(
         default_factory=dict, init=False, repr=False, compare=False
     )
     """Searches by the name of their lift: one serves the code with and without the flaws."""

@@ -16,7 +16,7 @@ from ...checkers.result import (
     WITNESSES_REACHED,
     CheckResult,
     PropertyVerdict,
-    Reach,
+    RandomCoverage,
     Verdict,
 )
 from ...checkers.specs.stateful.coverage import never_taken
@@ -121,7 +121,7 @@ def _without_traces(search: Callable[[int], CheckResult], seed: int) -> CheckRes
     return replace(search(seed), violations=())
 
 
-def _reach(every: list[Reach]) -> Reach | None:
+def _reach(every: list[RandomCoverage]) -> RandomCoverage | None:
     """The coverage of all searches. Abstract states are those of the search that saw most."""
     if not every:
         return None

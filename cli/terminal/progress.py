@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable
 from types import TracebackType
 from typing import TYPE_CHECKING, Self
 
-from ...checkers.specs.growth import keeps_growing
+from ...checkers.specs.growth import growth_note
 from ...support.escaping import plain
 from ...support.files import from_here
 from ...support.limits import Deadline
@@ -106,7 +106,7 @@ class Progress:
                 self.tell(not_reduced(note))
         if not self._growing.issuperset(figures.growing):
             self._growing.update(figures.growing)
-            self.tell(keeps_growing(figures.growing, figures.growth_limits))
+            self.tell(growth_note(figures.growing, figures.growth_limits))
         if figures.seconds < _LONG / 2:
             self._before = figures
         elif figures.seconds >= _LONG and not figures.stage:

@@ -17,7 +17,7 @@ DOCS = Path(__file__).parents[2]
 FILE = r"<!-- (?:file|spec): (\S+\.py) -->\n```python\n(.*?)```"
 
 
-@pytest.mark.filterwarnings("ignore::quorate.checkers.specs.stateful.subject.PoorReach")
+@pytest.mark.filterwarnings("ignore::quorate.checkers.specs.stateful.target.PoorCoverageWarning")
 def test_the_tests_pass_but_for_the_flaw(quorate: Quorate) -> None:
     page = (DOCS / "docs" / "testing.md").read_text()
     for name, text in re.findall(FILE, "".join(map(Path.read_text, EXAMPLE)) + page, re.DOTALL):

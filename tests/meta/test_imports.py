@@ -22,7 +22,7 @@ def test_a_check_needs_no_other_engine_and_no_replay():
     found = imported("-c", "from quorate.cli.main import main; main()", *words)
     assert "quorate.checkers.specs.explorer.check" in found
     others = {"asyncio", "hypothesis", "networkx", "numba", "z3"}
-    others |= {"quorate.harness.replay", "quorate.checkers.specs.opinion.comparison"}
+    others |= {"quorate.harness.replay", "quorate.checkers.specs.second_opinion.comparison"}
     assert found & others == set()
 
 

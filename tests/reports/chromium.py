@@ -12,7 +12,7 @@ from typing import Any
 
 from playwright.sync_api import sync_playwright
 
-from quorate.checkers.specs.walking.walker import Way
+from quorate.checkers.specs.stepping.navigator import NamedPath
 from quorate.reports.exploring import address
 from quorate.tests.cli.exploring.serving import served
 
@@ -49,7 +49,7 @@ def take_picture(file: str) -> None:
         launched() as browser,
     ):
         page = browser.new_page(viewport={"width": 1200, "height": 700})
-        page.goto(server.url + address("", Way(0, _STEPS), len(_STEPS)))
+        page.goto(server.url + address("", NamedPath(0, _STEPS), len(_STEPS)))
         page.wait_for_selector(".choices a", timeout=120_000)
         page.screenshot(path=file)
 

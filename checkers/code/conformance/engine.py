@@ -21,7 +21,7 @@ from ....traces.trace import stored
 from ...result import BEYOND_CONSTRAINT
 from ...specs.explorer.bfs.search import Reason
 from ...specs.explorer.queries.graph import Graph, graph_of
-from ...specs.opinion.graph import python_graph
+from ...specs.second_opinion.graph import python_graph
 from .driving import PlannedWalk, WalkDriver, WalkFailure, WalkResults
 from .findings import DivergenceCollector
 from .graph import SpecGraph

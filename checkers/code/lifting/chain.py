@@ -57,7 +57,7 @@ def _origin(spec: type) -> tuple[Path, str]:
     return Path(inspect.getfile(spec)).resolve(), spec.__qualname__
 
 
-class Chain:
+class RefinementChain:
     """Maps the states of a spec through its refinements."""
 
     def __init__(self, concrete: Instance, abstract: Instance, names: Sequence[str]) -> None:
@@ -135,14 +135,14 @@ class Chain:
     def _adopted(self, shape: Shape, state: State) -> State:
         """The same state in the abstract instance's own nodes and classes."""
         universe = self.abstract.universe
-        writer, reader = _Renaming(shape.universe, universe), ValueCodec(universe)
+        writer, reader = _NodeRenamingCodec(shape.universe, universe), ValueCodec(universe)
         return tuple(
             reader.decode(writer.encode(value, one.type), one.type, one.name)
             for one, value in zip(self.abstract.ir.variables, state, strict=True)
         )
 
 
-class _Renaming(ValueCodec):
+class _NodeRenamingCodec(ValueCodec):
     """Writes nodes under the names of another universe: `participant1` as `rm1`."""
 
     def __init__(self, source: Universe, target: Universe) -> None:

@@ -17,19 +17,19 @@ from ....traces.formatting import step_text
 from ....traces.partial_states import IGNORE
 from ....traces.trace import Outcome, Trace, TraceMeta
 from ...errors import InternalDisagreement
-from .chain import Chain
-from .search import Course, Found, Search
+from .chain import RefinementChain
+from .search import AbstractStages, LiftedRun, LiftingSearch
 
 _OF_A_STATE = ("", "always", "sometimes")
 _OF_A_STEP = ("step", "sometimes_step", "refinement", "assertion")
 
 
 @dataclass(frozen=True)
-class Lifting:
+class TraceLifter:
     """A trace of `chain.abstract`, to be followed in all variables but those to `ignore`."""
 
     trace: Trace
-    chain: Chain
+    chain: RefinementChain
     ignore: Collection[str] = ()
 
     def find(self, meta: TraceMeta, *, max_states: int, detour: bool = False) -> LiftedTrace | str:
@@ -54,12 +54,12 @@ class Lifting:
         # The last state of each stretch of the trace in which the view stays the same.
         marks = [at for at, view in enumerate(views) if views[at + 1 : at + 2] != [view]]
         shown = cache(self._shows)
-        course = Course(
+        course = AbstractStages(
             [views[at] for at in marks],
             lambda state: self._view(image(state)),
             lambda states: shown(tuple(map(image, states[-self._span :]))),
         )
-        search = Search(concrete.evaluator(), course, max_states)
+        search = LiftingSearch(concrete.evaluator(), course, max_states)
         found = search.run(detour=detour)
         if found is None:
             return self._why_not(search, marks, meta.model)
@@ -101,7 +101,7 @@ class Lifting:
         """True if the trace's claim is true of the mapped end of a run of `chain.concrete`."""
         return self._shows([self.chain.computed(one) for one in run.states[-self._span :]])
 
-    def _confirm(self, run: Trace, found: Found, course: Course) -> None:
+    def _confirm(self, run: Trace, found: LiftedRun, course: AbstractStages) -> None:
         spec = self.chain.concrete
         result = replay(run, spec.reference(), ir=spec.ir, universe=spec.universe)
         if result.outcome is not Outcome.REPRODUCED:
@@ -112,7 +112,7 @@ class Lifting:
         if not (follows and self._shows(images[-self._span :])):
             raise InternalDisagreement("the lifted run does not map to the trace and its claim")
 
-    def _why_not(self, search: Search, marks: Sequence[int], model: str) -> str:
+    def _why_not(self, search: LiftingSearch, marks: Sequence[int], model: str) -> str:
         if search.furthest < 0:
             return f"no initial state of {model} maps to the first state of the trace"
         done, labels = marks[search.furthest], self.trace.labels

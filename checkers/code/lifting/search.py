@@ -15,7 +15,7 @@ _Place = tuple[State, int | None]
 
 
 @dataclass(frozen=True)
-class Course:
+class AbstractStages:
     """The values that `view` must take, in order; neighbours differ.
 
     `ends` accepts the last two states of a run, or its only one. It is asked in the last stage and
@@ -28,7 +28,7 @@ class Course:
 
 
 @dataclass(frozen=True)
-class Found:
+class LiftedRun:
     """A run, with the stage of each state before its detour, if it has one."""
 
     states: tuple[State, ...]
@@ -36,14 +36,14 @@ class Found:
     stages: tuple[int, ...]
 
 
-class Search:
+class LiftingSearch:
     """One search, which expands at most `max_states` states.
 
     Afterwards `furthest` is the last stage reached (-1: none), and `cut` is True if the limit
     ended it. Steps that trap are not taken.
     """
 
-    def __init__(self, semantics: Semantics, course: Course, max_states: int) -> None:
+    def __init__(self, semantics: Semantics, course: AbstractStages, max_states: int) -> None:
         self._semantics, self._course, self._most = semantics, course, max_states
         self._came: dict[_Place, tuple[_Place, Label] | None] = {}
         self._waiting: dict[int | None, deque[_Place]] = {}
@@ -56,14 +56,14 @@ class Search:
         """The number of states expanded so far."""
         return self._expanded.total()
 
-    def run(self, *, detour: bool = False) -> Found | None:
+    def run(self, *, detour: bool = False) -> LiftedRun | None:
         """Find a run. If none follows all stages, `detour` leaves them as late as possible."""
         course = self._course
         for state in self._semantics.initial_states():
             if not isinstance(state, Trap) and course.view(state) == course.stages[0]:
                 self._add((state, 0), None)
                 if len(course.stages) == 1 and course.ends([state]):
-                    return Found((state,), (), (0,))
+                    return LiftedRun((state,), (), (0,))
         found = self._drain()
         for stage in range(self.furthest, -1, -1) if detour else ():
             if found or self.cut:
@@ -72,7 +72,7 @@ class Search:
             found = self._drain()
         return found
 
-    def _drain(self) -> Found | None:
+    def _drain(self) -> LiftedRun | None:
         last = len(self._course.stages) - 1
         while open_ := [stage for stage, queue in self._waiting.items() if queue]:
             if self.expanded >= self._most:
@@ -85,7 +85,7 @@ class Search:
             for label, there in self._steps(here[0], stage):
                 # Judged on the step: a claim about steps may fail on the way to a known state.
                 if there[1] in (last, None) and self._course.ends([here[0], there[0]]):
-                    return self._way(there, (here, label))
+                    return self._path(there, (here, label))
                 self._add(there, (here, label))
         return None
 
@@ -110,11 +110,11 @@ class Search:
             self._waiting.setdefault(place[1], deque()).append(place)
             self.furthest = max(self.furthest, place[1] or 0)
 
-    def _way(self, end: _Place, came: tuple[_Place, Label] | None) -> Found:
+    def _path(self, end: _Place, came: tuple[_Place, Label] | None) -> LiftedRun:
         places, labels = deque([end]), deque[Label]()
         while came is not None:
             places.appendleft(came[0])
             labels.appendleft(came[1])
             came = self._came[came[0]]
         stages = tuple(stage for _, stage in places if stage is not None)
-        return Found(tuple(state for state, _ in places), tuple(labels), stages)
+        return LiftedRun(tuple(state for state, _ in places), tuple(labels), stages)

@@ -37,7 +37,7 @@ STEP = 2.0
 """Seconds allowed per replayed step, since a mutant may loop forever."""
 
 
-class Part(Protocol):
+class MutantCheck(Protocol):
     """One check of a course."""
 
     @property
@@ -59,7 +59,7 @@ class Part(Protocol):
 
 
 @dataclass(frozen=True)
-class Stretch:
+class ConformanceSample:
     """Runs of an instance, spread over its graph."""
 
     name: str
@@ -173,7 +173,7 @@ class Stretch:
 
 
 @dataclass(frozen=True)
-class Recorded:
+class RecordedReplay:
     """A stored counterexample, whose replay must end as it does on the unmutated code."""
 
     name: str
@@ -208,7 +208,7 @@ class Recorded:
         return result.outcome, result.step
 
 
-def turns(course: Sequence[Part], breadth: Sequence[int]) -> dict[int, int]:
+def turns(course: Sequence[MutantCheck], breadth: Sequence[int]) -> dict[int, int]:
     """Rank the slow parts of a course: index -> rank.
 
     Specs take turns. Within a spec, parts that execute more lines come first.
@@ -223,7 +223,9 @@ def turns(course: Sequence[Part], breadth: Sequence[int]) -> dict[int, int]:
     return {number: place for place, number in enumerate(order)}
 
 
-def select(course: Sequence[Part], parts: Sequence[int], order: Mapping[int, int]) -> list[Part]:
+def select(
+    course: Sequence[MutantCheck], parts: Sequence[int], order: Mapping[int, int]
+) -> list[MutantCheck]:
     """Choose all quick parts that reach a line, and up to `RUNS` slow ones."""
     slow = sorted((one for one in parts if not course[one].quick), key=order.__getitem__)
     return [course[one] for one in (*(p for p in parts if course[p].quick), *slow[:RUNS])]

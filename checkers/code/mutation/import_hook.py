@@ -19,7 +19,7 @@ PLANTED = "QUORATE_MISTAKE"
 """The variable of the environment that names the file."""
 
 
-class Mistaken(importlib.abc.MetaPathFinder, importlib.abc.Loader):
+class MutantImportHook(importlib.abc.MetaPathFinder, importlib.abc.Loader):
     """An import hook that supplies one mutated module."""
 
     def __init__(self, name: str, code: CodeType) -> None:
@@ -48,4 +48,6 @@ def write(file: Path, name: str, code: CodeType) -> None:
 
 
 if PLANTED in os.environ:
-    sys.meta_path.insert(0, Mistaken(*marshal.loads(Path(os.environ[PLANTED]).read_bytes())))
+    sys.meta_path.insert(
+        0, MutantImportHook(*marshal.loads(Path(os.environ[PLANTED]).read_bytes()))
+    )

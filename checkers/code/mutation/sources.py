@@ -50,7 +50,7 @@ class SourceMutant:
 
 
 @dataclass(frozen=True)
-class _Change:
+class _AstMutation:
     """A mutation of the node at index `number` in traversal order."""
 
     mistake: str
@@ -64,7 +64,7 @@ def source_mutants(path: str) -> Iterator[SourceMutant]:
     text = read_source(path)
     tree, source = ast.parse(text, path), SourceFile(path, lines_of(text))
     found = [
-        _Change(mistake, number, source.span(piece), wrong)
+        _AstMutation(mistake, number, source.span(piece), wrong)
         for number, node in enumerate(ast.walk(tree))
         for piece, mistake, wrong in _changes(node)
     ]

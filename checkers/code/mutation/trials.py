@@ -26,11 +26,11 @@ from typing import Any
 from ....language.base.diagnostics import read_source
 from ....support.limits import Limit
 from ....support.processes import Pool, ProcessDied, shared
-from ...specs.mutation.judging import Judged
-from .checks import Part, select, turns
-from .import_hook import Mistaken
+from ...specs.mutation.judging import MutantVerdict
+from .checks import MutantCheck, select, turns
+from .import_hook import MutantImportHook
 from .sources import source_mutants
-from .testing import Suite
+from .testing import TestSuiteCheck
 
 PATIENCE = 10.0
 """Seconds allowed for a trial, on top of ten times the unmutated code's time."""
@@ -45,7 +45,7 @@ class MutationTarget:
     """
 
     modules: tuple[str, ...]
-    course: tuple[Part, ...]
+    course: tuple[MutantCheck, ...]
     tests: tuple[str, ...] = ()
     kept: frozenset[str] = frozenset()
 
@@ -147,19 +147,19 @@ def _is_code(name: str) -> bool:
     return not any(Path(file).is_relative_to(folder) for folder in installed)
 
 
-def trials(
+def judge_code_mutants(
     code: MutationTarget,
     *,
     most: int | None = None,
     workers: int = 1,
     progress: Callable[[str], None] | None = None,
-) -> Iterator[Judged]:
+) -> Iterator[MutantVerdict]:
     """Check the mutants of an implementation, or an evenly spread sample of at most `most`.
 
     Raises ValueError if the unmutated code does not follow its specs.
     """
     say = progress or (lambda _: None)
-    tests = Suite.of(code.tests, PATIENCE)
+    tests = TestSuiteCheck.of(code.tests, PATIENCE)
     for number, part in enumerate(code.course, 1):
         say(f"part {number} of {len(code.course)} of the course")
         part.prepare()
@@ -178,7 +178,7 @@ def trials(
     ]
     chosen = found[:: 1 if most is None else max(1, -(-len(found) // most))]
 
-    def judge(number: int) -> Judged:
+    def judge(number: int) -> MutantVerdict:
         name, mutant = chosen[number]
         place = mutant.place
         noticed, hint = "", "no run gets there"
@@ -187,7 +187,7 @@ def trials(
             noticed = _tried(stale, parts, (name, mutant.code), patience)
             hint = "" if noticed else "the code passes all the same"
         noticed = noticed or tests.notice(name, mutant.code, scratch)
-        return Judged(mutant.mistake, place, (noticed,) if noticed else (), hint=hint)
+        return MutantVerdict(mutant.mistake, place, (noticed,) if noticed else (), hint=hint)
 
     # A worker that is killed cannot remove its own files.
     with TemporaryDirectory(ignore_cleanup_errors=True) as scratch:
@@ -197,7 +197,7 @@ def trials(
             yield judged
 
 
-def _reached(code: MutationTarget) -> dict[tuple[str, int], list[Part]]:
+def _reached(code: MutationTarget) -> dict[tuple[str, int], list[MutantCheck]]:
     """Map each executed line to the checks to run on its mutants."""
     files = {sys.modules[name].__file__ for name in code.modules}
     reached: dict[tuple[str, int], list[int]] = {}
@@ -229,7 +229,10 @@ def _reached(code: MutationTarget) -> dict[tuple[str, int], list[Part]]:
 
 
 def _tried(
-    stale: set[str], parts: Sequence[Part], wrong: tuple[str, CodeType] | None, patience: float
+    stale: set[str],
+    parts: Sequence[MutantCheck],
+    wrong: tuple[str, CodeType] | None,
+    patience: float,
 ) -> str:
     """Run a trial in a new process. Return the check that failed, or "" if the mutant survives."""
     (trial,) = Pool(time_limit=lambda _: patience).run(partial(_trial, stale, parts), [wrong])
@@ -241,14 +244,16 @@ def _tried(
         return "it ends its process"
 
 
-def _trial(stale: set[str], parts: Sequence[Part], wrong: tuple[str, CodeType] | None) -> str:
+def _trial(
+    stale: set[str], parts: Sequence[MutantCheck], wrong: tuple[str, CodeType] | None
+) -> str:
     """Import the stale modules again, one of them mutated, and run the checks."""
     for module in stale:
         del sys.modules[module]
         package, _, last = module.rpartition(".")
         vars(sys.modules.get(package, sys)).pop(last, None)  # `from package import` looks there
     if wrong is not None:
-        sys.meta_path.insert(0, Mistaken(*wrong))
+        sys.meta_path.insert(0, MutantImportHook(*wrong))
     try:
         for module, loaded in list(sys.modules.items()):
             package, _, last = module.rpartition(".")

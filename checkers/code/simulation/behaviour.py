@@ -45,7 +45,7 @@ class Followed:
 @growing
 def follow(instance: Instance, start: Named, observed: Sequence[ObservedEvent]) -> Followed:
     """Find the run of a spec that shows the same states, event by event."""
-    search = _Search(instance)
+    search = _EventMatcher(instance)
     initial = [one for one in instance.evaluator().initial_states() if not isinstance(one, Trap)]
     runs = [ReferenceRun((state,)) for state in initial if not search.differences(state, start)]
     if not runs:
@@ -62,7 +62,7 @@ def follow(instance: Instance, start: Named, observed: Sequence[ObservedEvent]) 
     return Followed(runs[0], tuple(steps))
 
 
-class _Search:
+class _EventMatcher:
     """Searches for the spec steps that match an event."""
 
     def __init__(self, instance: Instance) -> None:

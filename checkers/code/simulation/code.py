@@ -37,10 +37,10 @@ from ....language.values.core import Value
 from ....language.values.domains import values_of
 from ....language.values.universe import Universe
 from ....traces.claims.hidden_values import require_visible
-from .sequences import Agreements, Kept, same
+from .sequences import CommonPrefixCache, UnchangedPrefixes, same
 
 
-class NotPython(Exception):
+class UntranslatableExpression(Exception):
     """An expression that has no place in generated code; the text says why."""
 
 
@@ -57,9 +57,9 @@ class PredicateWriter(PythonWriter):
         self.constants |= {"known": require_visible, "same": same, "slots": _slots}
         self.nodes: dict[str, str] = {}
         """The constants that hold the nodes of a sort, with the sort's name."""
-        self.agreements: dict[str, Agreements] = {}
+        self.agreements: dict[str, CommonPrefixCache] = {}
         """Common prefixes, for variables whose sequences are compared between nodes."""
-        self.kept: dict[str, Kept] = {}
+        self.kept: dict[str, UnchangedPrefixes] = {}
         """Unchanged prefixes, for variables whose sequences are compared across a step."""
         self.variables: dict[str, tuple[str, bool]] = {}
         """For each local of a state variable: its name, and True if it is the earlier state's."""
@@ -76,7 +76,7 @@ class PredicateWriter(PythonWriter):
         assert isinstance(expr.type, SetType)
         kind = expr.type.element
         if any(isinstance(inner, IntType) for inner in types_of(kind)):
-            raise NotPython("it runs over all values of a type with integers")
+            raise UntranslatableExpression("it runs over all values of a type with integers")
         return self._values(kind)
 
     def _values(self, kind: Type) -> str:
@@ -92,7 +92,7 @@ class PredicateWriter(PythonWriter):
     def in_order(self, source: Expr) -> str:
         """Iterate over a sequence, or over a set in the canonical order."""
         if isinstance(source.type, BagType):
-            raise NotPython("it has a loop over a bag")
+            raise UntranslatableExpression("it has a loop over a bag")
         text = self.expr(source)
         return f"sorted({text}, key=order_key)" if isinstance(source.type, SetType) else text
 
@@ -115,7 +115,7 @@ class PredicateWriter(PythonWriter):
                     match one:
                         case Apply(_, Op.GET, (Var() as found, Local(_, key))) if key == name:
                             return self.expr(found)
-                raise NotPython("it runs over all values of an integer type")
+                raise UntranslatableExpression("it runs over all values of an integer type")
         return super().iterated(binder, scope)
 
     def expr(self, expr: Expr) -> str:
@@ -160,7 +160,7 @@ class PredicateWriter(PythonWriter):
             case Op.RECORD if isinstance(expr.type, RecordType):
                 return f"{self._class(expr.type.name)}({', '.join(args)})"
             case Op.EACH | Op.BAG | Op.COERCE:
-                raise NotPython(f"it uses {expr.op.value}")
+                raise UntranslatableExpression(f"it uses {expr.op.value}")
         return super().operator(expr, args)
 
     def _keys(self, kind: Type) -> str:
@@ -198,10 +198,12 @@ class PredicateWriter(PythonWriter):
                 Apply(_, Op.GET, (Var(_, other_name, other_after), other)),
             ) if name == other_name and first == "0" and _of_nodes(kind):
                 if after is not other_after and one == other:
-                    self.constants[f"kept_{name}"] = self.kept.setdefault(name, Kept()).agree
+                    self.constants[f"kept_{name}"] = self.kept.setdefault(
+                        name, UnchangedPrefixes()
+                    ).agree
                     return f"kept_{name}({self.expr(one)}.index, {last})"
                 if after is other_after is self._steps:
-                    agreements = self.agreements.setdefault(name, Agreements())
+                    agreements = self.agreements.setdefault(name, CommonPrefixCache())
                     self.constants |= {
                         f"agree_{name}": agreements.agree,
                         f"far_{name}": agreements.length,

@@ -25,8 +25,8 @@ from ....language.ir.types import NodeType
 from ....language.ir.walk import children, conjuncts, rewritten, state_read
 from ....language.values.universe import Universe
 from .code import PredicateWriter
-from .plain import plain
-from .stable import is_idle, is_symmetric, outlasts, sequences, stays_true
+from .monotonic import is_idle, is_symmetric, outlasts, sequences, stays_true
+from .simplifying import plain
 
 State: TypeAlias = Mapping[str, Any]
 Judging: TypeAlias = Callable[[State, State, Any], bool]
@@ -34,7 +34,7 @@ Judging: TypeAlias = Callable[[State, State, Any], bool]
 
 
 @dataclass(frozen=True)
-class Conjunct:
+class PerNodeConjunct:
     """A part of a predicate that is true of all nodes, or of all pairs of nodes, by itself.
 
     `by_node` are functions that judge it where one node takes part, and the variables that matter
@@ -51,7 +51,7 @@ class Conjunct:
 
 
 @dataclass
-class Checked:
+class VerifiedPrefixes:
     """The verified prefix lengths of sequences, keyed by the nodes that own them."""
 
     variables: frozenset[str]
@@ -65,13 +65,13 @@ class Checked:
 
 
 @dataclass
-class Predicate:
+class IncrementalPredicate:
     """The code of a property. Raises NotPython where it cannot be written."""
 
     item: Property
     universe: Universe
-    conjuncts: list[Conjunct] = field(default_factory=list)
-    checked: dict[str, Checked] = field(default_factory=dict)
+    conjuncts: list[PerNodeConjunct] = field(default_factory=list)
+    checked: dict[str, VerifiedPrefixes] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
         """Write and compile the functions."""
@@ -79,7 +79,7 @@ class Predicate:
         if has_assertions(self.item.predicate):  # Simplifying would drop them as unused.
             whole = rewritten(self.item.predicate, Apply, _unconverted)
             read = frozenset(state_read(whole))
-            self.conjuncts.append(Conjunct(self._function((), whole, None), read))
+            self.conjuncts.append(PerNodeConjunct(self._function((), whole, None), read))
             return
         for part in conjuncts(plain(self.item.predicate)):
             self.conjuncts.append(self._conjunct(part))
@@ -114,14 +114,14 @@ class Predicate:
         if variable in self._code.kept:
             self._code.kept[variable].note(node, length)
 
-    def _conjunct(self, part: Expr) -> Conjunct:
+    def _conjunct(self, part: Expr) -> PerNodeConjunct:
         match part:
             case Comprehension(_, Fold.ALL, binders, body):
                 return self._quantified(binders, body)
         read = frozenset(_keyed(part, frozenset())[1])
-        return Conjunct(self._function((), part, None), read, idle=is_idle(part))
+        return PerNodeConjunct(self._function((), part, None), read, idle=is_idle(part))
 
-    def _quantified(self, binders: tuple[Binder, ...], body: Expr) -> Conjunct:
+    def _quantified(self, binders: tuple[Binder, ...], body: Expr) -> PerNodeConjunct:
         """A part that is true for all values of binders."""
         every = tuple(one for one in binders if _is_over_nodes(one))
         keyed, whole = _keyed((binders, body), frozenset(one.name for one in every))
@@ -134,7 +134,7 @@ class Predicate:
         )
         judging = self._function(binders, body, None)
         lasting = outlasts(Comprehension(self.item.predicate.type, Fold.ALL, binders, body))
-        return Conjunct(judging, frozenset(whole), by_node, is_idle(body), lasting)
+        return PerNodeConjunct(judging, frozenset(whole), by_node, is_idle(body), lasting)
 
     def _function(self, binders: tuple[Binder, ...], body: Expr, fixed: str | None) -> Judging:
         """A function that judges the body for all values of the binders; `fixed` has one only."""
@@ -177,7 +177,9 @@ class Predicate:
         if compared or not (stays and outer and all(map(_is_over_nodes, outer))):
             code.write(f"if not {compared or code.expr(whole)}: return False")
             return
-        name = code.constant(self.checked.setdefault(binder.name, Checked(sequences(body))).length)
+        name = code.constant(
+            self.checked.setdefault(binder.name, VerifiedPrefixes(sequences(body))).length
+        )
         nodes = "".join(f"{code.names[one.name]}.index, " for one in outer)
         code.write(f"first, last = {name}.get(({nodes}), 0), {code.expr(last)}")
         with code.below("if last > first:"):

@@ -19,7 +19,7 @@ MORE_STEPS = 2
 """Steps by which a violation may lag on the spec: data lost in a crash shows at the restart."""
 
 
-class Counterexample:
+class CounterexampleShrinker:
     """Turns sequences of labels into counterexamples to one property."""
 
     def __init__(self, instance: Instance, item: Property) -> None:
@@ -129,7 +129,7 @@ def tightened(
     def made(sizes: Mapping[str, int]) -> Trace | None:
         instance = resized(sizes)
         item = next(one for one in instance.ir.properties if one.name == name)
-        return with_room(instance, lambda: Counterexample(instance, item).of(labels))
+        return with_room(instance, lambda: CounterexampleShrinker(instance, item).of(labels))
 
     trace = made(chosen)
     if trace is None:

@@ -10,12 +10,12 @@ from ....language.ir.walk import state_read
 from ....language.values.labels import Trapped
 from ....language.values.universe import Universe
 from ....traces.claims.hidden_values import HiddenValueError
-from .code import NotPython
-from .conjuncts import Judging, Predicate, State
+from .code import UntranslatableExpression
+from .conjuncts import IncrementalPredicate, Judging, State
 from .sequences import common
 
 
-class About(Enum):
+class CheckScope(Enum):
     """The subject of a check: a state, the step to it, or the parts the step left unchanged."""
 
     STATE = 1
@@ -46,14 +46,14 @@ class Judge:
         """Prepare the named properties, or all. Raises KeyError for an unknown name."""
         known = {item.name: item for item in ir.properties}
         self.not_judged: dict[str, str] = {}
-        self._predicates: dict[str, Predicate] = {}
+        self._predicates: dict[str, IncrementalPredicate] = {}
         for name in known if names is None else names:
             self._write(known[name], universe)
         self.variables = state_read(tuple(one.item for one in self._predicates.values()))
         self._now: State = {}
         self._before: State = {}
         self._last: Sequence[Change] = ()
-        self._plans: dict[tuple[About, bool, tuple[str, ...]], _Calls] = {}
+        self._plans: dict[tuple[CheckScope, bool, tuple[str, ...]], _Calls] = {}
         found = {name for one in self._predicates.values() for name in one.sequences}
         self._sequences = frozenset(found)
 
@@ -65,8 +65,8 @@ class Judge:
             self.not_judged[item.name] = "it is a reachability property"
             return
         try:
-            self._predicates[item.name] = Predicate(item, universe)
-        except NotPython as problem:
+            self._predicates[item.name] = IncrementalPredicate(item, universe)
+        except UntranslatableExpression as problem:
             self.not_judged[item.name] = str(problem)
 
     def begin(self, now: State, before: State, universe: Universe) -> str | None:
@@ -75,7 +75,7 @@ class Judge:
         self._last = [(variable, None, None) for variable in now]
         for one in self._predicates.values():
             one.begin(now, before, universe)
-        return self._judge(self._last, About.STATE)
+        return self._judge(self._last, CheckScope.STATE)
 
     def judge(self, changes: list[Change]) -> str | None:
         """Return a property that is violated after these changes, or None.
@@ -92,9 +92,9 @@ class Judge:
             if variable in self._sequences and not self._note(variable, node, kept):
                 changes[at] = (GROWN + variable, node, kept)
         last, self._last = self._last, changes
-        return self._judge(changes, About.STEP) or self._judge(last, About.REST)
+        return self._judge(changes, CheckScope.STEP) or self._judge(last, CheckScope.REST)
 
-    def _judge(self, changes: Sequence[Change], about: About) -> str | None:
+    def _judge(self, changes: Sequence[Change], about: CheckScope) -> str | None:
         """Check the conjuncts that these changes affect, grouping each node's variables."""
         if not changes:
             return None
@@ -124,17 +124,17 @@ class Judge:
         return self._judge(changes, about)  # again, without the one that has no value
 
     def _plan(
-        self, about: About, everywhere: bool, variables: tuple[str, ...]
+        self, about: CheckScope, everywhere: bool, variables: tuple[str, ...]
     ) -> Iterator[tuple[str, Judging]]:
         """Yield the checks to run when these variables change, everywhere or at one key."""
         changed = frozenset(name.removeprefix(GROWN) for name in variables)
         rewritten = changed & frozenset(variables)
         for name, predicate in self._predicates.items():
             of_steps = predicate.item.kind.of_steps
-            if of_steps if about is About.STATE else not of_steps and about is About.REST:
+            if of_steps if about is CheckScope.STATE else not of_steps and about is CheckScope.REST:
                 continue
             for one in predicate.conjuncts:
-                if about is About.REST and one.idle:
+                if about is CheckScope.REST and one.idle:
                     continue
                 found = rewritten if one.outlasts else changed
                 by_node = [judging for read, judging in one.by_node if read & found]

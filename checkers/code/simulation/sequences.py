@@ -34,7 +34,7 @@ def common(left: Sequence[Value], right: Sequence[Value], start: int = 0) -> int
     return start
 
 
-class Agreements:
+class CommonPrefixCache:
     """Caches the common prefix of the sequences of each pair of nodes, by index.
 
     Invariant: `length` of two nodes is the length of a known common prefix, until `cut` reports a
@@ -66,7 +66,7 @@ class Agreements:
             known[node] = min(known[node], length)
 
 
-class Kept:
+class UnchangedPrefixes:
     """Tracks the prefix of each node's sequence that the last step left unchanged.
 
     Invariant: for an unchanged node, that is the whole sequence.

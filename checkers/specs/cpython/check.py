@@ -30,7 +30,7 @@ from ...result import (
 )
 from .. import growth
 from . import cycles
-from .search import Finding, Limits, Search, reason_for
+from .search import DecidingRun, InterpretedSearch, Limits, reason_for
 
 DEEPEST = 10_000
 """The default limit of depth: a lone counter would otherwise run until the memory is full."""
@@ -63,15 +63,19 @@ def check(
     kinds = [one.kind for one in machine.rules.claims.values() if one.name in names]
     graph = any(kind.of_runs or kind is PropertyKind.ALWAYS_POSSIBLE for kind in kinds)
     limits = limits._replace(depth=limits.depth or DEEPEST)
-    search = Search(machine, names, limits, deadlock=deadlock, graph=graph)
-    under_way = _Check(search, meta, names, [name for name in known if name not in names])
+    search = InterpretedSearch(machine, names, limits, deadlock=deadlock, graph=graph)
+    under_way = _InterpretedCheck(
+        search, meta, names, [name for name in known if name not in names]
+    )
     search.on_look = lambda: under_way.report(progress, announce)
     with machine.entered():
         return under_way.result()
 
 
-class _Check:
-    def __init__(self, search: Search, meta: TraceMeta, names: list[str], left: list[str]) -> None:
+class _InterpretedCheck:
+    def __init__(
+        self, search: InterpretedSearch, meta: TraceMeta, names: list[str], left: list[str]
+    ) -> None:
         self._search, self._meta, self._left = search, meta, left
         self._machine = search.machine
         names += [ASSERTIONS] * _asserts(self._machine) + ["deadlock"] * search.deadlock
@@ -89,7 +93,7 @@ class _Check:
         if seconds > self._next_look and search.expanded < len(search.states):
             self._next_look *= 2
             if found := self._growing():
-                announce(growth.keeps_growing(found, found))
+                announce(growth.growth_note(found, found))
                 self._next_look = float("inf")
         rate = f"{len(search.states) / seconds:,.0f}/s"
         progress(f"{len(search.states):,} states, depth {len(search.levels)}, {rate} under CPython")
@@ -154,7 +158,7 @@ class _Check:
             try:
                 found = cycles.answer(search, claim)
             except (LimitReached, MemoryError) as stop:
-                found = cycles.Answer(open=reason_for(stop))
+                found = cycles.LivenessVerdict(open=reason_for(stop))
             self._open += [f"{claim.name}: {found.open}"] if found.open else []
             self._remarks += [f"{claim.name}: {found.remark}"] if found.remark else []
             if found.fair_run is not None:
@@ -164,7 +168,7 @@ class _Check:
             elif not found.open:
                 verdicts[claim.name] = PropertyVerdict.HOLDS
 
-    def _add(self, finding: Finding, repeated: int | None = None) -> None:
+    def _add(self, finding: DecidingRun, repeated: int | None = None) -> None:
         """Note a violation. `repeated` counts the steps in the loop of a lasso."""
         name, kind, path, trap, label, note = finding
         if trap is not None:
@@ -242,14 +246,14 @@ class _Check:
     def _growing(self) -> dict[str, str]:
         search = self._search
         ends = list(accumulate(search.levels))
-        if not growth.is_far(len(ends), len(search.states)):
+        if not growth.is_deep_enough(len(ends), len(search.states)):
             return {}
         names, values = self._machine.program.names, self._machine.objects.state
         thirds = []
         for end in (ends[len(ends) * part // 3 - 1] for part in (1, 2, 3)):
             sample = search.states[end - 1 :: -max(1, end // _SAMPLE)]
             thirds.append([dict(zip(names, values(one), strict=True)) for one in sample])
-        return growth.growing(thirds)
+        return growth.growing_variables(thirds)
 
 
 def _asserts(machine: Machine) -> bool:

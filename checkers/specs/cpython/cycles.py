@@ -14,7 +14,7 @@ from ....language.cpython.rules import Claim, Fair, Function
 from ....language.cpython.snapshots import Snapshot
 from ....language.values.labels import Label, Trap, Trapped
 from ...result import MAY_LIE_BEYOND, NEVER_TRUE
-from .search import Finding, Path, Search
+from .search import DecidingRun, InterpretedSearch, PathToState
 
 Duty = tuple[Fair, Hashable]
 """One formula of weak or strong fairness."""
@@ -25,35 +25,35 @@ _INSTEAD = "or write require(...) if the protocol itself stops there"
 _RAISE = "raise the bound, let the goal include reaching it"
 
 
-class Answer(NamedTuple):
+class LivenessVerdict(NamedTuple):
     """A claim holds unless it has a `finding`, or a reason why it is `open`.
 
     `loop` counts the steps at the end of the finding's run that repeat for ever.
     """
 
-    finding: Finding | None = None
+    finding: DecidingRun | None = None
     loop: int | None = None
     open: str = ""
     fair_run: bool | None = None
     remark: str = ""
 
 
-class _NoValue(Exception):
+class _ClaimRaised(Exception):
     """A method of a claim has raised. The argument is the finding."""
 
 
-def answer(search: Search, claim: Claim) -> Answer:
+def answer(search: InterpretedSearch, claim: Claim) -> LivenessVerdict:
     """Judge a claim of progress or an `always_possible`. Raises LimitReached."""
     try:
         if claim.kind is PropertyKind.ALWAYS_POSSIBLE:
             return _in_reach(search, claim)
-        return _Progress(search, claim).answer()
-    except _NoValue as failure:
-        return Answer(failure.args[0])
+        return _LivenessCheck(search, claim).answer()
+    except _ClaimRaised as failure:
+        return LivenessVerdict(failure.args[0])
 
 
 def _where(
-    search: Search, claim: Claim, function: Function | None, case: Sequence[Any]
+    search: InterpretedSearch, claim: Claim, function: Function | None, case: Sequence[Any]
 ) -> set[int]:
     """The states in which a method of a claim is true."""
     found = set()
@@ -62,14 +62,16 @@ def _where(
             if search.machine.is_true(function, [state], case):
                 found.add(at)
         except Trapped as trapped:
-            raise _NoValue(Finding(claim.name, "trap", Path(at), trapped.trap)) from None
+            raise _ClaimRaised(
+                DecidingRun(claim.name, "trap", PathToState(at), trapped.trap)
+            ) from None
         search.require_limits()
     return found
 
 
-def _in_reach(search: Search, claim: Claim) -> Answer:
+def _in_reach(search: InterpretedSearch, claim: Claim) -> LivenessVerdict:
     if search.outside:
-        return Answer(open="states outside the constraint were not expanded")
+        return LivenessVerdict(open="states outside the constraint were not expanded")
     sources: list[list[int]] = [[] for _ in search.states]
     for at, edges in enumerate(search.edges or ()):
         for target, label in edges.steps:
@@ -86,17 +88,19 @@ def _in_reach(search: Search, claim: Claim) -> Answer:
 
     able = leading_to(_where(search, claim, claim.function, ()))
     if not (stuck := _where(search, claim, claim.when, ()) - able):
-        return Answer()
+        return LivenessVerdict()
     edges_at = enumerate(search.edges or ())
     cut = {at for at, one in edges_at if any(step.label.action in claim.by for step in one.cut)}
     note = MAY_LIE_BEYOND if min(stuck) in leading_to(cut) else ""
-    return Answer(Finding(claim.name, claim.kind.value, Path(min(stuck)), note=note))
+    return LivenessVerdict(
+        DecidingRun(claim.name, claim.kind.value, PathToState(min(stuck)), note=note)
+    )
 
 
-class _Progress:
+class _LivenessCheck:
     """One claim of progress. A run ends in a strongly connected part, and may stutter anywhere."""
 
-    def __init__(self, search: Search, claim: Claim) -> None:
+    def __init__(self, search: InterpretedSearch, claim: Claim) -> None:
         assert search.edges is not None
         self._search, self._claim, self._edges = search, claim, search.edges
         self._fairness = [search.machine.rules.fairness[name] for name in claim.fairness]
@@ -149,13 +153,13 @@ class _Progress:
         fair = any(name in one.actions for one in self._fairness)
         return not fair and (kind.is_fault or kind is Kind.REQUEST)
 
-    def answer(self) -> Answer:
+    def answer(self) -> LivenessVerdict:
         """The verdict for all values of the parameters."""
         search, claim = self._search, self._claim
         for (action, name), one in product(sorted(search.machine.by_identity), self._fairness):
             if action in one.actions and (one.per is None or name in one.per):
                 why = f"{one.name} cannot follow the object {name} of {action} from state to state"
-                return Answer(open=f"{why}; let the action take its index or key")
+                return LivenessVerdict(open=f"{why}; let the action take its index or key")
         everything = set(range(len(search.states)))
         waits = claim.kind in (PropertyKind.EVENTUALLY, PropertyKind.LEADS_TO)
         bounds = {
@@ -170,30 +174,30 @@ class _Progress:
             asked = asked or bool(asking)
             if claim.kind is PropertyKind.EVENTUALLY:
                 asking = set(search.initial)
-            ways = self._waiting(asking & unmet, unmet) if waits else None
+            parents = self._waiting(asking & unmet, unmet) if waits else None
             inside = everything if claim.kind is PropertyKind.EVENTUALLY_ALWAYS else unmet
             parts = [
                 part
-                for part in self._fair_parts(inside if ways is None else set(ways))
+                for part in self._fair_parts(inside if parents is None else set(parents))
                 if part & unmet
             ]
             if parts:
-                return self._lasso(parts, unmet, ways)
-            hidden = hidden or not bounds.isdisjoint(ways or ())
+                return self._lasso(parts, unmet, parents)
+            hidden = hidden or not bounds.isdisjoint(parents or ())
         if hidden or (waits and self._begins_in(search.unexpanded)):
             about = "and the claim is about all that follows; use @eventually or @leads_to"
             why = f"while the claim is waiting; {_RAISE}" if waits else about
-            return Answer(open=f"a bound cuts a run {why}, {_INSTEAD}")
+            return LivenessVerdict(open=f"a bound cuts a run {why}, {_INSTEAD}")
         if claim.kind is PropertyKind.LEADS_TO and (place := self._wait_at_bound(asked)):
             unseen = "where the search cannot see how it ends"
-            return Answer(open=f"a wait begins {place}, {unseen}; {_RAISE}, {_INSTEAD}")
+            return LivenessVerdict(open=f"a wait begins {place}, {unseen}; {_RAISE}, {_INSTEAD}")
         if not (bounds or any(self._fair_parts(everything))):
             advice = "weaken `once`, or leave the fairness that contradicts them out of `assuming`"
-            return Answer(
+            return LivenessVerdict(
                 open=f"the claim is empty: no run satisfies its assumptions; {advice}",
                 fair_run=False,
             )
-        return Answer(fair_run=True, remark="" if asked else NEVER_TRUE)
+        return LivenessVerdict(fair_run=True, remark="" if asked else NEVER_TRUE)
 
     def _wait_at_bound(self, asked: bool) -> str:
         machine = self._search.machine
@@ -260,12 +264,12 @@ class _Progress:
         self,
         parts: list[set[int]],
         unmet: set[int],
-        ways: dict[int, tuple[int, Label] | None] | None,
-    ) -> Answer:
+        parents: dict[int, tuple[int, Label] | None] | None,
+    ) -> LivenessVerdict:
         homes = {at: part for part in parts for at in part}
-        entry = start = min(homes) if ways is None else next(at for at in ways if at in homes)
+        entry = start = min(homes) if parents is None else next(at for at in parents if at in homes)
         walk: Walk = []
-        while ways is not None and (before := ways[start]) is not None:
+        while parents is not None and (before := parents[start]) is not None:
             walk.insert(0, (start, before[1]))
             start = before[0]
         part = homes[entry]
@@ -284,8 +288,8 @@ class _Progress:
 
             loop += self._round_trip(entry, part, meets)
         beyond = tuple((label, self._search.states[at]) for at, label in (*walk, *loop))
-        finding = Finding(self._claim.name, self._claim.kind.value, Path(start, beyond))
-        return Answer(finding, len(loop), fair_run=True)
+        finding = DecidingRun(self._claim.name, self._claim.kind.value, PathToState(start, beyond))
+        return LivenessVerdict(finding, len(loop), fair_run=True)
 
     def _round_trip(self, entry: int, part: set[int], wanted: Callable[[int, int], bool]) -> Walk:
         """A short way inside a part: from its entry, over a wanted step, and back."""

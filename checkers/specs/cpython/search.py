@@ -40,26 +40,26 @@ class Limits(NamedTuple):
     memory: int | None = None
 
 
-class Path(NamedTuple):
+class PathToState(NamedTuple):
     """A run to a stored state, and steps beyond it. Without a state, they are all of it."""
 
     state: int | None
     beyond: tuple[tuple[Label | None, Snapshot], ...] = ()
 
 
-class Finding(NamedTuple):
+class DecidingRun(NamedTuple):
     """A run that decides a property. With a `trap`, that of the step `label` or of the property."""
 
     name: str
     kind: str
-    path: Path | None
+    path: PathToState | None
     trap: Trap | None = None
     label: Label | None = None
     note: str = ""
 
 
 @dataclass
-class Edges:
+class OutgoingEdges:
     """The steps out of one state: to stored states, out of the constraint, and up to a `within`."""
 
     steps: list[tuple[int, Label]] = field(default_factory=list)
@@ -67,7 +67,7 @@ class Edges:
     cut: list[Cut] = field(default_factory=list)
 
 
-class Search:
+class InterpretedSearch:
     """A search, which `run` makes. It finishes the level on which it finds something.
 
     States are numbered as they are met, once for each image that runs to them have. `edges` are
@@ -91,13 +91,13 @@ class Search:
         self.initial: list[int] = []
         self.unexpanded: list[Snapshot] = []
         """The initial states outside the constraint."""
-        self.edges: list[Edges] | None = [] if graph else None
+        self.edges: list[OutgoingEdges] | None = [] if graph else None
         self.levels: list[int] = []
         self.generated = self.expanded = self.outside = 0
         self.coverage = dict.fromkeys(machine.rules.actions, 0)
         self.left_out: Counter[str] = Counter()
-        self.failures: dict[str, Finding] = {}
-        self.witnesses: dict[str, Finding] = {}
+        self.failures: dict[str, DecidingRun] = {}
+        self.witnesses: dict[str, DecidingRun] = {}
         self.on_look: Callable[[], None] = lambda: None
         self.deadline, self._next_look = Deadline(limits.seconds), Deadline(_LOOK_EVERY)
         self._numbers: dict[Snapshot | tuple[Snapshot, Images], int] = {}
@@ -153,9 +153,9 @@ class Search:
         for one in self.machine.initial_states(cuts):
             self.generated += 1
             if isinstance(one, Trap):
-                self._fail(Finding("", "trap", None, one))
+                self._fail(DecidingRun("", "trap", None, one))
                 continue
-            path = Path(None, ((None, one),))
+            path = PathToState(None, ((None, one),))
             images = self._mapped(None, one, path)
             if ((one, images) if images else one) not in self._numbers:
                 number = self._store(one, images, path)
@@ -164,16 +164,16 @@ class Search:
         self.left_out.update(one.beyond for one in cuts)
 
     def _expand(self, number: int) -> None:
-        state, edges = self.states[number], Edges()
+        state, edges = self.states[number], OutgoingEdges()
         steps = self.machine.steps(state, cuts=edges.cut)
         self.generated += len(steps)
         for step in steps:
             label, target = step
             self.coverage[label.action] += 1
             if isinstance(target, Trap):
-                self._fail(Finding("", "trap", Path(number), target, label))
+                self._fail(DecidingRun("", "trap", PathToState(number), target, label))
                 continue
-            path = Path(number, ((label, target),))
+            path = PathToState(number, ((label, target),))
             images = self._mapped(number, target, path) if self.refinements else ()
             found = self._numbers.get((target, images) if images else target)
             if found is None:
@@ -192,16 +192,16 @@ class Search:
         if stuck and not (
             edges.cut and self.machine.steps(state, lifted=self.machine.rules.actions)
         ):
-            self._fail(Finding("deadlock", "deadlock", Path(number)))
+            self._fail(DecidingRun("deadlock", "deadlock", PathToState(number)))
 
-    def _store(self, state: Snapshot, images: Images, path: Path) -> int:
+    def _store(self, state: Snapshot, images: Images, path: PathToState) -> int:
         """Judge a new state, and give it a number."""
         for claim in self._of_states:
             self._judge(claim, [state], path)
         try:
             allowed = self.machine.allowed(state)
         except Trapped as trapped:
-            self._fail(Finding("the constraint", "trap", path, trapped.trap))
+            self._fail(DecidingRun("the constraint", "trap", path, trapped.trap))
             allowed = False
         number = len(self.states) if allowed else OUTSIDE
         self._numbers[(state, images) if images else state] = number
@@ -213,16 +213,16 @@ class Search:
             self.states.append(state)
         return number
 
-    def _judge(self, claim: Claim, states: list[Snapshot], path: Path) -> None:
+    def _judge(self, claim: Claim, states: list[Snapshot], path: PathToState) -> None:
         wanted = claim.kind in (PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP)
         try:
             if self.machine.is_true(claim.function, states) is wanted:
                 found = self.witnesses if wanted else self.failures
-                found.setdefault(claim.name, Finding(claim.name, claim.kind.value, path))
+                found.setdefault(claim.name, DecidingRun(claim.name, claim.kind.value, path))
         except Trapped as trapped:
-            self._fail(Finding(claim.name, "trap", path, trapped.trap))
+            self._fail(DecidingRun(claim.name, "trap", path, trapped.trap))
 
-    def _mapped(self, before: int | None, state: Snapshot, path: Path) -> Images:
+    def _mapped(self, before: int | None, state: Snapshot, path: PathToState) -> Images:
         """Judge the refinements on a step, or in an initial state."""
         if before is not None and state == self.states[before]:
             return self._images[before]
@@ -233,21 +233,21 @@ class Search:
                     None if before is None else self._images[before][at], state
                 )
             except Trapped as trapped:
-                self._fail(Finding(name, "trap", path, trapped.trap))
+                self._fail(DecidingRun(name, "trap", path, trapped.trap))
                 image = frozenset()
             else:
                 if not image:
-                    self._fail(Finding(name, "refinement", path))
+                    self._fail(DecidingRun(name, "refinement", path))
             found.append(image)
         return tuple(found)
 
-    def _fail(self, finding: Finding) -> None:
+    def _fail(self, finding: DecidingRun) -> None:
         trap = finding.trap
         self.failures.setdefault(
             finding.name if trap is None else f"{finding.name} {trap.kind}", finding
         )
 
-    def run_along(self, path: Path) -> tuple[list[Snapshot], list[Label]]:
+    def run_along(self, path: PathToState) -> tuple[list[Snapshot], list[Label]]:
         """The states of a path, and the labels between them."""
         steps, at = list(reversed(path.beyond)), path.state
         while at is not None:

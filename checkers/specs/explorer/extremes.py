@@ -14,7 +14,7 @@ from ....language.ir.capacity import has_built_strings, is_open
 from ....language.ir.types import RecordType, SetType, UnionType
 from ....language.schema.bound_proposals import Seen
 from ....language.values.core import State
-from ..growth import growing, is_far
+from ..growth import growing_variables, is_deep_enough
 from .bfs.expansion import Expansion, Rows, rows_of
 from .bfs.search import Search
 from .compiled import Compiled
@@ -45,7 +45,7 @@ def still_growing(compiled: Compiled, search: Search) -> dict[str, str]:
     scan, thirds = _Scan(compiled), []
     space, words = search.space, compiled.native.words
     depth, starts = len(space.levels), list(accumulate(space.levels, initial=0))
-    if not is_far(depth, search.figures.distinct):
+    if not is_deep_enough(depth, search.figures.distinct):
         return {}
     free = {
         one.name: at
@@ -64,7 +64,7 @@ def still_growing(compiled: Compiled, search: Search) -> dict[str, str]:
         latest = [compiled.unpack(row) for row in rows[:: 1 + len(rows) // _LATEST].tolist()]
         states = (*scan.states(), *latest)
         thirds.append([{name: state[at] for name, at in free.items()} for state in states])
-    return growing(thirds)
+    return growing_variables(thirds)
 
 
 class _Scan:

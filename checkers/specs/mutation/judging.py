@@ -19,7 +19,7 @@ from ...result import CheckResult, Verdict
 from ..explorer import explore
 from ..explorer.queries.variants import Ground
 from .sites import MutationSite, place_of
-from .specs import Mistake, mistakes
+from .specs import SpecMutation, mutations
 
 MORE = 8
 """A mutant with this many times the original states counts as detected, and its search ends."""
@@ -34,7 +34,7 @@ NOTHING = "changes nothing that can be reached in these bounds"
 
 
 @dataclass(frozen=True)
-class Expected:
+class ExpectedResults:
     """An instance that the correct spec passes, with its expected results.
 
     `properties` hold and `witnesses` are reached. Counts come from the manifest; None if it has
@@ -53,13 +53,13 @@ class Expected:
     deadlock: bool = False
 
     @cached_property
-    def ground(self) -> Ground:
+    def reachable(self) -> Ground:
         """The states in which other versions of the actions are tried."""
         return Ground.of(self.instance, self.symmetry)
 
 
 @dataclass(frozen=True)
-class Judged:
+class MutantVerdict:
     """A mutant, its site, and the checks and instance that detect it, if any.
 
     `hint` describes the effect of a surviving mutant.
@@ -72,19 +72,19 @@ class Judged:
     hint: str = ""
 
 
-def survey(
-    instances: Sequence[Expected],
+def judge_mutants(
+    instances: Sequence[ExpectedResults],
     *,
     elsewhere: frozenset[str] = frozenset(),
     progress: Callable[[str], None] | None = None,
-) -> Iterator[Judged]:
+) -> Iterator[MutantVerdict]:
     """Check every mutant of a spec on one instance after another, until it is detected.
 
     Small instances come first, since they detect most mutants. Files in `elsewhere` are not
     mutated.
     """
     order = sorted(instances, key=lambda one: one.states)
-    found = dict.fromkeys(one for expected in order for one in mistakes(expected.instance.ir))
+    found = dict.fromkeys(one for expected in order for one in mutations(expected.instance.ir))
     todo = [one for one in found if one.span.file not in elsewhere]
     for number, mistake in enumerate(todo, 1):
         if progress is not None:
@@ -94,7 +94,7 @@ def survey(
             yield judged
 
 
-def _judged(mistake: Mistake, order: Sequence[Expected]) -> Judged | None:
+def _judged(mistake: SpecMutation, order: Sequence[ExpectedResults]) -> MutantVerdict | None:
     """Check one mutant; None if it does not change the spec."""
     hint = ""
     place = place_of(mistake.span)
@@ -104,7 +104,7 @@ def _judged(mistake: Mistake, order: Sequence[Expected]) -> Judged | None:
             continue
         hint = hint or NOTHING
         with suppress(SpecErrors):  # it may lack the guard that a parameter is drawn from
-            if expected.ground.alike(wrong):
+            if expected.reachable.alike(wrong):
                 continue
         noticed: tuple[str, ...] = ()
         if any(to_try(action) > WIDE for action in wrong.actions):
@@ -113,12 +113,12 @@ def _judged(mistake: Mistake, order: Sequence[Expected]) -> Judged | None:
         if not noticed:
             noticed, changed = _in_time(expected, mistake)
         if noticed:
-            return Judged(mistake.kind, place, noticed, expected.name)
+            return MutantVerdict(mistake.kind, place, noticed, expected.name)
         hint = f"{changed} in {expected.name}" if hint == NOTHING else hint
-    return Judged(mistake.kind, place, (), hint=hint) if hint else None
+    return MutantVerdict(mistake.kind, place, (), hint=hint) if hint else None
 
 
-def _in_time(expected: Expected, mistake: Mistake) -> tuple[tuple[str, ...], str]:
+def _in_time(expected: ExpectedResults, mistake: SpecMutation) -> tuple[tuple[str, ...], str]:
     """Run `_noticed` in a process that is ended at the deadline."""
     (trial,) = Pool(time_limit=lambda _: DEADLINE).run(partial(_noticed, expected), [mistake])
     try:
@@ -127,7 +127,7 @@ def _in_time(expected: Expected, mistake: Mistake) -> tuple[tuple[str, ...], str
         return (), f"too much to search: no verdict after {DEADLINE:.0f} s"
 
 
-def _noticed(expected: Expected, mistake: Mistake) -> tuple[tuple[str, ...], str]:
+def _noticed(expected: ExpectedResults, mistake: SpecMutation) -> tuple[tuple[str, ...], str]:
     """Return the checks that detect a change in an instance, and a hint at other changes."""
     try:
         seen = explore(
@@ -158,7 +158,7 @@ def _noticed(expected: Expected, mistake: Mistake) -> tuple[tuple[str, ...], str
     return (*missing, *empty, *_counts(expected, seen)), _changed(expected, seen)
 
 
-def _counts(expected: Expected, seen: CheckResult) -> Iterator[str]:
+def _counts(expected: ExpectedResults, seen: CheckResult) -> Iterator[str]:
     """Yield the expected counts that have changed."""
     found = {
         "count of distinct states": (expected.distinct, seen.distinct_states or 0),
@@ -171,7 +171,7 @@ def _counts(expected: Expected, seen: CheckResult) -> Iterator[str]:
             yield what
 
 
-def _changed(expected: Expected, seen: CheckResult) -> str:
+def _changed(expected: ExpectedResults, seen: CheckResult) -> str:
     if seen.is_open_for(expected.properties):
         return f"undecided: {seen.reason}"
     if seen.verdict is Verdict.INCONCLUSIVE:

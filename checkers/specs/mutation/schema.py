@@ -30,7 +30,7 @@ from ....language.ir.nodes import (
 from ....language.ir.types import BOOL, IntType, cardinality
 from ....language.ir.verifier import verify
 from ....language.ir.walk import conjuncts, find, mapped, parts_of
-from .specs import Mistake, mistakes_at
+from .specs import SpecMutation, mutations_at
 
 SELECTOR = "__mutant__"
 """The last variable of a schema."""
@@ -40,26 +40,26 @@ _MANY = 256
 
 
 @dataclass(frozen=True)
-class Schema:
+class MutantSchema:
     """A spec with mutants built in, and their numbers. Others have to be compiled one by one."""
 
     ir: SpecIR
-    numbers: Mapping[Mistake, int]
+    numbers: Mapping[SpecMutation, int]
 
     @classmethod
-    def of(cls, ir: SpecIR, wanted: Iterable[Mistake]) -> Schema:
+    def of(cls, ir: SpecIR, wanted: Iterable[SpecMutation]) -> MutantSchema:
         """Build in the mistakes that leave the start and the supply of parameters alone."""
         fixed = (ir.start, *(_supplying(action) for action in ir.actions))
-        apart = {one for node in parts_of(fixed) for one in mistakes_at(node)}
+        apart = {one for node in parts_of(fixed) for one in mutations_at(node)}
         apart |= {one for action in ir.actions for one in _around_supply(action)}
         # The larger of two numbers may not have the type of the smaller.
         extremes = (one for one in find(ir.actions, Apply) if one.op in (Op.MIN, Op.MAX))
         apart |= {
-            one for one in {m for e in extremes for m in mistakes_at(e)} if not one.made_in(ir)
+            one for one in {m for e in extremes for m in mutations_at(e)} if not one.made_in(ir)
         }
         numbers = {one: n for n, one in enumerate((one for one in wanted if one not in apart), 1)}
         kind = IntType(0, len(numbers) + 1)
-        weaver = _Weaver(numbers, Var(kind, SELECTOR))
+        weaver = _MutantSchemaBuilder(numbers, Var(kind, SELECTOR))
         woven = replace(
             ir,
             variables=(*ir.variables, Variable(SELECTOR, kind, Const(kind, 0))),
@@ -70,7 +70,7 @@ class Schema:
         return cls(woven, numbers)
 
 
-def supply_of(action: Action) -> tuple[Expr, ...]:
+def supplying_guards(action: Action) -> tuple[Expr, ...]:
     """The guards that give the values of large parameters, and all guards before them."""
     first = action.body[: leading(action)]
     tests = [p for one in first if isinstance(one, Require) for p in conjuncts(one.condition)]
@@ -90,29 +90,29 @@ def _supplying(action: Action) -> tuple[Any, ...]:
     """The code that the values of parameters depend on."""
     if any(is_open(one.type) for one in action.parameters):
         return action.body[: leading(action)]
-    return tuple(Require(test) for test in supply_of(action))
+    return tuple(Require(test) for test in supplying_guards(action))
 
 
-def _around_supply(action: Action) -> Iterator[Mistake]:
+def _around_supply(action: Action) -> Iterator[SpecMutation]:
     """The mistakes in an `and` that has such a guard among its operands."""
-    supply = set(map(id, supply_of(action)))
+    supply = set(map(id, supplying_guards(action)))
     for node in parts_of(action.body[: leading(action)]) if supply else ():
         if isinstance(node, Apply) and node.op is Op.AND and supply & set(map(id, conjuncts(node))):
-            yield from mistakes_at(node)
+            yield from mutations_at(node)
 
 
 @dataclass(frozen=True)
-class _Weaver:
+class _MutantSchemaBuilder:
     """Makes each site depend on the selector. A mistake that is `made` further out is left out."""
 
-    numbers: Mapping[Mistake, int]
+    numbers: Mapping[SpecMutation, int]
     selector: Var
 
-    def woven(self, node: Any, made: frozenset[Mistake]) -> Any:
+    def woven(self, node: Any, made: frozenset[SpecMutation]) -> Any:
         """The node with all its mistakes, and those of the nodes below it."""
         if isinstance(node, Require) and node.beyond:
             return node
-        here = [one for one in dict.fromkeys(mistakes_at(node)) if one in self.numbers]
+        here = [one for one in dict.fromkeys(mutations_at(node)) if one in self.numbers]
         here = [one for one in here if one not in made]
         inside = made.union(here) if here else made
         if isinstance(node, Require):
@@ -130,18 +130,20 @@ class _Weaver:
                 new = Apply(node.type, Op.IF, (chosen, wrong, new))
         return new
 
-    def _guard(self, test: Expr, missing: Mapping[Any, Mistake], made: frozenset[Mistake]) -> Expr:
+    def _guard(
+        self, test: Expr, missing: Mapping[Any, SpecMutation], made: frozenset[SpecMutation]
+    ) -> Expr:
         """A guard in which each conjunct can be left out."""
         if not (isinstance(test, Apply) and test.op is Op.AND):
             new: Expr = self.woven(test, made)
             one = missing.get(test.span)
             return new if one is None else Apply(BOOL, Op.OR, (self._chosen(one), new))
-        here = [one for one in mistakes_at(test) if one in self.numbers and one not in made]
+        here = [one for one in mutations_at(test) if one in self.numbers and one not in made]
         parts = tuple(self._guard(part, missing, made.union(here)) for part in test.args)
         new = replace(test, args=parts)
         for one in here:
             new = Apply(BOOL, Op.IF, (self._chosen(one), one.apply(test), new))
         return new
 
-    def _chosen(self, mistake: Mistake) -> Expr:
+    def _chosen(self, mistake: SpecMutation) -> Expr:
         return Apply(BOOL, Op.EQ, (self.selector, Const(self.selector.type, self.numbers[mistake])))

@@ -41,7 +41,7 @@ _SAID = {
 
 
 @dataclass(frozen=True)
-class Mistake:
+class SpecMutation:
     """A mutation at one source location of a spec.
 
     `apply` returns a node's replacement, () to delete it, or None to keep it.
@@ -69,9 +69,9 @@ class Mistake:
         return replace(ir, start=start, actions=tuple(changed))
 
 
-def mistakes(ir: SpecIR) -> tuple[Mistake, ...]:
+def mutations(ir: SpecIR) -> tuple[SpecMutation, ...]:
     """All mistakes that can be made in the actions and the start of a spec, in order of place."""
-    found: dict[Mistake, None] = {}
+    found: dict[SpecMutation, None] = {}
     for body in (ir.start, *(action.body for action in ir.actions)):
         # An assertion is a claim, and claims are not mutated.
         checks = tuple(one for one in find(body, Apply) if one.op is Op.CHECK)
@@ -79,7 +79,7 @@ def mistakes(ir: SpecIR) -> tuple[Mistake, ...]:
         for node in parts_of(body):
             if id(node) not in claimed:
                 found.update(
-                    dict.fromkeys(one for one in mistakes_at(node) if not one.span.is_empty)
+                    dict.fromkeys(one for one in mutations_at(node) if not one.span.is_empty)
                 )
     return tuple(
         sorted(found, key=lambda one: (one.span.file, one.span.line, one.span.column, one.kind))
@@ -94,30 +94,30 @@ def _changed(root: Any, apply: Callable[[Any], Any]) -> Any:
     return root if wrong == root else wrong
 
 
-def mistakes_at(node: Any) -> Iterator[Mistake]:
+def mutations_at(node: Any) -> Iterator[SpecMutation]:
     """The ways to get one node wrong."""
     match node:
         case Require(condition):
             for part in conjuncts(condition):
                 if part.span is not None:
-                    yield Mistake("a guard is missing", part.span, _unguarded(part.span))
+                    yield SpecMutation("a guard is missing", part.span, _unguarded(part.span))
         case Assign(place, span=Span() as span) | Mutate(place=place, span=Span() as span):
             said = "an update is left out"
-            yield Mistake(said, _joined(place.span, span), _at(type(node), span, lambda _: ()))
+            yield SpecMutation(said, _joined(place.span, span), _at(type(node), span, lambda _: ()))
         case If(condition) if condition.span is not None:
             span = condition.span
             for always in (True, False):
                 word = "always" if always else "never"
-                yield Mistake(
+                yield SpecMutation(
                     f"the condition is {word} taken for true", span, _decided(span, always)
                 )
         case Apply(op=Op.QUORUM, span=Span() as span):
-            yield Mistake("half is taken for a quorum", span, _at(Apply, span, _half))
+            yield SpecMutation("half is taken for a quorum", span, _at(Apply, span, _half))
         case Apply(op=op, span=Span() as span) if op in _OTHER:
-            yield Mistake(_SAID[op], span, _with_op(op, span))
+            yield SpecMutation(_SAID[op], span, _with_op(op, span))
         case Comprehension(fold=Fold.ALL | Fold.ANY as fold, span=Span() as span):
             said = "some are enough, not all" if fold is Fold.ALL else "all are needed, not some"
-            yield Mistake(said, span, _at(Comprehension, span, _other_fold))
+            yield SpecMutation(said, span, _at(Comprehension, span, _other_fold))
 
 
 def _joined(first: Span | None, last: Span) -> Span:

@@ -16,8 +16,8 @@ from ....language.ir.types import BOOL
 from ....language.ir.walk import conjuncts
 from ..explorer.bfs.expansion import Expansion
 from ..explorer.queries.variants import Ground
-from ..lines import flag, flags_set, with_flags
-from ..mutation.schema import supply_of
+from ..line_coverage import compile_with_flags, count_flags, set_flag
+from ..mutation.schema import supplying_guards
 
 _PART = 1 << 12  # states that are expanded at once
 
@@ -58,15 +58,15 @@ class CoverageProbes:
         ir, states = self.instance.ir, Ground.of(self.instance, symmetry).states
         flags = [name for (_, event), name in self.names.items() if event is not ProbeEvent.REFUSES]
         spec = SpecIR(ir.name, ir.sorts, ir.variables, self._actions)
-        native = with_flags(spec, flags, self.instance.universe)
+        native = compile_with_flags(spec, flags, self.instance.universe)
         expand = Expansion(native)
         steps = (expand(states[at : at + _PART])[0] for at in range(0, len(states), _PART))
-        counts = flags_set(native, flags, steps) + expand.left_out
+        counts = count_flags(native, flags, steps) + expand.left_out
         return {site for site, name in self.names.items() if counts[name]}
 
     def _action(self, action: Action) -> Action:
         # A guard that supplies values is a loop in compiled code, which never finds it false.
-        kept = frozenset(map(id, supply_of(action)))
+        kept = frozenset(map(id, supplying_guards(action)))
         return replace(action, body=tuple(self._body(action.body, kept)))
 
     def _body(self, body: Iterable[Stmt], kept: frozenset[int]) -> Iterator[Stmt]:
@@ -97,7 +97,7 @@ class CoverageProbes:
         if any(isinstance(one, Require) and one.condition == Const(BOOL, False) for one in body):
             return tuple(body)  # it is written to be in no step
         name = self._name(span, event)
-        return (*([flag(name)] if name else []), *self._body(body, frozenset()))
+        return (*([set_flag(name)] if name else []), *self._body(body, frozenset()))
 
     def _name(self, span: Span | None, event: ProbeEvent) -> str:
         if span is None or span.is_empty:

@@ -21,10 +21,10 @@ from ....support.limits import Deadline, Limit
 from ..mutation.schema import SELECTOR
 from ..symbolic import bits, compare
 from ..symbolic.bits import Bit
-from ..symbolic.queries import GaveUp, Solver
-from ..symbolic.system import Snapshot, System
+from ..symbolic.queries import SmtSolver, SolverGaveUp
+from ..symbolic.system import SmtTransitionSystem, SymbolicState
 
-_NO_ANSWER = (GaveUp, UsageError, SpecErrors, OutOfRoom)
+_NO_ANSWER = (SolverGaveUp, UsageError, SpecErrors, OutOfRoom)
 """The solver gives up, or the types are too large for formulas."""
 
 
@@ -37,7 +37,7 @@ def follows_from_types(instance: Instance, claim: Property, seconds: float) -> b
     instance = instance.edited(lambda ir: SpecIR(ir.name, ir.sorts, variables, ()))
     with Limit.TIME.suppressed(), suppress(*_NO_ANSWER):
         deadline = Deadline(seconds)
-        system, solver = System.of(instance, deadline), Solver(deadline, [])
+        system, solver = SmtTransitionSystem.of(instance, deadline), SmtSolver(deadline, [])
         before, after = system.snapshot("before"), system.snapshot("after")
         failures = []
         for case in cases(claim, instance.universe):
@@ -58,7 +58,7 @@ def breaking(instance: Instance, claim: Property, seconds: float) -> set[int] | 
     selector = next((one for one in instance.ir.variables if one.name == SELECTOR), None)
     with Limit.TIME.suppressed(), suppress(*_NO_ANSWER):
         deadline, found = Deadline(seconds), set[int]()
-        system = System.of(instance, deadline)
+        system = SmtTransitionSystem.of(instance, deadline)
         before = system.snapshot("before")
 
         def chosen(number: int) -> Bit:
@@ -68,7 +68,7 @@ def breaking(instance: Instance, claim: Property, seconds: float) -> set[int] | 
             return compare.equal(before.variables[SELECTOR], value)
 
         for failure in _failures(system, claim, before):
-            solver = Solver(deadline, [])
+            solver = SmtSolver(deadline, [])
             solver.add(bits.every((failure, *(bits.negation(chosen(one)) for one in found))))
             if solver.finds("the spec breaks the claim", solver.literal(chosen(0))):
                 return None
@@ -82,17 +82,17 @@ def breaking(instance: Instance, claim: Property, seconds: float) -> set[int] | 
     return None
 
 
-def _failures(system: System, claim: Property, before: Snapshot) -> Iterator[Bit]:
+def _failures(system: SmtTransitionSystem, claim: Property, before: SymbolicState) -> Iterator[Bit]:
     """The formulas that the start or an action breaks a claim."""
     known = before.fits
     if claim.kind is PropertyKind.ALWAYS:
         known = bits.both(known, system.predicate(claim.predicate, before).holds)
         start = system.start()
-        first = Snapshot(start.target, True)
+        first = SymbolicState(start.target, True)
         yield bits.both(start.enabled, _fails(system, claim.predicate, first, None))
     for action in system.ir.actions:
         step = system.step(action, before, action.name)
-        after = Snapshot(step.target, True)
+        after = SymbolicState(step.target, True)
         states = (before, after) if claim.kind is PropertyKind.STEP else (after, None)
         yield bits.every((known, step.enabled, _fails(system, claim.predicate, *states)))
 
@@ -102,6 +102,8 @@ def _is_provisional(root: object) -> bool:
     return limited or any(has_room(one) or has_built_strings(one) for one in types_of(root))
 
 
-def _fails(system: System, test: Expr, before: Snapshot, after: Snapshot | None) -> Bit:
+def _fails(
+    system: SmtTransitionSystem, test: Expr, before: SymbolicState, after: SymbolicState | None
+) -> Bit:
     found = system.predicate(test, before, after)
     return bits.some((bits.negation(found.holds), *(where for where, _ in found.traps)))

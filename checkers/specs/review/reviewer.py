@@ -25,9 +25,9 @@ from ..cpython.search import Limits
 from ..explorer import explore
 from ..explorer.compiled import Compiled
 from ..explorer.queries.variants import Ground
-from ..mutation.schema import Schema
-from ..mutation.specs import Mistake, mistakes, mistakes_at
-from ..opinion.verdict import under_python
+from ..mutation.schema import MutantSchema
+from ..mutation.specs import SpecMutation, mutations, mutations_at
+from ..second_opinion.verdict import under_python
 from .coverage import CoverageProbes, Site
 from .inputs import DEADLOCK, TOGETHER, Parameters, ReviewedInstance, ReviewedModel
 from .premises import premise_of
@@ -96,17 +96,17 @@ class InstanceReviewer:
         return instance
 
     @cached_property
-    def _mistakes(self) -> dict[MutantName, Mistake]:
+    def _mistakes(self) -> dict[MutantName, SpecMutation]:
         """The mistakes outside the bounds and the environment, which define the instance."""
         ir = self._instance.ir
         bounds = tuple(one for one in find((ir.start, ir.actions), Require) if one.beyond)
-        fixed = {one for node in parts_of(bounds) for one in mistakes_at(node)}
-        found = [one for one in mistakes(ir) if one.span.file not in self._subject.environment]
+        fixed = {one for node in parts_of(bounds) for one in mutations_at(node)}
+        found = [one for one in mutations(ir) if one.span.file not in self._subject.environment]
         return {MutantName(one.kind, one.span): one for one in found if one not in fixed}
 
     @cached_property
-    def _schema(self) -> Schema:
-        return Schema.of(self._instance.ir, self._mistakes.values())
+    def _schema(self) -> MutantSchema:
+        return MutantSchema.of(self._instance.ir, self._mistakes.values())
 
     @cached_property
     def _woven(self) -> Instance:

@@ -8,11 +8,11 @@ from collections.abc import Callable
 from ..explorer.jit.native import NativeSpec
 
 _WORD = 8
-_ROOM = 1 << 10
+_CAPACITY = 1 << 10
 """The initial capacity of the successor buffer."""
 
 
-class Valueless(Exception):
+class CompiledCodeTrapped(Exception):
     """Compiled code trapped, in an action (`of_step`) or in a property, constraint or mapping."""
 
     def __init__(self, of_step: bool = False) -> None:
@@ -43,10 +43,10 @@ class NativeCalls:
             for name, address in native.addresses.items()
             if (kind := name.rstrip("0123456789")) in _ARGUMENTS
         }
-        self._make_room(_ROOM)
+        self._reserve(_CAPACITY)
 
-    def _make_room(self, count: int) -> None:
-        self._room = count
+    def _reserve(self, count: int) -> None:
+        self._capacity = count
         self._out = ctypes.create_string_buffer(self.size * count)
         self._out_at, self._written = ctypes.addressof(self._out), memoryview(self._out)
 
@@ -62,8 +62,10 @@ class NativeCalls:
 
     def initial(self) -> list[int]:
         """Return the initial states."""
-        while (count := self._functions["initial"](self._out_at, self._room, self._trap_at)) == -1:
-            self._make_room(8 * self._room)
+        while (
+            count := self._functions["initial"](self._out_at, self._capacity, self._trap_at)
+        ) == -1:
+            self._reserve(8 * self._capacity)
         if self._trap.value:
             raise self._trapped()
         return [self._read(index) for index in range(count)]
@@ -88,12 +90,14 @@ class NativeCalls:
         function, at = self._functions[name], self._load(state)
         while True:
             self._coverage.raw = self._zeros
-            count: int = function(at, self._out_at, self._room, self._coverage_at, self._trap_at)
+            count: int = function(
+                at, self._out_at, self._capacity, self._coverage_at, self._trap_at
+            )
             if self._trap.value:
                 raise self._trapped(of_step=True)
             if count >= 0:
                 return count
-            self._make_room(8 * self._room)
+            self._reserve(8 * self._capacity)
 
     def _read(self, index: int) -> int:
         start = index * self.size
@@ -116,9 +120,9 @@ class NativeCalls:
             raise self._trapped()
         return int.from_bytes(self._written[:size], "little")
 
-    def _trapped(self, of_step: bool = False) -> Valueless:
+    def _trapped(self, of_step: bool = False) -> CompiledCodeTrapped:
         self._trap.value = 0
-        return Valueless(of_step)
+        return CompiledCodeTrapped(of_step)
 
 
 _ARGUMENTS = {

@@ -8,9 +8,9 @@ from dataclasses import dataclass, field
 from operator import itemgetter
 
 from ....support.plurals import counted
-from ...result import Reach
-from .stepper import Stepper
-from .walk import Walk
+from ...result import RandomCoverage
+from .stepper import CompiledStepper
+from .walk import RandomWalk
 
 SHARE = 0.5
 """The fraction of runs that continue an earlier run."""
@@ -22,16 +22,16 @@ _FEW_STEPS = 2
 
 
 @dataclass
-class _Waypoint:
+class _RestartPoint:
     """A short path to an abstract state, and the number of runs continued from it."""
 
-    walk: Walk
+    walk: RandomWalk
     length: int
     begun: int = 0
 
 
 @dataclass
-class Atlas:
+class AbstractStateCoverage:
     """The abstract states (`projection.py`) visited so far, with a path to each.
 
     Half of the runs continue from a rarely used one. With 4,000 runs, this finds Paxos's
@@ -39,15 +39,15 @@ class Atlas:
     instead of four.
     """
 
-    stepper: Stepper
+    stepper: CompiledStepper
     runs: int = 0
     steps: int = 0
     latest: int = 0
     taken: Counter[int] = field(default_factory=Counter)
-    _places: dict[int, _Waypoint] = field(default_factory=dict)
+    _places: dict[int, _RestartPoint] = field(default_factory=dict)
     _order: list[int] = field(default_factory=list)
 
-    def begin(self, chance: random.Random) -> Walk | None:
+    def begin(self, chance: random.Random) -> RandomWalk | None:
         """Choose a prefix of an earlier run to continue, or None for a fresh start."""
         if not self._order or chance.random() >= SHARE:
             return None
@@ -56,13 +56,13 @@ class Atlas:
         place.begun += 1
         return place.walk.until(place.length)
 
-    def count(self, walk: Walk, known: int = 0) -> None:
+    def count(self, walk: RandomWalk, known: int = 0) -> None:
         """Count a run and its steps, except the first `known`."""
         self.runs += 1
         self.steps += len(walk.steps) - known
         self.taken.update(map(itemgetter(0), walk.steps[known:]))
 
-    def note(self, walk: Walk, known: int) -> None:
+    def note(self, walk: RandomWalk, known: int) -> None:
         """Count a run, and record the abstract states after its first `known` steps."""
         self.count(walk, known)
         # The abstraction may trap in a failing state, so skip it.
@@ -71,13 +71,13 @@ class Atlas:
             name = self.stepper.abstract(walk.states[length - 1])
             place = self._places.get(name)
             if place is None:
-                self._places[name] = _Waypoint(walk, length)
+                self._places[name] = _RestartPoint(walk, length)
                 self._order.append(name)
                 self.latest = self.runs
             elif length < place.length:
                 place.walk, place.length = walk, length
 
-    def reach(self) -> Reach:
+    def reach(self) -> RandomCoverage:
         """Summarise the coverage, with warnings where it is poor."""
         missed = tuple(str(branch) for branch in self.stepper.branches_left())
         warnings = []
@@ -91,7 +91,7 @@ class Atlas:
             )
         branches = len(self.stepper.noted.branches)
         warnings += never_taken(missed, branches)
-        return Reach(
+        return RandomCoverage(
             self.runs, self.steps, len(self._places), self.latest, branches, missed, tuple(warnings)
         )
 

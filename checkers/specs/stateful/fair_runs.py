@@ -23,17 +23,17 @@ from ....language.values.labels import Label, Trapped
 from ....support.limits import Deadline
 from ....support.plurals import counted
 from ...result import Violation
-from .code import Valueless
-from .findings import Findings
-from .stepper import BOUNDS, Observation
-from .walk import Walk, Walker, shortened
+from .code import CompiledCodeTrapped
+from .findings import FailureShrinker
+from .stepper import BOUNDS, PropertyHit
+from .walk import RandomWalk, RandomWalker, shortened
 
 FREE, SHARE = 2000, 20
 """Fair runs look at FREE states, and at one more for every SHARE random steps: they are slower."""
 LONGEST_LOOP = 200
 
 
-class _End(Enum):
+class _FairRunEnd(Enum):
     """The end of a fair run without a violation."""
 
     MET = auto()
@@ -43,7 +43,7 @@ class _End(Enum):
 
 
 @dataclass(frozen=True)
-class _Move:
+class _StateChange:
     """A step that changes the state. `target` has its notes, `state` has none."""
 
     action: int
@@ -54,7 +54,7 @@ class _Move:
 
 
 @dataclass(frozen=True)
-class _Truth:
+class _PredicateValues:
     """The predicates of a claim in a state. `trapped`: one of them has no value."""
 
     goal: bool = True
@@ -63,34 +63,34 @@ class _Truth:
     trapped: bool = False
 
 
-class FairRuns:
+class FairRunTester:
     """Tests the claims in turn, each time for random arguments and for `steps` fair steps."""
 
     def __init__(
         self,
         instance: Instance,
         claims: Sequence[Property],
-        walker: Walker,
+        walker: RandomWalker,
         engine: str,
         seed: int,
         steps: int,
     ) -> None:
         own = walker.stepper.ir
         ir = replace(own, properties=(*own.properties, *claims))
-        self._findings = Findings(instance, ir, walker, engine=engine)
-        self._claims = [_Claim(instance, item, walker) for item in claims]
+        self._findings = FailureShrinker(instance, ir, walker, engine=engine)
+        self._claims = [_LivenessClaim(instance, item, walker) for item in claims]
         self._turns = itertools.cycle(self._claims)
         self._walker = walker
         self._chance = random.Random(seed)  # its own, so that claims do not change the random runs
         self._steps = steps
         self._spent = 0
 
-    def go_on(self, walk: Walk, drawn: int, deadline: Deadline) -> Violation | None:
+    def go_on(self, walk: RandomWalk, drawn: int, deadline: Deadline) -> Violation | None:
         """Continue a run without a finding, if the `drawn` random steps so far pay for that."""
         if not self._claims or self._spent > FREE * len(self._claims) + drawn // SHARE:
             return None
         claim = next(self._turns)
-        case = _Case(claim, self._chance.choice(claim.cases).arguments)
+        case = _BoundLivenessClaim(claim, self._chance.choice(claim.cases).arguments)
         walk = case.prefix(walk, self._chance)
         end = case.extend(walk, self._chance, self._steps, deadline)
         self._spent += max(len(walk.states), case.truth.cache_info().currsize)
@@ -107,32 +107,34 @@ class FairRuns:
     def unmet(self) -> Iterator[str]:
         """Name the claims that some run did not meet in time."""
         for claim in self._claims:
-            if claim.ends[_End.UNMET]:
+            if claim.ends[_FairRunEnd.UNMET]:
                 yield f"{claim.item.name} was not met within {counted(self._steps, 'fair step')}"
 
     def lines(self) -> Iterator[str]:
         """Say of each claim how its runs ended."""
         words = {
-            _End.MET: "met",
-            _End.UNMET: f"not met within {counted(self._steps, 'fair step')}",
-            _End.CUT: "stopped by a bound or the time limit",
-            _End.IDLE: "not awaited, or its assumptions not satisfied,",
+            _FairRunEnd.MET: "met",
+            _FairRunEnd.UNMET: f"not met within {counted(self._steps, 'fair step')}",
+            _FairRunEnd.CUT: "stopped by a bound or the time limit",
+            _FairRunEnd.IDLE: "not awaited, or its assumptions not satisfied,",
         }
         for claim in self._claims:
             ends = claim.ends
-            told = [f"{words[end]} in {counted(ends[end], 'run')}" for end in _End if ends[end]]
+            told = [
+                f"{words[end]} in {counted(ends[end], 'run')}" for end in _FairRunEnd if ends[end]
+            ]
             yield f"{claim.item.name}: {'; '.join(told) or 'no run was continued for it'}"
 
 
-class _Claim:
+class _LivenessClaim:
     """A claim with the duties of its steps. Duties are numbered as they turn up."""
 
-    def __init__(self, instance: Instance, item: Property, walker: Walker) -> None:
+    def __init__(self, instance: Instance, item: Property, walker: RandomWalker) -> None:
         self.item = item
         self.walker = walker
         self.evaluator = instance.evaluator()
         self.cases = cases(item, instance.universe)
-        self.ends: Counter[_End] = Counter()
+        self.ends: Counter[_FairRunEnd] = Counter()
         self.strong: set[int] = set()
         self._fairness = assumed_fairness(instance.ir, item)
         self._numbers: dict[FairnessObligation, int] = {}
@@ -146,13 +148,13 @@ class _Claim:
         self.strong.update(number for number, duty in found.items() if duty.fairness.strong)
         return frozenset(found)
 
-    def moves(self, state: int) -> list[_Move] | None:
+    def moves(self, state: int) -> list[_StateChange] | None:
         """The steps out of a state; None outside the constraint. Raises Valueless."""
         stepper = self.walker.stepper
         if not stepper.allowed(state):
             return None
         return [
-            _Move(
+            _StateChange(
                 number,
                 target,
                 stepper.plain(target),
@@ -170,10 +172,10 @@ class _Claim:
         return frozenset().union(*map(self._duties, labels))
 
 
-class _Case:
+class _BoundLivenessClaim:
     """A claim with its arguments, for one run. It remembers what it has seen of each state."""
 
-    def __init__(self, claim: _Claim, arguments: tuple[Value, ...]) -> None:
+    def __init__(self, claim: _LivenessClaim, arguments: tuple[Value, ...]) -> None:
         self._claim, self._item, self._arguments = claim, claim.item, arguments
         self._lasting = claim.item.kind is PropertyKind.EVENTUALLY_ALWAYS
         self.truth = cache(self._truth)
@@ -182,17 +184,17 @@ class _Case:
         self._enabled = cache(lambda state: _duties_of(self._moves(state) or ()))
         self._taken = cache(self._between)
 
-    def _truth(self, state: int) -> _Truth:
+    def _truth(self, state: int) -> _PredicateValues:
         evaluator, name = self._claim.evaluator, self._item.name
         values = self._claim.walker.stepper.unpack(state)
         try:
-            return _Truth(
+            return _PredicateValues(
                 evaluator.holds(name, values, arguments=self._arguments),
                 evaluator.demands(name, values, arguments=self._arguments),
                 self._item.once is None or evaluator.settled(name, values),
             )
         except Trapped:
-            return _Truth(trapped=True)
+            return _PredicateValues(trapped=True)
 
     def _waiting(self, states: Sequence[int]) -> Iterator[bool]:
         """Yield for each state of a run if the goal is still owed there."""
@@ -203,7 +205,7 @@ class _Case:
 
     # --- Going on ---
 
-    def prefix(self, walk: Walk, chance: random.Random) -> Walk:
+    def prefix(self, walk: RandomWalk, chance: random.Random) -> RandomWalk:
         """A part of a run at whose end the claim waits, if there is one."""
         states = walk.states[: chance.randint(1, len(walk.states))]
         for length, state in enumerate(states, 1):
@@ -214,8 +216,8 @@ class _Case:
         return walk.until((settled or waiting or [len(states)])[-1])
 
     def extend(
-        self, walk: Walk, chance: random.Random, steps: int, deadline: Deadline
-    ) -> _End | None:
+        self, walk: RandomWalk, chance: random.Random, steps: int, deadline: Deadline
+    ) -> _FairRunEnd | None:
         """Take up to so many fair steps. None means that the run has a finding, or is a lasso."""
         begun, others = len(walk.states), chance.choice((0, 0.5))
         *_, waits = self._waiting(walk.states)
@@ -224,13 +226,13 @@ class _Case:
             while walk.finding is None:
                 state = walk.states[-1]
                 if (truth := self.truth(state)).trapped:
-                    raise Valueless(of_step=False)
+                    raise CompiledCodeTrapped(of_step=False)
                 if not self._lasting and (truth.goal or not waits):
-                    return _End.MET if waits or self._item.when is None else _End.IDLE
+                    return _FairRunEnd.MET if waits or self._item.when is None else _FairRunEnd.IDLE
                 if self._loop(walk.states) is not None:
                     break
                 if not steps or deadline.is_over:
-                    return _End.CUT if steps else self._after(walk.states[begun:])
+                    return _FairRunEnd.CUT if steps else self._after(walk.states[begun:])
                 moves, is_fair = self._options(state, met_at, chance, others)
                 if not moves:
                     return self._at_rest(state)
@@ -238,16 +240,16 @@ class _Case:
                 met_at.update(dict.fromkeys(move.duties, len(walk.states)))
                 self._claim.walker.take(walk, move.action, move.target)
                 steps -= is_fair
-        except Valueless as valueless:
-            walk.finding = Observation(BOUNDS, BOUNDS, valueless.of_step)
+        except CompiledCodeTrapped as valueless:
+            walk.finding = PropertyHit(BOUNDS, BOUNDS, valueless.of_step)
         return None
 
     def _options(
         self, state: int, met_at: dict[int, int], chance: random.Random, others: float
-    ) -> tuple[list[_Move], bool]:
+    ) -> tuple[list[_StateChange], bool]:
         """The steps to draw from, and True if they are those of the duty whose turn it is."""
-        calm = self._item.faults_stop
-        moves = [one for one in self._moves(state) or () if not (calm and one.is_fault)]
+        fault_free = self._item.faults_stop
+        moves = [one for one in self._moves(state) or () if not (fault_free and one.is_fault)]
         if moves and chance.random() < others:
             move = chance.choice(moves)
             if self.truth(move.state).settled or not self.truth(state).settled:
@@ -256,28 +258,28 @@ class _Case:
         turn = min(due, key=lambda duty: (met_at.get(duty, 0), chance.random()), default=None)
         return [one for one in self._moves(state) or () if turn in one.duties], True
 
-    def _after(self, states: Sequence[int]) -> _End:
+    def _after(self, states: Sequence[int]) -> _FairRunEnd:
         """Judge a run that took all its fair steps, by its second half."""
         late = [self.truth(state) for state in states[len(states) // 2 :]]
         if not all(one.settled for one in late):
-            return _End.IDLE
-        return _End.MET if all(one.goal for one in late) else _End.UNMET
+            return _FairRunEnd.IDLE
+        return _FairRunEnd.MET if all(one.goal for one in late) else _FairRunEnd.UNMET
 
-    def _at_rest(self, state: int) -> _End:
+    def _at_rest(self, state: int) -> _FairRunEnd:
         if self._moves(state) is None or self._cut(state):
-            return _End.CUT
+            return _FairRunEnd.CUT
         return self._after([state])
 
     # --- Lassos ---
 
-    def refuted(self, walk: Walk) -> int | None:
+    def refuted(self, walk: RandomWalk) -> int | None:
         """The start of a fair loop at the end of any run, with which it refutes the claim."""
         *_, waits = self._waiting(walk.states)
         if walk.finding is not None or any(self.truth(one).trapped for one in walk.states):
             return None
         try:
             return self._loop(walk.states) if waits or self._lasting else None
-        except Valueless:
+        except CompiledCodeTrapped:
             return None
 
     def _loop(self, states: Sequence[int]) -> int | None:
@@ -319,5 +321,5 @@ class _Case:
         )
 
 
-def _duties_of(moves: Sequence[_Move]) -> frozenset[int]:
+def _duties_of(moves: Sequence[_StateChange]) -> frozenset[int]:
     return frozenset().union(*(move.duties for move in moves))

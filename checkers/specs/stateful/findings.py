@@ -17,8 +17,8 @@ from ....traces.trace import Outcome
 from ...result import Violation
 from ..assertions import failure
 from ..confirmation import ReferenceRun, TraceConfirmer
-from .stepper import BOUNDS, Observation
-from .walk import Walk, Walker, shortened
+from .stepper import BOUNDS, PropertyHit
+from .walk import RandomWalk, RandomWalker, shortened
 
 ENGINE = "stateful"
 CONFORMANCE = "conformance"
@@ -26,14 +26,14 @@ CONFORMANCE = "conformance"
 
 
 @dataclass(frozen=True)
-class Against:
+class ImplementationUnderTest:
     """An implementation that takes every step with the spec, with these flaws."""
 
     adapter: AnyAdapter
     flaws: tuple[str, ...] = ()
 
 
-class Findings:
+class FailureShrinker:
     """Shrinks and confirms failing runs.
 
     Raises InternalDisagreement if the reference rejects a run.
@@ -43,8 +43,8 @@ class Findings:
         self,
         instance: Instance,
         ir: SpecIR,
-        walker: Walker,
-        against: Against | None = None,
+        walker: RandomWalker,
+        against: ImplementationUnderTest | None = None,
         engine: str = ENGINE,
     ) -> None:
         self._instance = instance
@@ -63,18 +63,18 @@ class Findings:
         """A line on the implementation's work that was unfinished at the end of a step, if any."""
         return pending_lines(self._compared.pending if self._compared else ())
 
-    def violated(self, walk: Walk, finding: Observation) -> Violation:
+    def violated(self, walk: RandomWalk, finding: PropertyHit) -> Violation:
         """Shrink and confirm a failing run."""
-        self.require_room(walk, finding)
+        self.require_capacity(walk, finding)
         shorter = shortened(walk, self._walker, lambda other: other.finding == finding)
         return self.confirmed(shorter, finding)
 
-    def require_room(self, walk: Walk, finding: Observation) -> None:
+    def require_capacity(self, walk: RandomWalk, finding: PropertyHit) -> None:
         """Raise OutOfRoom if a run ended for lack of provisional room: it needs no shrinking."""
         if finding.name == BOUNDS and finding.of_step:
             self._confirmed.evaluator.successors(self._stepper.unpack(walk.states[-1]))
 
-    def confirmed(self, walk: Walk, finding: Observation) -> Violation:
+    def confirmed(self, walk: RandomWalk, finding: PropertyHit) -> Violation:
         """Confirm a failing run with the reference."""
         run = self._run(walk, confirmed=True)
         if finding.name == BOUNDS and finding.of_step:
@@ -84,11 +84,11 @@ class Findings:
         trace = self._confirmed.shown(self._confirmed.trace(run, finding.name, finding.kind))
         return Violation(finding.name, finding.kind, trace, trace.claim)
 
-    def lasso(self, walk: Walk, loop: int, item: Property) -> Violation:
+    def lasso(self, walk: RandomWalk, loop: int, item: Property) -> Violation:
         """Confirm a run that refutes a claim of progress by repeating its steps from `loop` on."""
         return self._confirmed.lasso(self._run(walk, confirmed=True), loop, item)
 
-    def followed(self, walk: Walk) -> ReplayResult:
+    def followed(self, walk: RandomWalk) -> ReplayResult:
         """Replay a run on the implementation. Raises UsageError if the adapter fails."""
         assert self._against is not None, "there is an implementation"
         adapter, flaws = self._against.adapter, self._against.flaws
@@ -100,10 +100,10 @@ class Findings:
         self._compared.add(result.compared)
         return result
 
-    def parted(self, walk: Walk, result: ReplayResult) -> Violation:
+    def parted(self, walk: RandomWalk, result: ReplayResult) -> Violation:
         """Shrink and report a run on which the implementation diverges."""
 
-        def parts(shorter: Walk) -> bool:
+        def parts(shorter: RandomWalk) -> bool:
             return self.followed(shorter).outcome is result.outcome
 
         walk = shortened(walk.until(result.step + 1), self._walker, parts)
@@ -112,7 +112,7 @@ class Findings:
         told = "\n".join((result.lines()[0], *result.diff))
         return Violation(CONFORMANCE, CONFORMANCE, trace, told)
 
-    def _run(self, walk: Walk, *, confirmed: bool) -> ReferenceRun:
+    def _run(self, walk: RandomWalk, *, confirmed: bool) -> ReferenceRun:
         """The walk with labels."""
         semantics = self._confirmed.reference if confirmed else self._confirmed.evaluator
         states = [self._stepper.unpack(state) for state in walk.states]

@@ -35,7 +35,7 @@ from ....language.ir.types import BOOL, OptionType, Type
 
 
 @dataclass(frozen=True)
-class Branch:
+class BranchArm:
     """The arm taken when the condition at `span` equals `holds`.
 
     An arm in a helper counts once, however many actions call it.
@@ -52,7 +52,7 @@ class Branch:
 
 
 @dataclass(frozen=True)
-class Noted:
+class InstrumentedSpec:
     """An instrumented spec. Its variables are the original ones, `given`, then one per branch.
 
     `given` are the variables for parameters and choices. `parameters` lists, per action, those that
@@ -62,26 +62,26 @@ class Noted:
     ir: SpecIR
     given: tuple[str, ...]
     parameters: Mapping[str, tuple[str, ...]]
-    branches: tuple[Branch, ...]
+    branches: tuple[BranchArm, ...]
 
 
-def noted(ir: SpecIR) -> Noted:
+def noted(ir: SpecIR) -> InstrumentedSpec:
     """Instrument a spec."""
-    writer = _Writer()
+    writer = _SpecInstrumenter()
     actions = tuple(writer.action(action) for action in ir.actions)
     branches = tuple(Variable(name, BOOL, Const(BOOL, False)) for name in writer.branches.values())
     given = tuple(Variable(name, kind, Const(kind, None)) for name, kind in writer.given.items())
     changed = dataclasses.replace(ir, actions=actions, variables=(*ir.variables, *given, *branches))
-    return Noted(changed, tuple(writer.given), writer.parameters, tuple(writer.branches))
+    return InstrumentedSpec(changed, tuple(writer.given), writer.parameters, tuple(writer.branches))
 
 
 @dataclass
-class _Writer:
+class _SpecInstrumenter:
     """Adds the note variables. Their names start with `_`, which a spec's own cannot."""
 
     given: dict[str, OptionType] = field(default_factory=dict)
     parameters: dict[str, tuple[str, ...]] = field(default_factory=dict)
-    branches: dict[Branch, str] = field(default_factory=dict)
+    branches: dict[BranchArm, str] = field(default_factory=dict)
     used: Counter[OptionType] = field(default_factory=Counter)
 
     def action(self, action: Action) -> Action:
@@ -113,8 +113,8 @@ class _Writer:
                 span = condition.span or stmt.span
                 yield dataclasses.replace(
                     stmt,
-                    then=(self._taken(Branch(span, True)), *self._body(then)),
-                    orelse=(self._taken(Branch(span, False)), *self._body(orelse)),
+                    then=(self._taken(BranchArm(span, True)), *self._body(then)),
+                    orelse=(self._taken(BranchArm(span, False)), *self._body(orelse)),
                 )
             case For(_, body):
                 yield dataclasses.replace(stmt, body=self._body(body))
@@ -124,7 +124,7 @@ class _Writer:
             case _:
                 yield stmt
 
-    def _taken(self, branch: Branch) -> Stmt:
+    def _taken(self, branch: BranchArm) -> Stmt:
         name = self.branches.setdefault(branch, f"_taken_{len(self.branches)}")
         return Assign(nodes.Path(name, (), BOOL), Const(BOOL, True))
 

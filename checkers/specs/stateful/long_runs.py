@@ -13,9 +13,9 @@ from ....support.plurals import counted
 from ...result import INTERRUPTED, NO_START, CheckResult, PropertyVerdict, Violation
 from ..capacity import retries_with_capacity
 from ..explorer.compiled import chosen, names_of
-from .search import Budget, RandomSearch
-from .stepper import BOUNDS, WITNESSES, Observation
-from .walk import Walk
+from .search import RandomSearch, RandomSearchLimits
+from .stepper import BOUNDS, WITNESSES, PropertyHit
+from .walk import RandomWalk
 
 ENGINE = "simulate"
 STEPS, SECONDS = 1000, 10.0
@@ -38,23 +38,25 @@ def walk(
     Finding nothing is inconclusive. If only witnesses are asked for, the search ends when all are
     reached. Refinements are not checked. Raises UsageError for an unknown property.
     """
-    budget = Budget(sys.maxsize, (max_depth or STEPS) + 1, time_limit or SECONDS, seed)
-    return _LongWalks(instance, properties, budget).run()
+    budget = RandomSearchLimits(sys.maxsize, (max_depth or STEPS) + 1, time_limit or SECONDS, seed)
+    return _LongRandomWalks(instance, properties, budget).run()
 
 
-class _LongWalks(RandomSearch):
+class _LongRandomWalks(RandomSearch):
     """Trades guidance for speed: no abstract states, and one expansion per step."""
 
     engine = ENGINE
     uncounted = 1
 
-    def __init__(self, instance: Instance, names: Sequence[str] | None, budget: Budget) -> None:
+    def __init__(
+        self, instance: Instance, names: Sequence[str] | None, budget: RandomSearchLimits
+    ) -> None:
         asked = chosen(instance.ir, names)
         super().__init__(instance, names_of(asked.properties, ()), (), budget, None, None)
         self._asked = names_of(asked.properties, asked.refinements)
         self._found_after: float | None = None
 
-    def _draw(self) -> Walk:
+    def _draw(self) -> RandomWalk:
         drawn = self._begin()
         try:
             self._extend(drawn, self.walker.length, self.deadline)
@@ -62,18 +64,18 @@ class _LongWalks(RandomSearch):
             self.atlas.count(drawn)
         return drawn
 
-    def _begin(self) -> Walk:
+    def _begin(self) -> RandomWalk:
         starts = self.stepper.initial
         return self.walker.begin(starts[int(self.chance.random() * len(starts))])
 
-    def _extend(self, drawn: Walk, length: int, deadline: Deadline) -> None:
+    def _extend(self, drawn: RandomWalk, length: int, deadline: Deadline) -> None:
         while self.walker.extend(drawn, self.chance, min(length, len(drawn.states) + STEPS)):
             if len(drawn.states) == length or deadline.is_over:
                 return
 
-    def _violation(self, walk: Walk, finding: Observation) -> Violation:
+    def _violation(self, walk: RandomWalk, finding: PropertyHit) -> Violation:
         """Look for a shorter walk first: deleting steps takes time quadratic in the length."""
-        self.findings.require_room(walk, finding)
+        self.findings.require_capacity(walk, finding)
         self._found_after = self.deadline.elapsed
         deadline = Deadline(AGAIN)
         while len(walk.states) > 2 and not deadline.is_over:

@@ -39,9 +39,9 @@ from ....language.spec import Spec
 from ....language.values.core import Value, order_key
 from ....language.values.labels import Trap
 from ....support.errors import UsageError
-from .findings import Against
-from .subject import Found, PoorReach, Subject
-from .walk import Walk
+from .findings import ImplementationUnderTest
+from .target import HypothesisTarget, PoorCoverageWarning, UnshrunkFailure
+from .walk import RandomWalk
 
 TRACES = Path("quorate-traces")
 SETTINGS = settings(
@@ -53,14 +53,14 @@ SETTINGS = settings(
 """No example database in the user's folder, and no explain phase, which would cite our code."""
 _RESERVED = ("self", "target", "targets")
 """Names of arguments that mean something else to Hypothesis: they get an underscore."""
-_WAY = "way_"
+_CHOICE = "way_"
 """The argument for the choices that an action makes by itself."""
 
 
 class SpecMachine(RuleBasedStateMachine):
     """A run of a spec that Hypothesis draws: see `state_machine`."""
 
-    subject: ClassVar[Callable[[], Subject]]
+    subject: ClassVar[Callable[[], HypothesisTarget]]
 
     def __init_subclass__(cls) -> None:
         super().__init_subclass__()
@@ -71,7 +71,7 @@ class SpecMachine(RuleBasedStateMachine):
         self._subject = type(self).subject()
         self._possible: dict[int, list[int]] = {}
         self._given: tuple[Value, ...] = ()
-        self._walk = Walk([])
+        self._walk = RandomWalk([])
         initial = self._subject.stepper.initial
         if len(initial) == 1:
             self._begin(initial[0])
@@ -126,12 +126,12 @@ class SpecMachine(RuleBasedStateMachine):
 
         return st.sampled_from(sorted(values, key=order_key)).map(keep)
 
-    def _draw_way(self, action: int, parameters: int) -> st.SearchStrategy[int]:
+    def _draw_choice(self, action: int, parameters: int) -> st.SearchStrategy[int]:
         """Draw one outcome of a nondeterministic step."""
         return st.integers(0, len(self._left(action, self._given[:parameters])) - 1)
 
-    def _take(self, action: int, given: tuple[Value, ...], way: int = 0) -> None:
-        target = list(self._left(action, given))[way]
+    def _take(self, action: int, given: tuple[Value, ...], choice: int = 0) -> None:
+        target = list(self._left(action, given))[choice]
         self._possible = {}
         self._subject.walker.take(self._walk, action, target)
         self._subject.judge(self._walk)
@@ -152,19 +152,19 @@ def state_machine(
     settings. `against` is an adapter, or a class that needs none (`DirectAdapter`); it must agree
     with the spec after each step. A failure is shrunk, printed as Python code and saved in `folder`
     for `quorate replay`. `properties` adds properties defined outside the class, by name. A passing
-    test warns of poor coverage (`PoorReach`).
+    test warns of poor coverage (`PoorCoverageWarning`).
 
     Raises UsageError, SpecErrors.
     """
     adapter = DirectAdapter(against) if isinstance(against, type) else against
     instance = instantiate(spec, parameters, flaws, properties)
 
-    made: list[tuple[SpecIR, Subject]] = []
+    made: list[tuple[SpecIR, HypothesisTarget]] = []
 
-    def subject() -> Subject:
+    def subject() -> HypothesisTarget:
         if not made or made[0][0] is not instance.ir:  # it may have grown
-            code = None if adapter is None else Against(adapter, flaws)
-            made[:] = [(instance.ir, Subject(instance, code, folder))]
+            code = None if adapter is None else ImplementationUnderTest(adapter, flaws)
+            made[:] = [(instance.ir, HypothesisTarget(instance, code, folder))]
         return made[0][1]
 
     members: dict[str, Any] = {"subject": staticmethod(subject), "__doc__": spec.__doc__}
@@ -188,8 +188,8 @@ def _rule(number: int, action: Action) -> Any:
     """Build the rule for an action, with the same argument names."""
 
     def take(self: SpecMachine, **given: Any) -> None:
-        way = given.pop(_WAY, 0)
-        self._take(number, tuple(given[name] for name in names), way)
+        choice = given.pop(_CHOICE, 0)
+        self._take(number, tuple(given[name] for name in names), choice)
 
     names = [f"{one.name}_" if one.name in _RESERVED else one.name for one in action.parameters]
     arguments: dict[str, st.SearchStrategy[Any]] = {
@@ -197,8 +197,8 @@ def _rule(number: int, action: Action) -> Any:
         for position, name in enumerate(names)
     }
     if has_choice(action.body):
-        ways = partial(SpecMachine._draw_way, action=number, parameters=len(names))
-        arguments[_WAY] = st.runner().flatmap(ways)
+        choices = partial(SpecMachine._draw_choice, action=number, parameters=len(names))
+        arguments[_CHOICE] = st.runner().flatmap(choices)
     take.__name__ = take.__qualname__ = action.name
     possible = precondition(lambda self: bool(self._moves(number)))
     made: Any = rule  # whose overloads do not see that no argument is called `target`
@@ -215,11 +215,11 @@ def _test_case(machine: type[SpecMachine]) -> type[unittest.TestCase]:
             test = partial(run_state_machine_as_test, machine, settings=self.settings)
             try:
                 with_room(machine.subject().instance, test)
-            except Found as found:
+            except UnshrunkFailure as found:
                 raise found.failure from None
             poor = "; ".join(machine.subject().reach().warnings)
             if poor:
-                warnings.warn(f"{machine.__name__}: {poor}", PoorReach, stacklevel=2)
+                warnings.warn(f"{machine.__name__}: {poor}", PoorCoverageWarning, stacklevel=2)
 
         runTest.is_hypothesis_test = True  # type: ignore[attr-defined]  # for its pytest plugin
 

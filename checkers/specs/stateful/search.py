@@ -28,12 +28,12 @@ from ...result import (
 from .. import assertions
 from ..capacity import retries_with_capacity
 from ..explorer.compiled import chosen
-from .code import Valueless
-from .coverage import Atlas
-from .fair_runs import FairRuns
-from .findings import ENGINE, Against, Findings
-from .stepper import BOUNDS, WITNESSES, Observation, Stepper
-from .walk import Walk, Walker
+from .code import CompiledCodeTrapped
+from .coverage import AbstractStateCoverage
+from .fair_runs import FairRunTester
+from .findings import ENGINE, FailureShrinker, ImplementationUnderTest
+from .stepper import BOUNDS, WITNESSES, CompiledStepper, PropertyHit
+from .walk import RandomWalk, RandomWalker
 
 RUNS = 10_000
 RUNS_AGAINST = 500
@@ -43,7 +43,7 @@ _SAY_EVERY = 100
 
 
 @dataclass(frozen=True)
-class Budget:
+class RandomSearchLimits:
     """Limits of a search; None selects the default. `length` is in states per run."""
 
     runs: int | None = None
@@ -58,8 +58,8 @@ def search(
     *,
     properties: Sequence[str] | None = None,
     named: Sequence[str] = (),
-    budget: Budget | None = None,
-    against: Against | None = None,
+    budget: RandomSearchLimits | None = None,
+    against: ImplementationUnderTest | None = None,
     progress: Callable[[str], None] | None = None,
 ) -> CheckResult:
     """Take random runs of an instance until one fails or the budget is spent.
@@ -70,7 +70,9 @@ def search(
 
     Raises UsageError, SpecErrors, and InternalDisagreement if the reference rejects a run.
     """
-    return RandomSearch(instance, properties, named, budget or Budget(), against, progress).run()
+    return RandomSearch(
+        instance, properties, named, budget or RandomSearchLimits(), against, progress
+    ).run()
 
 
 class RandomSearch:
@@ -84,8 +86,8 @@ class RandomSearch:
         instance: Instance,
         properties: Sequence[str] | None,
         named: Sequence[str],
-        budget: Budget,
-        against: Against | None,
+        budget: RandomSearchLimits,
+        against: ImplementationUnderTest | None,
         progress: Callable[[str], None] | None,
     ) -> None:
         self.ir, self.left = judged(instance.ir, properties, named)
@@ -94,15 +96,15 @@ class RandomSearch:
         self.against = against
         self.progress = progress
         self.runs = budget.runs or (RUNS if against is None else RUNS_AGAINST)
-        self.stepper = Stepper(instance, self.ir)
-        self.walker = Walker(self.stepper, budget.length or LENGTH)
-        self.atlas = Atlas(self.stepper)
-        self.findings = Findings(instance, self.ir, self.walker, against, self.engine)
+        self.stepper = CompiledStepper(instance, self.ir)
+        self.walker = RandomWalker(self.stepper, budget.length or LENGTH)
+        self.atlas = AbstractStateCoverage(self.stepper)
+        self.findings = FailureShrinker(instance, self.ir, self.walker, against, self.engine)
         claims = [item for item in chosen(instance.ir, properties).properties if item.kind.of_runs]
         self.claims = [item.name for item in claims]
         steps = self.walker.length - self.uncounted
-        self.fair = FairRuns(instance, claims, self.walker, self.engine, budget.seed, steps)
-        self.witnesses: dict[Observation, int] = {}
+        self.fair = FairRunTester(instance, claims, self.walker, self.engine, budget.seed, steps)
+        self.witnesses: dict[PropertyHit, int] = {}
         self.longest = 0
         self.violations: list[Violation] = []
         self.chance = random.Random(budget.seed)
@@ -137,7 +139,7 @@ class RandomSearch:
                 return ""
         return f"the limit of {counted(self.runs, 'run')} was reached"
 
-    def _draw(self) -> Walk:
+    def _draw(self) -> RandomWalk:
         """Draw the next run, and enter it in the atlas."""
         begun = self.atlas.begin(self.chance)
         known = 0 if begun is None else len(begun.steps)
@@ -145,20 +147,20 @@ class RandomSearch:
         self.atlas.note(walk, known)
         return walk
 
-    def _violation(self, walk: Walk, finding: Observation) -> Violation:
+    def _violation(self, walk: RandomWalk, finding: PropertyHit) -> Violation:
         return self.findings.violated(walk, finding)
 
     def _starts(self) -> bool:
         """Return True if there are initial states and none of them traps."""
         try:
             return bool(self.stepper.initial)
-        except Valueless:
+        except CompiledCodeTrapped:
             starts = self.instance.reference().initial_states()
             trap = next(one for one in starts if isinstance(one, Trap))
             self.violations.append(assertions.start_failure(self.instance, trap))
             return False
 
-    def _note(self, walk: Walk) -> None:
+    def _note(self, walk: RandomWalk) -> None:
         self.longest = max(self.longest, len(walk.states))
         for finding, length in walk.witnesses.items():
             self.witnesses[finding] = min(length, self.witnesses.get(finding, length))
@@ -176,7 +178,7 @@ class RandomSearch:
             len(self.witnesses) == len(wanted)
         )
 
-    def _compared(self, walk: Walk) -> str:
+    def _compared(self, walk: RandomWalk) -> str:
         """Replay a run on the implementation. Return the reason if that is inconclusive."""
         result = self.findings.followed(walk)
         if result.outcome is Outcome.INCONCLUSIVE:
@@ -254,7 +256,7 @@ def judged(
 ) -> tuple[SpecIR, tuple[str, ...]]:
     """The spec with the properties of states and steps, and the names of those that no run shows.
 
-    Claims of progress are in neither: see `FairRuns`.
+    Claims of progress are in neither: see `FairRunTester`.
     """
     wanted = chosen(ir, properties)
     left = tuple(p.name for p in wanted.properties if p.kind is PropertyKind.ALWAYS_POSSIBLE)

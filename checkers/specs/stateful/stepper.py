@@ -21,7 +21,7 @@ from ..explorer.jit.native import compile_quickly
 from ..explorer.states.codec import Codec
 from ..explorer.states.layout import LayoutError, Part
 from .code import NativeCalls
-from .instrumentation import Branch, noted
+from .instrumentation import BranchArm, noted
 from .projection import projection
 
 WITNESSES = (PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP)
@@ -29,7 +29,7 @@ BOUNDS = "bounds"
 
 
 @dataclass(frozen=True)
-class Observation:
+class PropertyHit:
     """A violated property or refinement, a reached witness, or a trap (`bounds`).
 
     For a trap, `of_step` means that an action trapped in the run's last state. Otherwise a
@@ -41,11 +41,11 @@ class Observation:
     of_step: bool = False
 
 
-Observed = tuple[tuple[Observation, bool], ...]
+Observed = tuple[tuple[PropertyHit, bool], ...]
 """Violated properties (False) and reached witnesses (True)."""
 
 
-class _Signals(dict[int, Observed]):
+class _PropertyBitDecoder(dict[int, Observed]):
     """Decodes the bits that compiled properties return. Few patterns occur, so they are cached."""
 
     def __init__(self, properties: Sequence[Property]) -> None:
@@ -54,7 +54,7 @@ class _Signals(dict[int, Observed]):
     def __missing__(self, bits: int) -> Observed:
         # A reached state witness is a 1. A violation and a reached step witness are a 0.
         self[bits] = found = tuple(
-            (Observation(item.name, item.kind.value), item.kind in WITNESSES)
+            (PropertyHit(item.name, item.kind.value), item.kind in WITNESSES)
             for number, item in enumerate(self.properties)
             if bits >> number & 1 == (item.kind is PropertyKind.SOMETIMES)
             and item.kind is not PropertyKind.ALWAYS_POSSIBLE
@@ -62,7 +62,7 @@ class _Signals(dict[int, Observed]):
         return found
 
 
-class Stepper:
+class CompiledStepper:
     """Steps and judges states of an instance; `ir` has the properties to be judged, and no others.
 
     Not for threads. Raises SpecErrors for a spec too large to compile.
@@ -83,8 +83,8 @@ class Stepper:
         self._refined = [NativeCalls(one) for one in abstract]
         self._names = [f"expand_by_{number}" for number in range(len(subsets))]
         named = {item.name: item for item in ir.properties}
-        self._states = _Signals([named[name] for name in native.predicate_names])
-        self._steps = _Signals([named[name] for name in native.step_names])
+        self._states = _PropertyBitDecoder([named[name] for name in native.predicate_names])
+        self._steps = _PropertyBitDecoder([named[name] for name in native.step_names])
         self._own = self._codec([variable.name for variable in ir.variables], instance.universe)
         self._parameters = [
             self._codec(self.noted.parameters[action.name], instance.universe)
@@ -157,7 +157,7 @@ class Stepper:
         """Pack a step's parameters and choices into a number that is independent of the state."""
         return noted_state & self._given
 
-    def branches_left(self) -> list[Branch]:
+    def branches_left(self) -> list[BranchArm]:
         """The branches that no step has taken."""
         pairs = zip(self.noted.branches, self._branches, strict=True)
         return [branch for branch, bit in pairs if not self._taken & bit]
@@ -186,17 +186,17 @@ class Stepper:
             found = self._steps[self._code.judged("steps", state, after)]
         return (*found, *self._unrefined(state, after)) if self.ir.refinements else found
 
-    def _unrefined(self, state: int, after: int) -> Iterator[tuple[Observation, bool]]:
+    def _unrefined(self, state: int, after: int) -> Iterator[tuple[PropertyHit, bool]]:
         for number, refinement in enumerate(self.ir.refinements):
             before, then = self.abstract(state, number), self.abstract(after, number)
             if before != then and then not in self._refined[number].expand(before):
-                yield Observation(refinement.name, "refinement"), False
+                yield PropertyHit(refinement.name, "refinement"), False
 
-    def at_start(self, state: int) -> Iterator[Observation]:
+    def at_start(self, state: int) -> Iterator[PropertyHit]:
         """The refinements whose abstract spec does not start as this initial state does."""
         for number, refinement in enumerate(self.ir.refinements):
             if self.abstract(state, number) not in self._refined[number].initial():
-                yield Observation(refinement.name, "refinement")
+                yield PropertyHit(refinement.name, "refinement")
 
 
 def _bits(part: Part) -> int:

@@ -10,15 +10,15 @@ import random
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
-from .code import Valueless
-from .stepper import BOUNDS, Observation, Observed, Stepper
+from .code import CompiledCodeTrapped
+from .stepper import BOUNDS, CompiledStepper, Observed, PropertyHit
 
 Step = tuple[int, int]
-"""An action's number and its packed arguments (`Stepper.given`)."""
+"""An action's number and its packed arguments (`CompiledStepper.given`)."""
 
 
 @dataclass
-class Walk:
+class RandomWalk:
     """A run of packed states and steps, ending at its first violation.
 
     `witnesses` maps each reached witness to the run's length in states at that point.
@@ -26,25 +26,25 @@ class Walk:
 
     states: list[int]
     steps: list[Step] = field(default_factory=list)
-    finding: Observation | None = None
-    witnesses: dict[Observation, int] = field(default_factory=dict)
+    finding: PropertyHit | None = None
+    witnesses: dict[PropertyHit, int] = field(default_factory=dict)
     observed: Observed = ()
     """The result for the last state. Most steps repeat it, and it need not be recorded again."""
 
-    def until(self, length: int) -> Walk:
+    def until(self, length: int) -> RandomWalk:
         """Its first states, and the steps between them."""
-        return Walk(self.states[:length], self.steps[: length - 1])
+        return RandomWalk(self.states[:length], self.steps[: length - 1])
 
 
-class Walker:
+class RandomWalker:
     """Makes runs of up to `length` states."""
 
-    def __init__(self, stepper: Stepper, length: int) -> None:
+    def __init__(self, stepper: CompiledStepper, length: int) -> None:
         self.stepper = stepper
         self.length = length
         self._actions = range(len(stepper.ir.actions))
 
-    def run(self, chance: random.Random, begun: Walk | None = None) -> Walk:
+    def run(self, chance: random.Random, begun: RandomWalk | None = None) -> RandomWalk:
         """A random run, or one that goes on with a run that has begun."""
         walk = begun or self.begin(chance.choice(self.stepper.initial))
         left_out = self._left_out(chance)
@@ -55,7 +55,7 @@ class Walker:
             self.take(walk, *choice)
         return walk
 
-    def extend(self, walk: Walk, chance: random.Random, length: int) -> bool:
+    def extend(self, walk: RandomWalk, chance: random.Random, length: int) -> bool:
         """Take uniformly drawn steps up to `length` states. Return False if the run ends first."""
         allowed, sample, states = self.stepper.allowed, self.stepper.sample, walk.states
         try:
@@ -66,11 +66,11 @@ class Walker:
                 if step is None:
                     return False
                 self.take(walk, step[0], step[1])
-        except Valueless as valueless:
-            walk.finding = Observation(BOUNDS, BOUNDS, valueless.of_step)
+        except CompiledCodeTrapped as valueless:
+            walk.finding = PropertyHit(BOUNDS, BOUNDS, valueless.of_step)
         return walk.finding is None
 
-    def follow(self, initial: int, steps: Sequence[Step]) -> Walk:
+    def follow(self, initial: int, steps: Sequence[Step]) -> RandomWalk:
         """Replay steps from an initial state, skipping those that are disabled."""
         walk = self.begin(initial)
         for action, given in steps:
@@ -80,17 +80,17 @@ class Walker:
                     break
         return walk
 
-    def begin(self, initial: int) -> Walk:
+    def begin(self, initial: int) -> RandomWalk:
         """A run of an initial state alone."""
-        walk = Walk([initial])
+        walk = RandomWalk([initial])
         try:
             walk.finding = next(self.stepper.at_start(initial), None)
             self._judge(walk, self.stepper.in_state(initial), 1)
-        except Valueless:
-            walk.finding = Observation(BOUNDS, BOUNDS)
+        except CompiledCodeTrapped:
+            walk.finding = PropertyHit(BOUNDS, BOUNDS)
         return walk
 
-    def take(self, walk: Walk, action: int, target: int) -> None:
+    def take(self, walk: RandomWalk, action: int, target: int) -> None:
         """Make a run one step longer, to one of the `moves`, and judge the step and the state."""
         stepper = self.stepper
         before, state = walk.states[-1], stepper.arrive(target)
@@ -102,10 +102,10 @@ class Walker:
             if (found := stepper.in_state(state)) is not walk.observed:
                 walk.observed = found
                 self._judge(walk, found, len(walk.states))
-        except Valueless:
-            walk.finding = Observation(BOUNDS, BOUNDS)
+        except CompiledCodeTrapped:
+            walk.finding = PropertyHit(BOUNDS, BOUNDS)
 
-    def moves(self, walk: Walk, action: int) -> list[int]:
+    def moves(self, walk: RandomWalk, action: int) -> list[int]:
         """Return an action's successors, with notes, excluding the current state.
 
         There are none after a violation or outside the constraint. A trap in the action becomes the
@@ -114,17 +114,17 @@ class Walker:
         targets = self._successors(walk, action)
         return targets and [one for one in targets if self.stepper.moves(walk.states[-1], one)]
 
-    def _successors(self, walk: Walk, action: int) -> list[int]:
+    def _successors(self, walk: RandomWalk, action: int) -> list[int]:
         state = walk.states[-1]
         try:
             if walk.finding is not None or not self.stepper.allowed(state):
                 return []
             return self.stepper.expand(state, action)
-        except Valueless as valueless:
-            walk.finding = Observation(BOUNDS, BOUNDS, valueless.of_step)
+        except CompiledCodeTrapped as valueless:
+            walk.finding = PropertyHit(BOUNDS, BOUNDS, valueless.of_step)
             return []
 
-    def _judge(self, walk: Walk, found: Observed, length: int) -> None:
+    def _judge(self, walk: RandomWalk, found: Observed, length: int) -> None:
         for finding, is_witness in found:
             if is_witness:
                 walk.witnesses.setdefault(finding, length)
@@ -141,7 +141,7 @@ class Walker:
         return frozenset(action for action in self._actions if chance.random() < share)
 
     def _choice(
-        self, walk: Walk, chance: random.Random, left_out: frozenset[int]
+        self, walk: RandomWalk, chance: random.Random, left_out: frozenset[int]
     ) -> tuple[int, int] | None:
         """Draw an enabled action, then its arguments; None if no action is enabled.
 
@@ -155,7 +155,9 @@ class Walker:
         return None
 
 
-def shortened(walk: Walk, walker: Walker, fails: Callable[[Walk], bool]) -> Walk:
+def shortened(
+    walk: RandomWalk, walker: RandomWalker, fails: Callable[[RandomWalk], bool]
+) -> RandomWalk:
     """Shrink a failing run until no single step can be deleted.
 
     Steps that a deletion disables are dropped too, such as receiving a message that is no longer

@@ -18,7 +18,7 @@ import z3
 from ....language.instance import Instance
 from ....language.ir.nodes import Property, PropertyKind
 from ....language.values.core import State
-from ....support.interrupts import held
+from ....support.interrupts import deferring_interrupts
 from ....support.limits import Deadline, Limit
 from ....support.memory import peak_memory
 from ....support.plurals import counted
@@ -30,22 +30,22 @@ from ...result import (
     NOTHING_CLAIMED,
     CheckResult,
     PropertyVerdict,
-    Query,
+    SolverQuery,
     Verdict,
     Violation,
 )
 from .. import assertions
 from ..capacity import retries_with_capacity
 from ..confirmation import TraceConfirmer
-from ..strings import untried_strings
+from ..string_coverage import untried_strings
 from . import bits
 from .bits import Bit
 from .crosscheck import cross_checked
-from .lassos import Lassos
-from .queries import GaveUp, Solver
-from .selection import Selection, select
-from .system import Predicate
-from .unrolling import Unrolling
+from .lassos import LassoSearch
+from .queries import SmtSolver, SolverGaveUp
+from .selection import PropertySelection, select
+from .system import SmtPredicate
+from .unrolling import TransitionUnrolling
 
 ENGINE = "bmc"
 SECONDS = 60.0
@@ -62,7 +62,7 @@ _WITNESSES = (PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP)
 
 
 @retries_with_capacity(ENGINE)
-@held()
+@deferring_interrupts()
 def search(
     instance: Instance,
     *,
@@ -88,12 +88,12 @@ def search(
     if max_depth is None and time_limit is None:
         time_limit = SECONDS
     deadline = Deadline(time_limit)
-    result = _Search(instance, selection, max_depth, deadline, progress).run()
+    result = _BoundedModelChecker(instance, selection, max_depth, deadline, progress).run()
     return cross_checked(instance, result, deadline) if cross_check else result
 
 
 @dataclass(frozen=True)
-class _Goal:
+class _BmcGoal:
     """Something to be found in a round, at a level: in a state, on a step, or out of a state.
 
     `item` is None for the constraint and for steps without a next state; `valueless` says that it
@@ -109,11 +109,11 @@ class _Goal:
     """The length of the run that reaches it, in states."""
 
 
-class _Search:
+class _BoundedModelChecker:
     def __init__(
         self,
         instance: Instance,
-        selection: Selection,
+        selection: PropertySelection,
         max_depth: int | None,
         deadline: Deadline,
         progress: Callable[[str], None] | None,
@@ -124,8 +124,8 @@ class _Search:
         self.max_depth = max_depth
         self.deadline = deadline
         self.progress = progress
-        self.queries: list[Query] = []
-        self.solver = Solver(deadline, self.queries)
+        self.queries: list[SolverQuery] = []
+        self.solver = SmtSolver(deadline, self.queries)
         self.confirmed = TraceConfirmer(instance, ENGINE, selection.chosen)
         self.depth = 0  # levels whose states have all been looked at
         self.violations: list[Violation] = []
@@ -142,7 +142,7 @@ class _Search:
             reason = self._rounds()
         except Limit.TIME.reached():
             reason = f"the limit of {counted(self.deadline.seconds or 0, 'second')} was reached"
-        except GaveUp as why:
+        except SolverGaveUp as why:
             reason = f"the solver gave up ({why})"
         except KeyboardInterrupt:
             reason = INTERRUPTED
@@ -153,8 +153,8 @@ class _Search:
     def _rounds(self) -> str:
         """Level by level. Why the search ended before all was covered, or nothing."""
         self._say("encoding")
-        self.formulas = Unrolling(self.instance, self.deadline)
-        lassos = Lassos(self.formulas, self.confirmed, self.deadline, self.queries)
+        self.formulas = TransitionUnrolling(self.instance, self.deadline)
+        lassos = LassoSearch(self.formulas, self.confirmed, self.deadline, self.queries)
         self.judged = [(p, self.formulas.judged(p)) for p in self.properties if not p.kind.of_runs]
         self.judged += [(claim.item, claim.of_a_state) for claim in lassos.claims]
         self._begin()
@@ -169,7 +169,7 @@ class _Search:
             self._loops(lassos)
         return ""
 
-    def _loops(self, lassos: Lassos) -> None:
+    def _loops(self, lassos: LassoSearch) -> None:
         """Look for lassos with one more state."""
         for violation in () if self.trapped else lassos.longer():
             self.found[violation.property] = PropertyVerdict.VIOLATED
@@ -182,14 +182,14 @@ class _Search:
         self.solver.add(formulas.initial())
         self.solver.add(formulas.state(1).fits)
         for condition, trap in formulas.start.endings:
-            alone = Solver(self.deadline, self.queries)
+            alone = SmtSolver(self.deadline, self.queries)
             alone.add(condition)
             if alone.finds(f"the start: {trap.message}"):
                 self.violations.append(assertions.start_failure(self.instance, trap))
                 self.trapped = True
                 break
         if self._goes_on("an initial state", ()):
-            self._look(list(self._goals_of_states(1, ())))
+            self._find(list(self._goals_of_states(1, ())))
             self.depth = 1
         else:
             self.covered = True
@@ -204,7 +204,7 @@ class _Search:
             *self._goals_of_steps(level, steps),
             *self._goals_of_states(level + 1, (moves,)),
         ]
-        self._look(goals)
+        self._find(goals)
         if self.violations:
             self.depth += 1
             return
@@ -235,7 +235,7 @@ class _Search:
 
     # -- goals -------------------------------------------------------------------------------------
 
-    def _goals_of_states(self, level: int, given: tuple[z3.BoolRef, ...]) -> Iterator[_Goal]:
+    def _goals_of_states(self, level: int, given: tuple[z3.BoolRef, ...]) -> Iterator[_BmcGoal]:
         """The violations and witnesses to look for in a level's state, assuming `given`."""
         wanted = [(item, p) for item, p in self.judged if not item.kind.of_steps]
         constraint = (None, self.formulas.constraint)
@@ -247,7 +247,7 @@ class _Search:
                 )
             yield from self._goal(item, True, level, traps, given, level)
 
-    def _goals_of_steps(self, level: int, steps: z3.BoolRef) -> Iterator[_Goal]:
+    def _goals_of_steps(self, level: int, steps: z3.BoolRef) -> Iterator[_BmcGoal]:
         """The violations and witnesses to look for in a step out of a level."""
         failing = bits.some(condition for condition, _ in self.formulas.endings)
         yield from self._goal(None, False, level, failing, (), level)
@@ -258,7 +258,7 @@ class _Search:
                 yield from self._goal(item, False, level, shown, (steps,), level + 1)
                 yield from self._goal(item, True, level, traps, (steps,), level + 1)
 
-    def _shown(self, item: Property, predicate: Predicate) -> Bit:
+    def _shown(self, item: Property, predicate: SmtPredicate) -> Bit:
         holds, traps = predicate.holds, predicate.traps
         wanted = holds if item.kind in _WITNESSES else bits.negation(holds)
         return bits.every((wanted, *(bits.negation(condition) for condition, _ in traps)))
@@ -271,16 +271,16 @@ class _Search:
         bit: Bit,
         given: tuple[z3.BoolRef, ...],
         length: int,
-    ) -> Iterator[_Goal]:
+    ) -> Iterator[_BmcGoal]:
         if item is not None and item.name in self.lengths and not valueless:
             return
         moved = self.formulas.at(bit, level)
         if moved is False:
             return
         literal = self.solver.literal(bits.every((moved, *given)))
-        yield _Goal(item, valueless, level, literal, moved, length)
+        yield _BmcGoal(item, valueless, level, literal, moved, length)
 
-    def _look(self, goals: Sequence[_Goal]) -> None:
+    def _find(self, goals: Sequence[_BmcGoal]) -> None:
         """Find what there is of the goals of a round."""
         bad = [g for g in goals if not self._is_witness(g)]
         good = [g for g in goals if self._is_witness(g)]
@@ -298,10 +298,10 @@ class _Search:
             # runs that go on, whose steps and states are asserted next.
             self.solver.add(bits.negation(goal.shown))
 
-    def _is_witness(self, goal: _Goal) -> bool:
+    def _is_witness(self, goal: _BmcGoal) -> bool:
         return goal.item is not None and goal.item.kind in _WITNESSES and not goal.valueless
 
-    def _reached(self, goals: Sequence[_Goal], what: str) -> Iterator[_Goal]:
+    def _reached(self, goals: Sequence[_BmcGoal], what: str) -> Iterator[_BmcGoal]:
         """Those of the goals that are reached; while one is looked at, the model shows it."""
         left = list(goals)
         length = max((goal.length for goal in goals), default=0)
@@ -321,7 +321,7 @@ class _Search:
         model = self.solver.model()
         return [self.formulas.read(level, model) for level in range(1, length + 1)]
 
-    def _trace(self, goal: _Goal) -> Trace:
+    def _trace(self, goal: _BmcGoal) -> Trace:
         """The run to a goal that the last model has, confirmed by the reference."""
         assert goal.item is not None
         run = self.confirmed.run(self._states(goal.length))
@@ -330,7 +330,7 @@ class _Search:
             return self.confirmed.step(run, goal.item, holds=holds)
         return self.confirmed.state(run, goal.item, holds=holds)
 
-    def _violated(self, goal: _Goal) -> None:
+    def _violated(self, goal: _BmcGoal) -> None:
         if goal.item is not None and not goal.valueless:
             trace = self._trace(goal)
             self.found[goal.item.name] = PropertyVerdict.VIOLATED

@@ -12,19 +12,19 @@ from ....language.ir.types import BagType, SetType
 from . import bits, numbers
 from .bits import Bit
 from .compare import chosen_slot, equal, less
-from .numbers import Num
+from .numbers import SmtInt
 from .shapes import (
     Collection,
-    Dense,
     DenseBag,
-    Sequence,
-    Slot,
-    Sparse,
+    DenseSet,
+    SetSlot,
+    SmtSequence,
     SparseBag,
+    SparseSet,
     Symbolic,
     is_dense,
 )
-from .types import Types
+from .types import TypeEncoder
 
 Item = tuple[Bit, Symbolic]
 """Something that may be there: whether it is, and what it is."""
@@ -36,21 +36,21 @@ def items(collection: Collection) -> list[Item]:
     Distinct elements of sets and bags in canonical order; of a sequence, position by position.
     """
     match collection:
-        case Dense(domain, members):
+        case DenseSet(domain, members):
             pairs = zip(members, domain.constants, strict=True)
             return [(member, value) for member, value in pairs if member is not False]
         case DenseBag(domain, copies):
             counts = zip(copies, domain.constants, strict=True)
             found = [(_any_of(count), value) for count, value in counts]
             return [(there, value) for there, value in found if there is not False]
-        case Sparse(slots) | SparseBag(slots):
+        case SparseSet(slots) | SparseBag(slots):
             return [(s.present, s.element) for s in slots if s.present is not False]
-        case Sequence(length, values):
+        case SmtSequence(length, values):
             places = ((numbers.less(numbers.known(i), length), v) for i, v in enumerate(values))
             return [(there, value) for there, value in places if there is not False]
 
 
-def _any_of(count: Num) -> Bit:
+def _any_of(count: SmtInt) -> Bit:
     return numbers.less(numbers.known(0), count)
 
 
@@ -59,7 +59,7 @@ def contains(collection: Collection, element: Symbolic) -> Bit:
     return bits.some(bits.both(there, equal(value, element)) for there, value in items(collection))
 
 
-def count(bag: Symbolic, element: Symbolic) -> Num:
+def count(bag: Symbolic, element: Symbolic) -> SmtInt:
     """The number of copies of an element in a bag."""
     found = numbers.known(0)
     match bag:
@@ -75,7 +75,7 @@ def count(bag: Symbolic, element: Symbolic) -> Num:
     raise AssertionError(f"not a bag: {bag!r}")
 
 
-def size(collection: Collection) -> Num:
+def size(collection: Collection) -> SmtInt:
     """The number of elements, counting a bag's copies."""
     match collection:
         case DenseBag(_, copies):
@@ -83,23 +83,25 @@ def size(collection: Collection) -> Num:
         case SparseBag(slots):
             zero = numbers.known(0)
             return numbers.total([numbers.chosen(s.present, s.copies, zero) for s in slots])
-        case Sequence(length):
+        case SmtSequence(length):
             return length
     return distinct(collection)
 
 
-def distinct(collection: Collection) -> Num:
+def distinct(collection: Collection) -> SmtInt:
     """The number of distinct elements in a set or bag."""
     return numbers.total([numbers.of_bit(there) for there, _ in items(collection)])
 
 
-def empty(kind: SetType | BagType, types: Types) -> Dense | Sparse | DenseBag | SparseBag:
+def empty(
+    kind: SetType | BagType, types: TypeEncoder
+) -> DenseSet | SparseSet | DenseBag | SparseBag:
     """No elements, in the form of the type."""
     if isinstance(kind, SetType):
         if not is_dense(kind):
-            return Sparse(())
+            return SparseSet(())
         domain = types.domain(kind.element)
-        return Dense(domain, (False,) * len(domain.values))
+        return DenseSet(domain, (False,) * len(domain.values))
     if not is_dense(kind):
         return SparseBag(())
     domain = types.domain(kind.element)
@@ -107,8 +109,8 @@ def empty(kind: SetType | BagType, types: Types) -> Dense | Sparse | DenseBag | 
 
 
 def of_items(
-    kind: SetType | BagType, elements: Iterable[Item], types: Types
-) -> Dense | Sparse | DenseBag | SparseBag:
+    kind: SetType | BagType, elements: Iterable[Item], types: TypeEncoder
+) -> DenseSet | SparseSet | DenseBag | SparseBag:
     """The set or bag of what is there, in the form of the type."""
     found = empty(kind, types)
     for there, element in elements:
@@ -117,13 +119,13 @@ def of_items(
 
 
 def in_form(
-    collection: Collection, kind: SetType | BagType, types: Types
-) -> Dense | Sparse | DenseBag | SparseBag:
+    collection: Collection, kind: SetType | BagType, types: TypeEncoder
+) -> DenseSet | SparseSet | DenseBag | SparseBag:
     """A set or bag in the form of a type with the same elements; a set is given by anything."""
     match collection:
-        case Dense() | DenseBag() if is_dense(kind):
+        case DenseSet() | DenseBag() if is_dense(kind):
             return collection
-        case Sparse() | SparseBag() if not is_dense(kind):
+        case SparseSet() | SparseBag() if not is_dense(kind):
             return collection
         case DenseBag(domain, copies):
             made: Symbolic = SparseBag(())
@@ -138,8 +140,8 @@ def in_form(
 
 
 def with_copies(
-    bag: Symbolic, element: Symbolic, there: Bit, number: Num
-) -> Dense | Sparse | DenseBag | SparseBag:
+    bag: Symbolic, element: Symbolic, there: Bit, number: SmtInt
+) -> DenseSet | SparseSet | DenseBag | SparseBag:
     """A bag with so many copies of an element that it does not have yet, where `there`."""
     match bag:
         case DenseBag(domain, copies):
@@ -149,19 +151,19 @@ def with_copies(
                 domain, tuple(numbers.chosen(equal(v, element), more, n) for v, n in pairs)
             )
         case SparseBag(slots):
-            new = Slot(bits.both(there, _any_of(number)), element, number)
+            new = SetSlot(bits.both(there, _any_of(number)), element, number)
             return SparseBag(_inserted(slots, new))
     raise AssertionError(f"not a bag: {bag!r}")
 
 
 def added(
     collection: Symbolic, element: Symbolic, there: Bit = True
-) -> Dense | Sparse | DenseBag | SparseBag:
+) -> DenseSet | SparseSet | DenseBag | SparseBag:
     """With one more element, where `there`; of a bag, with one more copy."""
     match collection:
-        case Dense(domain, members):
+        case DenseSet(domain, members):
             pairs = zip(members, domain.constants, strict=True)
-            return Dense(domain, tuple(_or_equal(m, v, element, there) for m, v in pairs))
+            return DenseSet(domain, tuple(_or_equal(m, v, element, there) for m, v in pairs))
         case DenseBag(domain, copies):
             counts = zip(copies, domain.constants, strict=True)
             return DenseBag(
@@ -171,22 +173,22 @@ def added(
                     for n, v in counts
                 ),
             )
-        case Sparse(slots):
+        case SparseSet(slots):
             known = bits.some(bits.both(s.present, equal(s.element, element)) for s in slots)
             new = bits.both(there, bits.negation(known))
-            return Sparse(_inserted(slots, Slot(new, element)))
+            return SparseSet(_inserted(slots, SetSlot(new, element)))
         case SparseBag(slots):
             matches = [bits.both(s.present, equal(s.element, element)) for s in slots]
             new = bits.both(there, bits.negation(bits.some(matches)))
             more = tuple(
-                Slot(
+                SetSlot(
                     s.present,
                     s.element,
                     numbers.plus(s.copies, numbers.of_bit(bits.both(there, match))),
                 )
                 for s, match in zip(slots, matches, strict=True)
             )
-            return SparseBag(_inserted(more, Slot(new, element)))
+            return SparseBag(_inserted(more, SetSlot(new, element)))
     raise AssertionError(f"not a set or bag: {collection!r}")
 
 
@@ -196,12 +198,12 @@ def _or_equal(member: Bit, value: Symbolic, element: Symbolic, there: Bit) -> Bi
     return bits.either(member, bits.both(there, equal(value, element)))
 
 
-def _inserted(slots: tuple[Slot, ...], new: Slot) -> tuple[Slot, ...]:
+def _inserted(slots: tuple[SetSlot, ...], new: SetSlot) -> tuple[SetSlot, ...]:
     """Sorted slots with one more, where it is present; its element is none of theirs."""
     if new.present is False:
         return slots
     before = [bits.both(s.present, less(s.element, new.element)) for s in slots]
-    found: list[Slot] = []
+    found: list[SetSlot] = []
     for place in range(len(slots) + 1):
         here = True if place == 0 else before[place - 1]
         shifted = new if place == 0 else chosen_slot(here, new, slots[place - 1])
@@ -213,56 +215,58 @@ def _inserted(slots: tuple[Slot, ...], new: Slot) -> tuple[Slot, ...]:
     return tuple(slot for slot in found if slot.present is not False)
 
 
-def _only_where(condition: Bit, slot: Slot) -> Slot:
-    return Slot(bits.both(condition, slot.present), slot.element, slot.copies)
+def _only_where(condition: Bit, slot: SetSlot) -> SetSlot:
+    return SetSlot(bits.both(condition, slot.present), slot.element, slot.copies)
 
 
-def removed(collection: Symbolic, element: Symbolic) -> Dense | Sparse | DenseBag | SparseBag:
+def removed(collection: Symbolic, element: Symbolic) -> DenseSet | SparseSet | DenseBag | SparseBag:
     """Without an element; of a bag, with one copy less; unchanged where it is absent."""
     match collection:
-        case Dense(domain, members):
+        case DenseSet(domain, members):
             pairs = zip(members, domain.constants, strict=True)
-            return Dense(
+            return DenseSet(
                 domain,
                 tuple(bits.both(m, bits.negation(equal(v, element))) for m, v in pairs),
             )
         case DenseBag(domain, copies):
             counts = zip(copies, domain.constants, strict=True)
             return DenseBag(domain, tuple(_one_less(n, equal(v, element)) for n, v in counts))
-        case Sparse(slots):
-            return Sparse(_kept(slots, [bits.negation(equal(s.element, element)) for s in slots]))
+        case SparseSet(slots):
+            return SparseSet(
+                _kept(slots, [bits.negation(equal(s.element, element)) for s in slots])
+            )
         case SparseBag(slots):
             matches = [equal(s.element, element) for s in slots]
-            fewer = tuple(
-                Slot(s.present, s.element, _one_less(s.copies, match))
+            reduced = tuple(
+                SetSlot(s.present, s.element, _one_less(s.copies, match))
                 for s, match in zip(slots, matches, strict=True)
             )
-            return SparseBag(_kept(fewer, [_any_of(s.copies) for s in fewer]))
+            return SparseBag(_kept(reduced, [_any_of(s.copies) for s in reduced]))
     raise AssertionError(f"not a set or bag: {collection!r}")
 
 
-def _one_less(number: Num, condition: Bit) -> Num:
+def _one_less(number: SmtInt, condition: Bit) -> SmtInt:
     if number.high <= 0:
         return number
-    fewer = numbers.minus(number, numbers.known(1))
-    least_zero = numbers.chosen(_any_of(number), numbers.narrowed(fewer, 0, fewer.high), number)
+    reduced = numbers.minus(number, numbers.known(1))
+    least_zero = numbers.chosen(_any_of(number), numbers.narrowed(reduced, 0, reduced.high), number)
     return numbers.narrowed(numbers.chosen(condition, least_zero, number), 0, number.high)
 
 
-def _kept(slots: tuple[Slot, ...], keep: list[Bit]) -> tuple[Slot, ...]:
+def _kept(slots: tuple[SetSlot, ...], keep: list[Bit]) -> tuple[SetSlot, ...]:
     """The slots that are kept, moved together."""
-    found: tuple[Slot, ...] = ()
+    found: tuple[SetSlot, ...] = ()
     for slot, stays in zip(slots, keep, strict=True):
         found = _appended(found, _only_where(stays, slot))
     return found
 
 
-def _appended(slots: tuple[Slot, ...], last: Slot) -> tuple[Slot, ...]:
+def _appended(slots: tuple[SetSlot, ...], last: SetSlot) -> tuple[SetSlot, ...]:
     """With one more slot, in the first place that is free."""
     if last.present is False:
         return slots
     free: Bit = True  # whether all places before are taken
-    found: list[Slot] = []
+    found: list[SetSlot] = []
     for slot in slots:
         here = bits.every((free, bits.negation(slot.present), last.present))
         found.append(chosen_slot(here, last, slot))
@@ -271,44 +275,44 @@ def _appended(slots: tuple[Slot, ...], last: Slot) -> tuple[Slot, ...]:
     return (*found, end) if end.present is not False else tuple(found)
 
 
-def united(first: Symbolic, second: Collection) -> Dense | Sparse | DenseBag | SparseBag:
+def united(first: Symbolic, second: Collection) -> DenseSet | SparseSet | DenseBag | SparseBag:
     """A set with the elements of another added."""
-    if isinstance(first, Dense) and isinstance(second, Dense):
+    if isinstance(first, DenseSet) and isinstance(second, DenseSet):
         pairs = zip(first.members, second.members, strict=True)
-        return Dense(first.domain, tuple(bits.either(a, b) for a, b in pairs))
+        return DenseSet(first.domain, tuple(bits.either(a, b) for a, b in pairs))
     found = first
     for there, element in items(second):
         found = added(found, element, there)
-    assert isinstance(found, Dense | Sparse)
+    assert isinstance(found, DenseSet | SparseSet)
     return found
 
 
-def kept_if(collection: Symbolic, other: Collection, inside: bool) -> Dense | Sparse:
+def kept_if(collection: Symbolic, other: Collection, inside: bool) -> DenseSet | SparseSet:
     """The elements of a set that are in another one, or (not `inside`) that are not."""
     match collection:
-        case Dense(domain, members):
+        case DenseSet(domain, members):
             pairs = zip(members, domain.constants, strict=True)
-            return Dense(
+            return DenseSet(
                 domain,
                 tuple(
                     False if m is False else bits.both(m, _membership(other, v, inside, place))
                     for place, (m, v) in enumerate(pairs)
                 ),
             )
-        case Sparse(slots):
+        case SparseSet(slots):
             keep = [bits.same(contains(other, slot.element), inside) for slot in slots]
-            return Sparse(_kept(slots, keep))
+            return SparseSet(_kept(slots, keep))
     raise AssertionError(f"not a set: {collection!r}")
 
 
 def _membership(other: Collection, value: Symbolic, inside: bool, place: int) -> Bit:
-    there = other.members[place] if isinstance(other, Dense) else contains(other, value)
+    there = other.members[place] if isinstance(other, DenseSet) else contains(other, value)
     return bits.same(there, inside)
 
 
 def subset(first: Collection, second: Collection) -> Bit:
     """The formula that the first set is a subset of the second."""
-    if isinstance(first, Dense) and isinstance(second, Dense):
+    if isinstance(first, DenseSet) and isinstance(second, DenseSet):
         pairs = zip(first.members, second.members, strict=True)
         return bits.every(bits.implies(a, b) for a, b in pairs)
     return bits.every(bits.implies(t, contains(second, e)) for t, e in items(first))
@@ -317,8 +321,8 @@ def subset(first: Collection, second: Collection) -> Bit:
 def cut(collection: Symbolic, capacity: int) -> Symbolic:
     """A sparse collection that is known to have at most so many elements, in so many slots."""
     match collection:
-        case Sparse(slots):
-            return Sparse(slots[:capacity])
+        case SparseSet(slots):
+            return SparseSet(slots[:capacity])
         case SparseBag(slots):
             return SparseBag(slots[:capacity])
     return collection
@@ -330,6 +334,8 @@ def limited(bag: Symbolic, most: int) -> Symbolic:
         case DenseBag(domain, copies):
             return DenseBag(domain, tuple(numbers.narrowed(n, 0, most) for n in copies))
         case SparseBag(slots):
-            fewer = (Slot(s.present, s.element, numbers.narrowed(s.copies, 0, most)) for s in slots)
-            return SparseBag(tuple(fewer))
+            reduced = (
+                SetSlot(s.present, s.element, numbers.narrowed(s.copies, 0, most)) for s in slots
+            )
+            return SparseBag(tuple(reduced))
     raise AssertionError(f"not a bag: {bag!r}")

@@ -8,19 +8,19 @@ import z3
 
 from . import bits, numbers
 from .bits import Bit
-from .numbers import Num
+from .numbers import SmtInt
 from .shapes import (
-    Dense,
     DenseBag,
-    Option,
-    Record,
-    Sequence,
-    Slot,
-    Sparse,
+    DenseSet,
+    SetSlot,
+    SmtMap,
+    SmtOption,
+    SmtRecord,
+    SmtSequence,
+    SmtUnion,
     SparseBag,
+    SparseSet,
     Symbolic,
-    Table,
-    Union,
 )
 
 
@@ -29,25 +29,25 @@ def equal(first: Symbolic, second: Symbolic) -> Bit:
     if first is second:
         return True
     match first, second:
-        case Num(), Num():
+        case SmtInt(), SmtInt():
             return numbers.equal(first, second)
-        case Option(there, one), Option(also, other):
+        case SmtOption(there, one), SmtOption(also, other):
             if one is None or other is None:
                 return bits.negation(bits.either(there, also))
             inside = bits.implies(there, equal(one, other)) if there is not False else True
             return bits.both(bits.same(there, also), inside)
-        case Record(fields), Record(others):
+        case SmtRecord(fields), SmtRecord(others):
             return _all_equal(fields, others)
-        case Union(tag, records), Union(other_tag, other_records):
+        case SmtUnion(tag, records), SmtUnion(other_tag, other_records):
             parts: list[Bit] = [numbers.equal(tag, other_tag)]
             for position, (one, other) in enumerate(zip(records, other_records, strict=True)):
                 if one is not None and other is not None and parts[0] is not False:
                     is_it = numbers.equal(tag, numbers.known(position))
                     parts.append(bits.implies(is_it, equal(one, other)))
             return bits.every(parts)
-        case Table(_, values), Table(_, others):
+        case SmtMap(_, values), SmtMap(_, others):
             return _all_equal(values, others)
-        case Sequence(length, items), Sequence(other_length, others):
+        case SmtSequence(length, items), SmtSequence(other_length, others):
             parts = [numbers.equal(length, other_length)]
             for position, (one, other) in enumerate(zip(items, others, strict=False)):
                 there = numbers.less(numbers.known(position), length)
@@ -59,11 +59,11 @@ def equal(first: Symbolic, second: Symbolic) -> Bit:
 
 def _equal_collections(first: Symbolic, second: Symbolic) -> Bit:
     match first, second:
-        case Dense(_, members), Dense(_, others):
+        case DenseSet(_, members), DenseSet(_, others):
             return bits.every(bits.same(a, b) for a, b in zip(members, others, strict=True))
         case DenseBag(_, copies), DenseBag(_, others):
             return _all_equal(copies, others)
-        case (Sparse(slots), Sparse(others)) | (SparseBag(slots), SparseBag(others)):
+        case (SparseSet(slots), SparseSet(others)) | (SparseBag(slots), SparseBag(others)):
             return _equal_slots(slots, others)
     if isinstance(first, bool | z3.BoolRef) and isinstance(second, bool | z3.BoolRef):
         return bits.same(first, second)
@@ -79,7 +79,7 @@ def _all_equal(first: Items[Symbolic], second: Items[Symbolic]) -> Bit:
     return bits.every(found)
 
 
-def _equal_slots(first: tuple[Slot, ...], second: tuple[Slot, ...]) -> Bit:
+def _equal_slots(first: tuple[SetSlot, ...], second: tuple[SetSlot, ...]) -> Bit:
     """Both sorted, so slot by slot; the longer one must have nothing more."""
     parts: list[Bit] = []
     for one, other in zip(first, second, strict=False):
@@ -96,16 +96,16 @@ def _equal_slots(first: tuple[Slot, ...], second: tuple[Slot, ...]) -> Bit:
 def less(first: Symbolic, second: Symbolic) -> Bit:
     """The formula for `<` in the canonical order (`values.order_key`)."""
     match first, second:
-        case Num(), Num():
+        case SmtInt(), SmtInt():
             return numbers.less(first, second)
-        case Option(there, one), Option(also, other):
+        case SmtOption(there, one), SmtOption(also, other):
             if one is None or other is None:
                 return bits.both(bits.negation(there), also)
             below = bits.implies(there, less(one, other))
             return bits.both(also, below)
-        case Record(fields), Record(others):
+        case SmtRecord(fields), SmtRecord(others):
             return _less_in_order(fields, others)
-        case Union(tag, records), Union(other_tag, other_records):
+        case SmtUnion(tag, records), SmtUnion(other_tag, other_records):
             parts: list[Bit] = [numbers.less(tag, other_tag)]
             same_tag = numbers.equal(tag, other_tag)
             for position, (one, other) in enumerate(zip(records, other_records, strict=True)):
@@ -113,9 +113,9 @@ def less(first: Symbolic, second: Symbolic) -> Bit:
                     is_it = numbers.equal(tag, numbers.known(position))
                     parts.append(bits.every((same_tag, is_it, less(one, other))))
             return bits.some(parts)
-        case Table(_, values), Table(_, others):
+        case SmtMap(_, values), SmtMap(_, others):
             return _less_in_order(values, others)
-        case Sequence(length, items), Sequence(other_length, others):
+        case SmtSequence(length, items), SmtSequence(other_length, others):
             shorter = numbers.less(length, other_length)
             same_length = numbers.equal(length, other_length)
             return bits.either(shorter, bits.both(same_length, _less_items(length, items, others)))
@@ -130,7 +130,7 @@ def _less_in_order(first: Items[Symbolic], second: Items[Symbolic]) -> Bit:
     return found
 
 
-def _less_items(length: Num, first: Items[Symbolic], second: Items[Symbolic]) -> Bit:
+def _less_items(length: SmtInt, first: Items[Symbolic], second: Items[Symbolic]) -> Bit:
     """Compare sequences of equal length, ignoring the items past that length."""
     found: Bit = False
     for position, (one, other) in reversed(list(enumerate(zip(first, second, strict=False)))):
@@ -143,18 +143,18 @@ def _less_items(length: Num, first: Items[Symbolic], second: Items[Symbolic]) ->
 
 def _less_collections(first: Symbolic, second: Symbolic) -> Bit:
     match first, second:
-        case Dense(_, members), Dense(_, others):
+        case DenseSet(_, members), DenseSet(_, others):
             return _less_in_order(members[::-1], others[::-1])
         case DenseBag(_, copies), DenseBag(_, others):
             return _less_in_order(copies[::-1], others[::-1])
-        case (Sparse(slots), Sparse(others)) | (SparseBag(slots), SparseBag(others)):
+        case (SparseSet(slots), SparseSet(others)) | (SparseBag(slots), SparseBag(others)):
             return _less_slots(slots, others)
     if isinstance(first, bool | z3.BoolRef) and isinstance(second, bool | z3.BoolRef):
         return bits.both(bits.negation(first), second)
     raise AssertionError(f"not values of one type: {first!r}, {second!r}")
 
 
-def _less_slots(first: tuple[Slot, ...], second: tuple[Slot, ...]) -> Bit:
+def _less_slots(first: tuple[SetSlot, ...], second: tuple[SetSlot, ...]) -> Bit:
     """At the largest element of which there are not as many in both, the second has more."""
     found: list[Bit] = []
     for place, slot in enumerate(second):
@@ -175,17 +175,19 @@ def _less_slots(first: tuple[Slot, ...], second: tuple[Slot, ...]) -> Bit:
     return bits.some(found)
 
 
-def _alike_above(first: tuple[Slot, ...], slot: Slot, one: Slot, second: tuple[Slot, ...]) -> Bit:
+def _alike_above(
+    first: tuple[SetSlot, ...], slot: SetSlot, one: SetSlot, second: tuple[SetSlot, ...]
+) -> Bit:
     """An element of the first that is above the slot's is in the second as often."""
     above = bits.both(one.present, less(slot.element, one.element))
     return bits.implies(above, _as_many(second, one))
 
 
-def _as_many(slots: tuple[Slot, ...], one: Slot) -> Bit:
+def _as_many(slots: tuple[SetSlot, ...], one: SetSlot) -> Bit:
     return numbers.equal(_copies(slots, one.element), one.copies)
 
 
-def _copies(slots: tuple[Slot, ...], element: Symbolic) -> Num:
+def _copies(slots: tuple[SetSlot, ...], element: Symbolic) -> SmtInt:
     count = numbers.known(0)
     for slot in slots:
         is_it = bits.both(slot.present, equal(slot.element, element))
@@ -200,37 +202,39 @@ def chosen(condition: Bit, then: Symbolic, otherwise: Symbolic) -> Symbolic:
     if then is otherwise:
         return then
     match then, otherwise:
-        case Num(), Num():
+        case SmtInt(), SmtInt():
             return numbers.chosen(condition, then, otherwise)
-        case Option(there, one), Option(also, other):
+        case SmtOption(there, one), SmtOption(also, other):
             present = bits.chosen(condition, there, also)
-            return Option(present, _chosen_part(condition, one, other))
-        case Record(), Record():
+            return SmtOption(present, _chosen_part(condition, one, other))
+        case SmtRecord(), SmtRecord():
             return _chosen_record(condition, then, otherwise)
-        case Union(tag, records), Union(other_tag, others):
+        case SmtUnion(tag, records), SmtUnion(other_tag, others):
             pairs = zip(records, others, strict=True)
             merged = tuple(_chosen_variant(condition, a, b) for a, b in pairs)
-            return Union(numbers.chosen(condition, tag, other_tag), merged)
-        case Table(domain, values), Table(_, others):
-            return Table(domain, _chosen_all(condition, values, others))
-        case Sequence(length, items), Sequence(other_length, others):
+            return SmtUnion(numbers.chosen(condition, tag, other_tag), merged)
+        case SmtMap(domain, values), SmtMap(_, others):
+            return SmtMap(domain, _chosen_all(condition, values, others))
+        case SmtSequence(length, items), SmtSequence(other_length, others):
             common = min(len(items), len(others))
             merged_items = _chosen_all(condition, items[:common], others[:common])
             rest = (*items[common:], *others[common:])
-            return Sequence(numbers.chosen(condition, length, other_length), (*merged_items, *rest))
+            return SmtSequence(
+                numbers.chosen(condition, length, other_length), (*merged_items, *rest)
+            )
     return _chosen_collection(condition, then, otherwise)
 
 
 def _chosen_collection(condition: Bit, then: Symbolic, otherwise: Symbolic) -> Symbolic:
     match then, otherwise:
-        case Dense(domain, members), Dense(_, others):
+        case DenseSet(domain, members), DenseSet(_, others):
             pairs = zip(members, others, strict=True)
-            return Dense(domain, tuple(bits.chosen(condition, a, b) for a, b in pairs))
+            return DenseSet(domain, tuple(bits.chosen(condition, a, b) for a, b in pairs))
         case DenseBag(domain, copies), DenseBag(_, others):
             counts = zip(copies, others, strict=True)
             return DenseBag(domain, tuple(numbers.chosen(condition, a, b) for a, b in counts))
-        case Sparse(slots), Sparse(others):
-            return Sparse(_chosen_slots(condition, slots, others))
+        case SparseSet(slots), SparseSet(others):
+            return SparseSet(_chosen_slots(condition, slots, others))
         case SparseBag(slots), SparseBag(others):
             return SparseBag(_chosen_slots(condition, slots, others))
     if isinstance(then, bool | z3.BoolRef) and isinstance(otherwise, bool | z3.BoolRef):
@@ -246,11 +250,13 @@ def _chosen_part(
     return chosen(condition, then, otherwise)
 
 
-def _chosen_record(condition: Bit, then: Record, otherwise: Record) -> Record:
-    return Record(_chosen_all(condition, then.fields, otherwise.fields))
+def _chosen_record(condition: Bit, then: SmtRecord, otherwise: SmtRecord) -> SmtRecord:
+    return SmtRecord(_chosen_all(condition, then.fields, otherwise.fields))
 
 
-def _chosen_variant(condition: Bit, then: Record | None, otherwise: Record | None) -> Record | None:
+def _chosen_variant(
+    condition: Bit, then: SmtRecord | None, otherwise: SmtRecord | None
+) -> SmtRecord | None:
     if then is None or otherwise is None:
         return otherwise if then is None else then
     return _chosen_record(condition, then, otherwise)
@@ -263,8 +269,8 @@ def _chosen_all(
 
 
 def _chosen_slots(
-    condition: Bit, then: tuple[Slot, ...], otherwise: tuple[Slot, ...]
-) -> tuple[Slot, ...]:
+    condition: Bit, then: tuple[SetSlot, ...], otherwise: tuple[SetSlot, ...]
+) -> tuple[SetSlot, ...]:
     """Slot by slot; where one has fewer, what is more is there only if that one is chosen."""
     common = min(len(then), len(otherwise))
     merged = [
@@ -276,15 +282,15 @@ def _chosen_slots(
     return tuple(merged)
 
 
-def _only_if(condition: Bit, slot: Slot) -> Slot:
-    return Slot(bits.both(condition, slot.present), slot.element, slot.copies)
+def _only_if(condition: Bit, slot: SetSlot) -> SetSlot:
+    return SetSlot(bits.both(condition, slot.present), slot.element, slot.copies)
 
 
-def chosen_slot(condition: Bit, then: Slot, otherwise: Slot) -> Slot:
+def chosen_slot(condition: Bit, then: SetSlot, otherwise: SetSlot) -> SetSlot:
     """A slot as the condition says."""
     if isinstance(condition, bool):
         return then if condition else otherwise
-    return Slot(
+    return SetSlot(
         bits.chosen(condition, then.present, otherwise.present),
         chosen(condition, then.element, otherwise.element),
         numbers.chosen(condition, then.copies, otherwise.copies),

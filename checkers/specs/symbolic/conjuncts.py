@@ -15,7 +15,7 @@ _WIDEST = 100
 
 
 @dataclass(frozen=True)
-class Conjunct:
+class PropertyConjunct:
     """A part of a property. The property holds where all its parts do."""
 
     item: Property
@@ -47,9 +47,11 @@ def place_of(span: Span | None) -> str:
     return f"{os.path.relpath(path) if below else '/'.join(path.parts[-2:])}:{span.line}"
 
 
-def conjuncts(item: Property) -> tuple[Conjunct, ...]:
+def conjuncts(item: Property) -> tuple[PropertyConjunct, ...]:
     """The parts that a property's `and` and `all` join, those inside others included."""
-    return tuple(Conjunct(item, expr, expr.span or item.span) for expr in _parts(item.predicate))
+    return tuple(
+        PropertyConjunct(item, expr, expr.span or item.span) for expr in _parts(item.predicate)
+    )
 
 
 def _parts(expr: Expr) -> Iterator[Expr]:

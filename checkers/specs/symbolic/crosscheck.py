@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from ....language.base.diagnostics import SpecErrors
 from ....language.instance import Instance
-from ....support.interrupts import at_once
+from ....support.interrupts import allowing_interrupts
 from ....support.limits import Deadline
 from ....support.plurals import counted
 from ...errors import InternalDisagreement
@@ -21,11 +21,13 @@ STATES = 50_000
 _OF_ALL_STATES = (PropertyVerdict.HOLDS, PropertyVerdict.UNREACHED)
 
 
-def searched(instance: Instance, names: Sequence[str], seconds: float, states: int) -> CheckResult:
+def explore_within(
+    instance: Instance, names: Sequence[str], seconds: float, states: int
+) -> CheckResult:
     """Explore within a budget. Raises KeyboardInterrupt, and SpecErrors if it is too large."""
     from ..explorer import explore
 
-    with at_once():
+    with allowing_interrupts():
         found = explore(
             instance, workers=1, properties=names, max_states=states, time_limit=seconds, once=True
         )
@@ -43,7 +45,7 @@ def cross_checked(instance: Instance, result: CheckResult, deadline: Deadline) -
     names = [item.name for item in instance.ir.properties if item.name in claimed]
     left = SECONDS if deadline.seconds is None else deadline.remaining
     try:
-        found = searched(instance, names, min(SECONDS, max(left, 0.1)), STATES)
+        found = explore_within(instance, names, min(SECONDS, max(left, 0.1)), STATES)
     except SpecErrors as errors:
         note = f"the same by the explorer: {errors.diagnostics[0].message}"
         return replace(result, not_checked=(*result.not_checked, note))

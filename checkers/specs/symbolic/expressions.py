@@ -37,27 +37,27 @@ from ....language.values.labels import Trap
 from . import bits, compare, numbers
 from .bits import Bit
 from .collections import Item, items, of_items
-from .numbers import Num
-from .operators import Operators, as_bit, as_collection
-from .shapes import Slot, Sparse, Symbolic, Table, is_dense
-from .types import Types
+from .numbers import SmtInt
+from .operators import OperatorEncoder, as_bit, as_collection
+from .shapes import SetSlot, SmtMap, SparseSet, Symbolic, is_dense
+from .types import TypeEncoder
 
 
 @dataclass
-class Frame:
+class SmtScope:
     """The symbolic environment. `variables` is shared with inner frames."""
 
     variables: dict[str, Symbolic]
     after: dict[str, Symbolic] | None
     locals: dict[str, Symbolic]
 
-    def inner(self) -> Frame:
+    def inner(self) -> SmtScope:
         """A nested scope, whose bindings are not visible outside."""
-        return Frame(self.variables, self.after, dict(self.locals))
+        return SmtScope(self.variables, self.after, dict(self.locals))
 
 
 @dataclass(frozen=True, eq=False)
-class Trouble:
+class ConditionalTrap:
     """A trap, and when it is run into: where nothing before it ended the run."""
 
     condition: Bit
@@ -65,7 +65,7 @@ class Trouble:
 
 
 @dataclass
-class Path:
+class PathCondition:
     """The path condition of the current program point."""
 
     conditions: list[Bit] = field(default_factory=list)
@@ -84,21 +84,21 @@ class Path:
         return bits.every((*self.conditions, condition))
 
 
-class Expressions:
+class ExpressionEncoder:
     """Translates expressions; `troubles` collects their traps in the order of evaluation."""
 
-    def __init__(self, types: Types) -> None:
+    def __init__(self, types: TypeEncoder) -> None:
         self.types = types
-        self.path = Path()
-        self.troubles: list[Trouble] = []
-        self.operators = Operators(types, self.trap)
+        self.path = PathCondition()
+        self.troubles: list[ConditionalTrap] = []
+        self.operators = OperatorEncoder(types, self.trap)
 
     def trap(self, kind: TrapKind, node: Apply | Comprehension | Assign | Mutate, bad: Bit) -> None:
         """Note a trap that is run into where `bad` holds and this place is reached."""
         if bad is not False and (condition := self.path.holds(bad)) is not False:
-            self.troubles.append(Trouble(condition, trap_at(kind, node)))
+            self.troubles.append(ConditionalTrap(condition, trap_at(kind, node)))
 
-    def value(self, expr: Expr, frame: Frame) -> Symbolic:
+    def value(self, expr: Expr, frame: SmtScope) -> Symbolic:
         """The value of an expression; raises LimitReached."""
         self.types.deadline.check()
         match expr:
@@ -125,16 +125,16 @@ class Expressions:
                 return self.value(result, inner)
         assert_never(expr)
 
-    def bit(self, expr: Expr, frame: Frame) -> Bit:
+    def bit(self, expr: Expr, frame: SmtScope) -> Bit:
         """The value of an expression that is true or false."""
         assert isinstance(expr.type, BoolType)
         return as_bit(self.value(expr, frame))
 
-    def elements(self, source: Expr, frame: Frame) -> list[Item]:
+    def elements(self, source: Expr, frame: SmtScope) -> list[Item]:
         """The elements that a loop or comprehension visits, in order."""
         return items(as_collection(self.value(source, frame)))
 
-    def admitted(self, binder: Binder, element: Symbolic, frame: Frame) -> Bit:
+    def admitted(self, binder: Binder, element: Symbolic, frame: SmtScope) -> Bit:
         """The formula that an element satisfies a binder's condition."""
         if binder.condition is None:
             return True
@@ -142,7 +142,7 @@ class Expressions:
         inner.locals[binder.name] = element
         return self.bit(binder.condition, inner)
 
-    def run(self, body: tuple[Stmt, ...], frame: Frame) -> None:
+    def run(self, body: tuple[Stmt, ...], frame: SmtScope) -> None:
         """The statements of a `Do`, which change locals only."""
         for stmt in body:
             match stmt:
@@ -158,34 +158,34 @@ class Expressions:
                     raise AssertionError(f"not a pure statement: {stmt!r}")
 
     def _branch(
-        self, condition: Bit, then: tuple[Stmt, ...], orelse: tuple[Stmt, ...], frame: Frame
+        self, condition: Bit, then: tuple[Stmt, ...], orelse: tuple[Stmt, ...], frame: SmtScope
     ) -> None:
         if isinstance(condition, bool):
             self.run(then if condition else orelse, frame)
             return
         before = frame.locals
         ends = []
-        for arm, way in ((then, condition), (orelse, bits.negation(condition))):
-            inner = Frame(frame.variables, frame.after, dict(before))
-            with self.path.under(way):
+        for arm, taken in ((then, condition), (orelse, bits.negation(condition))):
+            inner = SmtScope(frame.variables, frame.after, dict(before))
+            with self.path.under(taken):
                 self.run(arm, inner)
             ends.append(inner.locals)
         frame.locals = merged(condition, *ends)
 
     def _round(
-        self, there: Bit, element: Symbolic, binder: Binder, body: tuple[Stmt, ...], frame: Frame
+        self, there: Bit, element: Symbolic, binder: Binder, body: tuple[Stmt, ...], frame: SmtScope
     ) -> None:
         """A loop's body for one element that may be there."""
         with self.path.under(there):
             runs = bits.both(there, self.admitted(binder, element, frame))
         if runs is False:
             return
-        inner = Frame(frame.variables, frame.after, {**frame.locals, binder.name: element})
+        inner = SmtScope(frame.variables, frame.after, {**frame.locals, binder.name: element})
         with self.path.under(runs):
             self.run(body, inner)
         frame.locals = merged(runs, inner.locals, frame.locals)
 
-    def _apply(self, expr: Apply, frame: Frame) -> Symbolic:
+    def _apply(self, expr: Apply, frame: SmtScope) -> Symbolic:
         match expr.op:
             case Op.AND | Op.OR:
                 return self._shortcut(expr, frame)
@@ -199,7 +199,7 @@ class Expressions:
                 return self.operators.apply(expr, [listed])
         return self.operators.apply(expr, [self.value(arg, frame) for arg in expr.args])
 
-    def _listed(self, coercion: Apply, frame: Frame) -> Sparse | None:
+    def _listed(self, coercion: Apply, frame: SmtScope) -> SparseSet | None:
         """The elements of a set comprehension that is about to be stored in a few slots.
 
         Its own type has no capacity, and would spell out every possible element. These slots are
@@ -208,10 +208,10 @@ class Expressions:
         match coercion.type, coercion.args[0]:
             case SetType() as kind, Comprehension(fold=Fold.SET) as made:
                 if kind != made.type and not is_dense(kind):
-                    return Sparse(tuple(Slot(*item) for item in self._bodies(made, frame)))
+                    return SparseSet(tuple(SetSlot(*item) for item in self._bodies(made, frame)))
         return None
 
-    def _shortcut(self, expr: Apply, frame: Frame) -> Bit:
+    def _shortcut(self, expr: Apply, frame: SmtScope) -> Bit:
         """`and`, `or`: each argument is looked at only where those before leave it open."""
         decides = expr.op is Op.OR
         found: list[Bit] = []
@@ -227,7 +227,7 @@ class Expressions:
             del self.path.conditions[held:]
         return bits.some(found) if decides else bits.every(found)
 
-    def _conditional(self, expr: Apply, frame: Frame) -> Symbolic:
+    def _conditional(self, expr: Apply, frame: SmtScope) -> Symbolic:
         condition = self.bit(expr.args[0], frame)
         if isinstance(condition, bool):
             return self.value(expr.args[1 if condition else 2], frame)
@@ -239,7 +239,7 @@ class Expressions:
 
     # --- Comprehensions ---
 
-    def _comprehension(self, expr: Comprehension, frame: Frame) -> Symbolic:
+    def _comprehension(self, expr: Comprehension, frame: SmtScope) -> Symbolic:
         match expr.fold:
             case Fold.ANY | Fold.ALL:
                 return self._quantified(expr, frame)
@@ -258,7 +258,7 @@ class Expressions:
                 return self._map(expr, frame)
         assert_never(expr.fold)
 
-    def _quantified(self, expr: Comprehension, frame: Frame) -> Bit:
+    def _quantified(self, expr: Comprehension, frame: SmtScope) -> Bit:
         decides = expr.fold is Fold.ANY
         found: list[Bit] = []
         held = len(self.path.conditions)
@@ -273,8 +273,8 @@ class Expressions:
             del self.path.conditions[held:]
         return bits.some(found) if decides else bits.negation(bits.some(found))
 
-    def _extreme(self, expr: Comprehension, frame: Frame) -> Num:
-        best: Num | None = None
+    def _extreme(self, expr: Comprehension, frame: SmtScope) -> SmtInt:
+        best: SmtInt | None = None
         some: Bit = False
         for there, body in self._bodies(expr, frame):
             number = _number(body)
@@ -294,12 +294,12 @@ class Expressions:
             default = _number(self.value(expr.default, frame))
         return default if best is None else numbers.chosen(some, best, default)
 
-    def _map(self, expr: Comprehension, frame: Frame) -> Table:
+    def _map(self, expr: Comprehension, frame: SmtScope) -> SmtMap:
         assert isinstance(expr.type, MapType)
         domain = self.types.domain(expr.type.key)
-        return Table(domain, tuple(body for _, body in self._bodies(expr, frame)))
+        return SmtMap(domain, tuple(body for _, body in self._bodies(expr, frame)))
 
-    def _bodies(self, expr: Comprehension, frame: Frame, depth: int = 0) -> Iterator[Item]:
+    def _bodies(self, expr: Comprehension, frame: SmtScope, depth: int = 0) -> Iterator[Item]:
         """The body for each binding of the binders from `depth` on, and when there is that one.
 
         While a body is out, the path holds what leads to it.
@@ -320,7 +320,9 @@ class Expressions:
             for inside, body in self._inside(expr, inner, depth, bound):
                 yield bits.both(bound, inside), body
 
-    def _inside(self, expr: Comprehension, frame: Frame, depth: int, bound: Bit) -> Iterator[Item]:
+    def _inside(
+        self, expr: Comprehension, frame: SmtScope, depth: int, bound: Bit
+    ) -> Iterator[Item]:
         place = len(self.path.conditions)
         rest = self._bodies(expr, frame, depth + 1)
         while True:
@@ -343,6 +345,6 @@ def merged(
     return found
 
 
-def _number(value: Symbolic) -> Num:
-    assert isinstance(value, Num)
+def _number(value: Symbolic) -> SmtInt:
+    assert isinstance(value, SmtInt)
     return value

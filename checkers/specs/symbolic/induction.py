@@ -15,7 +15,7 @@ from ....language.instance import Instance
 from ....language.ir.nodes import PropertyKind
 from ....language.values.core import State
 from ....support.errors import UsageError
-from ....support.interrupts import held
+from ....support.interrupts import deferring_interrupts
 from ....support.limits import Deadline, Limit
 from ....support.memory import peak_memory
 from ....support.plurals import counted
@@ -24,23 +24,23 @@ from ...result import (
     BEYOND_CONSTRAINT,
     INTERRUPTED,
     CheckResult,
-    Obligation,
+    ProofObligation,
     PropertyVerdict,
-    Query,
+    SolverQuery,
     Verdict,
     Violation,
 )
 from .. import assertions
 from ..capacity import retries_with_capacity
 from ..confirmation import TraceConfirmer
-from ..strings import untried_strings
+from ..string_coverage import untried_strings
 from . import bits, bmc
-from .conjuncts import Conjunct, conjuncts
+from .conjuncts import PropertyConjunct, conjuncts
 from .crosscheck import cross_checked
-from .queries import Answer, Solver
-from .selection import Selection, select
-from .steps import Broken, Steps, judged, left_bounds
-from .unrolling import Unrolling
+from .queries import SmtSolver, SolverAnswer
+from .selection import PropertySelection, select
+from .steps import BrokenConjunct, InductionStepChecker, judged, left_bounds
+from .unrolling import TransitionUnrolling
 
 ENGINE = "induction"
 SECONDS = 300.0
@@ -48,7 +48,7 @@ SECONDS = 300.0
 
 
 @retries_with_capacity(ENGINE)
-@held()
+@deferring_interrupts()
 def prove(
     instance: Instance,
     *,
@@ -74,15 +74,15 @@ def prove(
         raise UsageError(f"{instance.name}: there is no invariant to prove among what is checked")
     deadline = Deadline(time_limit or SECONDS)
     return cross_checked(
-        instance, _Proof(instance, selection, k, deadline, progress).run(), deadline
+        instance, _InductionProof(instance, selection, k, deadline, progress).run(), deadline
     )
 
 
-class _Proof:
+class _InductionProof:
     def __init__(
         self,
         instance: Instance,
-        selection: Selection,
+        selection: PropertySelection,
         k: int,
         deadline: Deadline,
         progress: Callable[[str], None] | None,
@@ -93,8 +93,8 @@ class _Proof:
         self.deadline = deadline
         self.progress = progress
         self.parts = tuple(part for item in selection.chosen for part in conjuncts(item))
-        self.queries: list[Query] = []
-        self.obligations: list[Obligation] = []
+        self.queries: list[SolverQuery] = []
+        self.obligations: list[ProofObligation] = []
         self.confirmed = TraceConfirmer(instance, ENGINE, selection.chosen)
         self.violations: list[Violation] = []
         self.unproved: list[Violation] = []
@@ -120,11 +120,11 @@ class _Proof:
     def _base(self) -> str:
         """The first k levels. Why it was not decided, or nothing."""
         self._say("the start")
-        formulas = Unrolling(self.instance, self.deadline)
-        self.steps = Steps(
+        formulas = TransitionUnrolling(self.instance, self.deadline)
+        self.steps = InductionStepChecker(
             formulas, self.parts, self.confirmed, self.deadline, self.queries, k=self.k
         )
-        solver = Solver(self.deadline, self.queries)
+        solver = SmtSolver(self.deadline, self.queries)
         solver.add(formulas.initial())
         solver.add(formulas.state(1).fits)
         for number, part in enumerate(self.parts):
@@ -147,14 +147,14 @@ class _Proof:
 
     def _steps(self) -> None:
         """Each action and each conjunct: can the one break the other? A step for each property."""
-        broken: dict[str, Broken] = {}
+        broken: dict[str, BrokenConjunct] = {}
         try:
             for number, action in enumerate(self.instance.ir.actions):
                 self._say(action.name)
                 for place, part in enumerate(self.parts):
                     answer = self.steps.breaks(number, place)
                     self._note(action.name, part, answer)
-                    if answer is Answer.SAT and part.item.name not in broken:
+                    if answer is SolverAnswer.SAT and part.item.name not in broken:
                         broken[part.item.name] = self.steps.shown(number, place)
             self.open_bounds |= self.steps.out_of_bounds()
         except Limit.TIME.reached():
@@ -162,12 +162,12 @@ class _Proof:
             raise
         self._judge(list(broken.values()))
 
-    def _note(self, action: str, part: Conjunct, answer: Answer) -> None:
+    def _note(self, action: str, part: PropertyConjunct, answer: SolverAnswer) -> None:
         self.obligations.append(
-            Obligation(part.item.name, part.text, part.place, action, answer.of_a_proof)
+            ProofObligation(part.item.name, part.text, part.place, action, answer.of_a_proof)
         )
 
-    def _judge(self, broken: Sequence[Broken]) -> None:
+    def _judge(self, broken: Sequence[BrokenConjunct]) -> None:
         """Find the counterexamples to induction that start in reachable states."""
         if broken:
             self._say("asking the explorer")
@@ -241,7 +241,7 @@ class _Proof:
             unproved=tuple(self.unproved),
         )
 
-    def _why_not(self, failed: Sequence[Obligation]) -> str:
+    def _why_not(self, failed: Sequence[ProofObligation]) -> str:
         """The reason that the conjuncts are unproved, when no run violates them."""
         broken = [one for one in failed if one.answer == "failed"]
         names = ", ".join(dict.fromkeys(one.property for one in broken or failed))

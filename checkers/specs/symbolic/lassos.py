@@ -22,22 +22,22 @@ from ....language.values.core import State
 from ....support.limits import Deadline
 from ....support.plurals import counted
 from ....traces.claims.lassos import judge_lasso
-from ...result import Query, Violation
+from ...result import SolverQuery, Violation
 from ..confirmation import TraceConfirmer
 from . import bits, compare
 from .bits import Bit
 from .names import added, numbered
-from .queries import Solver
-from .system import Predicate, Step
-from .unrolling import Unrolling, unknowns
+from .queries import SmtSolver
+from .system import SmtPredicate, SmtTransition
+from .unrolling import TransitionUnrolling, unknowns
 
-_TRUE = Predicate(True, ())
+_TRUE = SmtPredicate(True, ())
 
 
-class Claim:
+class LivenessFormulas:
     """The predicates of a claim of progress over `x`: goal and `when` of each case, and `once`."""
 
-    def __init__(self, item: Property, formulas: Unrolling) -> None:
+    def __init__(self, item: Property, formulas: TransitionUnrolling) -> None:
         self.item = item
         self.cases = [
             (
@@ -49,21 +49,21 @@ class Claim:
         self.once = formulas.predicate(item.once, steps=False) if item.once else _TRUE
 
     @property
-    def of_a_state(self) -> Predicate:
+    def of_a_state(self) -> SmtPredicate:
         """The claim as a state can break it: only by leaving a predicate without a value."""
         predicates = (self.once, *(one for case in self.cases for one in case))
-        return Predicate(True, tuple(trap for one in predicates for trap in one.traps))
+        return SmtPredicate(True, tuple(trap for one in predicates for trap in one.traps))
 
 
 @dataclass
-class _Known:
+class _FairnessFormulas:
     """A duty: that it is `taken` from `x` to `y`, and some conditions that enable it in `x`."""
 
     taken: Bit
     enabling: list[Bit] = field(default_factory=list)
 
 
-class Lassos:
+class LassoSearch:
     """Runs that grow state by state. There is no lasso of up to `searched` states.
 
     `exhausted` says that no run is longer than that.
@@ -71,21 +71,23 @@ class Lassos:
 
     def __init__(
         self,
-        formulas: Unrolling,
+        formulas: TransitionUnrolling,
         confirmed: TraceConfirmer,
         deadline: Deadline,
-        queries: list[Query],
+        queries: list[SolverQuery],
     ) -> None:
-        self.claims = [Claim(one, formulas) for one in confirmed.properties if one.kind.of_runs]
+        self.claims = [
+            LivenessFormulas(one, formulas) for one in confirmed.properties if one.kind.of_runs
+        ]
         self.searched = 0
         self.exhausted = not self.claims
         self._formulas = formulas
         self._confirmed = confirmed
         self._ir = confirmed.instance.ir
         self._deadline, self._queries = deadline, queries
-        self._solver = Solver(deadline, queries)
+        self._solver = SmtSolver(deadline, queries)
         self._in_loop: dict[int, z3.BoolRef] = {}  # by level
-        self._known: dict[FairnessObligation, _Known] = {}
+        self._known: dict[FairnessObligation, _FairnessFormulas] = {}
 
     def longer(self) -> Iterator[Violation]:
         """Yield a lasso with one more state for each claim that has one.
@@ -101,7 +103,7 @@ class Lassos:
             return
         closed = self._closed(last)
         for claim in self.claims:
-            wanted = bits.every((closed, self._refuted(claim), self._calm(claim, last)))
+            wanted = bits.every((closed, self._refuted(claim), self._fault_free(claim, last)))
             literal = self._solver.literal(wanted)
             if found := self._fair_lasso(claim.item, literal, last):
                 yield found
@@ -160,7 +162,7 @@ class Lassos:
     def _stays(self, bit: Bit, before: int | None = None) -> Bit:
         return bits.negation(self._recurs(bits.negation(bit), before))
 
-    def _refuted(self, claim: Claim) -> Bit:
+    def _refuted(self, claim: LivenessFormulas) -> Bit:
         kind = claim.item.kind
         return bits.some(self._fails(kind, goal.holds, when.holds) for goal, when in claim.cases)
 
@@ -175,7 +177,7 @@ class Lassos:
             waits = bits.both(bits.either(waits, at(when, level)), at(unmet, level))
         return bits.both(waits, self._stays(unmet))
 
-    def _calm(self, claim: Claim, last: int) -> Bit:
+    def _fault_free(self, claim: LivenessFormulas, last: int) -> Bit:
         """That the loop satisfies `once` and `faults_stop`."""
         settled = self._stays(claim.once.holds)
         if not claim.item.faults_stop:
@@ -195,12 +197,12 @@ class Lassos:
         """Note arguments and choices that enable a duty in a state. Return True if that is news."""
         formulas, system = self._formulas, self._formulas.system
         if duty not in self._known:
-            self._known[duty] = _Known(self._taken(duty))
+            self._known[duty] = _FairnessFormulas(self._taken(duty))
         known = self._known[duty]
         enabled = bits.term(
             bits.some(bits.both(given, self._leaves(step)) for step, _, given in self._steps(duty))
         )
-        solver = Solver(self._deadline, self._queries)
+        solver = SmtSolver(self._deadline, self._queries)
         solver.add(formulas.before.fits)
         solver.add(system.is_state(system.known(state).variables, formulas.before))
         solver.add(bits.both(enabled, bits.negation(bits.some(known.enabling))))
@@ -221,7 +223,7 @@ class Lassos:
         found: Bit = z3.substitute(taken, *own)
         return found
 
-    def _steps(self, duty: FairnessObligation) -> Iterator[tuple[Step, Bit, Bit]]:
+    def _steps(self, duty: FairnessObligation) -> Iterator[tuple[SmtTransition, Bit, Bit]]:
         """Yield each action of a duty: its step, that it leads to `y`, and the duty's arguments."""
         formulas, fairness = self._formulas, duty.fairness
         constant = formulas.system.types.constant
@@ -236,7 +238,7 @@ class Lassos:
                 )
                 yield step, leads, given
 
-    def _leaves(self, step: Step) -> Bit:
+    def _leaves(self, step: SmtTransition) -> Bit:
         """That a step changes `x`, or ends at a bound or a trap: neither makes a run stop."""
         same = self._formulas.system.is_state(step.target, self._formulas.before)
         traps = (condition for condition, _ in step.endings)

@@ -17,7 +17,7 @@ from .bits import Bit
 
 
 @dataclass(frozen=True, eq=False)
-class Num:
+class SmtInt:
     """A number from `low` to `high`, both included.
 
     1. `term` is an int where the number is known; then `low`, `high` and it are equal.
@@ -36,25 +36,25 @@ def width(low: int, high: int) -> int:
     return 1 + max((-low - 1).bit_length(), max(high, 0).bit_length())
 
 
-def known(value: int) -> Num:
+def known(value: int) -> SmtInt:
     """A number that is known."""
-    return Num(value, value, value)
+    return SmtInt(value, value, value)
 
 
-def fresh(name: str, low: int, high: int) -> tuple[Num, Bit]:
+def fresh(name: str, low: int, high: int) -> tuple[SmtInt, Bit]:
     """A new unknown, and the condition that it is in its interval."""
     if low == high:
         return known(low), True
     size = width(low, high)
-    number = Num(low, high, z3.BitVec(name, size))
+    number = SmtInt(low, high, z3.BitVec(name, size))
     full = (0, 2**size - 1) if low >= 0 else (-(2 ** (size - 1)), 2 ** (size - 1) - 1)
     return number, full == (low, high) or within(number, low, high, at_most=full)
 
 
-def within(number: Num, low: int, high: int, at_most: tuple[int, int] | None = None) -> Bit:
+def within(number: SmtInt, low: int, high: int, at_most: tuple[int, int] | None = None) -> Bit:
     """The formula that a number is in an interval. `at_most` bounds its unconstrained bits."""
     least, most = at_most or (number.low, number.high)
-    whole = Num(least, most, number.term)
+    whole = SmtInt(least, most, number.term)
     above = True if least >= low else no_more(known(low), whole)
     below = True if most <= high else no_more(whole, known(high))
     return bits.both(above, below)
@@ -63,7 +63,7 @@ def within(number: Num, low: int, high: int, at_most: tuple[int, int] | None = N
 _literal = lru_cache(maxsize=1024)(z3.BitVecVal)
 
 
-def _bits(number: Num, low: int, high: int) -> z3.BitVecRef:
+def _bits(number: SmtInt, low: int, high: int) -> z3.BitVecRef:
     """The bit vector of a number as one of an interval that it is in."""
     size = width(low, high)
     if isinstance(number.term, int):
@@ -78,24 +78,24 @@ def _bits(number: Num, low: int, high: int) -> z3.BitVecRef:
     return z3.ZeroExt(more, number.term)
 
 
-def narrowed(number: Num, low: int, high: int) -> Num:
+def narrowed(number: SmtInt, low: int, high: int) -> SmtInt:
     """A number that is known to be in an interval, as one of what is common to both."""
     low, high = max(low, number.low), min(high, number.high)
     if low >= high or isinstance(number.term, int):
         return number if isinstance(number.term, int) else known(low)
     if (low, high) == (number.low, number.high):
         return number
-    return Num(low, high, _bits(number, low, high))
+    return SmtInt(low, high, _bits(number, low, high))
 
 
 def _compared(
-    first: Num, second: Num, compare: Callable[[z3.BitVecRef, z3.BitVecRef], z3.BoolRef]
+    first: SmtInt, second: SmtInt, compare: Callable[[z3.BitVecRef, z3.BitVecRef], z3.BoolRef]
 ) -> Bit:
     low, high = min(first.low, second.low), max(first.high, second.high)
     return compare(_bits(first, low, high), _bits(second, low, high))
 
 
-def equal(first: Num, second: Num) -> Bit:
+def equal(first: SmtInt, second: SmtInt) -> Bit:
     """The formula that two numbers are equal."""
     if isinstance(first.term, int) and isinstance(second.term, int):
         return first.term == second.term
@@ -104,7 +104,7 @@ def equal(first: Num, second: Num) -> Bit:
     return _compared(first, second, lambda a, b: bits.term(a == b))
 
 
-def less(first: Num, second: Num) -> Bit:
+def less(first: SmtInt, second: SmtInt) -> Bit:
     """The formula for `<`."""
     if first.high < second.low:
         return True
@@ -114,33 +114,33 @@ def less(first: Num, second: Num) -> Bit:
     return _compared(first, second, lambda a, b: a < b if signed else z3.ULT(a, b))
 
 
-def no_more(first: Num, second: Num) -> Bit:
+def no_more(first: SmtInt, second: SmtInt) -> Bit:
     """The formula for `<=`."""
     return bits.negation(less(second, first))
 
 
-def chosen(condition: Bit, then: Num, otherwise: Num) -> Num:
+def chosen(condition: Bit, then: SmtInt, otherwise: SmtInt) -> SmtInt:
     """`then` where the condition holds, else `otherwise`."""
     if isinstance(condition, bool):
         return then if condition else otherwise
     if then is otherwise or (isinstance(then.term, int) and then.term == otherwise.term):
         return then
     low, high = min(then.low, otherwise.low), max(then.high, otherwise.high)
-    return Num(low, high, z3.If(condition, _bits(then, low, high), _bits(otherwise, low, high)))
+    return SmtInt(low, high, z3.If(condition, _bits(then, low, high), _bits(otherwise, low, high)))
 
 
-def of_bit(bit: Bit) -> Num:
+def of_bit(bit: Bit) -> SmtInt:
     """1 where the bit holds, else 0."""
     return chosen(bit, known(1), known(0))
 
 
 def _computed(
-    first: Num,
-    second: Num,
+    first: SmtInt,
+    second: SmtInt,
     interval: tuple[int, int],
     exact: Callable[[int, int], int],
     terms: Callable[[z3.BitVecRef, z3.BitVecRef], z3.BitVecRef],
-) -> Num:
+) -> SmtInt:
     """An operation whose result is in `interval`, in bits that hold arguments and result."""
     if isinstance(first.term, int) and isinstance(second.term, int):
         return known(exact(first.term, second.term))
@@ -149,32 +149,32 @@ def _computed(
         return known(low)
     least, most = min(low, first.low, second.low), max(high, first.high, second.high)
     result = terms(_bits(first, least, most), _bits(second, least, most))
-    return Num(low, high, _bits(Num(least, most, result), low, high))
+    return SmtInt(low, high, _bits(SmtInt(least, most, result), low, high))
 
 
-def plus(first: Num, second: Num) -> Num:
+def plus(first: SmtInt, second: SmtInt) -> SmtInt:
     """The sum."""
     interval = first.low + second.low, first.high + second.high
     return _computed(first, second, interval, lambda a, b: a + b, lambda a, b: a + b)
 
 
-def minus(first: Num, second: Num) -> Num:
+def minus(first: SmtInt, second: SmtInt) -> SmtInt:
     """The difference."""
     interval = first.low - second.high, first.high - second.low
     return _computed(first, second, interval, lambda a, b: a - b, lambda a, b: a - b)
 
 
-def times(first: Num, second: Num) -> Num:
+def times(first: SmtInt, second: SmtInt) -> SmtInt:
     """The product."""
     corners = [a * b for a in (first.low, first.high) for b in (second.low, second.high)]
     interval = min(corners), max(corners)
     return _computed(first, second, interval, lambda a, b: a * b, lambda a, b: a * b)
 
 
-def modulo(first: Num, second: Num) -> Num:
+def modulo(first: SmtInt, second: SmtInt) -> SmtInt:
     """The remainder, with the sign of the divisor as in Python; the divisor is not 0."""
     if (shift := _shift(first, second)) is not None:
-        return Num(0, second.low - 1, z3.Extract(shift - 1, 0, first.term))
+        return SmtInt(0, second.low - 1, z3.Extract(shift - 1, 0, first.term))
     most = max(abs(second.low), abs(second.high))
     interval = (0 if second.low >= 0 else 1 - most), (0 if second.high <= 0 else most - 1)
     signed = min(first.low, second.low) < 0
@@ -187,7 +187,7 @@ def modulo(first: Num, second: Num) -> Num:
     )
 
 
-def _shift(first: Num, second: Num) -> int | None:
+def _shift(first: SmtInt, second: SmtInt) -> int | None:
     """The exponent, if a long number is divided by a power of two: that needs no divider."""
     size, divisor = width(first.low, first.high), second.term
     if isinstance(first.term, int) or not isinstance(divisor, int) or divisor.bit_count() != 1:
@@ -200,14 +200,14 @@ def _signed_modulo(first: z3.BitVecRef, second: z3.BitVecRef) -> z3.BitVecRef:
     return result
 
 
-def quotient(first: Num, second: Num) -> Num:
+def quotient(first: SmtInt, second: SmtInt) -> SmtInt:
     """The quotient, rounded down as in Python; the divisor is not 0."""
     if second.low == second.high == 1:
         return first
     if (shift := _shift(first, second)) is not None:
         low, high = first.low >> shift, first.high >> shift
         top = shift + width(low, high) - 1
-        return known(low) if low == high else Num(low, high, z3.Extract(top, shift, first.term))
+        return known(low) if low == high else SmtInt(low, high, z3.Extract(top, shift, first.term))
     most = max(abs(first.low), abs(first.high))
     exact = minus(first, modulo(first, second))  # a multiple of the divisor
     signed = min(first.low, second.low, exact.low) < 0
@@ -220,12 +220,12 @@ def quotient(first: Num, second: Num) -> Num:
     )
 
 
-def negated(number: Num) -> Num:
+def negated(number: SmtInt) -> SmtInt:
     """The number with the other sign."""
     return minus(known(0), number)
 
 
-def total(numbers: list[Num]) -> Num:
+def total(numbers: list[SmtInt]) -> SmtInt:
     """The sum of numbers, added in pairs so that the formula stays shallow."""
     while len(numbers) > 1:
         pairs = [plus(a, b) for a, b in zip(numbers[::2], numbers[1::2], strict=False)]

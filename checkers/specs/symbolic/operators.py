@@ -22,30 +22,30 @@ from ....language.ir.types import (
 )
 from . import bits, collections, compare, numbers, sequences
 from .bits import Bit
-from .numbers import Num
+from .numbers import SmtInt
 from .shapes import (
     Collection,
-    Dense,
     DenseBag,
-    Option,
-    Record,
-    Sequence,
-    Sparse,
+    DenseSet,
+    SmtMap,
+    SmtOption,
+    SmtRecord,
+    SmtSequence,
+    SmtUnion,
     SparseBag,
+    SparseSet,
     Symbolic,
-    Table,
-    Union,
 )
-from .types import Types, of_variant
+from .types import TypeEncoder, of_variant
 
 Note = Callable[[TrapKind, Apply, Bit], None]
 """Notes a trap at a node, run into where a condition holds."""
 
 
-class Operators:
+class OperatorEncoder:
     """Applies operators; what has no value is handed to `note`."""
 
-    def __init__(self, types: Types, note: Note) -> None:
+    def __init__(self, types: TypeEncoder, note: Note) -> None:
         self.types = types
         self._note = note
 
@@ -82,22 +82,22 @@ class Operators:
         source, value = expr.args[0].type if expr.args else None, args[0] if args else None
         match expr.op, value:
             case Op.RECORD, _:
-                return Record(tuple(args))
-            case Op.FIELD, Record(fields):
+                return SmtRecord(tuple(args))
+            case Op.FIELD, SmtRecord(fields):
                 assert isinstance(source, RecordType)
                 names = [name for name, _ in source.fields]
                 return fields[names.index(expr.name)]
-            case Op.IS, Union(tag):
+            case Op.IS, SmtUnion(tag):
                 assert isinstance(source, UnionType)
                 position = source.tag(expr.name)
                 assert position is not None
                 return numbers.equal(tag, numbers.known(position))
-            case Op.IS_NONE, Option(present):
+            case Op.IS_NONE, SmtOption(present):
                 return bits.negation(present)
-            case Op.NARROW, Option(present, inner):
+            case Op.NARROW, SmtOption(present, inner):
                 self._note(TrapKind.NARROW, expr, bits.negation(present))
                 return self.anything(expr.type) if inner is None else inner
-            case Op.NARROW, Union(tag, variants):
+            case Op.NARROW, SmtUnion(tag, variants):
                 assert isinstance(source, UnionType)
                 assert isinstance(expr.type, RecordType)
                 position = source.tag(expr.type.name)
@@ -127,38 +127,38 @@ class Operators:
                 number = _number(value)
                 return self._bounded(number, low, high)
             case OptionType(inner), OptionType(wanted):
-                assert isinstance(value, Option)
+                assert isinstance(value, SmtOption)
                 if value.inner is None:
                     return value, True
                 content, fits = self.coerced(value.inner, inner, wanted)
-                return Option(value.present, content), bits.implies(value.present, fits)
+                return SmtOption(value.present, content), bits.implies(value.present, fits)
             case _, OptionType(wanted):
                 content, fits = self.coerced(value, source, wanted)
-                return Option(True, content), fits
+                return SmtOption(True, content), fits
             case RecordType(), RecordType():
-                assert isinstance(value, Record)
+                assert isinstance(value, SmtRecord)
                 pairs = zip(value.fields, paired(source, target), strict=True)
                 made = [self.coerced(item, *pair) for item, pair in pairs]
-                return Record(tuple(v for v, _ in made)), bits.every(f for _, f in made)
+                return SmtRecord(tuple(v for v, _ in made)), bits.every(f for _, f in made)
             case EnumType(), EnumType():
                 return _renumbered(_number(value), source, target)
             case RecordType(name), UnionType(variants):
-                assert isinstance(value, Record)
+                assert isinstance(value, SmtRecord)
                 tag = target.tag(name)
                 assert tag is not None
                 return of_variant(value, tag, len(variants)), True
             case UnionType(), UnionType():
-                assert isinstance(value, Union)
+                assert isinstance(value, SmtUnion)
                 return _revariant(value, source, target)
             case MapType(_, inner), MapType(_, wanted):
-                assert isinstance(value, Table)
+                assert isinstance(value, SmtMap)
                 made = [self.coerced(v, inner, wanted) for v in value.values]
-                return Table(value.domain, tuple(v for v, _ in made)), bits.every(
+                return SmtMap(value.domain, tuple(v for v, _ in made)), bits.every(
                     f for _, f in made
                 )
         return self._coerced_collection(value, source, target)
 
-    def _bounded(self, number: Num, low: int, high: int) -> tuple[Num, Bit]:
+    def _bounded(self, number: SmtInt, low: int, high: int) -> tuple[SmtInt, Bit]:
         fits = numbers.within(number, low, high)
         if fits is False:
             return numbers.known(low), False
@@ -169,14 +169,14 @@ class Operators:
     ) -> tuple[Symbolic, Bit]:
         match source, target:
             case SeqType(inner), SeqType(wanted, limit):
-                assert isinstance(value, Sequence)
+                assert isinstance(value, SmtSequence)
                 made = [self.coerced(item, inner, wanted) for item in value.items]
                 fine = [numbers.no_more(value.length, numbers.known(limit))]
                 for position, (_, fits) in enumerate(made):
                     there = numbers.less(numbers.known(position), value.length)
                     fine.append(bits.implies(there, fits))
                 length = numbers.narrowed(value.length, 0, limit)
-                return Sequence(length, tuple(v for v, _ in made[:limit])), bits.every(fine)
+                return SmtSequence(length, tuple(v for v, _ in made[:limit])), bits.every(fine)
             case SetType(inner), SetType(wanted, capacity):
                 found: Symbolic = collections.empty(target, self.types)
                 fine = []
@@ -214,20 +214,20 @@ class Operators:
         if expr.op is Op.EACH:
             assert isinstance(expr.type, MapType)
             domain = self.types.domain(expr.type.key)
-            return Table(domain, tuple(args[0] for _ in domain.values))
+            return SmtMap(domain, tuple(args[0] for _ in domain.values))
         table = args[0]
-        assert isinstance(table, Table)
+        assert isinstance(table, SmtMap)
         if expr.op is Op.GET:
             return looked_up(table, args[1])
         return with_value(table, args[1], args[2])
 
     def _on_sequence(self, expr: Apply, args: list[Symbolic]) -> Symbolic:
         if expr.op is Op.SEQ:
-            return Sequence(numbers.known(len(args)), tuple(args))
+            return SmtSequence(numbers.known(len(args)), tuple(args))
         first = args[0]
-        assert isinstance(first, Sequence)
+        assert isinstance(first, SmtSequence)
         if expr.op is Op.CONCAT:
-            assert isinstance(args[1], Sequence)
+            assert isinstance(args[1], SmtSequence)
             return sequences.joined(first, args[1])
         index = _number(args[1])
         if expr.op is Op.TAKE:
@@ -267,7 +267,7 @@ class Operators:
             return collections.united(first, second)
         return collections.kept_if(first, second, inside=expr.op is Op.INTERSECTION)
 
-    def _range(self, kind: SetType, first: Num, last: Num) -> Symbolic:
+    def _range(self, kind: SetType, first: SmtInt, last: SmtInt) -> Symbolic:
         there = []
         assert isinstance(kind.element, IntType)
         # The type knows more than the formula of `min(n, 3)`, whose interval is that of n.
@@ -279,7 +279,7 @@ class Operators:
         return collections.of_items(kind, there, self.types)
 
 
-def looked_up(table: Table, key: Symbolic) -> Symbolic:
+def looked_up(table: SmtMap, key: Symbolic) -> Symbolic:
     """The value of a map at a key."""
     found: Symbolic | None = None
     for constant, value in zip(table.domain.constants, table.values, strict=True):
@@ -292,14 +292,14 @@ def looked_up(table: Table, key: Symbolic) -> Symbolic:
     return found
 
 
-def with_value(table: Table, key: Symbolic, new: Symbolic) -> Table:
+def with_value(table: SmtMap, key: Symbolic, new: Symbolic) -> SmtMap:
     """A map with another value at a key."""
     pairs = zip(table.domain.constants, table.values, strict=True)
     values = (compare.chosen(compare.equal(k, key), new, value) for k, value in pairs)
-    return Table(table.domain, tuple(values))
+    return SmtMap(table.domain, tuple(values))
 
 
-def _renumbered(number: Num, source: EnumType, target: EnumType) -> tuple[Num, Bit]:
+def _renumbered(number: SmtInt, source: EnumType, target: EnumType) -> tuple[SmtInt, Bit]:
     """The position of a string among other strings, and whether it is one of them."""
     position, missing = numbers.known(0), []
     for at, member in enumerate(source.members):
@@ -311,10 +311,10 @@ def _renumbered(number: Num, source: EnumType, target: EnumType) -> tuple[Num, B
     return position, bits.negation(bits.some(missing))
 
 
-def _revariant(value: Union, source: UnionType, target: UnionType) -> tuple[Union, Bit]:
+def _revariant(value: SmtUnion, source: UnionType, target: UnionType) -> tuple[SmtUnion, Bit]:
     """A value of a union as one of another union."""
-    variants: list[Record | None] = [None] * len(target.variants)
-    tag: Num | None = None
+    variants: list[SmtRecord | None] = [None] * len(target.variants)
+    tag: SmtInt | None = None
     fine: list[Bit] = []
     for position, (variant, record) in enumerate(zip(source.variants, value.variants, strict=True)):
         is_it = numbers.equal(value.tag, numbers.known(position))
@@ -324,12 +324,12 @@ def _revariant(value: Union, source: UnionType, target: UnionType) -> tuple[Unio
             fine.append(is_it)
             number = numbers.known(place)
             tag = number if tag is None else numbers.chosen(is_it, number, tag)
-    return Union(tag or numbers.known(0), tuple(variants)), bits.some(fine)
+    return SmtUnion(tag or numbers.known(0), tuple(variants)), bits.some(fine)
 
 
 def as_collection(value: Symbolic) -> Collection:
     """A value that is a collection."""
-    assert isinstance(value, Dense | Sparse | DenseBag | SparseBag | Sequence)
+    assert isinstance(value, DenseSet | SparseSet | DenseBag | SparseBag | SmtSequence)
     return value
 
 
@@ -344,22 +344,22 @@ def _trimmed(collection: Symbolic, capacity: int | None) -> Symbolic:
     return collection if capacity is None else collections.cut(collection, capacity + 1)
 
 
-def _number(value: Symbolic) -> Num:
-    assert isinstance(value, Num)
+def _number(value: Symbolic) -> SmtInt:
+    assert isinstance(value, SmtInt)
     return value
 
 
-def _smaller(first: Num, second: Num) -> Num:
+def _smaller(first: SmtInt, second: SmtInt) -> SmtInt:
     found = numbers.chosen(numbers.less(second, first), second, first)
     return numbers.narrowed(found, found.low, min(first.high, second.high))
 
 
-def _larger(first: Num, second: Num) -> Num:
+def _larger(first: SmtInt, second: SmtInt) -> SmtInt:
     found = numbers.chosen(numbers.less(first, second), second, first)
     return numbers.narrowed(found, max(first.low, second.low), found.high)
 
 
-_NUMERIC: dict[Op, Callable[..., Num]] = {
+_NUMERIC: dict[Op, Callable[..., SmtInt]] = {
     Op.ADD: numbers.plus,
     Op.SUB: numbers.minus,
     Op.MUL: numbers.times,

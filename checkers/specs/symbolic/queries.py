@@ -13,9 +13,9 @@ from enum import Enum
 
 import z3
 
-from ....support.interrupts import at_once
+from ....support.interrupts import allowing_interrupts
 from ....support.limits import Deadline, Limit
-from ...result import Query
+from ...result import SolverQuery
 from . import bits
 from .bits import Bit
 
@@ -27,7 +27,7 @@ That does it no harm: it was interrupted some thousand times in a row.
 """
 
 
-class Answer(Enum):
+class SolverAnswer(Enum):
     """The solver's answer for its assertions together with the assumptions."""
 
     SAT = "sat"
@@ -40,11 +40,11 @@ class Answer(Enum):
         return {"sat": "failed", "unsat": "proved"}.get(self.value, self.value)
 
 
-class GaveUp(Exception):
+class SolverGaveUp(Exception):
     """Z3 gave up before the deadline. The message has its reason."""
 
 
-class Solver:
+class SmtSolver:
     """Assertions of which questions are asked, each under some assumptions.
 
     `solver` is one of Z3's; that for finite domains where none is given.
@@ -53,7 +53,7 @@ class Solver:
     def __init__(
         self,
         deadline: Deadline,
-        log: list[Query],
+        log: list[SolverQuery],
         solver: z3.Solver | None = None,
         seed: int = SEED,
     ) -> None:
@@ -76,7 +76,9 @@ class Solver:
         if bit is not True:
             self._solver.add(bits.term(bit))
 
-    def ask(self, purpose: str, *assumptions: z3.BoolRef, seconds: float | None = None) -> Answer:
+    def ask(
+        self, purpose: str, *assumptions: z3.BoolRef, seconds: float | None = None
+    ) -> SolverAnswer:
         """Check satisfiability of the assertions together with some literals.
 
         `seconds` is how much work this question may take, at most; None: as long as there is time.
@@ -96,7 +98,7 @@ class Solver:
                 done.set()
 
         thread = threading.Thread(target=check, daemon=True)
-        answer = Answer.UNKNOWN
+        answer = SolverAnswer.UNKNOWN
         collects = gc.isenabled()
         gc.disable()  # terms that Python frees are counted without a lock: not while Z3 works
         try:
@@ -112,21 +114,21 @@ class Solver:
             if collects:
                 gc.enable()
             if found and not isinstance(found[0], Exception):
-                answer = Answer(repr(found[0]))
+                answer = SolverAnswer(repr(found[0]))
             took = round(time.perf_counter() - begun, 6)
-            self._log.append(Query(purpose, answer.value, took))
+            self._log.append(SolverQuery(purpose, answer.value, took))
         if isinstance(found[0], z3.Z3Exception) and "cancel" not in str(found[0]):
             raise found[0]
-        if answer is Answer.UNKNOWN:
+        if answer is SolverAnswer.UNKNOWN:
             self._deadline.check()
         return answer
 
     def finds(self, purpose: str, *assumptions: z3.BoolRef) -> bool:
         """`ask`, where only a clear answer will do. Raises GaveUp too."""
         answer = self.ask(purpose, *assumptions)
-        if answer is Answer.UNKNOWN:
-            raise GaveUp(self.why_unknown())
-        return answer is Answer.SAT
+        if answer is SolverAnswer.UNKNOWN:
+            raise SolverGaveUp(self.why_unknown())
+        return answer is SolverAnswer.SAT
 
     def _wait(self, done: threading.Event, seconds: float | None) -> None:
         """Wait for an answer, until the time is up or the processor has worked for so long.
@@ -135,7 +137,7 @@ class Solver:
         whose `join` is interrupted counts as ended, in Python 3.11, although it works on.
         """
         begun = time.process_time()
-        with at_once():
+        with allowing_interrupts():
             while not done.is_set():
                 try:
                     left = self._deadline.check()

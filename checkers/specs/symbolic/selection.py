@@ -12,7 +12,7 @@ from ...result import NOT_ASKED_FOR
 
 
 @dataclass(frozen=True)
-class Selection:
+class PropertySelection:
     """The `chosen` properties, and the names of those that were asked for and are `left`."""
 
     ir: SpecIR
@@ -39,7 +39,7 @@ def select(
     named: Sequence[str],
     kinds: Sequence[PropertyKind],
     engine: str,
-) -> Selection:
+) -> PropertySelection:
     """The properties of these kinds among those asked for; `names` is None for all.
 
     Raises UsageError where one of the others is in `named`, or a name is none.
@@ -60,7 +60,7 @@ def select(
             raise UsageError(
                 f"--engine {engine} cannot check {name}, of the kind {kind}; it can: {can}"
             )
-    return Selection(ir, chosen, left)
+    return PropertySelection(ir, chosen, left)
 
 
 def _known(ir: SpecIR) -> list[str]:

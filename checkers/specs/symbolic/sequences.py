@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from . import bits, compare, numbers
 from .bits import Bit
-from .numbers import Num
-from .shapes import Sequence, Symbolic
+from .numbers import SmtInt
+from .shapes import SmtSequence, Symbolic
 
 
-def place(sequence: Sequence, index: Num) -> tuple[Num, Bit]:
+def place(sequence: SmtSequence, index: SmtInt) -> tuple[SmtInt, Bit]:
     """The position that an index means, counted from 0, and whether there is one."""
     position = from_start(sequence, index)
     inside = bits.both(
@@ -17,7 +17,7 @@ def place(sequence: Sequence, index: Num) -> tuple[Num, Bit]:
     return position, inside
 
 
-def from_start(sequence: Sequence, index: Num) -> Num:
+def from_start(sequence: SmtSequence, index: SmtInt) -> SmtInt:
     """An index as it counts from the start: a negative one counts from the end."""
     if index.low >= 0:
         return index
@@ -25,7 +25,7 @@ def from_start(sequence: Sequence, index: Num) -> Num:
     return numbers.chosen(below, numbers.plus(index, sequence.length), index)
 
 
-def at(sequence: Sequence, position: Num) -> Symbolic | None:
+def at(sequence: SmtSequence, position: SmtInt) -> Symbolic | None:
     """The item at a position that is inside; None where there can be none."""
     found: Symbolic | None = None
     for number, item in enumerate(sequence.items):
@@ -35,41 +35,41 @@ def at(sequence: Sequence, position: Num) -> Symbolic | None:
     return found
 
 
-def with_item(sequence: Sequence, position: Num, new: Symbolic) -> Sequence:
+def with_item(sequence: SmtSequence, position: SmtInt, new: Symbolic) -> SmtSequence:
     """With another item at a position that is inside."""
     items = (
         compare.chosen(numbers.equal(position, numbers.known(number)), new, item)
         for number, item in enumerate(sequence.items)
     )
-    return Sequence(sequence.length, tuple(items))
+    return SmtSequence(sequence.length, tuple(items))
 
 
-def _clamped(sequence: Sequence, count: Num) -> Num:
+def _clamped(sequence: SmtSequence, count: SmtInt) -> SmtInt:
     """Convert a slice bound to a number of items, between 0 and the length."""
     position = from_start(sequence, count)
     zero = numbers.known(0)
     above = numbers.chosen(numbers.less(position, zero), zero, position)
     above = numbers.narrowed(above, 0, above.high)
-    fewer = numbers.less(above, sequence.length)
-    return numbers.narrowed(numbers.chosen(fewer, above, sequence.length), 0, sequence.length.high)
+    inside = numbers.less(above, sequence.length)
+    return numbers.narrowed(numbers.chosen(inside, above, sequence.length), 0, sequence.length.high)
 
 
-def take(sequence: Sequence, count: Num) -> Sequence:
+def take(sequence: SmtSequence, count: SmtInt) -> SmtSequence:
     """`s[:count]`."""
     length = _clamped(sequence, count)
-    return Sequence(length, sequence.items[: length.high])
+    return SmtSequence(length, sequence.items[: length.high])
 
 
-def drop(sequence: Sequence, count: Num) -> Sequence:
+def drop(sequence: SmtSequence, count: SmtInt) -> SmtSequence:
     """`s[count:]`."""
     gone = _clamped(sequence, count)
     length = numbers.minus(sequence.length, gone)
     length = numbers.narrowed(length, 0, sequence.length.high)
     shifted = _shifted(sequence.items, gone)
-    return Sequence(length, shifted[: length.high])
+    return SmtSequence(length, shifted[: length.high])
 
 
-def _shifted(items: tuple[Symbolic, ...], gone: Num) -> tuple[Symbolic, ...]:
+def _shifted(items: tuple[Symbolic, ...], gone: SmtInt) -> tuple[Symbolic, ...]:
     """The items from a position on; what is past their end does not count."""
     found: list[Symbolic] = []
     for start in range(len(items)):
@@ -82,7 +82,7 @@ def _shifted(items: tuple[Symbolic, ...], gone: Num) -> tuple[Symbolic, ...]:
     return tuple(found)
 
 
-def joined(first: Sequence, second: Sequence) -> Sequence:
+def joined(first: SmtSequence, second: SmtSequence) -> SmtSequence:
     """`first + second`."""
     length = numbers.plus(first.length, second.length)
     found: list[Symbolic] = []
@@ -101,9 +101,9 @@ def joined(first: Sequence, second: Sequence) -> Sequence:
         if value is None:
             break
         found.append(value)
-    return Sequence(length, tuple(found))
+    return SmtSequence(length, tuple(found))
 
 
-def appended(sequence: Sequence, item: Symbolic) -> Sequence:
+def appended(sequence: SmtSequence, item: Symbolic) -> SmtSequence:
     """With one more item at the end."""
-    return joined(sequence, Sequence(numbers.known(1), (item,)))
+    return joined(sequence, SmtSequence(numbers.known(1), (item,)))

@@ -1,15 +1,15 @@
-"""Values of formulas: the shape is known, the leaves are `Bit` and `Num`.
+"""Values of formulas: the shape is known, the leaves are `Bit` and `SmtInt`.
 
 | type | value of a formula |
 | --- | --- |
 | bool | `Bit` |
-| int, enumeration, node | `Num`: the number, or the position |
-| option | `Option` |
-| record | `Record` |
-| union | `Union` |
-| map | `Table`: a value for each key |
-| sequence | `Sequence` |
-| set | `Dense`: a bit for each value of the element type; or `Sparse`: its elements, sorted |
+| int, enumeration, node | `SmtInt`: the number, or the position |
+| option | `SmtOption` |
+| record | `SmtRecord` |
+| union | `SmtUnion` |
+| map | `SmtMap`: a value for each key |
+| sequence | `SmtSequence` |
+| set | `DenseSet`: a bit for each value of the element type; or `SparseSet`: its elements, sorted |
 | bag | `DenseBag`: a number for each; or `SparseBag`: elements with their copies, sorted |
 
 What does not count is unconstrained: the inner value of an option that is None, elements past the
@@ -25,7 +25,7 @@ from ....language.ir.types import BagType, SetType, cardinality
 from ....language.values.core import Value
 from . import numbers
 from .bits import Bit
-from .numbers import Num
+from .numbers import SmtInt
 
 LARGEST = 4096
 """Values of a type of elements or keys that are written out one by one, at most."""
@@ -38,7 +38,7 @@ _SLOT = 16
 
 
 @dataclass(frozen=True, eq=False)
-class Option:
+class SmtOption:
     """None unless `present`; `inner` is None where it can never be present."""
 
     present: Bit
@@ -46,83 +46,93 @@ class Option:
 
 
 @dataclass(frozen=True, eq=False)
-class Record:
+class SmtRecord:
     """Fields in order of definition."""
 
     fields: tuple[Symbolic, ...]
 
 
 @dataclass(frozen=True, eq=False)
-class Union:
+class SmtUnion:
     """The record of the variant at position `tag`; None for a variant that it cannot be."""
 
-    tag: Num
-    variants: tuple[Record | None, ...]
+    tag: SmtInt
+    variants: tuple[SmtRecord | None, ...]
 
 
 @dataclass(frozen=True, eq=False)
-class Table:
+class SmtMap:
     """A map: a value for each key of the domain."""
 
-    domain: Domain
+    domain: TypeDomain
     values: tuple[Symbolic, ...]
 
 
 @dataclass(frozen=True, eq=False)
-class Sequence:
+class SmtSequence:
     """The first `length` of the items."""
 
-    length: Num
+    length: SmtInt
     items: tuple[Symbolic, ...]
 
 
 @dataclass(frozen=True, eq=False)
-class Dense:
+class DenseSet:
     """A set: which values of the domain are in it."""
 
-    domain: Domain
+    domain: TypeDomain
     members: tuple[Bit, ...]
 
 
 @dataclass(frozen=True, eq=False)
-class Slot:
+class SetSlot:
     """A place for an element of a sparse set or bag; `copies` is 1 in a set."""
 
     present: Bit
     element: Symbolic
-    copies: Num = field(default_factory=lambda: numbers.known(1))
+    copies: SmtInt = field(default_factory=lambda: numbers.known(1))
 
 
 @dataclass(frozen=True, eq=False)
-class Sparse:
+class SparseSet:
     """A set: its elements in canonical order, then slots that are not present."""
 
-    slots: tuple[Slot, ...]
+    slots: tuple[SetSlot, ...]
 
 
 @dataclass(frozen=True, eq=False)
 class DenseBag:
     """A bag: how many of each value of the domain."""
 
-    domain: Domain
-    copies: tuple[Num, ...]
+    domain: TypeDomain
+    copies: tuple[SmtInt, ...]
 
 
 @dataclass(frozen=True, eq=False)
 class SparseBag:
     """A bag: its distinct elements in canonical order, then slots that are not present."""
 
-    slots: tuple[Slot, ...]
+    slots: tuple[SetSlot, ...]
 
 
 Symbolic: TypeAlias = (
-    Bit | Num | Option | Record | Union | Table | Sequence | Dense | Sparse | DenseBag | SparseBag
+    Bit
+    | SmtInt
+    | SmtOption
+    | SmtRecord
+    | SmtUnion
+    | SmtMap
+    | SmtSequence
+    | DenseSet
+    | SparseSet
+    | DenseBag
+    | SparseBag
 )
-Collection = Dense | Sparse | DenseBag | SparseBag | Sequence
+Collection = DenseSet | SparseSet | DenseBag | SparseBag | SmtSequence
 
 
 @dataclass(frozen=True, eq=False)
-class Domain:
+class TypeDomain:
     """The values of a type, in canonical order, with what each is in a formula."""
 
     values: tuple[Value, ...]

@@ -27,16 +27,16 @@ from ....language.ir.types import BagType, SeqType, SetType, Type
 from ....language.values.labels import Trap
 from . import bits, collections, numbers, sequences
 from .bits import Bit
-from .expressions import Expressions, Frame, merged
+from .expressions import ExpressionEncoder, SmtScope, merged
 from .names import added, numbered
-from .numbers import Num
+from .numbers import SmtInt
 from .operators import as_collection, looked_up, with_value
-from .shapes import Sequence, Symbolic, Table
-from .types import Types
+from .shapes import SmtMap, SmtSequence, Symbolic
+from .types import TypeEncoder
 
 
 @dataclass(frozen=True, eq=False)
-class Choice:
+class SmtChoice:
     """An element that `choose` takes where the body comes there (`made`)."""
 
     made: Bit
@@ -45,7 +45,7 @@ class Choice:
 
 
 @dataclass(frozen=True, eq=False)
-class Ending:
+class ActionTrap:
     """A trap that ends a body where `condition` holds, after so many of the choices."""
 
     condition: Bit
@@ -54,7 +54,7 @@ class Ending:
 
 
 @dataclass
-class Body:
+class SmtActionEffect:
     """The result of executing a body: the new state and its preconditions.
 
     `enabled` says that no `require` was in the way, `fits` that the unknowns are values of their
@@ -62,29 +62,29 @@ class Body:
     implies that none was. `cuts` has `enabled` as it was before and after each `within`.
     """
 
-    frame: Frame
+    frame: SmtScope
     enabled: Bit = True
     fits: list[Bit] = field(default_factory=list)
-    choices: list[Choice] = field(default_factory=list)
-    endings: list[Ending] = field(default_factory=list)
+    choices: list[SmtChoice] = field(default_factory=list)
+    endings: list[ActionTrap] = field(default_factory=list)
     cuts: list[tuple[Bit, Bit]] = field(default_factory=list)
 
 
-class Statements:
+class StatementEncoder:
     """Runs bodies. `name` makes names of unknowns unique."""
 
-    def __init__(self, types: Types, name: str) -> None:
+    def __init__(self, types: TypeEncoder, name: str) -> None:
         self.types = types
         self._name = name
-        self._expressions = Expressions(types)
+        self._expressions = ExpressionEncoder(types)
 
-    def run(self, body: tuple[Stmt, ...], frame: Frame) -> Body:
+    def run(self, body: tuple[Stmt, ...], frame: SmtScope) -> SmtActionEffect:
         """Run a body from a frame, which is used up."""
-        made = Body(frame)
+        made = SmtActionEffect(frame)
         self._run(body, made)
         return made
 
-    def _run(self, body: tuple[Stmt, ...], made: Body) -> None:
+    def _run(self, body: tuple[Stmt, ...], made: SmtActionEffect) -> None:
         for stmt in body:
             if made.enabled is False:
                 return
@@ -107,47 +107,51 @@ class Statements:
                     self._store(stmt, made)
             self._settle(made)
 
-    def _bit(self, condition: Expr, made: Body) -> Bit:
+    def _bit(self, condition: Expr, made: SmtActionEffect) -> Bit:
         found = self._expressions.bit(condition, made.frame)
         self._settle(made)
         return found
 
-    def _settle(self, made: Body) -> None:
+    def _settle(self, made: SmtActionEffect) -> None:
         """Take over the traps noted since: each ends the body where it is run into."""
         for trouble in self._expressions.troubles:
             condition = bits.both(made.enabled, trouble.condition)
             if condition is not False:
-                made.endings.append(Ending(condition, trouble.trap, len(made.choices)))
+                made.endings.append(ActionTrap(condition, trouble.trap, len(made.choices)))
                 made.enabled = bits.both(made.enabled, bits.negation(trouble.condition))
         self._expressions.troubles.clear()
 
-    def _require(self, condition: Bit, made: Body) -> None:
+    def _require(self, condition: Bit, made: SmtActionEffect) -> None:
         path = self._expressions.path.holds()
         made.enabled = bits.both(made.enabled, bits.implies(path, condition))
 
     def _branch(
-        self, condition: Bit, then: tuple[Stmt, ...], orelse: tuple[Stmt, ...], made: Body
+        self,
+        condition: Bit,
+        then: tuple[Stmt, ...],
+        orelse: tuple[Stmt, ...],
+        made: SmtActionEffect,
     ) -> None:
         if isinstance(condition, bool):
             self._run(then if condition else orelse, made)
             return
         before = made.frame
         ends = []
-        for arm, way in ((then, condition), (orelse, bits.negation(condition))):
-            made.frame = Frame(dict(before.variables), before.after, dict(before.locals))
-            with self._expressions.path.under(way):
+        for arm, taken in ((then, condition), (orelse, bits.negation(condition))):
+            made.frame = SmtScope(dict(before.variables), before.after, dict(before.locals))
+            with self._expressions.path.under(taken):
                 self._run(arm, made)
             ends.append(made.frame)
         made.frame = self._merged(condition, *ends)
 
-    def _merged(self, condition: Bit, then: Frame, otherwise: Frame) -> Frame:
-        return Frame(
+    def _merged(self, condition: Bit, then: SmtScope, otherwise: SmtScope) -> SmtScope:
+        return SmtScope(
             merged(condition, then.variables, otherwise.variables),
             then.after,
             merged(condition, then.locals, otherwise.locals),
         )
 
-    def _loop(self, loop: For, made: Body) -> None:
+    def _loop(self, loop: For, made: SmtActionEffect) -> None:
         binder = loop.binder
         rounds = self._expressions.elements(binder.source, made.frame)
         self._settle(made)
@@ -159,7 +163,7 @@ class Statements:
             self._branch(bits.both(there, admitted), loop.body, (), made)
         made.frame.locals.pop(binder.name, None)
 
-    def _choose(self, stmt: Choose, made: Body) -> None:
+    def _choose(self, stmt: Choose, made: SmtActionEffect) -> None:
         binder = stmt.binder
         expressions = self._expressions
         source = as_collection(expressions.value(binder.source, made.frame))
@@ -170,12 +174,12 @@ class Statements:
         made.fits.append(bits.implies(path, fits))
         self._require(collections.contains(source, element), made)
         self._require(expressions.admitted(binder, element, made.frame), made)
-        made.choices.append(Choice(path, binder.type, element))
+        made.choices.append(SmtChoice(path, binder.type, element))
         made.frame.locals[binder.name] = element
 
     # --- Places ---
 
-    def _store(self, stmt: Assign | Mutate, made: Body) -> None:
+    def _store(self, stmt: Assign | Mutate, made: SmtActionEffect) -> None:
         """Change a place: the assigned value first, then the place, then arguments, as Python."""
         expressions, frame, place = self._expressions, made.frame, stmt.place
         new = expressions.value(stmt.value, frame) if isinstance(stmt, Assign) else None
@@ -183,8 +187,8 @@ class Statements:
         current = frame.variables[place.var]
         for step in place.steps:
             where = expressions.value(step.key if isinstance(step, Key) else step.index, frame)
-            if isinstance(current, Sequence):
-                assert isinstance(where, Num)
+            if isinstance(current, SmtSequence):
+                assert isinstance(where, SmtInt)
                 where, inside = sequences.place(current, where)
                 expressions.trap(TrapKind.INDEX, stmt, bits.negation(inside))
             holders.append((current, where))
@@ -206,7 +210,7 @@ class Statements:
             case SetType() | BagType() as kind if stmt.change is Change.CLEAR:
                 return collections.empty(kind, self.types)
             case SeqType() if stmt.change is Change.CLEAR:
-                return Sequence(numbers.known(0), ())
+                return SmtSequence(numbers.known(0), ())
             case SetType(_, capacity):
                 return self._changed_set(stmt, capacity, old, args[0])
             case BagType() as kind:
@@ -251,13 +255,13 @@ class Statements:
     def _changed_sequence(
         self, stmt: Mutate, capacity: int, old: Symbolic, args: list[Symbolic]
     ) -> Symbolic:
-        assert isinstance(old, Sequence)
+        assert isinstance(old, SmtSequence)
         if stmt.change is Change.APPEND:
             full = numbers.no_more(numbers.known(capacity), old.length)
             self._expressions.trap(TrapKind.BOUND, stmt, full)
             longer = sequences.appended(old, args[0])
             length = numbers.narrowed(longer.length, 0, capacity)
-            return Sequence(length, longer.items[:capacity])
+            return SmtSequence(length, longer.items[:capacity])
         none = numbers.equal(old.length, numbers.known(0))
         self._expressions.trap(TrapKind.MISSING, stmt, none)
         if stmt.change is Change.POP_FIRST:
@@ -267,17 +271,17 @@ class Statements:
 
 def _held(holder: Symbolic, where: Symbolic) -> Symbolic | None:
     """The value at a place, or None if the place cannot exist."""
-    if isinstance(holder, Table):
+    if isinstance(holder, SmtMap):
         return looked_up(holder, where)
-    assert isinstance(holder, Sequence)
-    assert isinstance(where, Num)
+    assert isinstance(holder, SmtSequence)
+    assert isinstance(where, SmtInt)
     return sequences.at(holder, where)
 
 
 def _replaced(holder: Symbolic, where: Symbolic, new: Symbolic) -> Symbolic:
     """A map or sequence with one value changed; `where` is there."""
-    if isinstance(holder, Table):
+    if isinstance(holder, SmtMap):
         return with_value(holder, where, new)
-    assert isinstance(holder, Sequence)
-    assert isinstance(where, Num)
+    assert isinstance(holder, SmtSequence)
+    assert isinstance(where, SmtInt)
     return sequences.with_item(holder, where, new)

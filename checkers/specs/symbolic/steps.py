@@ -19,16 +19,16 @@ from ....language.instance import Instance
 from ....language.ir.nodes import Property
 from ....language.values.core import State
 from ....language.values.labels import Trap, Trapped
-from ....support.interrupts import at_once
+from ....support.interrupts import allowing_interrupts
 from ....support.limits import Deadline, Limit
-from ...result import INTERRUPTED, Query, Verdict, Violation
+from ...result import INTERRUPTED, SolverQuery, Verdict, Violation
 from ..assertions import TRAP_KINDS, failure
 from ..confirmation import ReferenceRun, TraceConfirmer
 from . import bits
 from .bits import Bit
-from .conjuncts import Conjunct
-from .queries import Answer, Solver
-from .unrolling import Unrolling
+from .conjuncts import PropertyConjunct
+from .queries import SmtSolver, SolverAnswer
+from .unrolling import TransitionUnrolling
 
 REACH_STATES = 2_000_000
 REACH_SECONDS = 30.0
@@ -36,24 +36,24 @@ REACH_SECONDS = 30.0
 
 
 @dataclass(frozen=True)
-class Broken:
+class BrokenConjunct:
     """A conjunct that an action does not keep, with a run that shows it (k + 1 states)."""
 
-    conjunct: Conjunct
+    conjunct: PropertyConjunct
     action: str
     run: ReferenceRun
 
 
-class Steps:
+class InductionStepChecker:
     """The last steps of runs of k + 1 states, of which the first k have all conjuncts."""
 
     def __init__(
         self,
-        formulas: Unrolling,
-        parts: Sequence[Conjunct],
+        formulas: TransitionUnrolling,
+        parts: Sequence[PropertyConjunct],
         confirmed: TraceConfirmer,
         deadline: Deadline,
-        queries: list[Query],
+        queries: list[SolverQuery],
         k: int = 1,
     ) -> None:
         self.formulas = formulas
@@ -61,7 +61,7 @@ class Steps:
         self.confirmed = confirmed
         self.k = k
         self.conditions = [self._condition(part) for part in parts]
-        self._solver = solver = Solver(deadline, queries)
+        self._solver = solver = SmtSolver(deadline, queries)
         for level in range(1, k + 2):
             solver.add(formulas.state(level).fits)
         for level in range(1, k + 1):
@@ -77,7 +77,7 @@ class Steps:
             for condition in self.conditions
         ]
 
-    def _condition(self, part: Conjunct) -> Bit:
+    def _condition(self, part: PropertyConjunct) -> Bit:
         """That a conjunct holds in `x`, and has a value."""
         predicate = self.formulas.predicate(part.expr, steps=False)
         return bits.every(
@@ -87,13 +87,13 @@ class Steps:
     def _action(self, place: int) -> str:
         return self.confirmed.instance.ir.actions[place].name
 
-    def breaks(self, action: int, part: int) -> Answer:
+    def breaks(self, action: int, part: int) -> SolverAnswer:
         """Check if an action can break a conjunct. Both are given by index."""
         name = self._action(action)
         purpose = f"{name}: {self.parts[part].text}"
         return self._solver.ask(purpose, self._taken[action], self._fails[part])
 
-    def shown(self, action: int, part: int) -> Broken:
+    def shown(self, action: int, part: int) -> BrokenConjunct:
         """A step that shows what `breaks` has just found.
 
         It is out of a state as near to an initial one as could be found: greedily, value by value,
@@ -111,11 +111,11 @@ class Steps:
                 answer = solver.ask(f"a simpler step: {conjunct.text}", *kept, alike)
             except Limit.TIME.reached():
                 break
-            if answer is Answer.SAT:
+            if answer is SolverAnswer.SAT:
                 model = solver.model()
                 kept.append(alike)
         states = [self.formulas.read(level, model) for level in range(1, self.k + 2)]
-        return Broken(conjunct, self._action(action), self._run(states, conjunct))
+        return BrokenConjunct(conjunct, self._action(action), self._run(states, conjunct))
 
     def _likenesses(self) -> list[Bit]:
         """Equalities between the parts of the first state and those of an initial state."""
@@ -126,7 +126,7 @@ class Steps:
         same = system.is_state(system.known(starts[0]).variables, first)
         return [] if isinstance(same, bool) else bits.parts(same)
 
-    def _run(self, states: Sequence[State], part: Conjunct) -> ReferenceRun:
+    def _run(self, states: Sequence[State], part: PropertyConjunct) -> ReferenceRun:
         """The run through these states, as the reference takes it; the first is any state."""
         confirmed = self.confirmed
         run = ReferenceRun((states[0],))
@@ -161,9 +161,9 @@ class Steps:
                 continue
             literal = self._solver.literal(self.formulas.at(failing, self.k))
             answer = self._solver.ask(f"{name}: a value outside its bound", literal)
-            if answer is Answer.SAT:
+            if answer is SolverAnswer.SAT:
                 yield name, self.formulas.read(self.k, self._solver.model())
-            elif answer is Answer.UNKNOWN:
+            elif answer is SolverAnswer.UNKNOWN:
                 yield name, None
 
 
@@ -177,7 +177,7 @@ def left_bounds(instance: Instance, deadline: Deadline) -> list[Violation] | Non
     from ..explorer import explore
 
     try:
-        with at_once():
+        with allowing_interrupts():
             found = explore(
                 instance,
                 workers=1,
@@ -200,7 +200,7 @@ def _seconds(deadline: Deadline) -> float:
 
 
 def judged(
-    found: Sequence[Broken], confirmed: TraceConfirmer, deadline: Deadline
+    found: Sequence[BrokenConjunct], confirmed: TraceConfirmer, deadline: Deadline
 ) -> list[Violation]:
     """Turn counterexamples to induction into results.
 
@@ -214,7 +214,7 @@ def judged(
     firsts = [one.run.states[0] for one in found]
     try:
         limit = _seconds(deadline)
-        with at_once():
+        with allowing_interrupts():
             answers = reached(confirmed.instance, firsts, max_states=REACH_STATES, time_limit=limit)
     except Limit.TIME.reached():
         return [unproved(one, confirmed, unreachable=False) for one in found]
@@ -228,7 +228,7 @@ def judged(
     ]
 
 
-def _violation(found: Broken, confirmed: TraceConfirmer, run: ReferenceRun) -> Violation:
+def _violation(found: BrokenConjunct, confirmed: TraceConfirmer, run: ReferenceRun) -> Violation:
     """A step that breaks a property, out of a state that a run leads to."""
     for label, state in zip(found.run.labels, found.run.states[1:], strict=True):
         run = run.then(label, state)
@@ -241,7 +241,7 @@ def _violation(found: Broken, confirmed: TraceConfirmer, run: ReferenceRun) -> V
     return Violation(item.name, item.kind.value, trace, trace.claim)
 
 
-def unproved(found: Broken, confirmed: TraceConfirmer, *, unreachable: bool) -> Violation:
+def unproved(found: BrokenConjunct, confirmed: TraceConfirmer, *, unreachable: bool) -> Violation:
     """The result for a counterexample to induction that is not known to be reachable."""
     name = found.conjunct.item.name
     known = "the first state is not reachable in this instance"

@@ -14,15 +14,15 @@ from ....language.values.labels import Label, Trap
 from ....support.limits import Deadline
 from . import bits, compare
 from .bits import Bit
-from .expressions import Expressions, Frame
+from .expressions import ExpressionEncoder, SmtScope
 from .names import named
 from .shapes import Symbolic
-from .statements import Body, Choice, Statements
-from .types import Types
+from .statements import SmtActionEffect, SmtChoice, StatementEncoder
+from .types import TypeEncoder
 
 
 @dataclass(frozen=True, eq=False)
-class Snapshot:
+class SymbolicState:
     """A state of unknowns; `fits` says that they are values of the variables' types."""
 
     variables: Mapping[str, Symbolic]
@@ -30,7 +30,7 @@ class Snapshot:
 
 
 @dataclass(frozen=True, eq=False)
-class Step:
+class SmtTransition:
     """An action out of a state: for each value of its unknowns at most one way.
 
     `enabled` is that it has a next state (`target`), an ending in `endings` that it runs into a
@@ -39,7 +39,7 @@ class Step:
 
     action: Action | None
     parameters: Mapping[str, Symbolic]
-    body: Body
+    body: SmtActionEffect
     enabled: Bit
     endings: tuple[tuple[Bit, Trap], ...]
     target: Mapping[str, Symbolic]
@@ -53,7 +53,7 @@ class Step:
 
 
 @dataclass(frozen=True, eq=False)
-class Predicate:
+class SmtPredicate:
     """A predicate of a state or step: where it holds, and where it has no value."""
 
     holds: Bit
@@ -61,67 +61,73 @@ class Predicate:
 
 
 @dataclass
-class System:
+class SmtTransitionSystem:
     """The formulas of one instance."""
 
     ir: SpecIR
-    types: Types
+    types: TypeEncoder
     _names: dict[str, int] = field(default_factory=dict)
 
     @classmethod
-    def of(cls, instance: Instance, deadline: Deadline | None = None) -> System:
+    def of(cls, instance: Instance, deadline: Deadline | None = None) -> SmtTransitionSystem:
         """The formulas of an instance; raises UsageError where its types are too large.
 
         With a `deadline`, LimitReached is raised where building them takes longer than it allows.
         """
-        return cls(instance.ir, Types(instance.universe, deadline))
+        return cls(instance.ir, TypeEncoder(instance.universe, deadline))
 
-    def snapshot(self, name: str) -> Snapshot:
+    def snapshot(self, name: str) -> SymbolicState:
         """A state of unknowns whose names begin with `name`."""
         made = {v.name: self.types.fresh(v.type, named(name, v.name)) for v in self.ir.variables}
         fits = bits.every(fits for _, fits in made.values())
-        return Snapshot({name: value for name, (value, _) in made.items()}, fits)
+        return SymbolicState({name: value for name, (value, _) in made.items()}, fits)
 
-    def known(self, state: State) -> Snapshot:
+    def known(self, state: State) -> SymbolicState:
         """A frozen state."""
         pairs = zip(self.ir.variables, state, strict=True)
-        return Snapshot({v.name: self.types.constant(x, v.type) for v, x in pairs}, True)
+        return SymbolicState({v.name: self.types.constant(x, v.type) for v, x in pairs}, True)
 
-    def start(self, name: str = "start") -> Step:
+    def start(self, name: str = "start") -> SmtTransition:
         """The initial states, as a step from nowhere."""
-        expressions = Expressions(self.types)
-        frame = Frame({}, None, {})
+        expressions = ExpressionEncoder(self.types)
+        frame = SmtScope({}, None, {})
         variables = {v.name: expressions.value(v.initial, frame) for v in self.ir.variables}
         troubles = tuple((t.condition, t.trap) for t in expressions.troubles)
-        body = Statements(self.types, name).run(self.ir.start, Frame(variables, None, {}))
+        body = StatementEncoder(self.types, name).run(self.ir.start, SmtScope(variables, None, {}))
         made = self._step(None, {}, body, bits.every(bits.negation(c) for c, _ in troubles))
         return replace(made, endings=(*troubles, *made.endings))
 
-    def step(self, action: Action, before: Snapshot, name: str) -> Step:
+    def step(self, action: Action, before: SymbolicState, name: str) -> SmtTransition:
         """An action out of a state; names of its unknowns begin with `name`."""
         made = {p.name: self.types.fresh(p.type, named(name, p.name)) for p in action.parameters}
         parameters = {name: value for name, (value, _) in made.items()}
-        frame = Frame(dict(before.variables), None, dict(parameters))
-        body = Statements(self.types, name).run(action.body, frame)
+        frame = SmtScope(dict(before.variables), None, dict(parameters))
+        body = StatementEncoder(self.types, name).run(action.body, frame)
         return self._step(action, parameters, body, bits.every(fits for _, fits in made.values()))
 
     def _step(
-        self, action: Action | None, parameters: Mapping[str, Symbolic], body: Body, fits: Bit
-    ) -> Step:
+        self,
+        action: Action | None,
+        parameters: Mapping[str, Symbolic],
+        body: SmtActionEffect,
+        fits: Bit,
+    ) -> SmtTransition:
         fine = bits.every((fits, *body.fits))
         endings = tuple((bits.both(fine, e.condition), e.trap) for e in body.endings)
         enabled = bits.both(fine, body.enabled)
-        return Step(action, parameters, body, enabled, endings, body.frame.variables, fine)
+        return SmtTransition(action, parameters, body, enabled, endings, body.frame.variables, fine)
 
-    def predicate(self, expr: Expr, before: Snapshot, after: Snapshot | None = None) -> Predicate:
+    def predicate(
+        self, expr: Expr, before: SymbolicState, after: SymbolicState | None = None
+    ) -> SmtPredicate:
         """A predicate of a state, or of a step."""
-        expressions = Expressions(self.types)
+        expressions = ExpressionEncoder(self.types)
         later = None if after is None else dict(after.variables)
-        holds = expressions.bit(expr, Frame(dict(before.variables), later, {}))
+        holds = expressions.bit(expr, SmtScope(dict(before.variables), later, {}))
         traps = tuple((trouble.condition, trouble.trap) for trouble in expressions.troubles)
-        return Predicate(holds, traps)
+        return SmtPredicate(holds, traps)
 
-    def is_state(self, target: Mapping[str, Symbolic], state: Snapshot) -> Bit:
+    def is_state(self, target: Mapping[str, Symbolic], state: SymbolicState) -> Bit:
         """The formula that two states are equal."""
         return bits.every(
             compare.equal(target[v.name], state.variables[v.name]) for v in self.ir.variables
@@ -131,7 +137,7 @@ class System:
         """The frozen state that formulas have in a model."""
         return tuple(self.types.read(variables[v.name], v.type, model) for v in self.ir.variables)
 
-    def read_label(self, step: Step, model: z3.ModelRef) -> Label:
+    def read_label(self, step: SmtTransition, model: z3.ModelRef) -> Label:
         """The label of a step of a model."""
         assert step.action is not None, "the start has no label"
         parameters = tuple(
@@ -142,7 +148,7 @@ class System:
         choices = tuple(self._read_choice(choice, model) for choice in taken)
         return Label(step.action.name, step.action.kind, parameters, choices)
 
-    def _read_choice(self, choice: Choice, model: z3.ModelRef) -> Value:
+    def _read_choice(self, choice: SmtChoice, model: z3.ModelRef) -> Value:
         return self.types.read(choice.element, choice.type, model)
 
 

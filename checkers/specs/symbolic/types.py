@@ -29,26 +29,26 @@ from ....support.limits import Deadline
 from . import bits, compare, numbers
 from .bits import Bit
 from .names import added, named, numbered
-from .numbers import Num
+from .numbers import SmtInt
 from .shapes import (
     LARGEST,
-    Dense,
     DenseBag,
-    Domain,
-    Option,
-    Record,
-    Sequence,
-    Slot,
-    Sparse,
+    DenseSet,
+    SetSlot,
+    SmtMap,
+    SmtOption,
+    SmtRecord,
+    SmtSequence,
+    SmtUnion,
     SparseBag,
+    SparseSet,
     Symbolic,
-    Table,
-    Union,
+    TypeDomain,
     is_dense,
 )
 
 
-class Types:
+class TypeEncoder:
     """Domains, constants and fresh unknowns for the types of an instance.
 
     Formulas can take long to build: the `deadline` is looked at while they are.
@@ -57,9 +57,9 @@ class Types:
     def __init__(self, universe: Universe, deadline: Deadline | None = None) -> None:
         self.universe = universe
         self.deadline = deadline or Deadline()
-        self._domains: dict[Type, Domain] = {}
+        self._domains: dict[Type, TypeDomain] = {}
 
-    def domain(self, kind: Type) -> Domain:
+    def domain(self, kind: Type) -> TypeDomain:
         """The values of a type; raises UsageError where there are too many."""
         if kind not in self._domains:
             if cardinality(kind) > LARGEST:
@@ -70,7 +70,7 @@ class Types:
             values = tuple(values_of(kind, self.universe))
             constants = tuple(self.constant(value, kind) for value in values)
             positions = {value: position for position, value in enumerate(values)}
-            self._domains[kind] = Domain(values, constants, positions)
+            self._domains[kind] = TypeDomain(values, constants, positions)
         return self._domains[kind]
 
     def constant(self, value: Value, kind: Type) -> Symbolic:
@@ -86,33 +86,35 @@ class Types:
             case NodeType():
                 return numbers.known(value.index)
             case OptionType(inner):
-                return Option(
+                return SmtOption(
                     value is not None, self.constant(value, inner) if value is not None else None
                 )
             case RecordType(_, fields):
-                return Record(tuple(self.constant(field_value(value, n), k) for n, k in fields))
+                return SmtRecord(tuple(self.constant(field_value(value, n), k) for n, k in fields))
             case UnionType(variants):
                 tag = kind.tag(variant_name(value))
                 assert tag is not None, f"{value!r} is of no variant"
                 record = self.constant(value, variants[tag])
-                assert isinstance(record, Record)
+                assert isinstance(record, SmtRecord)
                 return of_variant(record, tag, len(variants))
             case MapType(key, inner):
                 domain = self.domain(key)
-                return Table(domain, tuple(self.constant(value[k], inner) for k in domain.values))
+                return SmtMap(domain, tuple(self.constant(value[k], inner) for k in domain.values))
             case SeqType(element):
                 items = tuple(self.constant(item, element) for item in value)
-                return Sequence(numbers.known(len(items)), items)
+                return SmtSequence(numbers.known(len(items)), items)
         return self._constant_collection(value, kind)
 
     def _constant_collection(self, value: Value, kind: Type) -> Symbolic:
         match kind:
             case SetType(element) if is_dense(kind):
                 domain = self.domain(element)
-                return Dense(domain, tuple(item in value for item in domain.values))
+                return DenseSet(domain, tuple(item in value for item in domain.values))
             case SetType(element):
                 ordered = sorted(value, key=order_key)
-                return Sparse(tuple(Slot(True, self.constant(item, element)) for item in ordered))
+                return SparseSet(
+                    tuple(SetSlot(True, self.constant(item, element)) for item in ordered)
+                )
             case BagType(element) if is_dense(kind):
                 domain = self.domain(element)
                 copies = (numbers.known(value.get(item, 0)) for item in domain.values)
@@ -121,7 +123,7 @@ class Types:
                 ordered = sorted(value, key=order_key)
                 return SparseBag(
                     tuple(
-                        Slot(True, self.constant(item, element), numbers.known(value[item]))
+                        SetSlot(True, self.constant(item, element), numbers.known(value[item]))
                         for item in ordered
                     )
                 )
@@ -139,16 +141,16 @@ class Types:
             case OptionType(inner):
                 value, fits = self.fresh(inner, added(name, "value"))
                 present = bits.fresh_bit(added(name, "present"))
-                return Option(present, value), bits.implies(present, fits)
+                return SmtOption(present, value), bits.implies(present, fits)
             case RecordType(_, fields):
                 made = [self.fresh(field, named(name, label)) for label, field in fields]
-                return Record(tuple(value for value, _ in made)), bits.every(f for _, f in made)
+                return SmtRecord(tuple(value for value, _ in made)), bits.every(f for _, f in made)
             case UnionType(variants):
                 return self._fresh_union(variants, name)
             case MapType(key, inner):
                 domain = self.domain(key)
                 made = [self.fresh(inner, numbered(name, i)) for i in range(len(domain.values))]
-                return Table(domain, tuple(v for v, _ in made)), bits.every(f for _, f in made)
+                return SmtMap(domain, tuple(v for v, _ in made)), bits.every(f for _, f in made)
             case SeqType(element, capacity):
                 length, fits = numbers.fresh(added(name, "length"), 0, capacity)
                 made = [self.fresh(element, numbered(name, i)) for i in range(capacity)]
@@ -156,19 +158,19 @@ class Types:
                     bits.implies(numbers.less(numbers.known(i), length), fine)
                     for i, (_, fine) in enumerate(made)
                 )
-                return Sequence(length, tuple(v for v, _ in made)), bits.every((fits, *used))
+                return SmtSequence(length, tuple(v for v, _ in made)), bits.every((fits, *used))
         return self._fresh_collection(kind, name)
 
-    def _fresh_union(self, variants: tuple[RecordType, ...], name: str) -> tuple[Union, Bit]:
+    def _fresh_union(self, variants: tuple[RecordType, ...], name: str) -> tuple[SmtUnion, Bit]:
         tag, fits = numbers.fresh(added(name, "variant"), 0, len(variants) - 1)
         records, fine = [], [fits]
         for position, variant in enumerate(variants):
             record, inside = self.fresh(variant, named(name, variant.name))
-            assert isinstance(record, Record)
+            assert isinstance(record, SmtRecord)
             records.append(record)
             is_it = numbers.equal(tag, numbers.known(position))
             fine.append(bits.implies(is_it, inside))
-        return Union(tag, tuple(records)), bits.every(fine)
+        return SmtUnion(tag, tuple(records)), bits.every(fine)
 
     def _fresh_collection(self, kind: Type, name: str) -> tuple[Symbolic, Bit]:
         match kind:
@@ -176,7 +178,7 @@ class Types:
                 domain = self.domain(element)
                 places = range(len(domain.values))
                 members = tuple(bits.fresh_bit(numbered(name, i)) for i in places)
-                return Dense(domain, members), _few(members, capacity)
+                return DenseSet(domain, members), _few(members, capacity)
             case BagType(element, copies, capacity) if is_dense(kind):
                 domain = self.domain(element)
                 places = range(len(domain.values))
@@ -188,7 +190,7 @@ class Types:
                 )
             case SetType(element, capacity):
                 slots, fits = self._fresh_slots(element, _slots(kind, capacity), 1, name)
-                return Sparse(slots), fits
+                return SparseSet(slots), fits
             case BagType(element, copies, capacity):
                 slots, fits = self._fresh_slots(element, _slots(kind, capacity), copies, name)
                 return SparseBag(slots), fits
@@ -196,9 +198,9 @@ class Types:
 
     def _fresh_slots(
         self, element: Type, count: int, copies: int, name: str
-    ) -> tuple[tuple[Slot, ...], Bit]:
+    ) -> tuple[tuple[SetSlot, ...], Bit]:
         """Slots that are filled from the first on, in ascending order."""
-        slots: list[Slot] = []
+        slots: list[SetSlot] = []
         fine: list[Bit] = []
         for position in range(count):
             slot = numbered(name, position)
@@ -210,7 +212,7 @@ class Types:
                 before = slots[-1]
                 ascending = compare.less(before.element, value)
                 fine.append(bits.implies(present, bits.both(before.present, ascending)))
-            slots.append(Slot(present, value, number))
+            slots.append(SetSlot(present, value, number))
         return tuple(slots), bits.every(fine)
 
     def read(self, value: Symbolic, kind: Type, model: z3.ModelRef) -> Value:
@@ -218,39 +220,39 @@ class Types:
         match kind, value:
             case BoolType(), _:
                 return _bit(value, model)
-            case IntType(), Num():
+            case IntType(), SmtInt():
                 return _number(value, model)
-            case EnumType(name, members), Num():
+            case EnumType(name, members), SmtInt():
                 return self.universe.member(name, members[_number(value, model)])
-            case NodeType(sort), Num():
+            case NodeType(sort), SmtInt():
                 return self.universe.nodes[sort.name][_number(value, model)]
-            case OptionType(inner), Option(present, content):
+            case OptionType(inner), SmtOption(present, content):
                 if not _bit(present, model):
                     return None
                 assert content is not None
                 return self.read(content, inner, model)
-            case RecordType(name, fields), Record(parts):
+            case RecordType(name, fields), SmtRecord(parts):
                 values = [self.read(p, k, model) for p, (_, k) in zip(parts, fields, strict=True)]
                 return self.universe.maker(name)(*values)
-            case UnionType(variants), Union(tag, records):
+            case UnionType(variants), SmtUnion(tag, records):
                 position = _number(tag, model)
                 record = records[position]
                 assert record is not None
                 return self.read(record, variants[position], model)
-            case MapType(_, inner), Table(domain, parts):
+            case MapType(_, inner), SmtMap(domain, parts):
                 pairs = zip(domain.values, parts, strict=True)
                 return FrozenMap((k, self.read(v, inner, model)) for k, v in pairs)
-            case SeqType(element), Sequence(length, items):
+            case SeqType(element), SmtSequence(length, items):
                 there = items[: _number(length, model)]
                 return tuple(self.read(item, element, model) for item in there)
         return self._read_collection(value, kind, model)
 
     def _read_collection(self, value: Symbolic, kind: Type, model: z3.ModelRef) -> Value:
         match kind, value:
-            case SetType(), Dense(domain, members):
+            case SetType(), DenseSet(domain, members):
                 pairs = zip(domain.values, members, strict=True)
                 return frozenset(item for item, member in pairs if _bit(member, model))
-            case SetType(element), Sparse(slots):
+            case SetType(element), SparseSet(slots):
                 there = [slot for slot in slots if _bit(slot.present, model)]
                 return frozenset(self.read(slot.element, element, model) for slot in there)
             case BagType(), DenseBag(domain, copies):
@@ -266,10 +268,10 @@ class Types:
         raise AssertionError(f"{value!r} is nothing of the type {kind!r}")
 
 
-def of_variant(record: Record, tag: int, count: int) -> Union:
+def of_variant(record: SmtRecord, tag: int, count: int) -> SmtUnion:
     """A record as a value of a union of `count` variants."""
     variants = tuple(record if i == tag else None for i in range(count))
-    return Union(numbers.known(tag), variants)
+    return SmtUnion(numbers.known(tag), variants)
 
 
 def _slots(kind: SetType | BagType, capacity: int | None) -> int:
@@ -295,7 +297,7 @@ def _bit(bit: Symbolic, model: z3.ModelRef) -> bool:
     return bool(z3.is_true(model.eval(bit, model_completion=True)))
 
 
-def _number(number: Num, model: z3.ModelRef) -> int:
+def _number(number: SmtInt, model: z3.ModelRef) -> int:
     if isinstance(number.term, int):
         return number.term
     found = model.eval(number.term, model_completion=True)

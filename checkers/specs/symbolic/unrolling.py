@@ -19,7 +19,7 @@ from ....support.limits import Deadline
 from . import bits
 from .bits import Bit
 from .names import named
-from .system import Predicate, Snapshot, Step, System
+from .system import SmtPredicate, SmtTransition, SmtTransitionSystem, SymbolicState
 from .terms import applications
 
 _NAMES: dict[str, Callable[[int], str]] = {
@@ -29,7 +29,7 @@ _NAMES: dict[str, Callable[[int], str]] = {
 }
 
 
-class Unrolling:
+class TransitionUnrolling:
     """The formulas of one instance; `at` moves them to a level.
 
     A step is taken from a state inside the constraint only. The unknowns of `before` and of the
@@ -38,25 +38,27 @@ class Unrolling:
 
     def __init__(self, instance: Instance, deadline: Deadline | None = None) -> None:
         """Raises UsageError where the instance is too large for formulas, and LimitReached."""
-        self.system = System.of(instance, deadline)
+        self.system = SmtTransitionSystem.of(instance, deadline)
         self.before = self.system.snapshot("x")
         self.after = self.system.snapshot("y")
         self.start = self.system.start()
-        self.steps: tuple[Step, ...] = tuple(
+        self.steps: tuple[SmtTransition, ...] = tuple(
             self.system.step(action, self.before, named("i", action.name))
             for action in instance.ir.actions
         )
         constraint = instance.ir.constraint
         self.constraint = (
-            Predicate(True, ()) if constraint is None else self.predicate(constraint, steps=False)
+            SmtPredicate(True, ())
+            if constraint is None
+            else self.predicate(constraint, steps=False)
         )
         self._unknowns: dict[int, tuple[z3.BoolRef, dict[str, z3.ExprRef]]] = {}
 
-    def predicate(self, expr: Expr, *, steps: bool) -> Predicate:
+    def predicate(self, expr: Expr, *, steps: bool) -> SmtPredicate:
         """An expression over a state `x`, or (`steps`) over the step from it to `y`."""
         return self.system.predicate(expr, self.before, self.after if steps else None)
 
-    def judged(self, item: Property) -> Predicate:
+    def judged(self, item: Property) -> SmtPredicate:
         """The predicate of a property over `x`, or over the step from `x` to `y`."""
         return self.predicate(item.predicate, steps=item.kind.of_steps)
 
@@ -89,7 +91,7 @@ class Unrolling:
         there = self.system.is_state(self.start.target, self.state(level))
         return bits.both(self.start.enabled, there)
 
-    def state(self, level: int) -> Snapshot:
+    def state(self, level: int) -> SymbolicState:
         """The unknown state of a level."""
         return self.system.snapshot(_NAMES["x"](level))
 

@@ -6,7 +6,7 @@ import random
 from collections import Counter
 from itertools import groupby, pairwise
 
-from quorate.checkers.code.lifting.search import Course, Search
+from quorate.checkers.code.lifting.search import AbstractStages, LiftingSearch
 from quorate.language.ir.nodes import TrapKind
 from quorate.language.values.labels import Transition, Trap
 
@@ -25,7 +25,9 @@ class Graph:
         self.edges = [(a, b) for a in states for b in states if pick.random() < 0.3]
         self.ends = {one for one in [*self.edges, *zip(states)] if pick.random() < 0.3}
         self.stages = [one for one, _ in groupby(pick.choices(range(3), k=pick.randint(1, 6)))]
-        self.course = Course(self.stages, self.colour.__getitem__, lambda s: tuple(s) in self.ends)
+        self.course = AbstractStages(
+            self.stages, self.colour.__getitem__, lambda s: tuple(s) in self.ends
+        )
 
     def initial_states(self):
         return [TRAP, *self.first]
@@ -64,8 +66,8 @@ def test_the_search_agrees_with_its_twin():
     for seed in range(2000):
         graph = Graph(seed)
         follows, furthest, leaves = twin(graph)
-        search = Search(graph, graph.course, 1000)
-        exact, found = search.run(), Search(graph, graph.course, 1000).run(detour=True)
+        search = LiftingSearch(graph, graph.course, 1000)
+        exact, found = search.run(), LiftingSearch(graph, graph.course, 1000).run(detour=True)
         assert (bool(exact), search.cut) == (follows, False), seed
         assert found == exact if follows else search.furthest == furthest, seed
         seen[follows, bool(found)] += 1
@@ -79,7 +81,7 @@ def test_the_search_agrees_with_its_twin():
             assert (len(found.stages) == len(found.states)) == follows
             colours = [graph.colour[one] for one in found.states[: len(found.stages)]]
             assert [one for one, _ in groupby(colours)] == graph.stages[: stage + 1]
-        short = Search(graph, graph.course, 2)
+        short = LiftingSearch(graph, graph.course, 2)
         assert short.run(detour=True) == found or short.cut, seed
         assert short.expanded <= 2
     assert len(seen) == 3
@@ -102,4 +104,6 @@ class Endless:
 
 
 def test_endless_stuttering_in_a_dead_end_does_not_hide_the_run():
-    assert Search(Endless(), Course([0, 1, 2], lambda s: s[0], lambda _: True), 100).run()
+    assert LiftingSearch(
+        Endless(), AbstractStages([0, 1, 2], lambda s: s[0], lambda _: True), 100
+    ).run()

@@ -10,16 +10,22 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.code.mutation.checks import RUNS, Part, Stretch, select, turns
+from quorate.checkers.code.mutation.checks import (
+    RUNS,
+    ConformanceSample,
+    MutantCheck,
+    select,
+    turns,
+)
 from quorate.checkers.code.mutation.sources import source_mutants
-from quorate.checkers.code.mutation.testing import Suite
+from quorate.checkers.code.mutation.testing import TestSuiteCheck
 from quorate.checkers.code.mutation.trials import (
     MutationTarget,
     implementation_modules,
-    trials,
+    judge_code_mutants,
     with_importers,
 )
-from quorate.checkers.specs.mutation.judging import Judged
+from quorate.checkers.specs.mutation.judging import MutantVerdict
 from quorate.language import instantiate
 from quorate.tests.checkers.specs.test_mutation import Ballot
 from quorate.tests.depth import when_deep
@@ -74,13 +80,15 @@ def code(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> MutationTarget:
     monkeypatch.delitem(sys.modules, "ballot_box", raising=False)
     importlib.import_module("ballot_box")
     instance = instantiate(Ballot, {"voters": 4})
-    stretch = Stretch("four", lambda: importlib.import_module("ballot_box").Adapter(), instance)
+    stretch = ConformanceSample(
+        "four", lambda: importlib.import_module("ballot_box").Adapter(), instance
+    )
     return MutationTarget(("ballot_box",), (stretch,))
 
 
 def test_who_notices_a_mistake_in_code(code: MutationTarget) -> None:
-    found: dict[tuple[str, str], Judged] = {
-        (one.place.text, one.mistake): one for one in trials(code)
+    found: dict[tuple[str, str], MutantVerdict] = {
+        (one.place.text, one.mistake): one for one in judge_code_mutants(code)
     }
     left_out = "an update is left out"
     assert found["self.yes.add(voter)", left_out].noticed == ("four",)
@@ -104,7 +112,7 @@ def test_a_box_can_be_closed():
 def test_the_codes_own_tests_notice_a_mistake(code: MutationTarget, tmp_path: Path) -> None:
     file = tmp_path / "test_box.py"
     file.write_text(TESTS)
-    tests = Suite.of((str(file),), patience=10)
+    tests = TestSuiteCheck.of((str(file),), patience=10)
     wrong = {
         one.place.text: one.code
         for one in source_mutants(str(tmp_path / "ballot_box.py"))
@@ -119,24 +127,24 @@ def test_the_codes_own_tests_notice_a_mistake(code: MutationTarget, tmp_path: Pa
 def test_tests_that_fail_by_themselves_are_refused(tmp_path: Path) -> None:
     (tmp_path / "test_box.py").write_text("def test_nothing():\n    assert False\n")
     with pytest.raises(ValueError, match="tests fail on the unmutated code: 1 failed"):
-        Suite.of((str(tmp_path),), patience=10)
+        TestSuiteCheck.of((str(tmp_path),), patience=10)
 
 
 def test_tests_are_asked_where_no_run_notices(
     code: MutationTarget, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(Suite, "notice", lambda *_: "tests in some")
-    found = {one.place.text: one.noticed for one in trials(code)}
+    monkeypatch.setattr(TestSuiteCheck, "notice", lambda *_: "tests in some")
+    found = {one.place.text: one.noticed for one in judge_code_mutants(code)}
     assert found["self.closed = True"] == ("tests in some",)
     assert found["self.passed = True"] == ("four",)
 
 
 def test_several_processes_find_what_one_finds(code: MutationTarget) -> None:
     (stretch,) = code.course
-    assert isinstance(stretch, Stretch)
+    assert isinstance(stretch, ConformanceSample)
     anew = replace(code, course=(replace(stretch),))
-    alone = list(trials(anew, most=5))
-    assert list(trials(code, most=5, workers=2)) == alone
+    alone = list(judge_code_mutants(anew, most=5))
+    assert list(judge_code_mutants(code, most=5, workers=2)) == alone
     assert len(alone) > 2
 
 
@@ -160,12 +168,12 @@ def test_flaws_register_again_with_the_mutant(code: MutationTarget, tmp_path: Pa
     importlib.import_module("polling.flaws")
     part = replace(code.course[0], adapter=lambda: importlib.import_module("ballot_box").Flawed())
     try:
-        assert list(trials(replace(code, course=(part,)), most=1))
+        assert list(judge_code_mutants(replace(code, course=(part,)), most=1))
     finally:
         del sys.modules["polling.flaws"]
 
 
-class Some(Part):
+class Some(MutantCheck):
     """A part of a course that is nothing but a name."""
 
     def __init__(self, spec: str, quick: bool) -> None:
@@ -200,9 +208,9 @@ def test_code_that_does_not_follow_its_spec_is_refused(code: MutationTarget) -> 
     three = instantiate(Ballot, {"voters": 3})
     box = importlib.import_module("ballot_box")
     box.Box.count = lambda self: None
-    stretch = Stretch("three", box.Adapter, three)
+    stretch = ConformanceSample("three", box.Adapter, three)
     with pytest.raises(ValueError, match="does not follow three"):
-        list(trials(MutationTarget(code.modules, (stretch,))))
+        list(judge_code_mutants(MutationTarget(code.modules, (stretch,))))
 
 
 def test_sessions_that_cannot_be_copied_get_forbidden_steps_too(code: MutationTarget) -> None:
@@ -246,7 +254,7 @@ def test_modules_that_are_reached_through_their_package_are_mutated(
     part = replace(code.course[0], adapter=lambda: importlib.import_module("urn_adapter").made())
     with forgetting(tmp_path):
         modules = implementation_modules(importlib.import_module("urn_adapter"))
-        (first,) = trials(MutationTarget(modules, (part,)), most=1)
+        (first,) = judge_code_mutants(MutationTarget(modules, (part,)), most=1)
     assert first.place.file.endswith("box.py")
     assert first.noticed
 

@@ -5,7 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from quorate.checkers.specs.growth import growing
+from quorate.checkers.specs.growth import growing_variables
 
 
 @dataclass(frozen=True)
@@ -29,7 +29,7 @@ class Ping:
     ],
 )
 def test_the_limit_admits_small_values_only(make, limit):
-    found = growing([[{"v": make(n), "rests": min(n, 4)}] for n in (2, 4, 6)])
+    found = growing_variables([[{"v": make(n), "rests": min(n, 4)}] for n in (2, 4, 6)])
     assert found["v"] == limit
     assert "rests" not in found
     admits = [eval(limit, {"self": SimpleNamespace(v=make(n))}) for n in (2, 3)]
@@ -37,4 +37,7 @@ def test_the_limit_admits_small_values_only(make, limit):
 
 
 def test_a_field_is_named_beside_its_variable():
-    assert set(growing([[{"last": Ping(True, n)}] for n in (1, 2, 3)])) == {"last", "Ping.seq"}
+    assert set(growing_variables([[{"last": Ping(True, n)}] for n in (1, 2, 3)])) == {
+        "last",
+        "Ping.seq",
+    }

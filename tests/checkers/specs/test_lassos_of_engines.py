@@ -11,11 +11,11 @@ import pytest
 from quorate.checkers.code.simulation import walk
 from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict
 from quorate.checkers.specs.confirmation import ReferenceRun, TraceConfirmer
-from quorate.checkers.specs.stateful.fair_runs import FairRuns
-from quorate.checkers.specs.stateful.search import Budget, RandomSearch, search
+from quorate.checkers.specs.stateful.fair_runs import FairRunTester
+from quorate.checkers.specs.stateful.search import RandomSearch, RandomSearchLimits, search
 from quorate.checkers.specs.symbolic import bmc, induction
-from quorate.checkers.specs.symbolic.lassos import Lassos
-from quorate.checkers.specs.symbolic.unrolling import Unrolling
+from quorate.checkers.specs.symbolic.lassos import LassoSearch
+from quorate.checkers.specs.symbolic.unrolling import TransitionUnrolling
 from quorate.language import (
     Instance,
     Spec,
@@ -120,7 +120,9 @@ class Counter(Spec):
 Engine = Callable[[Instance, list[str]], CheckResult]
 ENGINES: dict[str, Engine] = {
     "bmc": lambda one, names: bmc.search(one, properties=names, max_depth=10),
-    "stateful": lambda one, names: search(one, properties=names, budget=Budget(runs=60)),
+    "stateful": lambda one, names: search(
+        one, properties=names, budget=RandomSearchLimits(runs=60)
+    ),
 }
 both = pytest.mark.parametrize("engine", ENGINES.values(), ids=ENGINES)
 
@@ -158,7 +160,7 @@ def test_a_goal_without_a_value_is_an_error(engine: Engine) -> None:
 
 
 def test_a_long_wait_is_reported_but_no_violation() -> None:
-    result = search(instantiate(Counter), budget=Budget(runs=5, length=3))
+    result = search(instantiate(Counter), budget=RandomSearchLimits(runs=5, length=3))
     assert result.verdict is Verdict.INCONCLUSIVE
     assert "arrives was not met within 3 fair steps" in result.reason
 
@@ -203,7 +205,7 @@ def test_bmc_finds_exactly_the_short_lassos(seed: int) -> None:
     small = "number: Annotated[int, between(0, 2)]"  # Z3 takes long for remainders of 64 bits
     instance = instance_of(progress_source(seed, claims=8).replace("number: int", small), nodes=2)
     confirmed = TraceConfirmer(instance, "bmc", instance.ir.properties)
-    lassos = Lassos(Unrolling(instance), confirmed, Deadline(), [])
+    lassos = LassoSearch(TransitionUnrolling(instance), confirmed, Deadline(), [])
     found: dict[str, int] = {}
     for _ in range(LENGTH):
         found |= {one.property: len(one.trace) for one in lassos.longer()}
@@ -213,11 +215,11 @@ def test_bmc_finds_exactly_the_short_lassos(seed: int) -> None:
 
 def refuted_by_random_runs(instance: Instance, runs: int) -> set[str]:
     """Test each claim by itself, with one compilation for all."""
-    drawing = RandomSearch(instance, (), (), Budget(), None, None)
+    drawing = RandomSearch(instance, (), (), RandomSearchLimits(), None, None)
     walks = [drawing.walker.run(drawing.chance) for _ in range(runs)]
     found = set()
     for item in instance.ir.properties:
-        fair = FairRuns(instance, [item], drawing.walker, "stateful", 0, 50)
+        fair = FairRunTester(instance, [item], drawing.walker, "stateful", 0, 50)
         if any(fair.go_on(one, 10**9, lambda: True) for one in walks):
             found.add(item.name)
     return found

@@ -15,9 +15,14 @@ from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.explorer.bfs.expansion import Expansion
 from quorate.checkers.specs.explorer.queries.variants import Ground
 from quorate.checkers.specs.mutation import judging
-from quorate.checkers.specs.mutation.judging import NOTHING, Expected, Judged, survey
+from quorate.checkers.specs.mutation.judging import (
+    NOTHING,
+    ExpectedResults,
+    MutantVerdict,
+    judge_mutants,
+)
 from quorate.checkers.specs.mutation.sites import place_of
-from quorate.checkers.specs.mutation.specs import mistakes
+from quorate.checkers.specs.mutation.specs import mutations
 from quorate.language import (
     Node,
     Nodes,
@@ -66,14 +71,14 @@ class Ballot(Spec):
         return self.passed
 
 
-def judged(voters: int, generated: int | None = None) -> dict[tuple[str, str], Judged]:
+def judged(voters: int, generated: int | None = None) -> dict[tuple[str, str], MutantVerdict]:
     instance = instantiate(Ballot, {"voters": voters})
     clean = explore(instance)
     assert clean.verdict is Verdict.HOLDS
-    expected = Expected(
+    expected = ExpectedResults(
         "some", instance, ("by_most",), ("passes",), clean.distinct_states or 0, generated=generated
     )
-    return {(one.mistake, one.place.source): one for one in survey([expected])}
+    return {(one.mistake, one.place.source): one for one in judge_mutants([expected])}
 
 
 def test_each_mistake_is_noticed_by_the_one_who_looks() -> None:
@@ -102,7 +107,7 @@ def test_a_count_that_is_held_on_to_notices_what_nobody_else_does() -> None:
 
 def test_a_mistake_changes_one_place_only() -> None:
     ir = instantiate(Ballot, {"voters": 3}).ir
-    for mistake in mistakes(ir):
+    for mistake in mutations(ir):
         wrong = mistake.made_in(ir)
         assert wrong is not None
         others = [(a, b) for a, b in zip(ir.actions, wrong.actions, strict=True) if a != b]
@@ -113,10 +118,10 @@ def test_a_mistake_changes_one_place_only() -> None:
 
 def test_a_place_is_told_in_words_that_stay_true_when_lines_move() -> None:
     ir = instantiate(Ballot, {"voters": 3}).ir
-    places = {one.kind: place_of(one.span) for one in mistakes(ir) if "quorum" in one.kind}
+    places = {one.kind: place_of(one.span) for one in mutations(ir) if "quorum" in one.kind}
     (place,) = places.values()
     assert (place.within, place.text) == ("Ballot.count", "is_quorum(self.said_yes, self.voters)")
-    updates = [place_of(one.span).text for one in mistakes(ir) if "update" in one.kind]
+    updates = [place_of(one.span).text for one in mutations(ir) if "update" in one.kind]
     assert updates == ["self.said_yes.add(voter)", "self.passed = True"]
 
 
@@ -125,7 +130,7 @@ def test_what_changes_nothing_has_the_same_graph(voters: int) -> None:
     instance = instantiate(Ballot, {"voters": voters})
     ground, graph = Ground.of(instance), edges(instance)
     answers = set()
-    for mistake in mistakes(instance.ir):
+    for mistake in mutations(instance.ir):
         wrong = mistake.made_in(instance.ir)
         assert wrong is not None
         alike = ground.alike(wrong)
@@ -144,7 +149,7 @@ def test_a_comparison_stops_once_the_mutant_has_more_steps(monkeypatch) -> None:
 
     monkeypatch.setattr(Expansion, "__call__", counting)
     instance = instantiate(Ballot, {"voters": 4})
-    unguarded = next(one for one in mistakes(instance.ir) if "guard" in one.kind)
+    unguarded = next(one for one in mutations(instance.ir) if "guard" in one.kind)
     assert not Ground.of(instance).alike(unguarded.made_in(instance.ir))
     original, mutant = sizes
     assert original < mutant <= original + 4

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.specs.mutation.judging import Judged
+from quorate.checkers.specs.mutation.judging import MutantVerdict
 from quorate.checkers.specs.mutation.sites import MutationSite
 from quorate.checkers.specs.mutation.sites import functions as functions_of
 from quorate.cli.catalog import registry
@@ -27,7 +27,7 @@ from quorate.tools import mutation_table
 PLACE = MutationSite(
     "spec.py", 7, "Ballot.count", "not self.passed", "require(not self.passed and True)"
 )
-SURVIVOR = Judged("a guard is missing", PLACE, (), hint="changes nothing")
+SURVIVOR = MutantVerdict("a guard is missing", PLACE, (), hint="changes nothing")
 REASON = SurvivorEntry("Ballot.count", "not self.passed", "it is so", "a guard is missing")
 
 
@@ -93,11 +93,11 @@ def _functions(manifest: Manifest) -> Iterator[tuple[str, str]]:
 def test_an_interrupt_leaves_what_is_judged(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    def survey(*_: object, **__: object) -> Iterator[Judged]:
+    def survey(*_: object, **__: object) -> Iterator[MutantVerdict]:
         yield SURVIVOR
         raise KeyboardInterrupt
 
-    monkeypatch.setattr("quorate.checkers.specs.mutation.judging.survey", survey)
+    monkeypatch.setattr("quorate.checkers.specs.mutation.judging.judge_mutants", survey)
     file = tmp_path / "found.json"
     status = mutate(registry.find("consensus"), instances=(), of_code=None, json=str(file))
     found = json.loads(file.read_text())

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.specs.walking import walker
+from quorate.checkers.specs.stepping import navigator
 from quorate.cli.catalog.built_in import CORPUS
 from quorate.cli.exploring import session as sessions
 from quorate.cli.exploring.questions import Options, Question
@@ -203,7 +203,7 @@ def test_a_path_ends_where_the_spec_does_not_take_it(explore):
 
 
 def test_a_trace_opens_at_any_step_and_can_be_left(explore, monkeypatch):
-    monkeypatch.setattr(walker, "SMALL", 10)
+    monkeypatch.setattr(navigator, "SMALL", 10)
     ask = explore(trace=CORPUS / "two-phase-commit-system" / "C07-yes-not-forced.itf.json")
     answer = ask("view", "at=1&whole=1")
     assert (answer["note"], answer["run"].count("<tr")) == ("", 8)

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.code.lifting.search import Search
+from quorate.checkers.code.lifting.search import LiftingSearch
 from quorate.checkers.errors import InternalDisagreement
 from quorate.cli.catalog.built_in import CORPUS
 from quorate.cli.catalog.configuration import manifests_of, read_configuration
@@ -284,8 +284,8 @@ def test_a_step_that_the_mapping_hides_breaks_no_claim(old, new, last, told):
 )
 def test_a_wrong_run_is_an_internal_error(monkeypatch, damage):
     project()
-    run = Search.run
-    monkeypatch.setattr(Search, "run", lambda self, **_: damage(run(self)))
+    run = LiftingSearch.run
+    monkeypatch.setattr(LiftingSearch, "run", lambda self, **_: damage(run(self)))
     with pytest.raises(InternalDisagreement):
         replay.run(replay.load(record()), "real")
 

@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 from quorate.checkers.specs.explorer import explore
-from quorate.checkers.specs.opinion import comparison
-from quorate.checkers.specs.opinion.second import Asking
+from quorate.checkers.specs.second_opinion import comparison
+from quorate.checkers.specs.second_opinion.background import BackgroundCrossCheck
 from quorate.language import instantiate
 from quorate.language.cpython.views import Viewer
 from quorate.language.handover import under_cpython
@@ -363,7 +363,9 @@ def test_a_wrong_result_of_the_native_search_is_noticed(claim, states, words):
     with loaded(source(f"n: int = 0\nstep go(): self.n = 1\nclaim: {claim}")) as spec:
         instance = instantiate(spec, {"nodes": 2})
         wrong = replace(explore(instance, properties=[]), distinct_states=states)
-        with Asking(instance, lambda: under_cpython(spec, {"nodes": 2}), None, 60) as asking:
+        with BackgroundCrossCheck(
+            instance, lambda: under_cpython(spec, {"nodes": 2}), None, 60
+        ) as asking:
             assert words in asking.opinion(wrong).difference
 
 

@@ -10,8 +10,8 @@ import pytest
 from quorate.checkers.code.conformance import Agreement, conform
 from quorate.checkers.code.simulation import Judge
 from quorate.checkers.result import Verdict
-from quorate.checkers.specs.stateful.findings import Against
-from quorate.checkers.specs.stateful.search import Budget, search
+from quorate.checkers.specs.stateful.findings import ImplementationUnderTest
+from quorate.checkers.specs.stateful.search import RandomSearchLimits, search
 from quorate.harness.simulation import simulate
 from quorate.language import Instance, UsageError, instantiate
 from quorate.tests.implementations.mistakes.conftest import loaded
@@ -32,7 +32,9 @@ def found_by(spec: Any, adapter: Any) -> str:
     if conform(sized(2), adapter, beyond=True).agreement is not Agreement.CONFORMS:
         return "beyond"
     try:
-        result = search(sized(3), budget=Budget(runs=100), against=Against(adapter))
+        result = search(
+            sized(3), budget=RandomSearchLimits(runs=100), against=ImplementationUnderTest(adapter)
+        )
     except UsageError:
         return "runs"
     return "runs" if result.verdict is Verdict.VIOLATED else "nothing"

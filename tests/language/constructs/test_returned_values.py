@@ -8,7 +8,7 @@ import pytest
 
 from quorate.checkers.result import Verdict
 from quorate.checkers.specs.explorer import explore
-from quorate.checkers.specs.opinion.verdict import under_python
+from quorate.checkers.specs.second_opinion.verdict import under_python
 from quorate.checkers.specs.symbolic.bmc import search
 from quorate.language import SpecErrors
 from quorate.language.base.diagnostics import Code

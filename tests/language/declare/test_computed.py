@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.specs.symbolic.prove.lifting import NotGeneric, lifted
+from quorate.checkers.specs.symbolic.prove.generalizing import SizeDependentSpec, generalize_sizes
 from quorate.language import Instance, SpecErrors
 from quorate.language.declare.computed import advice_at
 from quorate.language.ir.verifier import verify
@@ -74,5 +74,5 @@ def test_a_name_that_python_hides_from_a_comprehension_gets_advice(tmp_path: Pat
 
 def test_a_folded_size_is_not_generalized() -> None:
     made = instance("x: bool = len(nodes) > 40")
-    with pytest.raises(NotGeneric, match="computed from nodes"):
-        lifted(made, lambda _: made)
+    with pytest.raises(SizeDependentSpec, match="computed from nodes"):
+        generalize_sizes(made, lambda _: made)

@@ -1,4 +1,4 @@
-"""Computed names and keys, a `Literal` with gaps, and the `__init__` of a spec."""
+"""Computed names and keys, a `ClauseLiteral` with gaps, and the `__init__` of a spec."""
 
 from __future__ import annotations
 

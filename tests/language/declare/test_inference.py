@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from quorate.checkers.specs.symbolic.prove.lifting import NotGeneric, lifted
+from quorate.checkers.specs.symbolic.prove.generalizing import SizeDependentSpec, generalize_sizes
 from quorate.language import Instance, SpecErrors
 from quorate.language.inference.hints import written
 from quorate.language.ir.verifier import verify
@@ -239,5 +239,5 @@ def test_one_mistake_is_one_error(declared: str, step: str, text: str) -> None:
 
 def test_a_size_in_a_constant_is_not_generalized() -> None:
     made = instance("MANY = len(nodes) > 40; x = False", "self.x = self.MANY")
-    with pytest.raises(NotGeneric, match="computed from nodes"):
-        lifted(made, lambda _: made)
+    with pytest.raises(SizeDependentSpec, match="computed from nodes"):
+        generalize_sizes(made, lambda _: made)

@@ -3,7 +3,7 @@
 import pytest
 
 from quorate.checkers.specs.mutation.sites import place_of
-from quorate.checkers.specs.mutation.specs import mistakes
+from quorate.checkers.specs.mutation.specs import mutations
 from quorate.language import (
     Node,
     Nodes,
@@ -141,6 +141,6 @@ def test_the_bounds_of_a_part_follow_its_own_parameters():
 
 
 def test_a_mutant_in_a_part_has_a_name():
-    places = [place_of(one.span) for one in mistakes(instantiate(Two).ir)]
+    places = [place_of(one.span) for one in mutations(instantiate(Two).ir)]
     named = {(one.within, one.text) for one in places}
     assert ("BoundedNetwork.control_receive", "message in self.control_network") in named

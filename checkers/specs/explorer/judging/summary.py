@@ -20,7 +20,7 @@ from ....result import (
     CheckResult,
     Verdict,
 )
-from ...strings import untried_strings
+from ...string_coverage import untried_strings
 from ..bfs.search import Reason, Search
 from ..compiled import Compiled, names_of
 from .growth import GrowthMonitor

@@ -13,19 +13,19 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from .....support.limits import Deadline
-from .patterns import Grammar
-from .truth import Literal, Truth
+from .patterns import InvariantGrammar
+from .truth import ClauseLiteral, TruthTable
 
 
 @dataclass(frozen=True)
-class Clause:
+class CandidateClause:
     """For all values of the variables, some literal is true. Variables are given by their range.
 
     The literals are in order, so that clauses that are the same are equal.
     """
 
     variables: tuple[str, ...]
-    literals: tuple[Literal, ...]
+    literals: tuple[ClauseLiteral, ...]
 
     @property
     def cost(self) -> tuple[int, int]:
@@ -34,20 +34,22 @@ class Clause:
 
 
 @dataclass(frozen=True)
-class Template:
+class ClauseTemplate:
     """The shape of candidates: the maximum number of `variables` and `literals` in a clause."""
 
     variables: int = 3
     literals: int = 3
 
 
-def candidates(seen: Sequence[Truth], template: Template, deadline: Deadline) -> list[Clause]:
+def candidates(
+    seen: Sequence[TruthTable], template: ClauseTemplate, deadline: Deadline
+) -> list[CandidateClause]:
     """The minimal clauses that are true in all states.
 
     `seen` are states of instances of different sizes. The simplest clauses come first. Raises
     LimitReached.
     """
-    found: dict[Clause, None] = {}
+    found: dict[CandidateClause, None] = {}
     ranges = list(seen[0].grammar.ranges)
     # What needs fewer variables is among what can be said with more.
     number = template.variables if ranges else 0
@@ -60,20 +62,23 @@ def candidates(seen: Sequence[Truth], template: Template, deadline: Deadline) ->
 
 
 def weaker(
-    truth: Truth, clauses: Iterable[Clause], template: Template, deadline: Deadline
-) -> list[Clause]:
+    truth: TruthTable,
+    clauses: Iterable[CandidateClause],
+    template: ClauseTemplate,
+    deadline: Deadline,
+) -> list[CandidateClause]:
     """Extend refuted clauses with literals until they hold in all states.
 
     So a clause that says too much makes room for what it had kept out of the candidates. Raises
     LimitReached.
     """
-    found: dict[Clause, None] = {}
-    falses: dict[tuple[str, ...], dict[Literal, int]] = {}
+    found: dict[CandidateClause, None] = {}
+    falses: dict[tuple[str, ...], dict[ClauseLiteral, int]] = {}
     ranges = list(truth.grammar.ranges)
     for clause in clauses:
-        room = range(1, template.literals - len(clause.literals) + 1)
+        sizes = range(1, template.literals - len(clause.literals) + 1)
         free = template.variables - len(clause.variables)
-        for more in itertools.combinations_with_replacement(ranges, free if room else 0):
+        for more in itertools.combinations_with_replacement(ranges, free if sizes else 0):
             variables = (*clause.variables, *more)
             if variables not in falses:
                 falses[variables] = _falses((truth,), variables, deadline)
@@ -82,14 +87,14 @@ def weaker(
             others = {
                 one: where for one, where in known.items() if one.negated not in clause.literals
             }
-            for chosen in _covering(others, false, room, deadline):
+            for chosen in _covering(others, false, sizes, deadline):
                 found[_named(variables, (*clause.literals, *chosen))] = None
     return list(found)
 
 
-def failing(truth: Truth, clauses: Sequence[Clause]) -> list[bool]:
+def failing(truth: TruthTable, clauses: Sequence[CandidateClause]) -> list[bool]:
     """The clauses that are false in at least one of the states."""
-    falses: dict[tuple[tuple[str, ...], Literal], int] = {}
+    falses: dict[tuple[tuple[str, ...], ClauseLiteral], int] = {}
     found = []
     for clause in clauses:
         together = -1
@@ -104,19 +109,19 @@ def failing(truth: Truth, clauses: Sequence[Clause]) -> list[bool]:
     return found
 
 
-def _atoms(grammar: Grammar, variables: tuple[str, ...]) -> Iterator[Literal]:
+def _atoms(grammar: InvariantGrammar, variables: tuple[str, ...]) -> Iterator[ClauseLiteral]:
     """The patterns, their holes filled with the variables in every way that says something."""
     for number, pattern in enumerate(grammar.patterns):
         places = [[p for p, one in enumerate(variables) if one == hole] for hole in pattern.holes]
         for at in itertools.product(*places):
             of_itself = pattern.of_variables and at[0] == at[1]
             if not of_itself and not (pattern.symmetric and at[0] > at[1]):
-                yield Literal(number, at, True)
+                yield ClauseLiteral(number, at, True)
 
 
 def _falses(
-    seen: Sequence[Truth], variables: tuple[str, ...], deadline: Deadline
-) -> dict[Literal, int]:
+    seen: Sequence[TruthTable], variables: tuple[str, ...], deadline: Deadline
+) -> dict[ClauseLiteral, int]:
     """The bit mask where each literal is false. Quorum literals are never negated."""
     whole = (1 << sum(truth.size(variables) for truth in seen)) - 1
     grammar = seen[0].grammar
@@ -133,8 +138,8 @@ def _falses(
 
 
 def _covering(
-    falses: Mapping[Literal, int], false: int, sizes: Iterable[int], deadline: Deadline
-) -> Iterator[tuple[Literal, ...]]:
+    falses: Mapping[ClauseLiteral, int], false: int, sizes: Iterable[int], deadline: Deadline
+) -> Iterator[tuple[ClauseLiteral, ...]]:
     """Minimal choices of literals of which one is true wherever `false` has a bit."""
     known = [(literal, false & other) for literal, other in falses.items()]
     known = [(literal, other) for literal, other in known if other != false]  # else of no use
@@ -169,10 +174,10 @@ def _has_less(chosen: tuple[int, ...], found: set[tuple[int, ...]]) -> bool:
     )
 
 
-def _named(variables: tuple[str, ...], literals: Sequence[Literal]) -> Clause:
+def _named(variables: tuple[str, ...], literals: Sequence[ClauseLiteral]) -> CandidateClause:
     """A clause with the variables that it uses, numbered in one way of all that say the same."""
     used = sorted({place for literal in literals for place in literal.at})
-    ways = []
+    options = []
     for order in itertools.permutations(used):
         ranges = tuple(variables[place] for place in order)
         if ranges == tuple(sorted(ranges)):
@@ -181,6 +186,6 @@ def _named(variables: tuple[str, ...], literals: Sequence[Literal]) -> Clause:
                 (one.pattern, tuple(new[place] for place in one.at), one.positive)
                 for one in literals
             )
-            ways.append((ranges, moved))
-    ranges, moved = min(ways)
-    return Clause(ranges, tuple(Literal(*one) for one in moved))
+            options.append((ranges, moved))
+    ranges, moved = min(options)
+    return CandidateClause(ranges, tuple(ClauseLiteral(*one) for one in moved))

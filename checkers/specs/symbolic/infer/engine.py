@@ -22,20 +22,20 @@ from typing import Any
 from .....language.instance import Instance
 from .....language.ir.nodes import PropertyKind
 from .....support.errors import UsageError
-from .....support.interrupts import at_once, held
+from .....support.interrupts import allowing_interrupts, deferring_interrupts
 from .....support.limits import Deadline, Limit
 from .....support.plurals import counted
-from ....result import INTERRUPTED, CheckResult, Query, Verdict
+from ....result import INTERRUPTED, CheckResult, SolverQuery, Verdict
 from ...explorer import explore
 from ...explorer.queries.visited import visited
 from .. import induction
 from ..prove.engine import prove
-from ..prove.lifting import Lifted, NotGeneric, lifted
-from .clauses import Clause, Template, candidates
-from .filtering import Choice, Filter
-from .patterns import Grammar
-from .source import Module, module
-from .truth import Truth
+from ..prove.generalizing import SizeDependentSpec, SizeGenericSpec, generalize_sizes
+from .clauses import CandidateClause, ClauseTemplate, candidates
+from .filtering import InductiveClauseFilter, InductiveClauseSet
+from .patterns import InvariantGrammar
+from .source import InvariantsModule, module
+from .truth import TruthTable
 
 Lemmas = Mapping[str, Callable[..., Any]]
 Build = Callable[[Mapping[str, Any], Lemmas], Instance]
@@ -52,7 +52,7 @@ TRIES = 8
 
 
 @dataclass(frozen=True)
-class Inference:
+class InferenceResult:
     """The answer: `found` defines the invariants, and `result` is of the proof with them.
 
     Where there is no proof, these are the closest that was found, and the result has a step that is
@@ -60,37 +60,37 @@ class Inference:
     states and candidates it took.
     """
 
-    found: Module
+    found: InvariantsModule
     result: CheckResult
     instance: Instance
     learnt: str
 
 
 @dataclass
-class _Search:
+class _InvariantSearch:
     """An inference under way."""
 
     instance: Instance
     build: Build
     goals: tuple[str, ...]
-    template: Template
+    template: ClauseTemplate
     command: str
     deadline: Deadline
     progress: Callable[[str], None] | None
-    seen: list[Truth] = field(default_factory=list)
-    sizes: list[Filter] = field(default_factory=list)
-    candidates: list[Clause] = field(default_factory=list)
-    queries: list[Query] = field(default_factory=list)
+    seen: list[TruthTable] = field(default_factory=list)
+    sizes: list[InductiveClauseFilter] = field(default_factory=list)
+    candidates: list[CandidateClause] = field(default_factory=list)
+    queries: list[SolverQuery] = field(default_factory=list)
     states: int = 0
 
-    def run(self) -> Inference:
+    def run(self) -> InferenceResult:
         """Look for clauses until they make a proof for any size, or nothing more can be done."""
         self.lifted = self._lifted()
         self._explore()
         self._say("making candidates")
         self.candidates = candidates(self.seen, self.template, self.deadline)
         self.sizes = [self._filter(truth.grammar) for truth in self.seen]
-        small: set[Clause] = set()  # what is kept in small sizes only
+        small: set[CandidateClause] = set()  # what is kept in small sizes only
         for _ in range(TRIES):
             choice = self._choice(small)
             answer = self._answer(choice)
@@ -103,16 +103,16 @@ class _Search:
             small |= wrong
         return answer
 
-    def so_far(self, reason: str, first: CheckResult) -> Inference:
+    def so_far(self, reason: str, first: CheckResult) -> InferenceResult:
         """The clauses chosen when the search was ended, of which nothing is proved."""
         best = next((size.best for size in reversed(self.sizes) if size.best), ())
-        grammar = Grammar(self.instance) if not self.seen else self.seen[0].grammar
+        grammar = InvariantGrammar(self.instance) if not self.seen else self.seen[0].grammar
         found = module(grammar, best, f"Not proved: {reason}.\n\nFound by: {self.command}")
         result = replace(
             first, verdict=Verdict.INCONCLUSIVE, reason=reason, seconds=self.deadline.elapsed
         )
         with loaded(found) as lemmas:
-            return Inference(found, result, self.build({}, lemmas), self._learnt(len(best)))
+            return InferenceResult(found, result, self.build({}, lemmas), self._learnt(len(best)))
 
     def _learnt(self, chosen: int) -> str:
         some = sum(truth.states for truth in self.seen)
@@ -121,9 +121,9 @@ class _Search:
             f" {counted(len(self.candidates), 'candidate')}, {chosen} chosen"
         )
 
-    def _choice(self, small: set[Clause]) -> Choice:
+    def _choice(self, small: set[CandidateClause]) -> InductiveClauseSet:
         """Clauses with which the goals are inductive in all sizes looked at, if there are any."""
-        choice = Choice((), tuple(c for c in self.candidates if c not in small))
+        choice = InductiveClauseSet((), tuple(c for c in self.candidates if c not in small))
         for size in self.sizes:
             choice = size.needed(choice.left, choice.clauses)
             if choice.open:
@@ -131,11 +131,11 @@ class _Search:
             choice = size.simpler(choice)
         return choice
 
-    def _lifted(self) -> Lifted | None:
+    def _lifted(self) -> SizeGenericSpec | None:
         """The spec without its sizes; None where it has a meaning in one size only."""
         try:
-            return lifted(self.instance, lambda sizes: self.build(sizes, {}))
-        except NotGeneric:
+            return generalize_sizes(self.instance, lambda sizes: self.build(sizes, {}))
+        except SizeDependentSpec:
             return None
 
     def _explore(self) -> None:
@@ -150,10 +150,10 @@ class _Search:
         for instance in sizes:
             self._say(f"exploring {shown(instance)}")
             left = self.deadline.check()
-            with at_once():
+            with allowing_interrupts():
                 there = visited(instance, most=LEARNT, max_states=MOST_STATES, time_limit=left)
             self.states += there.number
-            self.seen.append(Truth(Grammar(instance, kinds), there.states))
+            self.seen.append(TruthTable(InvariantGrammar(instance, kinds), there.states))
 
     def _purpose(self, *, proved: bool) -> str:
         """Describe the purpose of the invariants and the method that found them."""
@@ -163,12 +163,14 @@ class _Search:
             what = f"Kept as long as {goals} is, but not enough to prove it."
         return f"{what}\n\nFound by: {self.command}"
 
-    def _filter(self, grammar: Grammar) -> Filter:
+    def _filter(self, grammar: InvariantGrammar) -> InductiveClauseFilter:
         by_name = {item.name: item for item in grammar.instance.ir.properties}
         goals = [by_name[name] for name in self.goals]
-        return Filter(grammar, self.template, goals, self.deadline, self.queries, self.progress)
+        return InductiveClauseFilter(
+            grammar, self.template, goals, self.deadline, self.queries, self.progress
+        )
 
-    def _answer(self, choice: Choice) -> Inference:
+    def _answer(self, choice: InductiveClauseSet) -> InferenceResult:
         """The proof with what was found, as it is written."""
         proved = choice.open is None
         grammar = self.sizes[0].grammar
@@ -188,7 +190,7 @@ class _Search:
         result = replace(
             result, seconds=self.deadline.elapsed, queries=(*self.queries, *result.queries)
         )
-        return Inference(found, result, instance, self._learnt(len(choice.clauses)))
+        return InferenceResult(found, result, instance, self._learnt(len(choice.clauses)))
 
     def _proof(
         self, instance: Instance, names: tuple[str, ...], lemmas: Lemmas
@@ -213,17 +215,17 @@ class _Search:
             self.progress(f"{text}, {self.deadline.elapsed:.0f} s")
 
 
-@held()
+@deferring_interrupts()
 def infer(
     instance: Instance,
     build: Build,
     *,
     goals: Sequence[str],
-    template: Template | None = None,
+    template: ClauseTemplate | None = None,
     command: str = "quorate infer",
     time_limit: float | None = None,
     progress: Callable[[str], None] | None = None,
-) -> Inference:
+) -> InferenceResult:
     """Look for invariants with which the goals are inductive, and prove them together.
 
     The result is VIOLATED where the instance breaks a goal, INCONCLUSIVE where no clauses of the
@@ -237,7 +239,7 @@ def infer(
             f"{wrong[0]} is not an invariant of {instance.name} (invariants: {', '.join(known)})"
         )
     deadline = Deadline(time_limit or SECONDS)
-    with at_once():
+    with allowing_interrupts():
         first = explore(
             instance,
             workers=1,
@@ -246,9 +248,9 @@ def infer(
             time_limit=deadline.seconds,
         )
     if first.verdict in (Verdict.VIOLATED, Verdict.ERROR):
-        return Inference(Module("", (), {}), first, instance, "")
-    search = _Search(
-        instance, build, tuple(goals), template or Template(), command, deadline, progress
+        return InferenceResult(InvariantsModule("", (), {}), first, instance, "")
+    search = _InvariantSearch(
+        instance, build, tuple(goals), template or ClauseTemplate(), command, deadline, progress
     )
     try:
         return search.run()
@@ -265,7 +267,7 @@ def shown(instance: Instance) -> str:
 
 
 @contextmanager
-def loaded(found: Module) -> Iterator[dict[str, Callable[..., Any]]]:
+def loaded(found: InvariantsModule) -> Iterator[dict[str, Callable[..., Any]]]:
     """The invariants of a module, as long as its file is there to be read."""
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder) / "inferred" / "lemmas.py"  # what is shown of it is the same each time

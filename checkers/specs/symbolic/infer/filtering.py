@@ -18,20 +18,20 @@ from .....language.values.core import State
 from .....language.values.labels import Trapped
 from .....support.limits import Deadline
 from .....support.plurals import counted
-from ....result import Query
+from ....result import SolverQuery
 from .. import bits
 from ..bits import Bit
 from ..conjuncts import conjuncts
-from ..expressions import Expressions, Frame
-from ..queries import Answer, Solver
-from ..unrolling import Unrolling
-from .clauses import Clause, Template, failing, weaker
-from .patterns import Filling, Grammar, hole
-from .truth import Truth
+from ..expressions import ExpressionEncoder, SmtScope
+from ..queries import SmtSolver, SolverAnswer
+from ..unrolling import TransitionUnrolling
+from .clauses import CandidateClause, ClauseTemplate, failing, weaker
+from .patterns import Filling, InvariantGrammar, hole
+from .truth import TruthTable
 
 
 @dataclass(frozen=True)
-class Escape:
+class InductionCounterexample:
     """A step out of what was assumed: it starts in `before`, and breaks something in `after`."""
 
     before: State
@@ -39,35 +39,35 @@ class Escape:
 
 
 @dataclass(frozen=True)
-class Choice:
+class InductiveClauseSet:
     """Clauses that are kept as long as the goals are.
 
     `open` is a step that breaks a goal all the same; without one, the goals are inductive with
     them. `left` are the candidates that have not been dropped.
     """
 
-    clauses: tuple[Clause, ...]
-    left: tuple[Clause, ...]
-    open: Escape | None = None
+    clauses: tuple[CandidateClause, ...]
+    left: tuple[CandidateClause, ...]
+    open: InductionCounterexample | None = None
 
 
 @dataclass
-class Filter:
+class InductiveClauseFilter:
     """Questions about the steps of a grammar's instance, out of states in which the goals hold."""
 
-    grammar: Grammar
-    template: Template
+    grammar: InvariantGrammar
+    template: ClauseTemplate
     goals: Sequence[Property]
     deadline: Deadline
-    queries: list[Query] = field(default_factory=list)
+    queries: list[SolverQuery] = field(default_factory=list)
     progress: Callable[[str], None] | None = None
-    best: tuple[Clause, ...] = ()
+    best: tuple[CandidateClause, ...] = ()
     """The clauses chosen so far, as a partial result."""
 
     def __post_init__(self) -> None:
         self._semantics = self.grammar.instance.evaluator()
-        self._formulas = formulas = Unrolling(self.grammar.instance)
-        self._solver = Solver(self.deadline, self.queries)
+        self._formulas = formulas = TransitionUnrolling(self.grammar.instance)
+        self._solver = SmtSolver(self.deadline, self.queries)
         for level in (1, 2):
             self._solver.add(formulas.state(level).fits)
         self._solver.add(formulas.at(formulas.transition, 1))
@@ -76,7 +76,7 @@ class Filter:
         self._breaks_goal = z3.Bool("breaks goal")
         self._solver.add(bits.implies(self._breaks_goal, bits.negation(formulas.at(goal, 2))))
         self._literals: dict[tuple[int, Filling, int], Bit] = {}
-        self._names: dict[tuple[Clause, int], z3.BoolRef] = {}
+        self._names: dict[tuple[CandidateClause, int], z3.BoolRef] = {}
         self._asked = 0
 
     def _condition(self, item: Property) -> Bit:
@@ -88,27 +88,33 @@ class Filter:
 
     # --- Questions ---
 
-    def escape(self, clauses: Sequence[Clause], *, goals: bool = True) -> Escape | None:
+    def escape(
+        self, clauses: Sequence[CandidateClause], *, goals: bool = True
+    ) -> InductionCounterexample | None:
         """A step out of a state with the goals and the clauses that breaks one of them, if any.
 
         Without `goals`, one that breaks a clause. Raises LimitReached.
         """
         self._asked += 1
         wanted = z3.Bool(f"asked{self._asked}")
-        ways = [self._name(clause, 2) for clause in clauses]
+        broken = [self._name(clause, 2) for clause in clauses]
         if goals:
-            ways.append(self._breaks_goal)
-        self._solver.add(bits.implies(wanted, bits.some(ways)))
+            broken.append(self._breaks_goal)
+        self._solver.add(bits.implies(wanted, bits.some(broken)))
         premises = [self._name(clause, 1) for clause in clauses]
         what = f"a step that breaks the goals or one of {len(clauses)} clauses"
-        if self._solver.ask(what, wanted, *premises) is not Answer.SAT:
+        if self._solver.ask(what, wanted, *premises) is not SolverAnswer.SAT:
             return None
         model = self._solver.model()
-        return Escape(self._formulas.read(1, model), self._formulas.read(2, model))
+        return InductionCounterexample(self._formulas.read(1, model), self._formulas.read(2, model))
 
     def needed(
-        self, candidates: Sequence[Clause], first: Sequence[Clause] = (), *, whole: bool = True
-    ) -> Choice:
+        self,
+        candidates: Sequence[CandidateClause],
+        first: Sequence[CandidateClause] = (),
+        *,
+        whole: bool = True,
+    ) -> InductiveClauseSet:
         """A few clauses with which the goals are inductive, `first` among them where they help.
 
         A step that breaks the goals or a chosen clause is ruled out by the simplest candidate that
@@ -117,12 +123,12 @@ class Filter:
         what says less takes its place; if it is a goal, the goals are open.
         """
         left, chosen = list(candidates), list(first)
-        open_: Escape | None = None
+        open_: InductionCounterexample | None = None
         while True:
             found = self.escape(chosen, goals=open_ is None)
             if found is None:
                 least = chosen if open_ else self._least(chosen)
-                return Choice(tuple(least), tuple(left), open_)
+                return InductiveClauseSet(tuple(least), tuple(left), open_)
             self.best = tuple(chosen)
             self._say(len(left), len(chosen))
             helpful = self._false(found.before, left)
@@ -138,13 +144,13 @@ class Filter:
                 left += [clause for clause in less if clause not in left]
             chosen = [clause for clause in chosen if clause not in broken]
 
-    def _weaker(self, state: State, clauses: Iterable[Clause]) -> list[Clause]:
+    def _weaker(self, state: State, clauses: Iterable[CandidateClause]) -> list[CandidateClause]:
         """Weaken the clauses that are false in a state."""
-        return weaker(Truth(self.grammar, (state,)), clauses, self.template, self.deadline)
+        return weaker(TruthTable(self.grammar, (state,)), clauses, self.template, self.deadline)
 
-    def _false(self, state: State, clauses: Sequence[Clause]) -> list[Clause]:
+    def _false(self, state: State, clauses: Sequence[CandidateClause]) -> list[CandidateClause]:
         """The clauses that are false in a state."""
-        fails = failing(Truth(self.grammar, (state,)), clauses)
+        fails = failing(TruthTable(self.grammar, (state,)), clauses)
         return [clause for clause, is_false in zip(clauses, fails, strict=True) if is_false]
 
     def _has_goals(self, state: State) -> bool:
@@ -158,7 +164,7 @@ class Filter:
             text = f"{counted(left, 'candidate')}, {chosen} chosen"
             self.progress(f"{text}, {self.deadline.elapsed:.0f} s")
 
-    def simpler(self, choice: Choice) -> Choice:
+    def simpler(self, choice: InductiveClauseSet) -> InductiveClauseSet:
         """With the clauses that say most replaced by shorter ones, where those are enough."""
         chosen = choice.clauses
         for clause in sorted(chosen, key=lambda clause: clause.cost, reverse=True):
@@ -169,7 +175,7 @@ class Filter:
                 chosen = chosen if found.open else found.clauses
         return replace(choice, clauses=chosen)
 
-    def _least(self, chosen: list[Clause]) -> list[Clause]:
+    def _least(self, chosen: list[CandidateClause]) -> list[CandidateClause]:
         """Without those that the others can do without, the longest first."""
         for clause in sorted(chosen, key=lambda clause: clause.cost, reverse=True):
             rest = [other for other in chosen if other is not clause]
@@ -179,7 +185,7 @@ class Filter:
 
     # --- Formulas ---
 
-    def _name(self, clause: Clause, level: int) -> z3.BoolRef:
+    def _name(self, clause: CandidateClause, level: int) -> z3.BoolRef:
         """On level 1 a literal from which a clause follows, on level 2 one from which it fails."""
         if (clause, level) not in self._names:
             name = z3.Bool(f"clause{len(self._names)}")
@@ -188,7 +194,7 @@ class Filter:
             self._names[clause, level] = name
         return self._names[clause, level]
 
-    def _holds(self, clause: Clause, level: int) -> Bit:
+    def _holds(self, clause: CandidateClause, level: int) -> Bit:
         return bits.every(
             bits.some(
                 self._literal(one.pattern, tuple(binding[at] for at in one.at), level)
@@ -211,8 +217,8 @@ class Filter:
                 hole(place): types.constant(value, kind)
                 for place, (value, kind) in enumerate(zip(filling, kinds, strict=True))
             }
-            frame = Frame(dict(self._formulas.before.variables), None, bound)
-            meaning = self._formulas.at(Expressions(types).bit(pattern.expr, frame), level)
+            frame = SmtScope(dict(self._formulas.before.variables), None, bound)
+            meaning = self._formulas.at(ExpressionEncoder(types).bit(pattern.expr, frame), level)
             if not isinstance(meaning, bool):
                 name = z3.Bool(f"literal{len(self._literals)}")
                 self._solver.add(bits.same(name, meaning))

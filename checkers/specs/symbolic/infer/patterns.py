@@ -31,7 +31,7 @@ from .....language.ir.types import (
 from .....language.ir.walk import find, types_of
 from .....language.values.core import Value
 from .....language.values.domains import values_of
-from ..prove.lifting import Ordered
+from ..prove.generalizing import OrderedIntType
 
 MEMBER = "member"
 """The bound variable over the members of a possible quorum."""
@@ -45,7 +45,7 @@ Filling = tuple[Value, ...]
 
 
 @dataclass(frozen=True)
-class Range:
+class VariableDomain:
     """The range of a variable: the values of `type`, written `source` in a spec.
 
     These are the nodes of a set, or the values of an ordered parameter that all its types have.
@@ -56,7 +56,7 @@ class Range:
 
 
 @dataclass(frozen=True, eq=False)
-class Pattern:
+class LiteralPattern:
     """A statement with holes, each for a value of a range that is named.
 
     In `expr` they are locals, named by `hole`; in `text`, `{0}`, `{1}`.
@@ -85,7 +85,7 @@ def hole(number: int) -> str:
 
 
 @dataclass(frozen=True)
-class _Term:
+class _PatternTerm:
     """A value that a state has, or a constant; its holes are numbered from 0."""
 
     text: str
@@ -94,13 +94,13 @@ class _Term:
     """Its type without the sizes of the instance (see `prove.lifting`)."""
     holes: tuple[str, ...] = ()
 
-    def moved(self, by: int) -> _Term:
+    def moved(self, by: int) -> _PatternTerm:
         """A copy with its holes numbered from `by`."""
         if not by or not self.holes:
             return self
         text = self.text.format(*(f"{{{n + by}}}" for n in range(len(self.holes))))
         names = {hole(n): hole(n + by) for n in range(len(self.holes))}
-        return _Term(text, _renamed(self.expr, names), self.kind, self.holes)
+        return _PatternTerm(text, _renamed(self.expr, names), self.kind, self.holes)
 
 
 def _renamed(expr: Expr, names: Mapping[str, str]) -> Expr:
@@ -124,7 +124,7 @@ def _with_quorums(root: object) -> set[str]:
     return found
 
 
-class Grammar:
+class InvariantGrammar:
     """The statements of one instance, the same for all sizes: patterns over ranges.
 
     `kinds` are the types of the variables without sizes, if known.
@@ -136,10 +136,11 @@ class Grammar:
         self._kinds = tuple(kinds or (v.type for v in variables))
         self.ranges = self._ranges(instance)
         self._starts = _constants(instance)
-        found: list[_Term] = []
+        found: list[_PatternTerm] = []
         for variable, kind in zip(variables, self._kinds, strict=True):
             self._read(
-                _Term(f"spec.{variable.name}", Var(variable.type, variable.name), kind), found
+                _PatternTerm(f"spec.{variable.name}", Var(variable.type, variable.name), kind),
+                found,
             )
         of_states = tuple(self._statements(found))
         quorums = [sort for sort in self.ranges if sort in _with_quorums(instance.ir)]
@@ -155,14 +156,14 @@ class Grammar:
 
     # --- Ranges ---
 
-    def _ranges(self, instance: Instance) -> dict[str, Range]:
+    def _ranges(self, instance: Instance) -> dict[str, VariableDomain]:
         """The range for each node set and each ordered parameter."""
-        found: dict[str, Range] = {}
+        found: dict[str, VariableDomain] = {}
         for sort in instance.ir.sorts:
             sets = " | ".join(f"spec.{name}" for name in dict(sort.groups) or [sort.name])
-            found[sort.name] = Range(NodeType(sort), sets)
+            found[sort.name] = VariableDomain(NodeType(sort), sets)
         for kind in types_of(self._kinds):
-            if isinstance(kind, Ordered):
+            if isinstance(kind, OrderedIntType):
                 known = found.get(kind.parameter)
                 low = kind.low
                 if known is not None:
@@ -171,34 +172,36 @@ class Grammar:
                 high = instance.parameters[kind.parameter] + kind.above
                 end = f"spec.{kind.parameter}" + (f" + {kind.above + 1}" if kind.above > -1 else "")
                 source = f"range({low}, {end})" if low else f"range({end})"
-                found[kind.parameter] = Range(IntType(low, high), source)
+                found[kind.parameter] = VariableDomain(IntType(low, high), source)
         return found
 
-    def _filled(self, kind: Any, target: Type) -> list[_Term]:
+    def _filled(self, kind: Any, target: Type) -> list[_PatternTerm]:
         """Terms that can stand for any value of a type, or for certain ones."""
-        found: list[_Term] = []
+        found: list[_PatternTerm] = []
         name = _range_of(kind)
         if name is not None:
             run = self.ranges[name].type
             local: Expr = Local(run, hole(0))
             if run != target:
                 local = Apply(target, Op.COERCE, (local,))
-            found.append(_Term("{0}", local, kind, (name,)))
+            found.append(_PatternTerm("{0}", local, kind, (name,)))
         match kind, target:
-            case (Ordered(parameter), IntType(low)) if low < self._low(parameter):
+            case (OrderedIntType(parameter), IntType(low)) if low < self._low(parameter):
                 below = range(low, self._low(parameter))
-                found += [_Term(str(n), Const(target, n), kind) for n in below]
+                found += [_PatternTerm(str(n), Const(target, n), kind) for n in below]
             case EnumType("str", members), _:
-                found += [_Term(repr(m), Const(target, m), kind) for m in members]
+                found += [_PatternTerm(repr(m), Const(target, m), kind) for m in members]
             case EnumType(name, members), _:
-                found += [_Term(f"{name}.{m}", Const(target, m), kind) for m in members]
+                found += [_PatternTerm(f"{name}.{m}", Const(target, m), kind) for m in members]
             case BoolType(), _:
-                found += [_Term(str(value), Const(target, value), kind) for value in (True, False)]
+                found += [
+                    _PatternTerm(str(value), Const(target, value), kind) for value in (True, False)
+                ]
             case OptionType(inner), OptionType(wanted):
-                found.append(_Term("None", Const(target, None), kind))
+                found.append(_PatternTerm("None", Const(target, None), kind))
                 for term in self._filled(inner, wanted):
                     lifted = Apply(target, Op.COERCE, (term.expr,))
-                    found.append(_Term(term.text, lifted, kind, term.holes))
+                    found.append(_PatternTerm(term.text, lifted, kind, term.holes))
         return found
 
     def _low(self, parameter: str) -> int:
@@ -208,7 +211,7 @@ class Grammar:
 
     # --- What a state has ---
 
-    def _read(self, term: _Term, found: list[_Term]) -> None:
+    def _read(self, term: _PatternTerm, found: list[_PatternTerm]) -> None:
         """The values that a term leads to: at all keys of maps, in all fields of records."""
         kind, own = term.kind, term.expr.type
         match kind, own:
@@ -217,74 +220,74 @@ class Grammar:
                     moved = at.moved(len(term.holes))
                     get = Apply(own_value, Op.GET, (term.expr, moved.expr))
                     holes = (*term.holes, *at.holes)
-                    self._read(_Term(f"{term.text}[{moved.text}]", get, value, holes), found)
+                    self._read(_PatternTerm(f"{term.text}[{moved.text}]", get, value, holes), found)
             case RecordType(_, fields), RecordType(_, own_fields):
                 for (name, inner), (_, own_inner) in zip(fields, own_fields, strict=True):
                     part = Apply(own_inner, Op.FIELD, (term.expr,), name)
                     step = f"[{name[1:]}]" if kind.name == "tuple" else f".{name}"
-                    self._read(_Term(term.text + step, part, inner, term.holes), found)
+                    self._read(_PatternTerm(term.text + step, part, inner, term.holes), found)
             case _:
                 found.append(term)
 
     # --- Statements ---
 
-    def _alike(self) -> Iterator[Pattern]:
+    def _alike(self) -> Iterator[LiteralPattern]:
         """Patterns that compare two variables for equality or order."""
         for name, run in self.ranges.items():
             first, second = (Local(run.type, hole(number)) for number in (0, 1))
             same = Apply(BOOL, Op.EQ, (first, second))
-            yield Pattern("{0} == {1}", same, (name, name), True, symmetric=True)
+            yield LiteralPattern("{0} == {1}", same, (name, name), True, symmetric=True)
             if not isinstance(run.type, NodeType) or run.type.sort.ordered:
                 less = Apply(BOOL, Op.LT, (first, second))
-                yield Pattern("{0} < {1}", less, (name, name), True)
+                yield LiteralPattern("{0} < {1}", less, (name, name), True)
 
-    def _statements(self, terms: Sequence[_Term]) -> Iterator[Pattern]:
+    def _statements(self, terms: Sequence[_PatternTerm]) -> Iterator[LiteralPattern]:
         for term in terms:
             yield from self._of_one(term)
         for first, second in itertools.combinations_with_replacement(terms, 2):
-            numbers = isinstance(first.kind, Ordered | IntType) and type(first.kind) is type(
+            numbers = isinstance(first.kind, OrderedIntType | IntType) and type(first.kind) is type(
                 second.kind
             )
             alike = numbers and _range_of(first.kind) == _range_of(second.kind)
             if alike and (first is not second or first.holes):
                 yield from self._compared(first, second, both=first is not second)
 
-    def _of_one(self, term: _Term) -> Iterator[Pattern]:
+    def _of_one(self, term: _PatternTerm) -> Iterator[LiteralPattern]:
         kind, own = term.kind, term.expr.type
         match kind, own:
             case BoolType(), _:
-                yield Pattern(term.text, term.expr, term.holes)
+                yield LiteralPattern(term.text, term.expr, term.holes)
             case EnumType(name, members), _:
                 # Of two members, one is the other's negation.
                 for member in members[:1] if len(members) == 2 else members:
                     is_it = Apply(BOOL, Op.EQ, (term.expr, Const(own, member)))
                     test = f"== {member!r}" if name == "str" else f"is {name}.{member}"
-                    yield Pattern(f"{term.text} {test}", is_it, term.holes)
+                    yield LiteralPattern(f"{term.text} {test}", is_it, term.holes)
             case OptionType(), OptionType():
                 none = Apply(BOOL, Op.IS_NONE, (term.expr,))
-                yield Pattern(f"{term.text} is None", none, term.holes)
+                yield LiteralPattern(f"{term.text} is None", none, term.holes)
                 for value in self._filled(kind, own)[1:]:
                     yield self._equal(term, value)
             case NodeType(), _:
                 for value in self._filled(kind, own):
                     yield self._equal(term, value)
-            case Ordered(), IntType():
+            case OrderedIntType(), IntType():
                 for value in self._filled(kind, own):
                     yield from self._compared(term, value)
                 for number in self._starts:
                     if own.low <= number <= own.high and number >= self._low(kind.parameter):
-                        yield self._equal(term, _Term(str(number), Const(own, number), kind))
+                        yield self._equal(term, _PatternTerm(str(number), Const(own, number), kind))
             case IntType(), IntType(low, high):
                 for number in (n for n in self._starts if low <= n <= high):
-                    yield self._equal(term, _Term(str(number), Const(own, number), kind))
+                    yield self._equal(term, _PatternTerm(str(number), Const(own, number), kind))
             case ((SetType(element) | BagType(element)), (SetType(inner) | BagType(inner))):
                 for value in self._elements(element, inner):
                     moved = value.moved(len(term.holes))
                     inside = Apply(BOOL, Op.CONTAINS, (term.expr, moved.expr))
                     holes = (*term.holes, *value.holes)
-                    yield Pattern(f"{moved.text} in {term.text}", inside, holes)
+                    yield LiteralPattern(f"{moved.text} in {term.text}", inside, holes)
 
-    def _quorums(self, patterns: Sequence[Pattern], sort: str) -> Iterator[Pattern]:
+    def _quorums(self, patterns: Sequence[LiteralPattern], sort: str) -> Iterator[LiteralPattern]:
         """That a statement is true of a quorum, for each hole that a node of `sort` fills."""
         nodes = self.ranges[sort]
         domain = Apply(SetType(nodes.type), Op.DOMAIN)
@@ -301,27 +304,37 @@ class Grammar:
                 shown[place] = MEMBER
                 text = f"{{{{{MEMBER} for {MEMBER} in {nodes.source} if {pattern.shown(shown)}}}}}"
                 quorum = Apply(BOOL, Op.QUORUM, (members, domain))
-                yield Pattern(f"is_quorum({text}, {nodes.source})", quorum, rest, of_quorum=True)
+                yield LiteralPattern(
+                    f"is_quorum({text}, {nodes.source})", quorum, rest, of_quorum=True
+                )
 
-    def _equal(self, first: _Term, second: _Term) -> Pattern:
+    def _equal(self, first: _PatternTerm, second: _PatternTerm) -> LiteralPattern:
         moved = second.moved(len(first.holes))
         same = Apply(BOOL, Op.EQ, (first.expr, moved.expr))
-        return Pattern(f"{first.text} == {moved.text}", same, (*first.holes, *second.holes))
+        return LiteralPattern(f"{first.text} == {moved.text}", same, (*first.holes, *second.holes))
 
-    def _compared(self, first: _Term, second: _Term, *, both: bool = True) -> Iterator[Pattern]:
+    def _compared(
+        self, first: _PatternTerm, second: _PatternTerm, *, both: bool = True
+    ) -> Iterator[LiteralPattern]:
         """Two ordered values; `both`: the second may also be the smaller one."""
         moved = second.moved(len(first.holes))
         holes = (*first.holes, *second.holes)
         one, other = first.expr, moved.expr
         if one.type != other.type:
-            yield Pattern(f"{first.text} == {moved.text}", _same_number(one, other), holes)
+            yield LiteralPattern(f"{first.text} == {moved.text}", _same_number(one, other), holes)
         else:
-            yield Pattern(f"{first.text} == {moved.text}", Apply(BOOL, Op.EQ, (one, other)), holes)
-        yield Pattern(f"{first.text} < {moved.text}", Apply(BOOL, Op.LT, (one, other)), holes)
+            yield LiteralPattern(
+                f"{first.text} == {moved.text}", Apply(BOOL, Op.EQ, (one, other)), holes
+            )
+        yield LiteralPattern(
+            f"{first.text} < {moved.text}", Apply(BOOL, Op.LT, (one, other)), holes
+        )
         if both:
-            yield Pattern(f"{moved.text} < {first.text}", Apply(BOOL, Op.LT, (other, one)), holes)
+            yield LiteralPattern(
+                f"{moved.text} < {first.text}", Apply(BOOL, Op.LT, (other, one)), holes
+            )
 
-    def _elements(self, kind: Any, own: Type) -> list[_Term]:
+    def _elements(self, kind: Any, own: Type) -> list[_PatternTerm]:
         """The forms of a set's elements; none where there is no way to write them."""
         match kind, own:
             case RecordType(), RecordType():
@@ -331,11 +344,11 @@ class Grammar:
                 for variant, own_variant in zip(variants, own_variants, strict=True):
                     for record in self._records(variant, own_variant):
                         wide = Apply(own, Op.COERCE, (record.expr,))
-                        found.append(_Term(record.text, wide, kind, record.holes))
+                        found.append(_PatternTerm(record.text, wide, kind, record.holes))
                 return found
         return self._filled(kind, own)
 
-    def _records(self, kind: RecordType, own: RecordType) -> list[_Term]:
+    def _records(self, kind: RecordType, own: RecordType) -> list[_PatternTerm]:
         pairs = zip(kind.fields, own.fields, strict=True)
         parts = [self._filled(inner, wanted) for (_, inner), (_, wanted) in pairs]
         if math.prod(map(len, parts)) == 0:
@@ -350,7 +363,9 @@ class Grammar:
             if kind.name == "tuple":
                 text = f"({' '.join(f'{term.text},' for term in terms)})"
             made = Apply(own, Op.RECORD, tuple(term.expr for term in terms))
-            found.append(_Term(text, made, kind, tuple(h for part in combined for h in part.holes)))
+            found.append(
+                _PatternTerm(text, made, kind, tuple(h for part in combined for h in part.holes))
+            )
         return found
 
 
@@ -365,7 +380,7 @@ def _range_of(kind: Any) -> str | None:
     match kind:
         case NodeType(sort):
             return sort.name
-        case Ordered(parameter):
+        case OrderedIntType(parameter):
             return parameter
     return None
 

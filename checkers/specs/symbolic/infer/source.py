@@ -10,8 +10,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from .....language.values.core import singular
-from .clauses import Clause
-from .patterns import Grammar
+from .clauses import CandidateClause
+from .patterns import InvariantGrammar
 
 _INDENT = " " * 4
 _WIDTH = 100
@@ -20,7 +20,7 @@ _USED = {"spec", "member", "is_quorum", "invariant", *dir(builtins)}
 
 
 @dataclass(frozen=True)
-class Module:
+class InvariantsModule:
     """A Python module that defines invariants, by `names`; `known` are the classes it speaks of."""
 
     text: str
@@ -28,7 +28,9 @@ class Module:
     known: Mapping[str, type]
 
 
-def module(grammar: Grammar, clauses: Sequence[Clause], purpose: str) -> Module:
+def module(
+    grammar: InvariantGrammar, clauses: Sequence[CandidateClause], purpose: str
+) -> InvariantsModule:
     """The module that defines an invariant for each clause; `purpose` is its docstring."""
     taken = {item.name for item in grammar.instance.ir.properties}
     names: list[str] = []
@@ -47,10 +49,10 @@ def module(grammar: Grammar, clauses: Sequence[Clause], purpose: str) -> Module:
     head = f'"""{purpose}\n"""\n'
     words = ("invariant", "is_quorum") if "is_quorum(" in "".join(bodies) else ("invariant",)
     imports = "\n".join((f"from quorate.language import {', '.join(words)}", *_imports(known)))
-    return Module("\n\n".join((f"{head}\n{imports}\n", *bodies)), tuple(names), known)
+    return InvariantsModule("\n\n".join((f"{head}\n{imports}\n", *bodies)), tuple(names), known)
 
 
-def _classes(grammar: Grammar, text: str) -> dict[str, type]:
+def _classes(grammar: InvariantGrammar, text: str) -> dict[str, type]:
     """The classes that a text names: the spec, records, enumerations."""
     instance = grammar.instance
     known: dict[str, type] = {**instance.universe.enums, **instance.universe.records}
@@ -73,7 +75,7 @@ def _imports(known: Mapping[str, type]) -> Iterator[str]:
         yield f"from {place} import {', '.join(names)}"
 
 
-def _body(grammar: Grammar, clause: Clause) -> str:
+def _body(grammar: InvariantGrammar, clause: CandidateClause) -> str:
     """Format a clause as an implication, with its negated literals as the premises."""
     names = _names(grammar, clause.variables)
     conditions: list[str] = []
@@ -118,7 +120,7 @@ def _wrapped(part: str) -> str:
     return deep + part
 
 
-def _names(grammar: Grammar, variables: Sequence[str]) -> list[str]:
+def _names(grammar: InvariantGrammar, variables: Sequence[str]) -> list[str]:
     """Names for variables: `rm` over `rms`, `token` over `max_token`; with numbers if several."""
     stems = [singular(name.removeprefix("max_")) for name in variables]
     taken = {*grammar.instance.universe.enums, *grammar.instance.universe.records, *_USED}

@@ -12,11 +12,11 @@ from dataclasses import dataclass
 from .....language.evaluation.expressions import Expressions, Frame
 from .....language.ir.nodes import Apply, Comprehension, Expr, Var
 from .....language.values.core import State, Value
-from .patterns import Filling, Grammar, Pattern, hole
+from .patterns import Filling, InvariantGrammar, LiteralPattern, hole
 
 
 @dataclass(frozen=True, order=True)
-class Literal:
+class ClauseLiteral:
     """A pattern or its negation; `at` has the variable for each of its holes."""
 
     pattern: int
@@ -24,15 +24,15 @@ class Literal:
     positive: bool
 
     @property
-    def negated(self) -> Literal:
+    def negated(self) -> ClauseLiteral:
         """The opposite."""
-        return Literal(self.pattern, self.at, not self.positive)
+        return ClauseLiteral(self.pattern, self.at, not self.positive)
 
 
-class Truth:
+class TruthTable:
     """The patterns of a grammar, filled with every value of their holes, in a list of states."""
 
-    def __init__(self, grammar: Grammar, states: Sequence[State]) -> None:
+    def __init__(self, grammar: InvariantGrammar, states: Sequence[State]) -> None:
         self.grammar = grammar
         self.states = len(states)
         self._expressions = Expressions(grammar.instance.universe)
@@ -44,7 +44,7 @@ class Truth:
         """The number of bits in a truth table: states times bindings."""
         return self.states * len(self.grammar.fillings(variables))
 
-    def over(self, literal: Literal, variables: Sequence[str]) -> int:
+    def over(self, literal: ClauseLiteral, variables: Sequence[str]) -> int:
         """The truth table of a literal's pattern, ordered by binding and then by state."""
         found = 0
         for binding in reversed(self.grammar.fillings(variables)):
@@ -59,7 +59,7 @@ class Truth:
             self._known[key] = self._over(self.grammar.patterns[number], filling)
         return self._known[key]
 
-    def _over(self, pattern: Pattern, filling: Filling) -> int:
+    def _over(self, pattern: LiteralPattern, filling: Filling) -> int:
         """Evaluate a statement once for each distinct value of the variables that it reads."""
         read = sorted({self._names.index(name) for name in _variables(pattern.expr)})
         bound = {hole(number): value for number, value in enumerate(filling)}

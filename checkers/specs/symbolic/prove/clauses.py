@@ -25,7 +25,7 @@ MOST = 64
 
 
 @dataclass(frozen=True)
-class _Clause:
+class _UniversalClause:
     """For all values of the variables, one of the literals holds."""
 
     variables: tuple[z3.ExprRef, ...]
@@ -47,7 +47,7 @@ def clauses(formulas: Iterable[z3.BoolRef]) -> tuple[z3.BoolRef, ...]:
     return tuple(clause.formula() for formula in formulas for clause in _clauses(formula, names))
 
 
-def _clauses(formula: z3.BoolRef, names: Iterator[int]) -> list[_Clause]:
+def _clauses(formula: z3.BoolRef, names: Iterator[int]) -> list[_UniversalClause]:
     operator = operator_of(formula)
     if operator == z3.Z3_OP_TRUE:
         return []
@@ -57,8 +57,11 @@ def _clauses(formula: z3.BoolRef, names: Iterator[int]) -> list[_Clause]:
         return _either(operands_of(formula), names)
     if z3.is_quantifier(formula) and formula.is_forall():
         variables, inside = opened(formula, names)
-        return [_Clause((*variables, *c.variables), c.literals) for c in _clauses(inside, names)]
-    return [_Clause((), (formula,))]
+        return [
+            _UniversalClause((*variables, *c.variables), c.literals)
+            for c in _clauses(inside, names)
+        ]
+    return [_UniversalClause((), (formula,))]
 
 
 def opened(
@@ -79,16 +82,16 @@ def opened(
     return variables, z3.substitute_vars(formula.body(), *reversed(variables))
 
 
-def _either(parts: list[z3.BoolRef], names: Iterator[int]) -> list[_Clause]:
+def _either(parts: list[z3.BoolRef], names: Iterator[int]) -> list[_UniversalClause]:
     """An `or`: one clause for each way to take one of every part's clauses."""
-    choices: list[list[_Clause]] = []
+    choices: list[list[_UniversalClause]] = []
     for part in parts:
         inside = _clauses(part, names)
         if math.prod(map(len, choices)) * len(inside) > MOST:
-            inside = [_Clause((), (part,))]
+            inside = [_UniversalClause((), (part,))]
         choices.append(inside)
     return [
-        _Clause(
+        _UniversalClause(
             tuple(variable for clause in chosen for variable in clause.variables),
             tuple(literal for clause in chosen for literal in clause.literals),
         )

@@ -10,30 +10,30 @@ from .....language.ir.types import NodeType
 from .. import bits
 from ..bits import Bit
 from .integers import term_of
-from .unknowns import Unknowns
+from .unknowns import FreshValueFactory
 from .values import (
-    Count,
-    End,
-    HowMany,
-    Individual,
-    Integer,
-    Listed,
-    Loose,
-    MapOf,
+    KnownInt,
+    LogicMap,
+    LogicOption,
+    LogicRecord,
+    LogicSet,
+    LogicUnion,
+    MaybeOrdinal,
     Meaning,
-    Number,
-    Optional,
-    Outside,
-    Point,
-    SetOf,
-    Tuple,
-    Variants,
+    NotFirstOrder,
+    OrdinalValue,
+    ParamOffset,
+    SetCardinality,
+    SortElement,
+    SortSize,
+    UnboundedInt,
+    UnorderedSequence,
     as_bit,
     as_set,
 )
 
 
-class Meanings(Unknowns):
+class LogicValueComparer(FreshValueFactory):
     """Values by type, with equality, order and choice."""
 
     # --- Comparison ---
@@ -41,56 +41,59 @@ class Meanings(Unknowns):
     def equal(self, first: Meaning, second: Meaning) -> Bit:
         """The formula that two values are equal."""
         match first, second:
-            case Individual(_, term), Individual(_, other):
+            case SortElement(_, term), SortElement(_, other):
                 return _same_term(term, other)
-            case (Integer(), _) | (_, Integer()):
+            case (UnboundedInt(), _) | (_, UnboundedInt()):
                 return _same_term(term_of(first), term_of(second))
-            case (Loose() as loose, other) | (other, Loose() as loose):
+            case (MaybeOrdinal() as loose, other) | (other, MaybeOrdinal() as loose):
                 return bits.both(loose.inside, self.equal(loose.point, self._beside(loose, other)))
-            case ((Point() | Number() | End()), (Point() | Number() | End())):
+            case (
+                (OrdinalValue() | KnownInt() | ParamOffset()),
+                (OrdinalValue() | KnownInt() | ParamOffset()),
+            ):
                 return self._same_point(first, second)
-            case (Count(), _) | (_, Count()) | (HowMany(), _) | (_, HowMany()):
+            case (SetCardinality(), _) | (_, SetCardinality()) | (SortSize(), _) | (_, SortSize()):
                 return bits.both(self._as_many(first, second), self._as_many(second, first))
-            case Optional(there, one), Optional(also, other):
+            case LogicOption(there, one), LogicOption(also, other):
                 if one is None or other is None:
                     return bits.negation(bits.either(there, also))
                 inside = bits.implies(there, self.equal(one, other))
                 return bits.both(bits.same(there, also), inside)
-            case Tuple(fields), Tuple(others):
+            case LogicRecord(fields), LogicRecord(others):
                 pairs = zip(fields, others, strict=True)
                 return bits.every(self.equal(a, b) for a, b in pairs)
-            case Variants(cases), Variants(others):
+            case LogicUnion(cases), LogicUnion(others):
                 return bits.some(
                     bits.every((is_it, others[p][0], self.equal(record, others[p][1])))
                     for p, (is_it, record) in cases.items()
                     if p in others
                 )
-            case SetOf(element), SetOf():
+            case LogicSet(element), LogicSet():
                 return self.for_all(
                     element,
                     lambda item: bits.same(first.contains(item), second.contains(item)),
                 )
-            case Listed(one), Listed(other):
+            case UnorderedSequence(one), UnorderedSequence(other):
                 if () not in (one.items, other.items):
-                    raise Outside("the order of a sequence")
+                    raise NotFirstOrder("the order of a sequence")
                 return bits.both(self.is_empty(one), self.is_empty(other))
-            case MapOf(key), MapOf():
+            case LogicMap(key), LogicMap():
                 return self.for_all(key, lambda k: self.equal(first.get(k), second.get(k)))
         return bits.same(as_bit(first), as_bit(second))
 
     def _same_point(self, first: Meaning, second: Meaning) -> Bit:
-        if isinstance(first, Point) and isinstance(second, Point):
+        if isinstance(first, OrdinalValue) and isinstance(second, OrdinalValue):
             if first.parameter == second.parameter and first.offset == second.offset:
                 return _same_term(first.term, second.term)
-            raise Outside("two ordered values of which one has a number added")
-        if isinstance(second, Point):
+            raise NotFirstOrder("two ordered values of which one has a number added")
+        if isinstance(second, OrdinalValue):
             return self._same_point(second, first)
-        if isinstance(first, Point) and isinstance(second, Number):
+        if isinstance(first, OrdinalValue) and isinstance(second, KnownInt):
             there, point = self.numbered(first.parameter, second.value - first.offset)
             return bits.both(there, _same_term(first.term, point.term))
-        if isinstance(first, Point) and isinstance(second, End):
+        if isinstance(first, OrdinalValue) and isinstance(second, ParamOffset):
             extent = self.extents[first.parameter]
-            if second == End(first.parameter, extent.above + first.offset):
+            if second == ParamOffset(first.parameter, extent.above + first.offset):
                 return _same_term(first.term, self.logic.largest(first.parameter))
         return bits.both(
             bits.negation(self.less(first, second)), bits.negation(self.less(second, first))
@@ -99,51 +102,55 @@ class Meanings(Unknowns):
     def less(self, first: Meaning, second: Meaning) -> Bit:
         """The formula for `<` in an ordered type."""
         match first, second:
-            case Number(value), Number(other):
+            case KnownInt(value), KnownInt(other):
                 return value < other
-            case (Integer(), _) | (_, Integer()):
+            case (UnboundedInt(), _) | (_, UnboundedInt()):
                 return term_of(first) < term_of(second)
-            case Loose(point, inside, high), _:
+            case MaybeOrdinal(point, inside, high), _:
                 below = self.less(point, self._beside(first, second))
                 return bits.chosen(inside, below, bits.negation(high))
-            case _, Loose(point, inside, high):
+            case _, MaybeOrdinal(point, inside, high):
                 return bits.chosen(inside, self.less(self._beside(second, first), point), high)
-            case (Count() | HowMany(), _) | (_, Count() | HowMany()):
+            case (SetCardinality() | SortSize(), _) | (_, SetCardinality() | SortSize()):
                 return bits.negation(self._as_many(first, second))
-            case Individual(sort, term), Individual(_, other):
+            case SortElement(sort, term), SortElement(_, other):
                 return self._earlier(sort, term, other)
-            case Point(), Point():
+            case OrdinalValue(), OrdinalValue():
                 return self._before(first, second)
-            case Point(parameter, _, term, offset), Number(value):
+            case OrdinalValue(parameter, _, term, offset), KnownInt(value):
                 there, point = self.numbered(parameter, value - offset)
                 if value - offset < self.extents[parameter].low:
                     return False
                 return bits.implies(there, self.logic.less(parameter, term, point.term))
-            case Number(value), Point(parameter, _, term, offset):
+            case KnownInt(value), OrdinalValue(parameter, _, term, offset):
                 there, point = self.numbered(parameter, value - offset)
                 if value - offset < self.extents[parameter].low:
                     return True
                 return bits.both(there, self.logic.less(parameter, point.term, term))
-            case Point(parameter, _, term, offset), End(other, above) if parameter == other:
+            case OrdinalValue(parameter, _, term, offset), ParamOffset(other, above) if (
+                parameter == other
+            ):
                 return self._before_end(parameter, term, above - offset)
-            case End(other, above), Point(parameter, _, term, offset) if parameter == other:
+            case ParamOffset(other, above), OrdinalValue(parameter, _, term, offset) if (
+                parameter == other
+            ):
                 return bits.negation(self._before_end(parameter, term, above - offset + 1))
-            case Number(value), End(parameter, above):
+            case KnownInt(value), ParamOffset(parameter, above):
                 return self._reaches(parameter, above, value + 1)
-            case End(parameter, above), Number(value):
+            case ParamOffset(parameter, above), KnownInt(value):
                 return bits.negation(self._reaches(parameter, above, value))
-            case End(parameter, above), End(other, more) if parameter == other:
+            case ParamOffset(parameter, above), ParamOffset(other, more) if parameter == other:
                 return above < more
-        raise Outside("numbers of different kinds compared")
+        raise NotFirstOrder("numbers of different kinds compared")
 
-    def _beside(self, loose: Loose, other: Meaning) -> Point:
+    def _beside(self, loose: MaybeOrdinal, other: Meaning) -> OrdinalValue:
         """A number that meets a temporary one, as a value of the same parameter."""
         return self.point(other, self.extents[loose.point.parameter])
 
-    def _chosen_loose(self, condition: Bit, then: Loose, other: Meaning) -> Loose:
-        if not isinstance(other, Loose):
-            other = Loose(self._beside(then, other), True, False)
-        return Loose(
+    def _chosen_loose(self, condition: Bit, then: MaybeOrdinal, other: Meaning) -> MaybeOrdinal:
+        if not isinstance(other, MaybeOrdinal):
+            other = MaybeOrdinal(self._beside(then, other), True, False)
+        return MaybeOrdinal(
             self._beside(then, self.chosen(condition, then.point, other.point)),
             bits.chosen(condition, then.inside, other.inside),
             bits.chosen(condition, then.above, other.above),
@@ -160,14 +167,14 @@ class Meanings(Unknowns):
             for one, other in itertools.combinations(members, 2)
         )
 
-    def _before(self, first: Point, second: Point) -> Bit:
+    def _before(self, first: OrdinalValue, second: OrdinalValue) -> Bit:
         if first.parameter == second.parameter:
             match second.offset - first.offset:
                 case 0:
                     return self.logic.less(first.parameter, first.term, second.term)
                 case 1:
                     return bits.negation(self.logic.less(first.parameter, second.term, first.term))
-        raise Outside("two ordered values of which one has a number added")
+        raise NotFirstOrder("two ordered values of which one has a number added")
 
     def _before_end(self, parameter: str, term: z3.ExprRef, above: int) -> Bit:
         """The formula that a point is below its parameter plus an offset."""
@@ -176,7 +183,7 @@ class Meanings(Unknowns):
                 return self.logic.less(parameter, term, self.logic.largest(parameter))
             case more if more > 0:
                 return True
-        raise Outside(f"{parameter} where there are values above it")
+        raise NotFirstOrder(f"{parameter} where there are values above it")
 
     def _reaches(self, parameter: str, above: int, value: int) -> Bit:
         """The formula that a parameter plus an offset is at least a given number."""
@@ -189,27 +196,27 @@ class Meanings(Unknowns):
     def _as_many(self, first: Meaning, second: Meaning) -> Bit:
         """The formula for `>=` when one operand is a count."""
         match first, second:
-            case Count(), Number(value) if value <= 0:
+            case SetCardinality(), KnownInt(value) if value <= 0:
                 return True
-            case Count(of), Number(1):
+            case SetCardinality(of), KnownInt(1):
                 return bits.negation(self.is_empty(of))
-            case Number(value), Count(of) if value <= 0:
+            case KnownInt(value), SetCardinality(of) if value <= 0:
                 return value == 0 and self.is_empty(of)
-            case HowMany(sort, above), Count(of) if above >= 0 and _is_of(of, sort):
+            case SortSize(sort, above), SetCardinality(of) if above >= 0 and _is_of(of, sort):
                 return True
-            case HowMany(sort, -1), Count(of) if _is_of(of, sort):
+            case SortSize(sort, -1), SetCardinality(of) if _is_of(of, sort):
                 return bits.negation(self.for_all(of.element, of.contains))
-            case Count(of), HowMany(sort, above) if above >= 0 and _is_of(of, sort):
+            case SetCardinality(of), SortSize(sort, above) if above >= 0 and _is_of(of, sort):
                 return above == 0 and self.for_all(of.element, of.contains)
-            case HowMany(sort, above), HowMany(other, more) if sort == other:
+            case SortSize(sort, above), SortSize(other, more) if sort == other:
                 return above >= more
-            case HowMany(sort, above), Number(value) if value <= above + self.least.get(sort, 1):
+            case SortSize(sort, above), KnownInt(value) if value <= above + self.least.get(sort, 1):
                 return True
-            case Number(value), HowMany(sort, above) if value < above + self.least.get(sort, 1):
+            case KnownInt(value), SortSize(sort, above) if value < above + self.least.get(sort, 1):
                 return False
-        raise Outside("how many elements a set has, other than none or all")
+        raise NotFirstOrder("how many elements a set has, other than none or all")
 
-    def is_empty(self, of: SetOf) -> Bit:
+    def is_empty(self, of: LogicSet) -> Bit:
         """The formula that a set is empty."""
         if of.items is not None:
             return not of.items
@@ -224,61 +231,68 @@ class Meanings(Unknowns):
         if then is otherwise:
             return then
         match then, otherwise:
-            case Individual(sort, term), Individual(_, other):
-                return Individual(sort, _chosen_term(condition, term, other))
-            case Point(parameter, low, term, offset), Point(_, other_low, other, other_offset):
+            case SortElement(sort, term), SortElement(_, other):
+                return SortElement(sort, _chosen_term(condition, term, other))
+            case OrdinalValue(parameter, low, term, offset), OrdinalValue(
+                _, other_low, other, other_offset
+            ):
                 if offset != other_offset or parameter != otherwise.parameter:
-                    raise Outside("two ordered values of which one has a number added")
+                    raise NotFirstOrder("two ordered values of which one has a number added")
                 merged = _chosen_term(condition, term, other)
-                return Point(parameter, min(low, other_low), merged, offset)
-            case (Integer(), _) | (_, Integer()):
-                return Integer(_chosen_term(condition, term_of(then), term_of(otherwise)))
-            case Loose(), _:
+                return OrdinalValue(parameter, min(low, other_low), merged, offset)
+            case (UnboundedInt(), _) | (_, UnboundedInt()):
+                return UnboundedInt(_chosen_term(condition, term_of(then), term_of(otherwise)))
+            case MaybeOrdinal(), _:
                 return self._chosen_loose(condition, then, otherwise)
-            case _, Loose():
+            case _, MaybeOrdinal():
                 return self._chosen_loose(bits.negation(condition), otherwise, then)
-            case Point(parameter), Number(value):
+            case OrdinalValue(parameter), KnownInt(value):
                 return self.chosen(condition, then, self.certain(parameter, value))
-            case Number(value), Point(parameter):
+            case KnownInt(value), OrdinalValue(parameter):
                 return self.chosen(condition, self.certain(parameter, value), otherwise)
-            case Optional(there, one), Optional(also, other):
+            case LogicOption(there, one), LogicOption(also, other):
                 present = bits.chosen(condition, there, also)
                 if one is None or other is None:
-                    return Optional(present, other if one is None else one)
-                return Optional(present, self.chosen(condition, one, other))
-            case Tuple(), Tuple():
+                    return LogicOption(present, other if one is None else one)
+                return LogicOption(present, self.chosen(condition, one, other))
+            case LogicRecord(), LogicRecord():
                 return self._chosen_tuple(condition, then, otherwise)
-            case Variants(), Variants():
+            case LogicUnion(), LogicUnion():
                 return self._chosen_variants(condition, then, otherwise)
-            case SetOf(element), SetOf():
-                return SetOf(
+            case LogicSet(element), LogicSet():
+                return LogicSet(
                     element,
                     lambda x: bits.chosen(condition, then.contains(x), otherwise.contains(x)),
                 )
-            case Listed(one), Listed(other):
-                return Listed(as_set(self.chosen(condition, one, other)))
-            case MapOf(key, value), MapOf():
-                return MapOf(
+            case UnorderedSequence(one), UnorderedSequence(other):
+                return UnorderedSequence(as_set(self.chosen(condition, one, other)))
+            case LogicMap(key, value), LogicMap():
+                return LogicMap(
                     key,
                     value,
                     lambda k: self.chosen(condition, then.get(k), otherwise.get(k)),
                 )
-            case ((Number() | End() | HowMany()), (Number() | End() | HowMany())) if (
-                then == otherwise
-            ):
+            case (
+                (KnownInt() | ParamOffset() | SortSize()),
+                (KnownInt() | ParamOffset() | SortSize()),
+            ) if then == otherwise:
                 return then
-            case Number(), Number():
-                return Integer(_chosen_term(condition, term_of(then), term_of(otherwise)))
+            case KnownInt(), KnownInt():
+                return UnboundedInt(_chosen_term(condition, term_of(then), term_of(otherwise)))
         if isinstance(then, bool | z3.BoolRef) and isinstance(otherwise, bool | z3.BoolRef):
             return bits.chosen(condition, then, otherwise)
-        raise Outside("a number that depends on the state")
+        raise NotFirstOrder("a number that depends on the state")
 
-    def _chosen_tuple(self, condition: Bit, then: Tuple, otherwise: Tuple) -> Tuple:
+    def _chosen_tuple(
+        self, condition: Bit, then: LogicRecord, otherwise: LogicRecord
+    ) -> LogicRecord:
         pairs = zip(then.fields, otherwise.fields, strict=True)
-        return Tuple(tuple(self.chosen(condition, a, b) for a, b in pairs))
+        return LogicRecord(tuple(self.chosen(condition, a, b) for a, b in pairs))
 
-    def _chosen_variants(self, condition: Bit, then: Variants, otherwise: Variants) -> Variants:
-        cases: dict[int, tuple[Bit, Tuple]] = {}
+    def _chosen_variants(
+        self, condition: Bit, then: LogicUnion, otherwise: LogicUnion
+    ) -> LogicUnion:
+        cases: dict[int, tuple[Bit, LogicRecord]] = {}
         opposite = bits.negation(condition)
         for place in {*then.cases, *otherwise.cases}:
             if place not in otherwise.cases:
@@ -291,10 +305,10 @@ class Meanings(Unknowns):
                 (one, first), (two, second) = then.cases[place], otherwise.cases[place]
                 merged = self._chosen_tuple(condition, first, second)
                 cases[place] = bits.chosen(condition, one, two), merged
-        return Variants(cases)
+        return LogicUnion(cases)
 
 
-def _is_of(of: SetOf, sort: str) -> bool:
+def _is_of(of: LogicSet, sort: str) -> bool:
     """True if a set's elements are nodes of the sort."""
     return isinstance(of.element, NodeType) and of.element.sort.name == sort
 

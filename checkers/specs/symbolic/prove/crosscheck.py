@@ -18,16 +18,16 @@ from .....support.errors import UsageError
 from .....support.limits import Deadline, Limit
 from .....support.plurals import counted
 from ....errors import InternalDisagreement
-from ....result import CheckResult, OtherSize, Verdict, Violation
+from ....result import CheckResult, OtherSizeCheck, Verdict, Violation
 from ...assertions import TRAP_KINDS
-from ..crosscheck import SECONDS, STATES, searched
-from .lifting import Build
+from ..crosscheck import SECONDS, STATES, explore_within
+from .generalizing import Build
 
 LEAST, MOST = 2, 6
 """Sizes that are tried: the smallest and a larger one even on a slow machine."""
 
 
-class Raised(Exception):
+class CrossCheckCrashed(Exception):
     """A run in another size ends in an exception."""
 
     def __init__(self, violations: tuple[Violation, ...]) -> None:
@@ -37,12 +37,12 @@ class Raised(Exception):
 
 def second_opinion(
     build: Build, sizes: Mapping[str, int], names: Sequence[str], deadline: Deadline
-) -> tuple[OtherSize, ...]:
+) -> tuple[OtherSizeCheck, ...]:
     """Explore instances of other sizes: the invariants of these `names` are proved to hold there.
 
     Raises InternalDisagreement where one does not, Raised, and KeyboardInterrupt.
     """
-    found: list[OtherSize] = []
+    found: list[OtherSizeCheck] = []
     own = Deadline(SECONDS)
     for other in _others(build, sizes):
         try:
@@ -53,17 +53,17 @@ def second_opinion(
             break
         except (UsageError, SpecErrors):
             continue
-        result = searched(instance, names, min(seconds), STATES)
+        result = explore_within(instance, names, min(seconds), STATES)
         found.append(_told(instance, other, result))
         if len(found) == MOST:
             break
     return tuple(found)
 
 
-def _told(instance: Instance, sizes: Mapping[str, int], result: CheckResult) -> OtherSize:
+def _told(instance: Instance, sizes: Mapping[str, int], result: CheckResult) -> OtherSizeCheck:
     """Summarise a search. Raises InternalDisagreement if it contradicts the proof, and Raised."""
     if raised := exceptions(instance, result):
-        raise Raised(raised)
+        raise CrossCheckCrashed(raised)
     broken = [violation for violation in result.violations if violation.kind != "bounds"]
     if broken:
         names = ", ".join(dict.fromkeys(violation.property for violation in broken))
@@ -74,7 +74,7 @@ def _told(instance: Instance, sizes: Mapping[str, int], result: CheckResult) -> 
             f" {where}: do not trust the proof ({options} without --engine shows the run)"
         )
     whole = result.verdict is Verdict.HOLDS
-    return OtherSize(dict(sizes), result.distinct_states or 0, "" if whole else result.reason)
+    return OtherSizeCheck(dict(sizes), result.distinct_states or 0, "" if whole else result.reason)
 
 
 def exceptions(instance: Instance, result: CheckResult) -> tuple[Violation, ...]:
@@ -125,7 +125,7 @@ def _smallest(build: Build, sizes: Mapping[str, int], name: str) -> int:
     return sizes[name]
 
 
-def shown(others: Sequence[OtherSize]) -> Iterator[str]:
+def shown(others: Sequence[OtherSizeCheck]) -> Iterator[str]:
     """The sizes that were looked at, for the report."""
     if not others:
         yield "no other size was explored: the spec allows none, or there was no time"
@@ -138,5 +138,5 @@ def shown(others: Sequence[OtherSize]) -> Iterator[str]:
             yield f"nothing is broken in {states} with {_sizes(one)}, and there are more: {one.cut}"
 
 
-def _sizes(one: OtherSize) -> str:
+def _sizes(one: OtherSizeCheck) -> str:
     return ", ".join(f"{name}={value}" for name, value in one.parameters.items())

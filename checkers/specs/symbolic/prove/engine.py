@@ -25,7 +25,7 @@ from .....language.ir.nodes import Apply, Const, Op, Property, PropertyKind, Spe
 from .....language.ir.types import BOOL
 from .....language.ir.walk import find, types_of
 from .....support.errors import UsageError
-from .....support.interrupts import held
+from .....support.interrupts import deferring_interrupts
 from .....support.limits import Deadline, Limit
 from .....support.memory import peak_memory
 from .....support.plurals import counted
@@ -33,27 +33,27 @@ from ....errors import InternalDisagreement
 from ....result import (
     INTERRUPTED,
     CheckResult,
-    Obligation,
-    OtherSize,
+    OtherSizeCheck,
+    ProofObligation,
     PropertyVerdict,
     Verdict,
     Violation,
 )
 from ... import assertions
-from ...strings import untried_strings
-from ..conjuncts import Conjunct, conjuncts, place_of
-from ..queries import Answer
+from ...string_coverage import untried_strings
+from ..conjuncts import PropertyConjunct, conjuncts, place_of
+from ..queries import SolverAnswer
 from .asserted import passes, returns
-from .crosscheck import Raised, second_opinion, shown
-from .evidence import Evidence, evidence
-from .examples import Examples
-from .lifting import Build, lifted
-from .obligations import Claim, Claims
-from .progress import Progress, provable
-from .queries import PATIENT, QUICK, Question, Questions
+from .crosscheck import CrossCheckCrashed, second_opinion, shown
+from .evidence import VacuityCheck, evidence
+from .examples import SmallCounterexampleFinder
+from .generalizing import Build, generalize_sizes
+from .obligations import ProofGoal, ProofGoals
+from .progress import LivenessProver, provable
+from .queries import PATIENT, QUICK, ProofQuery, ProofQueryRunner
 from .structures import counterexample
-from .theory import Theory
-from .values import Outside
+from .theory import LogicTransitionSystem
+from .values import NotFirstOrder
 
 ENGINE = "prove"
 _NAMED = 3
@@ -61,7 +61,7 @@ _NAMED = 3
 _FAILS = {"failed": "does not keep", "unknown": "may not keep"}
 
 
-@held()
+@deferring_interrupts()
 def prove(
     instance: Instance,
     build: Build,
@@ -90,15 +90,17 @@ def prove(
     items = _invariants(instance, others) if others or not ranked else ()
     _refuse_checks(instance, instance.ir, items)
     deadline = Deadline(time_limit)
-    found = lifted(instance, build, [*(item.name for item in items), *ranked])
+    found = generalize_sizes(instance, build, [*(item.name for item in items), *ranked])
     provable(found.ir, ranked)
     _refuse_checks(instance, found.ir, found.ir.properties)  # those that these sizes fold away
     by_name = {item.name: item for item in found.ir.properties}
     parts = tuple(part for item in items for part in conjuncts(_asserting(by_name[item.name])))
     try:
-        claims = Claims(Theory(found), parts)
-        return _Proof(instance, build, items, claims, deadline, progress, announce).run()
-    except Outside as outside:
+        claims = ProofGoals(LogicTransitionSystem(found), parts)
+        return _ParameterizedProof(
+            instance, build, items, claims, deadline, progress, announce
+        ).run()
+    except NotFirstOrder as outside:
         where = place_of(outside.span)
         raise UsageError(
             f"{instance.name} cannot be proved for any number: first-order logic cannot express"
@@ -144,7 +146,7 @@ def _invariants(instance: Instance, names: Sequence[str]) -> tuple[Property, ...
     return tuple(by_name[name] for name in names)
 
 
-class _Proof:
+class _ParameterizedProof:
     """A proof under way."""
 
     def __init__(
@@ -152,7 +154,7 @@ class _Proof:
         instance: Instance,
         build: Build,
         items: tuple[Property, ...],
-        claims: Claims,
+        claims: ProofGoals,
         deadline: Deadline,
         progress: Callable[[str], None] | None,
         announce: Callable[[str], None] | None,
@@ -164,18 +166,18 @@ class _Proof:
         self.deadline = deadline
         self.progress = progress
         self.announce = announce
-        self.asked = Questions(deadline)
-        self.conditions: list[list[Question]] = []  # of each conjunct, and last of the assertions
+        self.asked = ProofQueryRunner(deadline)
+        self.conditions: list[list[ProofQuery]] = []  # of each conjunct, and last of the assertions
         self.left = set(range(len(claims.items)))  # the places of those that follow from no others
-        self.answers: dict[Question, Answer] = {}
+        self.answers: dict[ProofQuery, SolverAnswer] = {}
         self.fragment: list[str] = []
-        self.evidence = Evidence()
+        self.evidence = VacuityCheck()
         self.sizes = {name: instance.parameters[name] for name in (*found.nodes, *found.ordered)}
-        self.examples = Examples(
+        self.examples = SmallCounterexampleFinder(
             build, self.sizes, claims.items, ENGINE, deadline, self.asked.queries
         )
-        self.ranked = Progress(instance, claims, self._ask)
-        self.others: tuple[OtherSize, ...] | None = None  # before they were explored
+        self.ranked = LivenessProver(instance, claims, self._ask)
+        self.others: tuple[OtherSizeCheck, ...] | None = None  # before they were explored
         self.raised: tuple[Violation, ...] = ()  # in other sizes
         self.may_raise: list[str] = []
         self.states: dict[str, Violation] = {}  # by property, where no instance shows the failure
@@ -192,7 +194,7 @@ class _Proof:
                 self.ranked.prove(self.deadline)
             self._show_states()
             self._doubt()
-        except Raised as raised:
+        except CrossCheckCrashed as raised:
             self.raised = raised.violations
         except Limit.TIME.reached():
             reason = f"the limit of {counted(self.deadline.seconds or 0, 'second')} was reached"
@@ -210,11 +212,11 @@ class _Proof:
         for item in items:
             self._say(f"proof obligations of {item.item.name}")
             self.deadline.check()
-            initial = Question(self.claims.initial(item), "the initial states")
-            kept = [Question(one, one.action) for one in self.claims.kept(item, items)]
+            initial = ProofQuery(self.claims.initial(item), "the initial states")
+            kept = [ProofQuery(one, one.action) for one in self.claims.kept(item, items)]
             self.conditions.append([initial, *kept])
         asserted = self.claims.asserted()
-        self.conditions.append([Question(one, one.action or "the start") for one in asserted])
+        self.conditions.append([ProofQuery(one, one.action or "the start") for one in asserted])
         self.fragment = self._fragment()
         if self.announce is not None:
             for line in self.fragment:
@@ -223,7 +225,7 @@ class _Proof:
     def _fragment(self) -> list[str]:
         """Report if the conditions are in the decidable fragment, with a reason for any outside."""
         asked = [q for questions in self.conditions for q in questions if q.form is not None]
-        outside: dict[frozenset[tuple[str, str]], list[Question]] = {}
+        outside: dict[frozenset[tuple[str, str]], list[ProofQuery]] = {}
         for question in asked:
             if question.circle:
                 sorts = frozenset((step.source, step.target) for step in question.circle)
@@ -253,7 +255,7 @@ class _Proof:
         self._exemplify()
         for number in PATIENT:
             open_ = self._open()
-            if self.evidence.violations or Answer.SAT in map(self.answers.get, open_):
+            if self.evidence.violations or SolverAnswer.SAT in map(self.answers.get, open_):
                 return
             for question in open_:
                 if question in self.conditions[-1]:
@@ -267,33 +269,33 @@ class _Proof:
         """Check if the remaining conjuncts imply this one, which then needs no induction."""
         item = self.claims.items[place]
         others = [one for at, one in enumerate(self.claims.items) if at in self.left - {place}]
-        question = Question(self.claims.following(item, others), f"{item.item.name} follows")
-        if self._ask(question, rounds) is not Answer.UNSAT:
+        question = ProofQuery(self.claims.following(item, others), f"{item.item.name} follows")
+        if self._ask(question, rounds) is not SolverAnswer.UNSAT:
             return False
         self.left.remove(place)
         self.conditions[place] = [question]
         return True
 
-    def _ask(self, question: Question, rounds: Iterable[int]) -> Answer:
+    def _ask(self, question: ProofQuery, rounds: Iterable[int]) -> SolverAnswer:
         self._say(question.purpose)
         self.answers[question] = self.asked.ask(question, rounds)
         return self.answers[question]
 
-    def _open(self) -> list[Question]:
+    def _open(self) -> list[ProofQuery]:
         """Conditions of which it is not known that nothing goes against them."""
         asked = [one for questions in self.conditions for one in questions if one in self.answers]
-        return [one for one in asked if self.answers[one] is not Answer.UNSAT]
+        return [one for one in asked if self.answers[one] is not SolverAnswer.UNSAT]
 
     def _exemplify(self) -> None:
         """Look for what goes wrong, where that is not known from the instance at hand."""
         claims = {question.claim: question for question in self._open()}
         if claims and not self.evidence.violations:
             self._say("looking for a small counterexample")
-            self.examples.look(list(claims))
+            self.examples.find(list(claims))
         for claim in (*self.examples.shown, *filter(self._refuted, claims)):
-            self.answers[claims[claim]] = Answer.SAT
+            self.answers[claims[claim]] = SolverAnswer.SAT
 
-    def _refuted(self, claim: Claim) -> bool:
+    def _refuted(self, claim: ProofGoal) -> bool:
         """True if a run of the instance at hand refutes a condition, whatever Z3 had time for.
 
         All conjuncts hold before the last step of a shortest run that breaks one. A run does not
@@ -315,7 +317,7 @@ class _Proof:
         failed = {
             one.claim: f"{one.claim.action or 'the start'} does not keep {one.claim.item.text}"
             for one in self._open()
-            if self.answers[one] is Answer.SAT
+            if self.answers[one] is SolverAnswer.SAT
         }
         shown = {one.property for some in self._findings() for one in some}
         for claim, what in (failed | self.ranked.failed()).items():
@@ -326,7 +328,7 @@ class _Proof:
                 self.states |= {name: found} if found else {}
         for one in self._open():  # Without a state, the encoding may be to blame.
             if one.claim.item.item.name not in shown | self.states.keys():
-                self.answers[one] = Answer.UNKNOWN
+                self.answers[one] = SolverAnswer.UNKNOWN
 
     def _raising(self) -> list[str]:
         """The invariants and actions of which it is not proved that they raise nothing."""
@@ -335,10 +337,10 @@ class _Proof:
             # That an invariant has a value may be inductive, and then is known to the steps.
             condition = returns(item.predicate, sufficient=True)
             if item.kind is PropertyKind.ALWAYS and condition != Const(BOOL, True):
-                own = Conjunct(item, condition, None)
+                own = PropertyConjunct(item, condition, None)
                 try:
-                    more = Claims(claims.theory, (*claims.items, own))
-                except Outside:
+                    more = ProofGoals(claims.theory, (*claims.items, own))
+                except NotFirstOrder:
                     names.append(item.name)
                     continue
                 if self._holds([more.following(own, claims.items)]) or self._holds(
@@ -350,11 +352,11 @@ class _Proof:
         steps = (one for one in claims.returning() if not self._holds([one]))
         return [*(one.action or "the start" for one in steps), *names]
 
-    def _holds(self, claims: Iterable[Claim]) -> bool:
+    def _holds(self, claims: Iterable[ProofGoal]) -> bool:
         """True if Z3 quickly proves some claims on which the verdict does not depend."""
-        questions = (Question(one, f"{one.action or 'a state'} raises nothing") for one in claims)
+        questions = (ProofQuery(one, f"{one.action or 'a state'} raises nothing") for one in claims)
         try:
-            return all(self.asked.ask(one, QUICK) is Answer.UNSAT for one in questions)
+            return all(self.asked.ask(one, QUICK) is SolverAnswer.UNSAT for one in questions)
         except Limit.TIME.reached():
             return False
 
@@ -447,15 +449,15 @@ class _Proof:
         violations = (*self.evidence.violations, *runs, *self.ranked.violations, *self.raised)
         return violations, (*steps, *self.states.values())
 
-    def _obligations(self) -> Iterator[Obligation]:
+    def _obligations(self) -> Iterator[ProofObligation]:
         for questions in self.conditions:
             for question in questions:
                 if question in self.answers:
                     claim, answer = question.claim, self.answers[question].of_a_proof
                     one = claim.item
-                    yield Obligation(one.item.name, one.text, one.place, claim.action, answer)
+                    yield ProofObligation(one.item.name, one.text, one.place, claim.action, answer)
 
-    def _why_not(self, obligations: Sequence[Obligation]) -> str:
+    def _why_not(self, obligations: Sequence[ProofObligation]) -> str:
         """The claims that failed, and what the instance does not show."""
         failed = [
             f"{o.action or 'the start'} {_FAILS[o.answer]} {o.property}"

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from .....language.instance import Instance
 from .....language.ir.nodes import Const, Property, PropertyKind, Require
 from .....language.ir.types import BOOL
-from .....support.interrupts import at_once
+from .....support.interrupts import allowing_interrupts
 from .....support.plurals import counted
 from ....result import EVERY_STATE, CheckResult, Verdict, Violation
 from ...explorer import explore
@@ -18,7 +18,7 @@ STATES = 1_000_000
 
 
 @dataclass(frozen=True)
-class Evidence:
+class VacuityCheck:
     """The result of exploring the instance to `depth`. `empty` lists signs of a vacuous proof."""
 
     depth: int = 0
@@ -33,14 +33,16 @@ def explored(
     instance: Instance, properties: Sequence[str], time_limit: float | None
 ) -> CheckResult:
     """Explore an instance. Raises KeyboardInterrupt."""
-    with at_once():
+    with allowing_interrupts():
         result = explore(
             instance, workers=1, properties=properties, max_states=STATES, time_limit=time_limit
         )
     return result.ended()
 
 
-def evidence(instance: Instance, items: tuple[Property, ...], time_limit: float | None) -> Evidence:
+def evidence(
+    instance: Instance, items: tuple[Property, ...], time_limit: float | None
+) -> VacuityCheck:
     """Explore the instance: the conjuncts hold, every action is taken, witnesses are reached.
 
     Its node sets are finite and its quorums the majorities, two of which always share a node; its
@@ -75,4 +77,4 @@ def evidence(instance: Instance, items: tuple[Property, ...], time_limit: float 
             empty.append(f"with {shown}, there is never a {names}: the proof may be vacuous")
     complete = result.covered == EVERY_STATE
     witnesses = dict(result.witnesses)
-    return Evidence(result.depth, broken, witnesses, tuple(lines), tuple(empty), complete)
+    return VacuityCheck(result.depth, broken, witnesses, tuple(lines), tuple(empty), complete)

@@ -17,17 +17,17 @@ from .....language.evaluation.traps import ASSERTIONS
 from .....language.instance import Instance
 from .....support.errors import UsageError
 from .....support.limits import Deadline, Limit
-from ....result import CheckResult, PropertyVerdict, Query, Violation
+from ....result import CheckResult, PropertyVerdict, SolverQuery, Violation
 from ...confirmation import TraceConfirmer
 from .. import bmc
-from ..conjuncts import Conjunct, conjuncts
-from ..queries import Answer
-from ..steps import Broken, Steps, unproved
-from ..unrolling import Unrolling
+from ..conjuncts import PropertyConjunct, conjuncts
+from ..queries import SolverAnswer
+from ..steps import BrokenConjunct, InductionStepChecker, unproved
+from ..unrolling import TransitionUnrolling
 from .crosscheck import exceptions
 from .evidence import explored
-from .lifting import Build
-from .obligations import Claim
+from .generalizing import Build
+from .obligations import ProofGoal
 
 SECONDS = 30.0
 """For all instances together."""
@@ -36,7 +36,7 @@ MOST = 4
 
 
 @dataclass
-class Examples:
+class SmallCounterexampleFinder:
     """Looks for what goes against claims of a proof of `items`, in instances of other `sizes`.
 
     `found` has a run or a step for each property, `shown` the claims that something goes against;
@@ -45,16 +45,16 @@ class Examples:
 
     build: Build
     sizes: Mapping[str, int]
-    items: Sequence[Conjunct]
+    items: Sequence[PropertyConjunct]
     engine: str
     deadline: Deadline
-    queries: list[Query]
+    queries: list[SolverQuery]
     found: dict[str, Violation] = field(default_factory=dict)
-    shown: set[Claim] = field(default_factory=set)
+    shown: set[ProofGoal] = field(default_factory=set)
     seen: list[Mapping[str, int]] = field(default_factory=list)
     _stepped: bool = False  # a conjunct was looked at; assertions are only explored
 
-    def look(self, claims: Sequence[Claim]) -> None:
+    def find(self, claims: Sequence[ProofGoal]) -> None:
         """Go through instances until there is something for each property; raises LimitReached."""
         left = self.deadline.check()
         deadline = Deadline(SECONDS if left is None else min(left, SECONDS))
@@ -64,7 +64,7 @@ class Examples:
                 return
             try:
                 instance = self.build(sizes)
-                self._look(instance, claims, deadline)
+                self._find(instance, claims, deadline)
             except (UsageError, SpecErrors):
                 continue  # sizes that the spec does not allow, or types too large for formulas
             except Limit.TIME.reached():
@@ -86,7 +86,7 @@ class Examples:
         for sizes in sorted(itertools.product(*choices), key=lambda sizes: (sum(sizes), sizes)):
             yield dict(zip(self.sizes, sizes, strict=True))
 
-    def _look(self, instance: Instance, claims: Sequence[Claim], deadline: Deadline) -> None:
+    def _find(self, instance: Instance, claims: Sequence[ProofGoal], deadline: Deadline) -> None:
         """Look for counterexamples to the claims in one instance."""
         by_name = {item.name: item for item in instance.ir.properties}
         items = tuple(by_name[name] for name in dict.fromkeys(i.item.name for i in self.items))
@@ -98,11 +98,13 @@ class Examples:
                 return
         confirmed = TraceConfirmer(instance, self.engine, items)
         self._stepped = True
-        queries: list[Query] = []
+        queries: list[SolverQuery] = []
         try:
             self._starts(instance, [one for one in claims if not one.action], deadline, queries)
             parts = [part for item in items for part in conjuncts(item)]
-            steps = Steps(Unrolling(instance, deadline), parts, confirmed, deadline, queries)
+            steps = InductionStepChecker(
+                TransitionUnrolling(instance, deadline), parts, confirmed, deadline, queries
+            )
             broken = self._broken(steps, [one for one in claims if one.action])
         finally:
             sizes = ", ".join(f"{name}={value}" for name, value in instance.parameters.items())
@@ -111,7 +113,7 @@ class Examples:
             self._judge(broken, confirmed, deadline)
 
     def _judge(
-        self, broken: Sequence[Broken], confirmed: TraceConfirmer, deadline: Deadline
+        self, broken: Sequence[BrokenConjunct], confirmed: TraceConfirmer, deadline: Deadline
     ) -> None:
         """Explore the small instance to see if a violation is reachable."""
         names = [item.name for item in confirmed.properties]
@@ -130,7 +132,11 @@ class Examples:
         self.found |= {one.property: one for one in (*found, *exceptions(instance, result))}
 
     def _starts(
-        self, instance: Instance, claims: Sequence[Claim], deadline: Deadline, queries: list[Query]
+        self,
+        instance: Instance,
+        claims: Sequence[ProofGoal],
+        deadline: Deadline,
+        queries: list[SolverQuery],
     ) -> None:
         """Initial states in which conjuncts fail."""
         names = {claim.item.item.name for claim in claims}
@@ -147,9 +153,11 @@ class Examples:
         self.found |= {v.property: v for v in result.violations if v.property in names}
         self.shown |= {one for one in claims if one.item.item.name in self.found}
 
-    def _broken(self, steps: Steps, claims: Sequence[Claim]) -> list[Broken]:
+    def _broken(
+        self, steps: InductionStepChecker, claims: Sequence[ProofGoal]
+    ) -> list[BrokenConjunct]:
         """A step for each property that actions break."""
-        found: dict[str, Broken] = {}
+        found: dict[str, BrokenConjunct] = {}
         actions = [action.name for action in steps.confirmed.instance.ir.actions]
         for claim in claims:
             if claim.action not in actions:  # These sizes may decide an action, or a conjunct.
@@ -158,7 +166,7 @@ class Examples:
             own = [place for place, part in enumerate(steps.parts) if part.item.name == name]
             same = [place for place in own if steps.parts[place].span == claim.item.span]
             for place in same or own:
-                if steps.breaks(action, place) is Answer.SAT:
+                if steps.breaks(action, place) is SolverAnswer.SAT:
                     self.shown.add(claim)
                     if name not in found:
                         found[name] = steps.shown(action, place)

@@ -38,33 +38,33 @@ from .....language.ir.types import (
     SetType,
     UnionType,
 )
-from .....support.interrupts import hear
+from .....support.interrupts import raise_if_interrupted
 from .. import bits
 from ..bits import Bit
 from . import integers
-from .compare import Meanings
-from .lifting import LIMIT, Ordered, Unsteady
+from .compare import LogicValueComparer
+from .generalizing import LIMIT, OrderedIntType, SizeDependentType
 from .logic import exists, forall
-from .loops import Effect, effects
+from .loops import LoopUpdateKind, effects
 from .unknowns import MOST
 from .values import (
-    Case,
-    Count,
-    End,
-    HowMany,
-    Individual,
-    Integer,
-    Listed,
-    Loose,
-    MapOf,
+    KnownInt,
+    LogicMap,
+    LogicOption,
+    LogicRecord,
+    LogicSet,
+    LogicUnion,
+    MaybeOrdinal,
     Meaning,
-    Number,
-    Optional,
-    Outside,
-    Point,
-    SetOf,
-    Tuple,
-    Variants,
+    NotFirstOrder,
+    OrdinalValue,
+    ParamOffset,
+    QuantifiedValues,
+    SetCardinality,
+    SortElement,
+    SortSize,
+    UnboundedInt,
+    UnorderedSequence,
     as_bit,
     as_set,
     as_tuple,
@@ -72,7 +72,7 @@ from .values import (
 
 
 @dataclass(frozen=True)
-class Frame:
+class LogicScope:
     """The environment of locals and state variables.
 
     It never changes: sets and maps read it when they are asked, which may be after later steps.
@@ -82,36 +82,36 @@ class Frame:
     after: Mapping[str, Meaning] | None = None
     locals: Mapping[str, Meaning] = field(default_factory=dict)
 
-    def binding(self, name: str, value: Meaning) -> Frame:
+    def binding(self, name: str, value: Meaning) -> LogicScope:
         """A copy with one local bound."""
         return replace(self, locals={**self.locals, name: value})
 
-    def storing(self, name: str, value: Meaning) -> Frame:
+    def storing(self, name: str, value: Meaning) -> LogicScope:
         """A copy with one state variable set."""
         return replace(self, variables={**self.variables, name: value})
 
 
-class Expressions:
-    """Translates expressions. Raises `Outside` for one that the logic cannot express."""
+class LogicExpressionEncoder:
+    """Translates expressions. Raises `NotFirstOrder` for one that the logic cannot express."""
 
-    def __init__(self, meanings: Meanings) -> None:
+    def __init__(self, meanings: LogicValueComparer) -> None:
         self.meanings = meanings
 
-    def bit(self, expr: Expr, frame: Frame) -> Bit:
+    def bit(self, expr: Expr, frame: LogicScope) -> Bit:
         """The meaning of an expression that is true or false."""
         return as_bit(self.value(expr, frame))
 
-    def value(self, expr: Expr, frame: Frame) -> Meaning:
+    def value(self, expr: Expr, frame: LogicScope) -> Meaning:
         """The meaning of an expression; an interrupt is heard."""
-        hear()
+        raise_if_interrupted()
         try:
             return self._value(expr, frame)
-        except Outside as outside:
+        except NotFirstOrder as outside:
             if outside.span is None:
                 outside.span = expr.span
             raise
 
-    def _value(self, expr: Expr, frame: Frame) -> Meaning:
+    def _value(self, expr: Expr, frame: LogicScope) -> Meaning:
         match expr:
             case Const(kind, value):
                 return self._literal(kind, value)
@@ -134,21 +134,21 @@ class Expressions:
             case BoolType():
                 return bool(value)
             case EnumType(name, members):
-                return Individual(name, self.meanings.logic.members(kind)[members.index(value)])
+                return SortElement(name, self.meanings.logic.members(kind)[members.index(value)])
             case NodeType(sort):
-                return Individual(sort.name, z3.FreshConst(self.meanings.logic.sort(sort.name)))
+                return SortElement(sort.name, z3.FreshConst(self.meanings.logic.sort(sort.name)))
             case OptionType():
-                return Optional(False, None)
-            case Unsteady():
-                raise Outside("a number that depends on the instance's sizes")
-            case Ordered(parameter, _, above) if value == LIMIT:
+                return LogicOption(False, None)
+            case SizeDependentType():
+                raise NotFirstOrder("a number that depends on the instance's sizes")
+            case OrderedIntType(parameter, _, above) if value == LIMIT:
                 is_number = parameter in self.meanings.extents
-                return End(parameter, above) if is_number else HowMany(parameter, above)
-            case IntType() | Ordered():
-                return Number(int(value))
-        raise Outside("a literal of this type")
+                return ParamOffset(parameter, above) if is_number else SortSize(parameter, above)
+            case IntType() | OrderedIntType():
+                return KnownInt(int(value))
+        raise NotFirstOrder("a literal of this type")
 
-    def run(self, body: tuple[Stmt, ...], frame: Frame) -> Frame:
+    def run(self, body: tuple[Stmt, ...], frame: LogicScope) -> LogicScope:
         """The frame after the statements of a `Do`, which change only locals."""
         for stmt in body:
             match stmt:
@@ -162,40 +162,42 @@ class Expressions:
                     raise AssertionError(f"not a pure statement: {stmt!r}")
         return frame
 
-    def _loop(self, given: For, frame: Frame) -> Frame:
+    def _loop(self, given: For, frame: LogicScope) -> LogicScope:
         """The frame after a loop whose rounds are independent."""
         loop, changed = effects(given, frame.locals)
         after = {name: self._looped(loop, frame, name, one) for name, one in changed.items()}
         return replace(frame, locals={**frame.locals, **after})
 
-    def _looped(self, loop: For, frame: Frame, name: str, effect: Effect) -> Meaning:
+    def _looped(self, loop: For, frame: LogicScope, name: str, effect: LoopUpdateKind) -> Meaning:
         """A local after a loop, from what single rounds make of its value before."""
-        binder, grows = loop.binder, effect is Effect.GROWS
+        binder, grows = loop.binder, effect is LoopUpdateKind.GROWS
         source = self._source(binder, frame)
 
         def joined(old: Meaning, part: Callable[[Meaning], Any]) -> Meaning:
             """The new value of the part `old` of the local."""
 
-            def changes(inner: Frame) -> Bit:
+            def changes(inner: LogicScope) -> Bit:
                 return bits.same(part(self.run(loop.body, inner).locals[name]), grows)
 
             def at_key(key: Meaning) -> Meaning:
-                assert isinstance(old, MapOf)
+                assert isinstance(old, LogicMap)
                 runs = bits.both(source.contains(key), self._condition(binder, frame, key))
                 new = part(self.run(loop.body, frame.binding(binder.name, key)).locals[name])
                 return self.meanings.chosen(runs, new.get(key), old.get(key))
 
             match old:
-                case Tuple((held,)):
-                    return Tuple((joined(held, lambda whole: part(whole).fields[0]),))
-                case MapOf() if effect is Effect.BY_KEY:
+                case LogicRecord((held,)):
+                    return LogicRecord((joined(held, lambda whole: part(whole).fields[0]),))
+                case LogicMap() if effect is LoopUpdateKind.BY_KEY:
                     return replace(old, get=at_key)
-                case MapOf(get=get):
+                case LogicMap(get=get):
                     return replace(old, get=lambda k: joined(get(k), lambda v: part(v).get(k)))
-                case Listed(members):
-                    return Listed(as_set(joined(members, lambda whole: part(whole).members)))
-                case SetOf(element, has):
-                    return SetOf(
+                case UnorderedSequence(members):
+                    return UnorderedSequence(
+                        as_set(joined(members, lambda whole: part(whole).members))
+                    )
+                case LogicSet(element, has):
+                    return LogicSet(
                         element, lambda x: as_bit(joined(has(x), lambda v: part(v).contains(x)))
                     )
             return bits.chosen(self._some((binder,), frame, changes), grows, as_bit(old))
@@ -203,8 +205,8 @@ class Expressions:
         return joined(frame.locals[name], lambda whole: whole)
 
     def _branch(
-        self, condition: Bit, then: tuple[Stmt, ...], orelse: tuple[Stmt, ...], frame: Frame
-    ) -> Frame:
+        self, condition: Bit, then: tuple[Stmt, ...], orelse: tuple[Stmt, ...], frame: LogicScope
+    ) -> LogicScope:
         if isinstance(condition, bool):
             return self.run(then if condition else orelse, frame)
         one, other = (self.run(arm, frame).locals for arm in (then, orelse))
@@ -221,7 +223,7 @@ class Expressions:
 
     # --- Operators ---
 
-    def _apply(self, expr: Apply, frame: Frame) -> Meaning:
+    def _apply(self, expr: Apply, frame: LogicScope) -> Meaning:
         match expr.op:
             case Op.AND:
                 return self._junction(expr, frame, bits.every, deciding=False)
@@ -237,20 +239,22 @@ class Expressions:
                 return True
             case Op.DOMAIN:
                 kind = element_of(expr.type)
-                return SetOf(kind, lambda x: self.meanings.fits(x, kind, exactly=True), whole=True)
+                return LogicSet(
+                    kind, lambda x: self.meanings.fits(x, kind, exactly=True), whole=True
+                )
             case Op.LT | Op.LE if any(map(_is_extreme, expr.args)):
                 first, second = expr.args if expr.op is Op.LT else reversed(expr.args)
                 return bits.same(self._below(first, frame, second, frame), expr.op is Op.LT)
         args = [self.value(arg, frame) for arg in expr.args]
-        if expr.op in integers.OPERATORS and any(isinstance(arg, Integer) for arg in args):
+        if expr.op in integers.OPERATORS and any(isinstance(arg, UnboundedInt) for arg in args):
             return integers.computed(expr.op, args)
         apply = _OPERATORS.get(expr.op)
         if apply is None:
-            raise Outside(f"the operator {expr.op.value}")
+            raise NotFirstOrder(f"the operator {expr.op.value}")
         return apply(self, expr, args)
 
     def _junction(
-        self, expr: Apply, frame: Frame, join: Callable[[list[Bit]], Bit], *, deciding: bool
+        self, expr: Apply, frame: LogicScope, join: Callable[[list[Bit]], Bit], *, deciding: bool
     ) -> Bit:
         found: list[Bit] = []
         for arg in expr.args:
@@ -273,7 +277,7 @@ class Expressions:
             less = self.meanings.less(first, second)
         return less if expr.op is Op.LT else bits.negation(less)
 
-    def _below(self, first: Expr, one: Frame, second: Expr, other: Frame) -> Bit:
+    def _below(self, first: Expr, one: LogicScope, second: Expr, other: LogicScope) -> Bit:
         """The formula for `<` of ints, of which a minimum or maximum is compared by its items."""
         if _is_extreme(first):
             every = first.fold is Fold.MAX
@@ -284,7 +288,11 @@ class Expressions:
         return self.meanings.less(self.value(first, one), self.value(second, other))
 
     def _items(
-        self, expr: Comprehension, frame: Frame, test: Callable[[Expr, Frame], Bit], every: bool
+        self,
+        expr: Comprehension,
+        frame: LogicScope,
+        test: Callable[[Expr, LogicScope], Bit],
+        every: bool,
     ) -> Bit:
         """That `every` item of a fold passes a test, or else some; without any, its default."""
         decided = self._some(
@@ -308,48 +316,48 @@ class Expressions:
     def sum_of(self, expr: Apply, args: list[Meaning]) -> Meaning:
         """ADD, SUB of a known number."""
         match expr.op, args[0], args[1]:
-            case Op.ADD, Point(parameter, low, term, offset), Number(value):
-                return Point(parameter, low, term, offset + value)
-            case Op.ADD, Number(value), Point(parameter, low, term, offset):
-                return Point(parameter, low, term, offset + value)
-            case Op.SUB, Point(parameter, low, term, offset), Number(value):
-                return Point(parameter, low, term, offset - value)
-            case (Op.ADD, End() | HowMany() as size, Number(value)) | (
+            case Op.ADD, OrdinalValue(parameter, low, term, offset), KnownInt(value):
+                return OrdinalValue(parameter, low, term, offset + value)
+            case Op.ADD, KnownInt(value), OrdinalValue(parameter, low, term, offset):
+                return OrdinalValue(parameter, low, term, offset + value)
+            case Op.SUB, OrdinalValue(parameter, low, term, offset), KnownInt(value):
+                return OrdinalValue(parameter, low, term, offset - value)
+            case (Op.ADD, ParamOffset() | SortSize() as size, KnownInt(value)) | (
                 Op.ADD,
-                Number(value),
-                End() | HowMany() as size,
+                KnownInt(value),
+                ParamOffset() | SortSize() as size,
             ):
                 return replace(size, above=size.above + value)
-            case Op.SUB, End() | HowMany() as size, Number(value):
+            case Op.SUB, ParamOffset() | SortSize() as size, KnownInt(value):
                 return replace(size, above=size.above - value)
-            case Op.ADD, Number(value), Number(other):
-                return Number(value + other)
-            case Op.SUB, Number(value), Number(other):
-                return Number(value - other)
-        raise Outside("arithmetic")
+            case Op.ADD, KnownInt(value), KnownInt(other):
+                return KnownInt(value + other)
+            case Op.SUB, KnownInt(value), KnownInt(other):
+                return KnownInt(value - other)
+        raise NotFirstOrder("arithmetic")
 
     def part(self, expr: Apply, args: list[Meaning]) -> Meaning:
         """FIELD, IS, IS_NONE, NARROW."""
         source: Any = expr.args[0].type
         match expr.op, args[0]:
-            case Op.FIELD, Tuple(fields):
+            case Op.FIELD, LogicRecord(fields):
                 return fields[[name for name, _ in source.fields].index(expr.name)]
-            case Op.IS_NONE, Optional(present):
+            case Op.IS_NONE, LogicOption(present):
                 return bits.negation(present)
-            case Op.NARROW, Optional(_, inner):
+            case Op.NARROW, LogicOption(_, inner):
                 if inner is None:
-                    raise Outside("the value of an option that is None")
+                    raise NotFirstOrder("the value of an option that is None")
                 return inner
-            case Op.IS, Variants(cases):
+            case Op.IS, LogicUnion(cases):
                 place = source.tag(expr.name)
                 return cases[place][0] if place in cases else False
-            case Op.NARROW, Variants(cases):
+            case Op.NARROW, LogicUnion(cases):
                 kind: Any = expr.type
                 place = source.tag(kind.name)
                 if place not in cases:
                     return self.meanings.unknown(kind, f"nothing of {kind.name}")
                 return cases[place][1]
-        raise Outside(f"the operator {expr.op.value}")
+        raise NotFirstOrder(f"the operator {expr.op.value}")
 
     def coerced(self, expr: Apply, args: list[Meaning]) -> Meaning:
         """COERCE."""
@@ -360,12 +368,12 @@ class Expressions:
             case _ if source == target:
                 return value
             case OptionType(inner), OptionType(wanted):
-                assert isinstance(value, Optional)
+                assert isinstance(value, LogicOption)
                 if value.inner is None:
                     return value
-                return Optional(value.present, self._coerced(value.inner, inner, wanted))
+                return LogicOption(value.present, self._coerced(value.inner, inner, wanted))
             case _, OptionType(wanted):
-                return Optional(True, self._coerced(value, source, wanted))
+                return LogicOption(True, self._coerced(value, source, wanted))
             case EnumType(_, ours), EnumType(_, theirs) if set(ours) <= set(theirs):
                 result = self._literal(target, ours[0])
                 for text in ours[1:]:
@@ -374,25 +382,34 @@ class Expressions:
                 return result
             case RecordType(name), UnionType():
                 place: Any = target.tag(name)
-                return Variants({place: (True, as_tuple(value))})
+                return LogicUnion({place: (True, as_tuple(value))})
             case UnionType(variants), UnionType():
-                assert isinstance(value, Variants)
+                assert isinstance(value, LogicUnion)
                 places = {place: target.tag(variants[place].name) for place in value.cases}
-                return Variants({t: value.cases[p] for p, t in places.items() if t is not None})
+                return LogicUnion({t: value.cases[p] for p, t in places.items() if t is not None})
             case SetType(inner), SetType(wanted) if inner == wanted:
                 return value
             case SetType(IntType()), SetType(wanted) if is_wide(wanted):
                 return replace(as_set(value), element=wanted, whole=False)
             case SeqType(inner), SeqType(wanted):
-                return Listed(self._image(as_set(value), inner, wanted))
+                return UnorderedSequence(self._image(as_set(value), inner, wanted))
             case MapType(_, inner), MapType(key, wanted):
-                assert isinstance(value, MapOf)
-                return MapOf(key, wanted, lambda k: self._coerced(value.get(k), inner, wanted))
-        if isinstance(value, Point | Loose | Number | Integer | End | HowMany | Count):
+                assert isinstance(value, LogicMap)
+                return LogicMap(key, wanted, lambda k: self._coerced(value.get(k), inner, wanted))
+        if isinstance(
+            value,
+            OrdinalValue
+            | MaybeOrdinal
+            | KnownInt
+            | UnboundedInt
+            | ParamOffset
+            | SortSize
+            | SetCardinality,
+        ):
             return value  # its bounds are looked at where it is stored
-        raise Outside("a change of type")
+        raise NotFirstOrder("a change of type")
 
-    def _image(self, members: SetOf, source: Any, target: Any) -> SetOf:
+    def _image(self, members: LogicSet, source: Any, target: Any) -> LogicSet:
         """The elements of a set as values of another type."""
         if source == target:
             return members
@@ -403,31 +420,39 @@ class Expressions:
         if members.items is not None:
             return self._written(target, map(coerced, members.items))
         equal = self.meanings.equal
-        return SetOf(target, lambda x: self._any(members, "", lambda one: equal(x, coerced(one))))
+        return LogicSet(
+            target, lambda x: self._any(members, "", lambda one: equal(x, coerced(one)))
+        )
 
-    def _written(self, element: Any, given: Iterable[Meaning]) -> SetOf:
+    def _written(self, element: Any, given: Iterable[Meaning]) -> LogicSet:
         """The set of some values."""
         items = tuple(self.fitted(one, element) for one in given)
         equal = self.meanings.equal
-        return SetOf(element, lambda x: bits.some(equal(x, one) for one in items), items=items)
+        return LogicSet(element, lambda x: bits.some(equal(x, one) for one in items), items=items)
 
     def record(self, expr: Apply, args: list[Meaning]) -> Meaning:
         """RECORD: numbers become points of the fields' types."""
         kind: Any = expr.type
         pairs = zip(args, kind.fields, strict=True)
-        return Tuple(tuple(self.fitted(checked(arg)[1], field) for arg, (_, field) in pairs))
+        return LogicRecord(tuple(self.fitted(checked(arg)[1], field) for arg, (_, field) in pairs))
 
     def fitted(self, value: Meaning, kind: Any) -> Meaning:
         """A value as one of the type of the place where it is stored."""
         match kind, value:
-            case Ordered(), (
-                Point() | Loose() | Number() | Integer() | End() | HowMany() | Count()
+            case OrderedIntType(), (
+                OrdinalValue()
+                | MaybeOrdinal()
+                | KnownInt()
+                | UnboundedInt()
+                | ParamOffset()
+                | SortSize()
+                | SetCardinality()
             ):
                 return self.meanings.point(value, kind)
             case IntType(), _ if is_wide(kind):
-                return Integer(integers.term_of(value))
-            case OptionType(inner), Optional(present, content) if content is not None:
-                return Optional(present, self.fitted(content, inner))
+                return UnboundedInt(integers.term_of(value))
+            case OptionType(inner), LogicOption(present, content) if content is not None:
+                return LogicOption(present, self.fitted(content, inner))
         return value
 
     def on_map(self, expr: Apply, args: list[Meaning]) -> Meaning:
@@ -435,21 +460,21 @@ class Expressions:
         if expr.op is Op.EACH:
             kind: Any = expr.type
             value = self.fitted(args[0], kind.value)
-            return MapOf(kind.key, kind.value, lambda _: value)
+            return LogicMap(kind.key, kind.value, lambda _: value)
         table = args[0]
-        assert isinstance(table, MapOf)
+        assert isinstance(table, LogicMap)
         if expr.op is Op.GET:
             return table.get(args[1])
         return self.with_value(table, args[1], args[2])
 
-    def with_value(self, table: MapOf, key: Meaning, value: Meaning) -> MapOf:
+    def with_value(self, table: LogicMap, key: Meaning, value: Meaning) -> LogicMap:
         """A map with another value at a key."""
         new = self.fitted(value, table.value)
 
         def get(k: Meaning) -> Meaning:
             return self.meanings.chosen(self.meanings.equal(k, key), new, table.get(k))
 
-        return MapOf(table.key, table.value, get)
+        return LogicMap(table.key, table.value, get)
 
     def on_set(self, expr: Apply, args: list[Meaning]) -> Meaning:
         """The operators of sets."""
@@ -459,27 +484,27 @@ class Expressions:
             case Op.SET, _:
                 return self._written(kind.element, args)
             case Op.SEQ, _:
-                return Listed(self._written(kind.element, args))
+                return UnorderedSequence(self._written(kind.element, args))
             case Op.RANGE, _:
                 return self._range(expr, args)
-            case Op.CONCAT, Listed(members):
-                return Listed(united(members, as_set(args[1])))
-            case Op.CONTAINS, Listed(members):
+            case Op.CONCAT, UnorderedSequence(members):
+                return UnorderedSequence(united(members, as_set(args[1])))
+            case Op.CONTAINS, UnorderedSequence(members):
                 return members.contains(args[1])
-            case Op.SIZE, Listed(members):
+            case Op.SIZE, UnorderedSequence(members):
                 return _zero_unless(bits.negation(self.meanings.is_empty(members)))
-        if not isinstance(first, SetOf):
-            raise Outside(f"the operator {expr.op.value} of something other than a set")
+        if not isinstance(first, LogicSet):
+            raise NotFirstOrder(f"the operator {expr.op.value} of something other than a set")
         match expr.op:
             case Op.CONTAINS:
                 return first.contains(args[1])
             case Op.SIZE:
-                return Count(first)
+                return SetCardinality(first)
         second = args[1]
-        assert isinstance(second, SetOf)
+        assert isinstance(second, LogicSet)
         return self._of_two(expr.op, first, second)
 
-    def _of_two(self, op: Op, first: SetOf, second: SetOf) -> Meaning:
+    def _of_two(self, op: Op, first: LogicSet, second: LogicSet) -> Meaning:
         match op:
             case Op.SUBSET:
                 return self.meanings.for_all(
@@ -490,53 +515,55 @@ class Expressions:
             case Op.UNION:
                 return united(first, second)
             case Op.INTERSECTION:
-                return SetOf(
+                return LogicSet(
                     first.element, lambda x: bits.both(first.contains(x), second.contains(x))
                 )
             case Op.DIFFERENCE:
-                return SetOf(
+                return LogicSet(
                     first.element,
                     lambda x: bits.both(first.contains(x), bits.negation(second.contains(x))),
                 )
-        raise Outside(f"the operator {op.value}")
+        raise NotFirstOrder(f"the operator {op.value}")
 
     def _range(self, expr: Apply, args: list[Meaning]) -> Meaning:
         first, last = args
         element = element_of(expr.type)
         match first, last, element:
-            case Number(start), Number(stop), IntType() if stop - start <= MOST:
-                return self._written(element, map(Number, range(start, stop)))
-        if not isinstance(element, Ordered) or any(isinstance(end, Loose) for end in args):
-            raise Outside("a range of numbers that are not ordered values of a parameter")
+            case KnownInt(start), KnownInt(stop), IntType() if stop - start <= MOST:
+                return self._written(element, map(KnownInt, range(start, stop)))
+        if not isinstance(element, OrderedIntType) or any(
+            isinstance(end, MaybeOrdinal) for end in args
+        ):
+            raise NotFirstOrder("a range of numbers that are not ordered values of a parameter")
         extent = self.meanings.extents[element.parameter]
         if element.low < extent.low or element.above > extent.above:
-            raise Outside(f"a range beyond all values of {element.parameter}")
+            raise NotFirstOrder(f"a range beyond all values of {element.parameter}")
 
         def contains(x: Meaning) -> Bit:
             above = bits.negation(self.meanings.less(x, first))
             return bits.both(above, self.meanings.less(x, last))
 
-        return SetOf(element, contains)
+        return LogicSet(element, contains)
 
-    def _quorum(self, part: SetOf, whole: SetOf) -> Bit:
+    def _quorum(self, part: LogicSet, whole: LogicSet) -> Bit:
         """A set is a quorum where all members of one of the axioms' quorums are in it."""
         if (
             not whole.whole
             or part.element != whole.element
             or not isinstance(part.element, NodeType)
         ):
-            raise Outside("a quorum of something other than all nodes")
+            raise NotFirstOrder("a quorum of something other than all nodes")
         sort, logic = part.element.sort.name, self.meanings.logic
         quorum = logic.variable(logic.quorums(sort), "quorum")
         node = logic.variable(logic.sort(sort), sort)
-        inside = part.contains(Individual(sort, node))
+        inside = part.contains(SortElement(sort, node))
         return exists(
             [quorum], forall([node], bits.implies(logic.member(sort, quorum, node), inside))
         )
 
     # --- Comprehensions ---
 
-    def _comprehension(self, expr: Comprehension, frame: Frame) -> Meaning:
+    def _comprehension(self, expr: Comprehension, frame: LogicScope) -> Meaning:
         match expr.fold:
             case Fold.ANY:
                 return self._some(expr.binders, frame, lambda inner: self.bit(expr.body, inner))
@@ -559,7 +586,7 @@ class Expressions:
                         self.value(expr.body, frame.binding(binder.name, key)), kind.value
                     )
 
-                return MapOf(kind.key, kind.value, get)
+                return LogicMap(kind.key, kind.value, get)
             case Fold.SUM:
                 return _zero_unless(
                     self._some(
@@ -568,9 +595,9 @@ class Expressions:
                         lambda inner: self._is_positive(expr.body, inner),
                     )
                 )
-        raise Outside(f"{expr.fold.value}(...) over a set")
+        raise NotFirstOrder(f"{expr.fold.value}(...) over a set")
 
-    def _is_positive(self, expr: Expr, frame: Frame) -> Bit:
+    def _is_positive(self, expr: Expr, frame: LogicScope) -> Bit:
         """That a term of a count is above 0. No other may cancel it out."""
         match expr:
             case Apply(op=Op.IF, args=(test, *arms)):
@@ -578,9 +605,9 @@ class Expressions:
                 return bits.chosen(self.bit(test, frame), *positive)
             case Const(_, int(value)) if value >= 0:
                 return value > 0
-        raise Outside("sum(...) over a set")
+        raise NotFirstOrder("sum(...) over a set")
 
-    def _set(self, expr: Comprehension, frame: Frame) -> SetOf:
+    def _set(self, expr: Comprehension, frame: LogicScope) -> LogicSet:
         element = element_of(expr.type)
         (first, *more) = expr.binders
         body = expr.body
@@ -590,7 +617,7 @@ class Expressions:
             def admitted(x: Meaning) -> Bit:
                 return bits.both(source.contains(x), self._condition(first, frame, x))
 
-            return SetOf(element, admitted)
+            return LogicSet(element, admitted)
 
         def contains(x: Meaning) -> Bit:
             return self._some(
@@ -599,17 +626,19 @@ class Expressions:
                 lambda inner: self.meanings.equal(x, self.fitted(self.value(body, inner), element)),
             )
 
-        return SetOf(element, contains)
+        return LogicSet(element, contains)
 
-    def _source(self, binder: Binder, frame: Frame) -> SetOf:
+    def _source(self, binder: Binder, frame: LogicScope) -> LogicSet:
         return as_set(self.value(binder.source, frame))
 
-    def _condition(self, binder: Binder, frame: Frame, element: Meaning) -> Bit:
+    def _condition(self, binder: Binder, frame: LogicScope, element: Meaning) -> Bit:
         if binder.condition is None:
             return True
         return self.bit(binder.condition, frame.binding(binder.name, element))
 
-    def _some(self, binders: tuple[Binder, ...], frame: Frame, body: Callable[[Frame], Bit]) -> Bit:
+    def _some(
+        self, binders: tuple[Binder, ...], frame: LogicScope, body: Callable[[LogicScope], Bit]
+    ) -> Bit:
         """Quantify the body existentially over the binders."""
         if not binders:
             return body(frame)
@@ -623,12 +652,12 @@ class Expressions:
 
         return self._any(self._source(first, frame), first.name, holds)
 
-    def _any(self, source: SetOf, name: str, test: Callable[[Meaning], Bit]) -> Bit:
+    def _any(self, source: LogicSet, name: str, test: Callable[[Meaning], Bit]) -> Bit:
         """That some element of a set passes a test. `name` is its name in the spec."""
         if source.items is not None:
             return bits.some(map(test, source.items))
 
-        def holds(case: Case) -> Bit:
+        def holds(case: QuantifiedValues) -> Bit:
             there = source.contains(case.value)
             passed = False if there is False else test(case.value)
             return exists(case.variables, bits.every((case.fits, there, *bits.parts(passed))))
@@ -641,25 +670,25 @@ def _is_extreme(expr: Expr) -> TypeGuard[Comprehension]:
     return isinstance(expr, Comprehension) and expr.fold in (Fold.MIN, Fold.MAX)
 
 
-def _zero_unless(positive: Bit) -> Count:
+def _zero_unless(positive: Bit) -> SetCardinality:
     """A number of which the logic knows only if it is above 0."""
-    return Count(SetOf(BOOL, lambda _: positive))
+    return SetCardinality(LogicSet(BOOL, lambda _: positive))
 
 
 def checked(value: Meaning) -> tuple[Bit, Meaning]:
     """A value that goes into a variable or a record: a condition for it to fit, and the value."""
     match value:
-        case Loose(point, inside):
+        case MaybeOrdinal(point, inside):
             return inside, point
-        case Optional(present, Loose(point, inside)):
-            return bits.implies(present, inside), Optional(present, point)
+        case LogicOption(present, MaybeOrdinal(point, inside)):
+            return bits.implies(present, inside), LogicOption(present, point)
     return True, value
 
 
-def united(first: SetOf, second: SetOf) -> SetOf:
+def united(first: LogicSet, second: LogicSet) -> LogicSet:
     """The elements of either."""
     items = None if first.items is None or second.items is None else first.items + second.items
-    return SetOf(
+    return LogicSet(
         first.element, lambda x: bits.either(first.contains(x), second.contains(x)), items=items
     )
 
@@ -667,19 +696,19 @@ def united(first: SetOf, second: SetOf) -> SetOf:
 def element_of(kind: Any) -> Any:
     """The element type of a set type."""
     if not isinstance(kind, SetType):
-        raise Outside("a collection that is not a set")
+        raise NotFirstOrder("a collection that is not a set")
     return kind.element
 
 
-_OPERATORS: dict[Op, Callable[[Expressions, Apply, list[Meaning]], Meaning]] = {
+_OPERATORS: dict[Op, Callable[[LogicExpressionEncoder, Apply, list[Meaning]], Meaning]] = {
     Op.NOT: lambda _, __, args: bits.negation(as_bit(args[0])),
-    Op.EQ: Expressions.equality,
-    Op.COERCE: Expressions.coerced,
-    Op.RECORD: Expressions.record,
-    **dict.fromkeys((Op.LT, Op.LE), Expressions.comparison),
-    **dict.fromkeys((Op.ADD, Op.SUB), Expressions.sum_of),
-    **dict.fromkeys((Op.FIELD, Op.IS, Op.IS_NONE, Op.NARROW), Expressions.part),
-    **dict.fromkeys((Op.GET, Op.WITH, Op.EACH), Expressions.on_map),
+    Op.EQ: LogicExpressionEncoder.equality,
+    Op.COERCE: LogicExpressionEncoder.coerced,
+    Op.RECORD: LogicExpressionEncoder.record,
+    **dict.fromkeys((Op.LT, Op.LE), LogicExpressionEncoder.comparison),
+    **dict.fromkeys((Op.ADD, Op.SUB), LogicExpressionEncoder.sum_of),
+    **dict.fromkeys((Op.FIELD, Op.IS, Op.IS_NONE, Op.NARROW), LogicExpressionEncoder.part),
+    **dict.fromkeys((Op.GET, Op.WITH, Op.EACH), LogicExpressionEncoder.on_map),
     **dict.fromkeys(
         (
             Op.SET,
@@ -694,6 +723,6 @@ _OPERATORS: dict[Op, Callable[[Expressions, Apply, list[Meaning]], Meaning]] = {
             Op.INTERSECTION,
             Op.DIFFERENCE,
         ),
-        Expressions.on_set,
+        LogicExpressionEncoder.on_set,
     ),
 }

@@ -23,7 +23,7 @@ from .clauses import opened
 
 
 @dataclass(frozen=True)
-class Dependence:
+class SortDependency:
     """Something of a sort that depends on something of another, in words."""
 
     source: str
@@ -31,7 +31,7 @@ class Dependence:
     words: str
 
 
-def obstacle(formulas: Iterable[z3.BoolRef]) -> list[Dependence]:
+def obstacle(formulas: Iterable[z3.BoolRef]) -> list[SortDependency]:
     """A circle of dependences among the sorts of clauses; empty where there is none."""
     graph = networkx.DiGraph()
     names = itertools.count()
@@ -47,11 +47,11 @@ def obstacle(formulas: Iterable[z3.BoolRef]) -> list[Dependence]:
 
 def _dependences(
     formula: z3.BoolRef, universal: tuple[z3.ExprRef, ...], names: Iterator[int]
-) -> Iterator[Dependence]:
+) -> Iterator[SortDependency]:
     """The dependences of a formula on the enclosing universal variables.
 
-    After `Relational`, the only functions left map to enumerations. These are finite, and do not
-    affect decidability.
+    After `RelationalEncoder`, the only functions left map to enumerations. These are finite, and do
+    not affect decidability.
     """
     if z3.is_quantifier(formula):
         variables, inside = opened(formula, names)
@@ -74,8 +74,8 @@ def _is_open(variable: z3.ExprRef) -> bool:
     return bool(variable.sort().kind() == z3.Z3_UNINTERPRETED_SORT)
 
 
-def _dependence(outer: z3.ExprRef, inner: z3.ExprRef) -> Dependence:
+def _dependence(outer: z3.ExprRef, inner: z3.ExprRef) -> SortDependency:
     source, target = outer.sort().name(), inner.sort().name()
     one, other = (variable.decl().name().partition("!")[0] for variable in (outer, inner))
     words = f"for every {one} ({source}) there is some {other} ({target})"
-    return Dependence(source, target, words)
+    return SortDependency(source, target, words)

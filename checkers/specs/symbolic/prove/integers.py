@@ -10,7 +10,7 @@ from collections.abc import Callable, Sequence
 import z3
 
 from .....language.ir.nodes import Op
-from .values import Integer, Meaning, Number, Outside
+from .values import KnownInt, Meaning, NotFirstOrder, UnboundedInt
 
 OPERATORS: dict[Op, Callable[..., z3.ArithRef]] = {
     Op.ADD: lambda a, b: a + b,
@@ -26,16 +26,16 @@ OPERATORS: dict[Op, Callable[..., z3.ArithRef]] = {
 
 def term_of(value: Meaning) -> z3.ArithRef:
     """The term of an integer or a known number. Raises Outside."""
-    if isinstance(value, Integer):
+    if isinstance(value, UnboundedInt):
         return value.term
-    if isinstance(value, Number):
+    if isinstance(value, KnownInt):
         return z3.IntVal(value.value)
-    raise Outside("an int without bounds beside a count or a value of a parameter")
+    raise NotFirstOrder("an int without bounds beside a count or a value of a parameter")
 
 
-def computed(op: Op, args: Sequence[Meaning]) -> Integer:
+def computed(op: Op, args: Sequence[Meaning]) -> UnboundedInt:
     """Apply one of `OPERATORS`. Raises Outside."""
     # Z3 rounds as Python does only for a positive divisor.
-    if op in (Op.FLOORDIV, Op.MOD) and not (isinstance(args[1], Number) and args[1].value > 0):
-        raise Outside("a division by anything but a positive constant")
-    return Integer(OPERATORS[op](*map(term_of, args)))
+    if op in (Op.FLOORDIV, Op.MOD) and not (isinstance(args[1], KnownInt) and args[1].value > 0):
+        raise NotFirstOrder("a division by anything but a positive constant")
+    return UnboundedInt(OPERATORS[op](*map(term_of, args)))

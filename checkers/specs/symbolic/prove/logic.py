@@ -33,7 +33,7 @@ class Axiom:
 
 
 @dataclass
-class Logic:
+class FirstOrderSignature:
     """The sorts and relations of one spec, made when they are first asked for, and their axioms."""
 
     _sorts: dict[str, z3.SortRef] = field(default_factory=dict)

@@ -33,13 +33,13 @@ from .....language.ir.nodes import (
 from .....language.ir.types import BOOL, BoolType, DictType, SetType
 from .....language.ir.walk import locals_bound, locals_read, rewritten, state_written, statements_of
 from .asserted import may_fail
-from .values import Outside
+from .values import NotFirstOrder
 
 _CHANGES = {Change.ADD: Op.UNION, Change.UNITE: Op.UNION, Change.DISCARD: Op.DIFFERENCE}
 _STEP_BY_STEP = "a loop that changes the state step by step"
 
 
-class Effect(Enum):
+class LoopUpdateKind(Enum):
     """The way in which the rounds of a loop change a name."""
 
     GROWS = "grows"  # a bool to True; a collection, also in a map, by more elements
@@ -48,10 +48,10 @@ class Effect(Enum):
 
 
 def on_locals(loop: For, types: dict[str, Any]) -> tuple[Stmt, ...]:
-    """A loop that changes variables of these types, as one on copies of them. Raises `Outside`."""
+    """A loop that changes variables of these types, as one on copies. Raises `NotFirstOrder`."""
     kinds = Bind | If | For | Assign | Mutate
     if not all(isinstance(stmt, kinds) for stmt in statements_of(loop.body)):
-        raise Outside(_STEP_BY_STEP, loop.span)
+        raise NotFirstOrder(_STEP_BY_STEP, loop.span)
     copies = {name: Local(types[name], f"self.{name}") for name in sorted(state_written(loop.body))}
 
     def local(node: Var | Assign | Mutate) -> Expr | Stmt:
@@ -78,13 +78,13 @@ def _changed(old: Expr, steps: tuple[Key | Index, ...], stmt: Assign | Mutate) -
         case (), Mutate(change, _, args) if isinstance(kind, SetType) and change in _CHANGES:
             other = args[0] if change is Change.UNITE else Apply(kind, Op.SET, args)
             return Apply(kind, _CHANGES[change], (old, other))
-    raise Outside(_STEP_BY_STEP, stmt.span)
+    raise NotFirstOrder(_STEP_BY_STEP, stmt.span)
 
 
-def effects(loop: For, outer: Collection[str]) -> tuple[For, dict[str, Effect]]:
+def effects(loop: For, outer: Collection[str]) -> tuple[For, dict[str, LoopUpdateKind]]:
     """A loop without the order of its lists, and its effect on the `outer` locals.
 
-    Raises `Outside` if a round may depend on another.
+    Raises `NotFirstOrder` if a round may depend on another.
     """
     loop = _once(rewritten(loop, Apply, _appended))
     needed = {*outer, *locals_read(loop.body)}
@@ -92,10 +92,10 @@ def effects(loop: For, outer: Collection[str]) -> tuple[For, dict[str, Effect]]:
     loop = replace(loop, body=used)
     found = {}
     for name in sorted(locals_bound(loop.body).intersection(outer)):
-        fitting = (effect for effect in Effect if _has_only(loop, name, effect))
+        fitting = (effect for effect in LoopUpdateKind if _has_only(loop, name, effect))
         if (effect := next(fitting, None)) is None:
             computes = "a loop that computes step by step"
-            raise Outside(_STEP_BY_STEP if name.startswith("self.") else computes, loop.span)
+            raise NotFirstOrder(_STEP_BY_STEP if name.startswith("self.") else computes, loop.span)
         found[name] = effect
     return loop, found
 
@@ -121,10 +121,10 @@ def _once(loop: For) -> For:
     return loop
 
 
-def _has_only(loop: For, name: str, effect: Effect) -> bool:
+def _has_only(loop: For, name: str, effect: LoopUpdateKind) -> bool:
     """True if nothing is left of a local once all its uses with this effect are taken out."""
     element, nothing = Local(loop.binder.type, loop.binder.name), Const(loop.binder.type, None)
-    by_key = effect is Effect.BY_KEY
+    by_key = effect is LoopUpdateKind.BY_KEY
     if by_key and (not isinstance(loop.binder.source.type, SetType) or _rebinds(loop)):
         return False
 
@@ -171,9 +171,9 @@ def _at_key(value: Expr, name: str, key: Expr) -> list[Expr] | None:
     return None
 
 
-def _operands(value: Expr, old: Expr, effect: Effect) -> list[Expr] | None:
+def _operands(value: Expr, old: Expr, effect: LoopUpdateKind) -> list[Expr] | None:
     """The other operands, if a value can only be more than `old`, or only less."""
-    grows = effect is Effect.GROWS
+    grows = effect is LoopUpdateKind.GROWS
     joins = (Op.UNION, Op.CONCAT, Op.OR) if grows else (Op.INTERSECTION, Op.AND)
     match value:
         case Const(_, bool(truth)) if truth is grows and isinstance(old.type, BoolType):

@@ -12,23 +12,23 @@ from .....language.ir.nodes import Const, Property, PropertyKind, Span
 from .....language.ir.types import BOOL
 from .. import bits
 from ..bits import Bit
-from ..conjuncts import Conjunct
+from ..conjuncts import PropertyConjunct
 from ..terms import (
     applications,
 )
 from .clauses import clauses
-from .relational import Relational
-from .theory import Move, Theory
+from .relational import RelationalEncoder
+from .theory import LogicTransition, LogicTransitionSystem
 
 
 @dataclass(frozen=True, eq=False)
-class Claim:
+class ProofGoal:
     """An obligation, which fails if `bad` and `given` are satisfiable together.
 
     `action` is empty for the start. `bad` is None where it certainly cannot be.
     """
 
-    item: Conjunct
+    item: PropertyConjunct
     action: str
     bad: z3.BoolRef | None
     given: tuple[z3.BoolRef, ...]
@@ -38,7 +38,7 @@ class Claim:
     def formulas(
         self, cut: frozenset[tuple[str, str]] = frozenset(), *, few: bool = False
     ) -> tuple[z3.BoolRef, ...]:
-        """The query for Z3, as clauses. See `Relational` for `cut`.
+        """The query for Z3, as clauses. See `RelationalEncoder` for `cut`.
 
         With `few`, of the given only what is about nothing else than `bad` is: fewer premises, so
         that what follows from them follows.
@@ -47,7 +47,7 @@ class Claim:
         known = symbols(self.bad) if few else frozenset()
         given = [one for one in self.given if not few or symbols(one) <= known]
         formula = z3.And(self.bad, *given)
-        return clauses(Relational(self.orders, cut).rewritten(self.axioms, formula))
+        return clauses(RelationalEncoder(self.orders, cut).rewritten(self.axioms, formula))
 
 
 def symbols(formula: z3.ExprRef) -> frozenset[str]:
@@ -55,10 +55,10 @@ def symbols(formula: z3.ExprRef) -> frozenset[str]:
     return frozenset(one.decl().name() for one in applications([formula], z3.Z3_OP_UNINTERPRETED))
 
 
-class Claims:
+class ProofGoals:
     """The claims of one proof, whose conjuncts are `items`."""
 
-    def __init__(self, theory: Theory, items: tuple[Conjunct, ...]) -> None:
+    def __init__(self, theory: LogicTransitionSystem, items: tuple[PropertyConjunct, ...]) -> None:
         self.theory = theory
         self.items = items
         self.before = theory.world()
@@ -66,23 +66,23 @@ class Claims:
         self.moves = tuple(theory.moves(self.before))
         self._now = [theory.holds(item.expr, self.before) for item in items]
 
-    def _before(self, item: Conjunct) -> Bit:
+    def _before(self, item: PropertyConjunct) -> Bit:
         """A conjunct of the state before a step."""
         return next(bit for one, bit in zip(self.items, self._now, strict=True) if one is item)
 
-    def following(self, item: Conjunct, used: Sequence[Conjunct]) -> Claim:
+    def following(self, item: PropertyConjunct, used: Sequence[PropertyConjunct]) -> ProofGoal:
         """That a conjunct follows from others."""
         given = [self._before(other) for other in used]
         broken = bits.negation(self._before(item))
         return self.claim(item, "", [broken], [*given, *self.before.fits])
 
-    def initial(self, item: Conjunct) -> Claim:
+    def initial(self, item: PropertyConjunct) -> ProofGoal:
         """That a conjunct holds at the start."""
         after = self.theory.holds(item.expr, self.start.after)
         bad = bits.negation(after)
         return self.claim(item, "", [self.start.enabled, self.start.returns, bad], [])
 
-    def kept(self, item: Conjunct, used: Sequence[Conjunct]) -> Iterator[Claim]:
+    def kept(self, item: PropertyConjunct, used: Sequence[PropertyConjunct]) -> Iterator[ProofGoal]:
         """That each action keeps a conjunct, in states in which all that are `used` hold."""
         for move in self.moves:
             after = self.theory.holds(item.expr, move.after)
@@ -93,29 +93,31 @@ class Claims:
             bad = [move.enabled, move.returns, bits.negation(after)]
             yield self.claim(item, move.name, bad, [*given, *self.before.fits])
 
-    def asserted(self) -> Iterator[Claim]:
+    def asserted(self) -> Iterator[ProofGoal]:
         """That no assertion fails at the start, or in a step from a state with all conjuncts."""
         for move in (self.start, *self.moves):
             for span, bad in move.failures:
                 yield self._without(ASSERTIONS, move, bad, span)
 
-    def returning(self) -> Iterator[Claim]:
+    def returning(self) -> Iterator[ProofGoal]:
         """That no other exception is raised there."""
         for move in (self.start, *self.moves):
             yield self._without("no exception", move, move.raises, None)
 
-    def _without(self, what: str, move: Move, bad: Bit, span: Span | None) -> Claim:
+    def _without(self, what: str, move: LogicTransition, bad: Bit, span: Span | None) -> ProofGoal:
         item = Property(what, PropertyKind.STEP, Const(BOOL, True))
         name, given = (move.name, [*self._now, *self.before.fits]) if move.action else ("", [])
-        return self.claim(Conjunct(item, item.predicate, span), name, [bad], given)
+        return self.claim(PropertyConjunct(item, item.predicate, span), name, [bad], given)
 
-    def claim(self, item: Conjunct, action: str, bad: list[Bit], given: list[Bit]) -> Claim:
+    def claim(
+        self, item: PropertyConjunct, action: str, bad: list[Bit], given: list[Bit]
+    ) -> ProofGoal:
         """That `bad` cannot be where `given` holds."""
         axioms = tuple(axiom.formula for axiom in self.theory.logic.axioms())
         together = bits.every((*bad, *given))
         found = None if together is False else bits.term(bits.every(bad))
         terms = tuple(bits.term(one) for one in given)
-        return Claim(item, action, found, terms, axioms, self.theory.logic.orders)
+        return ProofGoal(item, action, found, terms, axioms, self.theory.logic.orders)
 
 
 def _alike(one: Bit, other: Bit) -> bool:

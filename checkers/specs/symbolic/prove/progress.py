@@ -12,12 +12,12 @@ from .....language.progress import is_budget
 from .....support.errors import UsageError
 from .....support.limits import Deadline
 from ....errors import InternalDisagreement
-from ....result import Obligation, PropertyVerdict, Violation
-from ..queries import Answer
+from ....result import ProofObligation, PropertyVerdict, Violation
+from ..queries import SolverAnswer
 from .evidence import explored
-from .obligations import Claim, Claims
-from .queries import Question
-from .ranking import Ranking
+from .obligations import ProofGoal, ProofGoals
+from .queries import ProofQuery
+from .ranking import RankingProof
 
 
 def provable(ir: SpecIR, names: Sequence[str]) -> list[str]:
@@ -45,20 +45,23 @@ def provable(ir: SpecIR, names: Sequence[str]) -> list[str]:
     return [item.name for item in items]
 
 
-class Progress:
+class LivenessProver:
     """Proves the claims of progress of a lifted spec. `proved` names those that hold.
 
-    Raises `Outside`.
+    Raises `NotFirstOrder`.
     """
 
     def __init__(
-        self, instance: Instance, claims: Claims, ask: Callable[[Question, Iterable[int]], Answer]
+        self,
+        instance: Instance,
+        claims: ProofGoals,
+        ask: Callable[[ProofQuery, Iterable[int]], SolverAnswer],
     ) -> None:
         self._instance = instance
         items = (item for item in claims.theory.lifted.ir.properties if item.kind.of_runs)
-        self._rankings = {item.name: Ranking(claims, item, ask) for item in items}
+        self._rankings = {item.name: RankingProof(claims, item, ask) for item in items}
         self.proved: list[str] = []
-        self.obligations: list[Obligation] = []
+        self.obligations: list[ProofObligation] = []
         self.violations: tuple[Violation, ...] = ()
         self.fair_runs: Mapping[str, bool] = {}
         self.reasons: list[str] = []
@@ -91,7 +94,7 @@ class Progress:
             else:
                 self.proved.append(name)
 
-    def failed(self) -> dict[Claim, str]:
+    def failed(self) -> dict[ProofGoal, str]:
         """The conditions that something goes against, each in words."""
         return {c: what for one in self._rankings.values() for c, what in one.failed.items()}
 

@@ -9,10 +9,10 @@ from dataclasses import dataclass, field
 import z3
 
 from .....support.limits import Deadline
-from ....result import Query
-from ..queries import SEED, Answer, Solver
-from .fragment import Dependence, obstacle
-from .obligations import Claim
+from ....result import SolverQuery
+from ..queries import SEED, SmtSolver, SolverAnswer
+from .fragment import SortDependency, obstacle
+from .obligations import ProofGoal
 
 Form = tuple[z3.BoolRef, ...]
 
@@ -25,7 +25,7 @@ PATIENT = range(2, len(SECONDS))
 """The rounds before and after it is looked for what goes wrong."""
 
 
-class Question:
+class ProofQuery:
     """A satisfiability query for one claim.
 
     `form` is built once; None where certainly nothing can. `circle` is what keeps it out of the
@@ -36,12 +36,12 @@ class Question:
     for.
     """
 
-    def __init__(self, claim: Claim, what: str) -> None:
+    def __init__(self, claim: ProofGoal, what: str) -> None:
         self.claim = claim
         self.name = f"{what}: {claim.item.item.name}"
         self.purpose = f"{what}: {claim.item.text}"
         self.form: Form | None = None if claim.bad is None else claim.formulas()
-        self.circle: list[Dependence] = [] if self.form is None else obstacle(self.form)
+        self.circle: list[SortDependency] = [] if self.form is None else obstacle(self.form)
         cuts = [frozenset({(step.source, step.target)}) for step in self.circle]
         choices = [(cut, few) for few in (True, False) for cut in cuts]
         self.weaker = [
@@ -51,33 +51,33 @@ class Question:
 
 
 @dataclass
-class Questions:
+class ProofQueryRunner:
     """Asks Z3, and notes each query."""
 
     deadline: Deadline
-    queries: list[Query] = field(default_factory=list)
+    queries: list[SolverQuery] = field(default_factory=list)
 
-    def ask(self, question: Question, rounds: Iterable[int]) -> Answer:
+    def ask(self, question: ProofQuery, rounds: Iterable[int]) -> SolverAnswer:
         """Ask in some of the rounds; raises LimitReached."""
         if question.form is None:
-            return Answer.UNSAT
+            return SolverAnswer.UNSAT
         for number in rounds:
             answer = self._put(question.purpose, question.form, number)
-            if answer is not Answer.UNKNOWN:
+            if answer is not SolverAnswer.UNKNOWN:
                 return answer
             for build in tuple(question.weaker):
                 told = self._put(question.purpose, build(), number)
-                if told is Answer.UNSAT:
+                if told is SolverAnswer.UNSAT:
                     return told
-                if told is Answer.SAT:
+                if told is SolverAnswer.SAT:
                     question.weaker.remove(build)
-        return Answer.UNKNOWN
+        return SolverAnswer.UNKNOWN
 
-    def _put(self, purpose: str, form: Form, number: int) -> Answer:
+    def _put(self, purpose: str, form: Form, number: int) -> SolverAnswer:
         # What Z3 does depends on the numbers of its terms: in a context of its own, a question has
         # the same each time, whatever came before.
         context = z3.Context()
-        solver = Solver(self.deadline, self.queries, z3.Solver(ctx=context), seed=SEED + number)
+        solver = SmtSolver(self.deadline, self.queries, z3.Solver(ctx=context), seed=SEED + number)
         for formula in form:
             solver.add(formula.translate(context))
         return solver.ask(purpose, seconds=SECONDS[number])

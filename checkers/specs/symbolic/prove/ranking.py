@@ -30,19 +30,19 @@ import z3
 from .....language.ir.nodes import Action, Expr, Fairness, Parameter, Property, PropertyKind
 from .....language.ir.types import BoolType, IntType, SetType
 from .....language.ir.walk import types_of
-from ....result import Obligation
+from ....result import ProofObligation
 from .. import bits
 from ..bits import Bit
-from ..conjuncts import Conjunct, place_of
-from ..queries import Answer
+from ..conjuncts import PropertyConjunct, place_of
+from ..queries import SolverAnswer
 from ..terms import applications
-from .expressions import Expressions, Frame
-from .lifting import Ordered
+from .expressions import LogicExpressionEncoder, LogicScope
+from .generalizing import OrderedIntType
 from .logic import exists
-from .obligations import Claim, Claims
-from .queries import PATIENT, QUICK, Question
-from .theory import Move, World
-from .values import Meaning, Outside, SetOf, as_bit, describe
+from .obligations import ProofGoal, ProofGoals
+from .queries import PATIENT, QUICK, ProofQuery
+from .theory import LogicState, LogicTransition
+from .values import LogicSet, Meaning, NotFirstOrder, as_bit, describe
 
 PERSISTS = "`when` stays true until the goal is met"
 NEVER_GROWS = "no step lets the ranking grow while the claim waits"
@@ -52,7 +52,7 @@ _IDLE = "a state that the invariants allow"
 
 
 @dataclass(frozen=True)
-class _Duties:
+class _FairnessObligations:
     """The duties of a fairness over some actions: one for each value of the parameters `keys`.
 
     `tied` gives some of the keys the values of the claim's parameters, by name.
@@ -68,25 +68,28 @@ class _Duties:
         return f"{self.fairness.name} ({' or '.join(one.name for one in self.actions)}{tied})"
 
 
-class Ranking:
-    """The proof of one claim, from the invariants of `claims`. Raises `Outside`.
+class RankingProof:
+    """The proof of one claim, from the invariants of `claims`. Raises `NotFirstOrder`.
 
     `notes` says which duties are helpful and, if these are not enough, why the others are not.
     `failed` has the conditions that something goes against.
     """
 
     def __init__(
-        self, claims: Claims, item: Property, ask: Callable[[Question, Iterable[int]], Answer]
+        self,
+        claims: ProofGoals,
+        item: Property,
+        ask: Callable[[ProofQuery, Iterable[int]], SolverAnswer],
     ) -> None:
         self.item = item
         self.notes: list[str] = []
-        self.failed: dict[Claim, str] = {}
+        self.failed: dict[ProofGoal, str] = {}
         self._claims = claims
         self._ask = ask
         self._theory = claims.theory
         self._meanings = claims.theory.meanings
         self._copies = itertools.count()
-        self._decisive: list[_Duties] = []
+        self._decisive: list[_FairnessObligations] = []
         self._now = now = claims.before
         for part in item.ranking:
             self._require_finite(part.type, "a ranking over", part)
@@ -100,7 +103,7 @@ class Ranking:
             if not (item.faults_stop and move.action and move.action.kind.is_fault)
         ]
 
-    def obligations(self) -> Iterator[Obligation]:
+    def obligations(self) -> Iterator[ProofObligation]:
         """Put the conditions to Z3, one after the other. Raises LimitReached."""
         item = self.item
         for move in self._claims.moves if item.when is not None else ():
@@ -118,8 +121,8 @@ class Ranking:
 
     # --- Duties ---
 
-    def _some_duty_helps(self) -> Obligation:
-        helpful: list[_Duties] = []
+    def _some_duty_helps(self) -> ProofObligation:
+        helpful: list[_FairnessObligations] = []
         refused = []
         for narrowing in self._candidates():
             for duties in (one for one in narrowing if one not in self._decisive):
@@ -136,7 +139,7 @@ class Ranking:
         self.notes += refused if found.answer != "proved" else ()
         return found
 
-    def _candidates(self) -> Iterator[Iterator[_Duties]]:
+    def _candidates(self) -> Iterator[Iterator[_FairnessObligations]]:
         ir = self._theory.lifted.ir
         for fairness in ir.fairness:
             actions = tuple(one for one in ir.actions if one.name in fairness.actions)
@@ -144,12 +147,12 @@ class Ranking:
                 continue
             if fairness.per is None:
                 for one in actions:
-                    yield self._narrowed(_Duties(fairness, (one,), one.parameters, {}))
+                    yield self._narrowed(_FairnessObligations(fairness, (one,), one.parameters, {}))
             else:
                 keys = tuple(one for one in actions[0].parameters if one.name in fairness.per)
-                yield self._narrowed(_Duties(fairness, actions, keys, {}))
+                yield self._narrowed(_FairnessObligations(fairness, actions, keys, {}))
 
-    def _narrowed(self, duties: _Duties) -> Iterator[_Duties]:
+    def _narrowed(self, duties: _FairnessObligations) -> Iterator[_FairnessObligations]:
         """All the duties, then those about the claim's arguments: the client that waits, say."""
         options = [
             ["", *(one.name for one in self.item.parameters if one.type == key.type)]
@@ -159,26 +162,26 @@ class Ranking:
             pairs = zip(duties.keys, names, strict=True)
             yield replace(duties, tied={key.name: name for key, name in pairs if name})
 
-    def _tied(self, duties: _Duties) -> dict[str, Meaning]:
+    def _tied(self, duties: _FairnessObligations) -> dict[str, Meaning]:
         return {key: self._arguments[name] for key, name in duties.tied.items()}
 
-    def _one_of(self, duties: _Duties) -> tuple[dict[str, Meaning], Bit]:
-        """The keys of any one of the duties, and that it is enabled now. Raises `Outside`."""
+    def _one_of(self, duties: _FairnessObligations) -> tuple[dict[str, Meaning], Bit]:
+        """The keys of any one of the duties, and that it is enabled now. Raises `NotFirstOrder`."""
         values = self._any(duties.keys)[0] | self._tied(duties)
         return values, self._enabled(duties, values, self._now)
 
-    def _decides(self, duties: _Duties) -> bool:
+    def _decides(self, duties: _FairnessObligations) -> bool:
         if not duties.fairness.strong:
             return False
         try:
             values, _ = self._one_of(duties)
             moves = {one.name: self._step(one, values, self._now) for one in duties.actions}
-        except Outside:
+        except NotFirstOrder:
             return False
         what = f"{duties} meets the goal"
         return not any(self._may(what, n, self._waits, self._misses(moves[n])) for n in moves)
 
-    def _why_unhelpful(self, duties: _Duties) -> str:
+    def _why_unhelpful(self, duties: _FairnessObligations) -> str:
         """The reason that one of the duties may not be helpful; empty if all are."""
         try:
             values, enabled = self._one_of(duties)
@@ -194,15 +197,17 @@ class Ranking:
                 what = f"{duties} stays enabled"
                 if self._may(what, move.name, enabled, self._in_vain(move), lost):
                     return f"the fairness is weak, and {move.name} may disable it"
-        except Outside as outside:
+        except NotFirstOrder as outside:
             return f"first-order logic cannot express {outside}"
         return ""
 
-    def _step(self, action: Action, values: Mapping[str, Meaning], world: World) -> Move:
+    def _step(
+        self, action: Action, values: Mapping[str, Meaning], world: LogicState
+    ) -> LogicTransition:
         """A step with these arguments that changes the state. Its unknowns are its own."""
         move = self._theory.move(replace(action, name=self._fresh(action.name)), world)
         for left in move.left_out:  # It would be enabled in more states than the spec's step.
-            raise Outside(left.what, left.span)
+            raise NotFirstOrder(left.what, left.span)
         equal, own = self._meanings.equal, move.parameters
         given = [equal(own[name], value) for name, value in values.items()]
         given += [self._meanings.fits(own[p.name], p.type, exactly=True) for p in action.parameters]
@@ -213,7 +218,9 @@ class Ranking:
         )
         return replace(move, enabled=bits.every((*given, move.enabled, bits.negation(same))))
 
-    def _enabled(self, duties: _Duties, values: Mapping[str, Meaning], world: World) -> Bit:
+    def _enabled(
+        self, duties: _FairnessObligations, values: Mapping[str, Meaning], world: LogicState
+    ) -> Bit:
         found = []
         for action in duties.actions:
             move = self._step(action, values, world)
@@ -222,11 +229,11 @@ class Ranking:
             # A set of bools is made of constants, but its `at_most` is lost in lifting.
             sets = any(isinstance(one, SetType) for one in types_of(action.parameters))
             if sets or any(one.arity() for one in own):
-                raise Outside(f"that there is a set or map that enables {action.name}")
+                raise NotFirstOrder(f"that there is a set or map that enables {action.name}")
             found.append(exists([one() for one in own], move.enabled))
         return bits.some(found)
 
-    def _disabled(self, some: Iterable[_Duties], world: World) -> Bit:
+    def _disabled(self, some: Iterable[_FairnessObligations], world: LogicState) -> Bit:
         return bits.negation(bits.some(self._enabled(one, self._tied(one), world) for one in some))
 
     # --- Formulas ---
@@ -245,37 +252,39 @@ class Ranking:
         """Refuse a type unless its values are within sorts that are finite in each instance."""
         for one in types_of(kind):
             if isinstance(one, IntType):
-                raise Outside(f"{what} {describe(one)}", where.span)
-            if isinstance(one, Ordered):
+                raise NotFirstOrder(f"{what} {describe(one)}", where.span)
+            if isinstance(one, OrderedIntType):
                 extent = self._meanings.extents.get(one.parameter)
                 if extent is None or one.low < extent.low or one.above > extent.above:
-                    raise Outside(f"{what} more {describe(one)} than the state has", where.span)
+                    raise NotFirstOrder(
+                        f"{what} more {describe(one)} than the state has", where.span
+                    )
 
-    def _value(self, expr: Expr, world: World) -> Meaning:
-        frame = Frame(world.variables, None, self._arguments)
-        return Expressions(self._meanings).value(expr, frame)
+    def _value(self, expr: Expr, world: LogicState) -> Meaning:
+        frame = LogicScope(world.variables, None, self._arguments)
+        return LogicExpressionEncoder(self._meanings).value(expr, frame)
 
-    def _true(self, expr: Expr | None, world: World) -> Bit:
+    def _true(self, expr: Expr | None, world: LogicState) -> Bit:
         return True if expr is None else as_bit(self._value(expr, world))
 
-    def _met(self, world: World) -> Bit:
+    def _met(self, world: LogicState) -> Bit:
         return self._true(self.item.predicate, world)
 
-    def _settled(self, world: World) -> Bit:
+    def _settled(self, world: LogicState) -> Bit:
         """That a run which waits for ever may end in such states."""
         return bits.both(self._true(self.item.once, world), self._disabled(self._decisive, world))
 
-    def _misses(self, move: Move) -> Bit:
+    def _misses(self, move: LogicTransition) -> Bit:
         """That a step is taken late in a run, and the goal is false after it."""
         settled = map(self._settled, (self._now, move.after))
         return bits.every((*settled, move.enabled, bits.negation(self._met(move.after))))
 
-    def _in_vain(self, move: Move) -> Bit:
+    def _in_vain(self, move: LogicTransition) -> Bit:
         """That the claim waits, and a step does not advance."""
         lower = self._lower(move.after, or_equal=False)
         return bits.every((self._waits, self._misses(move), bits.negation(lower)))
 
-    def _lower(self, after: World, *, or_equal: bool) -> Bit:
+    def _lower(self, after: LogicState, *, or_equal: bool) -> Bit:
         """That the ranking is lower than now: in its first part that differs."""
         found: Bit = or_equal
         for part in reversed(self.item.ranking):
@@ -288,8 +297,8 @@ class Ranking:
         if isinstance(part.type, BoolType):
             return bits.implies(as_bit(first), as_bit(second))
         if isinstance(part.type, SetType):
-            assert isinstance(first, SetOf)
-            assert isinstance(second, SetOf)
+            assert isinstance(first, LogicSet)
+            assert isinstance(second, LogicSet)
             return self._meanings.for_all(
                 part.type.element, lambda x: bits.implies(first.contains(x), second.contains(x))
             )
@@ -297,17 +306,19 @@ class Ranking:
 
     # --- Asking ---
 
-    def _never(self, what: str, action: str, *bad: Bit) -> Obligation:
+    def _never(self, what: str, action: str, *bad: Bit) -> ProofObligation:
         question = self._question(what, action, bad)
         answer = self._ask(question, (*QUICK, *PATIENT))
-        if answer is Answer.SAT:
+        if answer is SolverAnswer.SAT:
             self.failed[question.claim] = f"it is not proved that {what}"
         place = place_of(self.item.predicate.span)
-        return Obligation(self.item.name, what, place, action, answer.of_a_proof)
+        return ProofObligation(self.item.name, what, place, action, answer.of_a_proof)
 
     def _may(self, what: str, action: str, *bad: Bit) -> bool:
-        return self._ask(self._question(what, action, bad), QUICK) is not Answer.UNSAT
+        return self._ask(self._question(what, action, bad), QUICK) is not SolverAnswer.UNSAT
 
-    def _question(self, what: str, action: str, bad: Sequence[Bit]) -> Question:
-        about = Conjunct(self.item, self.item.predicate, None)
-        return Question(self._claims.claim(about, action, [*bad], self._given), f"{action}: {what}")
+    def _question(self, what: str, action: str, bad: Sequence[Bit]) -> ProofQuery:
+        about = PropertyConjunct(self.item, self.item.predicate, None)
+        return ProofQuery(
+            self._claims.claim(about, action, [*bad], self._given), f"{action}: {what}"
+        )

@@ -28,7 +28,7 @@ from .logic import occurs
 
 
 @dataclass(frozen=True)
-class _Promise:
+class _ExistenceAxiom:
     """That for all variables of which a relation holds, a formula (an existence) holds too."""
 
     relation: z3.FuncDeclRef
@@ -37,7 +37,7 @@ class _Promise:
 
 
 @dataclass
-class Relational:
+class RelationalEncoder:
     """Rewrites one formula; `facts` collects what is known of the relations.
 
     `orders` has the order of each sort that has one. A function with ordered values becomes two
@@ -53,7 +53,7 @@ class Relational:
     cut: frozenset[tuple[str, str]] = frozenset()
     facts: list[z3.BoolRef] = field(default_factory=list)
     _functions: dict[str, z3.FuncDeclRef] = field(default_factory=dict)
-    _promises: list[_Promise] = field(default_factory=list)
+    _promises: list[_ExistenceAxiom] = field(default_factory=list)
     _known: dict[tuple[str, int], z3.ExprRef] = field(default_factory=dict)
     _named: list[z3.ExprRef] = field(default_factory=list)  # so that no other term gets their id
     _count: int = 0
@@ -148,7 +148,7 @@ class Relational:
         """Replace an existential under universal variables by a relation over them."""
         name = f"some!{len(self._promises)}"
         relation = z3.Function(name, *(v.sort() for v in used), z3.BoolSort())
-        self._promises.append(_Promise(relation, used, formula))
+        self._promises.append(_ExistenceAxiom(relation, used, formula))
         return relation(*used)
 
     def _share(self, axioms: Sequence[z3.BoolRef], formula: z3.BoolRef) -> None:
@@ -169,7 +169,7 @@ class Relational:
             choices = [named.get(v.sort().name(), []) for v in promise.variables]
             self.facts += [self._instance(promise, one) for one in itertools.product(*choices)]
 
-    def _instance(self, promise: _Promise, values: tuple[z3.ExprRef, ...]) -> z3.BoolRef:
+    def _instance(self, promise: _ExistenceAxiom, values: tuple[z3.ExprRef, ...]) -> z3.BoolRef:
         pairs = list(zip(promise.variables, values, strict=True))
         exists = self._formula(z3.substitute(promise.formula, *pairs), True, ())
         return z3.Or(negated(promise.relation(*values)), exists)

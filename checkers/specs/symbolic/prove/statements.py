@@ -2,7 +2,7 @@
 
 A guard that the logic cannot express is left out, and a value that it cannot express may be
 any: then more can happen than in the spec, so that what is proved holds of the spec too. What was
-left out is noted (`Body.left_out`), with its place.
+left out is noted (`LogicActionEffect.left_out`), with its place.
 """
 
 from __future__ import annotations
@@ -32,15 +32,24 @@ from .....language.ir.walk import conjuncts
 from .. import bits
 from ..bits import Bit
 from .asserted import passes, returns
-from .compare import Meanings
-from .expressions import Expressions, Frame, checked, united
-from .lifting import Ordered
+from .compare import LogicValueComparer
+from .expressions import LogicExpressionEncoder, LogicScope, checked, united
+from .generalizing import OrderedIntType
 from .loops import on_locals
-from .values import Loose, MapOf, Meaning, Number, Optional, Outside, SetOf, as_set
+from .values import (
+    KnownInt,
+    LogicMap,
+    LogicOption,
+    LogicSet,
+    MaybeOrdinal,
+    Meaning,
+    NotFirstOrder,
+    as_set,
+)
 
 
 @dataclass(frozen=True)
-class LeftOut:
+class AbstractedStatement:
     """A piece of an action that the logic cannot express, and what stands for it."""
 
     what: str
@@ -49,43 +58,45 @@ class LeftOut:
 
 
 @dataclass
-class Body:
+class LogicActionEffect:
     """A body that has been run: the state that it leaves, where `enabled`.
 
     An exception other than an assertion's implies one of `raises`; without any, all `returns` hold.
     """
 
-    frame: Frame
+    frame: LogicScope
     enabled: list[Bit] = field(default_factory=list)
-    left_out: list[LeftOut] = field(default_factory=list)
+    left_out: list[AbstractedStatement] = field(default_factory=list)
     failures: list[tuple[Span | None, Bit]] = field(default_factory=list)  # of assertions
     raises: list[Bit] = field(default_factory=list)
     returns: list[Bit] = field(default_factory=list)
 
 
-class Statements:
+class LogicStatementEncoder:
     """Runs bodies. `name` makes the names of their unknowns unique."""
 
-    def __init__(self, meanings: Meanings, name: str, variables: Iterable[Variable]) -> None:
+    def __init__(
+        self, meanings: LogicValueComparer, name: str, variables: Iterable[Variable]
+    ) -> None:
         self._types = {one.name: one.type for one in variables}
         self._meanings = meanings
-        self._expressions = Expressions(meanings)
+        self._expressions = LogicExpressionEncoder(meanings)
         self._name = name
         self._path: list[Bit] = []
         self._unknowns = 0
 
-    def run(self, body: tuple[Stmt, ...], made: Body) -> Body:
-        """Run a body from where another one has ended; raises `Outside`."""
+    def run(self, body: tuple[Stmt, ...], made: LogicActionEffect) -> LogicActionEffect:
+        """Run a body from where another one has ended; raises `NotFirstOrder`."""
         self._run(body, made)
         return made
 
-    def initial(self, value: Expr, kind: Any, made: Body) -> Meaning:
-        """A value that a variable of a type starts with; raises `Outside`."""
+    def initial(self, value: Expr, kind: Any, made: LogicActionEffect) -> Meaning:
+        """A value that a variable of a type starts with; raises `NotFirstOrder`."""
         return self._kept(self._expressions.value(value, made.frame), kind, made)
 
-    def _kept(self, value: Meaning, kind: Any, made: Body) -> Meaning:
+    def _kept(self, value: Meaning, kind: Any, made: LogicActionEffect) -> Meaning:
         """A value as one of a type: there is no step where it is none, as in a small size."""
-        if isinstance(value, Number) and isinstance(kind, Ordered):
+        if isinstance(value, KnownInt) and isinstance(kind, OrderedIntType):
             there, point = self._meanings.numbered(kind.parameter, value.value)
             made.enabled.append(bits.implies(bits.every(self._path), there))
             return point
@@ -93,15 +104,15 @@ class Statements:
         made.enabled.append(bits.implies(bits.every(self._path), fits))
         return self._expressions.fitted(value, kind)
 
-    def _run(self, body: tuple[Stmt, ...], made: Body) -> None:
+    def _run(self, body: tuple[Stmt, ...], made: LogicActionEffect) -> None:
         for stmt in body:
             try:
                 self._statement(stmt, made)
-            except Outside as outside:
+            except NotFirstOrder as outside:
                 outside.span = outside.span or stmt.span
                 raise
 
-    def _assert(self, stmt: Stmt, made: Body) -> None:
+    def _assert(self, stmt: Stmt, made: LogicActionEffect) -> None:
         """Note when an assertion of a statement fails. Unlike a guard, it is never left out."""
         own = stmt.condition if isinstance(stmt, If) else stmt
         if has_assertions(own):
@@ -110,7 +121,7 @@ class Statements:
             made.failures.append((stmt.span, bits.every((*made.enabled, bits.negation(holds)))))
             made.enabled.append(holds)
 
-    def _exceptions(self, stmt: Stmt, made: Body) -> None:
+    def _exceptions(self, stmt: Stmt, made: LogicActionEffect) -> None:
         """Note when an operation of a statement raises."""
         own = stmt.condition if isinstance(stmt, If) else stmt
         conditions: list[Bit] = []
@@ -118,17 +129,17 @@ class Statements:
             try:
                 condition = returns(own, sufficient=sufficient)
                 conditions.append(self._expressions.bit(condition, made.frame))
-            except Outside:
+            except NotFirstOrder:
                 conditions.append(not sufficient)
         self._partial(made, *conditions)
 
-    def _partial(self, made: Body, sufficient: Bit, necessary: Bit) -> None:
+    def _partial(self, made: LogicActionEffect, sufficient: Bit, necessary: Bit) -> None:
         """Note an operation with the conditions under which it returns."""
         path = bits.every(self._path)
         made.raises.append(bits.every((bits.negation(sufficient), path, *made.enabled)))
         made.returns.append(bits.implies(path, necessary))
 
-    def _statement(self, stmt: Stmt, made: Body) -> None:
+    def _statement(self, stmt: Stmt, made: LogicActionEffect) -> None:
         if isinstance(stmt, For) and len(copying := on_locals(stmt, self._types)) > 1:
             self._run(copying, made)
             return
@@ -149,36 +160,42 @@ class Statements:
             case For():
                 made.frame = self._expressions.run((stmt,), made.frame)
 
-    def _require(self, condition: Expr, made: Body) -> None:
+    def _require(self, condition: Expr, made: LogicActionEffect) -> None:
         try:
             bit = self._expressions.bit(condition, made.frame)
-        except Outside as outside:
-            made.left_out.append(LeftOut(str(outside), "the guard is left out", outside.span))
+        except NotFirstOrder as outside:
+            made.left_out.append(
+                AbstractedStatement(str(outside), "the guard is left out", outside.span)
+            )
             return
         made.enabled.append(bits.implies(bits.every(self._path), bit))
 
-    def _condition(self, condition: Expr, made: Body) -> Bit:
+    def _condition(self, condition: Expr, made: LogicActionEffect) -> Bit:
         try:
             return self._expressions.bit(condition, made.frame)
-        except Outside as outside:
-            made.left_out.append(LeftOut(str(outside), "either arm is possible", outside.span))
+        except NotFirstOrder as outside:
+            made.left_out.append(
+                AbstractedStatement(str(outside), "either arm is possible", outside.span)
+            )
             return bits.fresh_bit(self._fresh("either"))
 
     def _fresh(self, what: str) -> str:
         self._unknowns += 1
         return f"{self._name}.{self._unknowns}.{what}"  # no parameter begins with a digit
 
-    def _stored(self, value: Expr, kind: Any, made: Body) -> Meaning:
+    def _stored(self, value: Expr, kind: Any, made: LogicActionEffect) -> Meaning:
         """A value for a place of a type; any, where the logic cannot express it."""
         try:
             found = self._kept(self._expressions.value(value, made.frame), kind, made)
             self._meanings.require_words(found)
             return found
-        except Outside as outside:
-            made.left_out.append(LeftOut(str(outside), "it may be any value", outside.span))
+        except NotFirstOrder as outside:
+            made.left_out.append(
+                AbstractedStatement(str(outside), "it may be any value", outside.span)
+            )
             return self._meanings.unknown(kind, self._fresh("any"))
 
-    def _temporary(self, value: Expr, kind: Any, made: Body) -> Meaning:
+    def _temporary(self, value: Expr, kind: Any, made: LogicActionEffect) -> Meaning:
         """Prepare a value for a local, to which no declared bound applies."""
         try:
             found = self._expressions.value(value, made.frame)
@@ -186,9 +203,9 @@ class Statements:
                 found = self._expressions.fitted(found, kind)
             self._meanings.require_words(found)
             return found
-        except Outside as outside:
+        except NotFirstOrder as outside:
             span = outside.span or value.span
-            made.left_out.append(LeftOut(str(outside), "it may be any value", span))
+            made.left_out.append(AbstractedStatement(str(outside), "it may be any value", span))
             return self._unbounded(kind)
 
     def _unbounded(self, kind: Any) -> Meaning:
@@ -198,34 +215,38 @@ class Statements:
         there = bits.fresh_bit(self._fresh("there"))
         match kind:
             case OptionType(inner):
-                return Optional(there, self._unbounded(inner))
-            case Ordered():
+                return LogicOption(there, self._unbounded(inner))
+            case OrderedIntType():
                 point = self._meanings.point(self._meanings.unknown(kind, self._fresh("any")), kind)
-                return Loose(point, there, bits.fresh_bit(self._fresh("above")))
-        raise Outside("a temporary collection of computed numbers")
+                return MaybeOrdinal(point, there, bits.fresh_bit(self._fresh("above")))
+        raise NotFirstOrder("a temporary collection of computed numbers")
 
     def _branch(
-        self, condition: Bit, then: tuple[Stmt, ...], orelse: tuple[Stmt, ...], made: Body
+        self,
+        condition: Bit,
+        then: tuple[Stmt, ...],
+        orelse: tuple[Stmt, ...],
+        made: LogicActionEffect,
     ) -> None:
         if isinstance(condition, bool):
             self._run(then if condition else orelse, made)
             return
         before, ends = made.frame, []
-        for arm, way in ((then, condition), (orelse, bits.negation(condition))):
+        for arm, taken in ((then, condition), (orelse, bits.negation(condition))):
             made.frame = before
-            self._path.append(way)
+            self._path.append(taken)
             self._run(arm, made)
             self._path.pop()
             ends.append(made.frame)
         one, other = ends
         merged = self._expressions.merged
-        made.frame = Frame(
+        made.frame = LogicScope(
             merged(condition, one.variables, other.variables),
             before.after,
             merged(condition, one.locals, other.locals),
         )
 
-    def _choose(self, stmt: Choose, made: Body) -> None:
+    def _choose(self, stmt: Choose, made: LogicActionEffect) -> None:
         binder = stmt.binder
         source = as_set(self._expressions.value(binder.source, made.frame))
         if source.items and isinstance(binder.type, IntType):  # bounded ints have no unknowns
@@ -244,14 +265,14 @@ class Statements:
 
     # --- Places ---
 
-    def _store(self, stmt: Assign | Mutate, made: Body) -> None:
+    def _store(self, stmt: Assign | Mutate, made: LogicActionEffect) -> None:
         """Change a place."""
         place, frame = stmt.place, made.frame
-        holders: list[tuple[MapOf, Meaning]] = []
+        holders: list[tuple[LogicMap, Meaning]] = []
         current = frame.variables[place.var]
         for step in place.steps:
-            if not isinstance(step, Key) or not isinstance(current, MapOf):
-                raise Outside("a sequence that changes in place", stmt.span)
+            if not isinstance(step, Key) or not isinstance(current, LogicMap):
+                raise NotFirstOrder("a sequence that changes in place", stmt.span)
             key = self._expressions.value(step.key, frame)
             holders.append((current, key))
             current = current.get(key)
@@ -263,26 +284,26 @@ class Statements:
             new = self._expressions.with_value(holder, key, new)
         made.frame = frame.storing(place.var, new)
 
-    def _changed(self, stmt: Mutate, old: Meaning, made: Body) -> SetOf:
+    def _changed(self, stmt: Mutate, old: Meaning, made: LogicActionEffect) -> LogicSet:
         """A set after an in-place change."""
         kind: Any = stmt.place.type
-        if not isinstance(kind, SetType) or not isinstance(old, SetOf):
-            raise Outside("a sequence or bag that changes in place", stmt.span)
+        if not isinstance(kind, SetType) or not isinstance(old, LogicSet):
+            raise NotFirstOrder("a sequence or bag that changes in place", stmt.span)
         if stmt.change is Change.CLEAR:
-            return SetOf(kind.element, lambda _: False)
+            return LogicSet(kind.element, lambda _: False)
         if stmt.change is Change.UNITE:
             more = self._expressions.value(stmt.args[0], made.frame)
-            assert isinstance(more, SetOf)
+            assert isinstance(more, LogicSet)
             return united(old, more)
         item = self._stored(stmt.args[0], kind.element, made)
         if stmt.change is Change.ADD:
-            return SetOf(
+            return LogicSet(
                 kind.element,
                 lambda x: bits.either(old.contains(x), self._meanings.equal(x, item)),
             )
         if stmt.change is Change.REMOVE:
             self._partial(made, old.contains(item), old.contains(item))
-        return SetOf(
+        return LogicSet(
             kind.element,
             lambda x: bits.both(old.contains(x), bits.negation(self._meanings.equal(x, item))),
         )
@@ -293,4 +314,4 @@ def _has_integers(kind: Any) -> bool:
     match kind:
         case OptionType(inner) | SetType(inner) | MapType(_, inner):
             return _has_integers(inner)
-    return isinstance(kind, Ordered)
+    return isinstance(kind, OrderedIntType)

@@ -17,12 +17,22 @@ import z3
 from .....language.ir.types import DictType, EnumType, OptionType, RecordType, UnionType
 from .....language.values.core import singular
 from .....support.limits import Deadline
-from ....result import Query, Violation
+from ....result import SolverQuery, Violation
 from .. import bits
-from ..queries import Answer, Solver
+from ..queries import SmtSolver, SolverAnswer
 from ..system import holds
-from .obligations import Claim, Claims
-from .values import Individual, Integer, MapOf, Meaning, Optional, Point, SetOf, Tuple, Variants
+from .obligations import ProofGoal, ProofGoals
+from .values import (
+    LogicMap,
+    LogicOption,
+    LogicRecord,
+    LogicSet,
+    LogicUnion,
+    Meaning,
+    OrdinalValue,
+    SortElement,
+    UnboundedInt,
+)
 
 SIZES = (1, 2, 3, 4, 6, 8, 12)
 """The most members of each sort, attempt after attempt."""
@@ -31,12 +41,12 @@ SECONDS = 2.0
 
 
 def counterexample(
-    claims: Claims, claim: Claim, what: str, deadline: Deadline, queries: list[Query]
+    claims: ProofGoals, claim: ProofGoal, what: str, deadline: Deadline, queries: list[SolverQuery]
 ) -> Violation | None:
     """Describe a state that goes against a claim, after `what` fails. Raises LimitReached."""
     assert claim.bad is not None
     for size in SIZES:
-        solver = Solver(deadline, queries, z3.Solver())
+        solver = SmtSolver(deadline, queries, z3.Solver())
         for formula in (*claim.axioms, *claim.given, claim.bad):
             solver.add(formula)
         members = {}
@@ -44,17 +54,17 @@ def counterexample(
             any_one, *some = (z3.Const(f"{sort}!member{n}", sort) for n in range(size + 1))
             solver.add(z3.ForAll([any_one], z3.Or([any_one == one for one in some])))
             members[sort.name()] = some
-        if solver.ask(f"a state of size {size}: {what}", seconds=SECONDS) is Answer.SAT:
-            lines = _Structure(claims, solver.model(), members).lines(claim.action)
+        if solver.ask(f"a state of size {size}: {what}", seconds=SECONDS) is SolverAnswer.SAT:
+            lines = _FiniteModel(claims, solver.model(), members).lines(claim.action)
             return Violation(claim.item.item.name, "inductive", None, "\n".join([what, *lines]))
     return None
 
 
 @dataclass
-class _Structure:
+class _FiniteModel:
     """A model, with constants that stand for all members of each sort."""
 
-    claims: Claims
+    claims: ProofGoals
     model: z3.ModelRef
     members: Mapping[str, list[z3.ExprRef]]
 
@@ -63,7 +73,7 @@ class _Structure:
         claims, found = self.claims, self.claims.theory.lifted
         yield "a state that the logic allows, and that need not be reachable:"
         for name in (name for name in found.nodes if name in self.members):
-            nodes = (self._text(Individual(name, one), None) for one in self._all(name))
+            nodes = (self._text(SortElement(name, one), None) for one in self._all(name))
             yield f"  {name} = {{{', '.join(nodes)}}}"
         world = claims.before if action else claims.start.after
         for one in found.ir.variables:
@@ -106,39 +116,39 @@ class _Structure:
 
     def _text(self, value: Meaning, kind: Any) -> str:
         match value, kind:
-            case Individual(_, term), EnumType(_, members):
+            case SortElement(_, term), EnumType(_, members):
                 return members[self._place(term)]
-            case Individual(sort, term), _:
+            case SortElement(sort, term), _:
                 return f"{singular(sort)}{self._place(term) + 1}"
-            case Point(parameter, _, term, offset), _:
+            case OrdinalValue(parameter, _, term, offset), _:
                 low = self.claims.theory.meanings.extents[parameter].low
                 return str(low + self._place(term) + offset)
-            case Integer(term), _:
+            case UnboundedInt(term), _:
                 return str(self._value(term))
-            case Optional(present, inner), OptionType():
+            case LogicOption(present, inner), OptionType():
                 if inner is None or not holds(present, self.model):
                     return "None"
                 return self._text(inner, kind.inner)
-            case Tuple((MapOf() as held,)), DictType():
+            case LogicRecord((LogicMap() as held,)), DictType():
                 items = ((key, held.get(key)) for key in self._values(held.key))
                 return self._items(held, ((k, v) for k, v in items if self._is_there(v)))
-            case Tuple(parts), RecordType(name, fields):
+            case LogicRecord(parts), RecordType(name, fields):
                 told = (self._text(p, field) for p, (_, field) in zip(parts, fields, strict=True))
                 return f"{name.removeprefix('tuple')}({', '.join(told)})"
-            case Variants(cases), UnionType(variants):
+            case LogicUnion(cases), UnionType(variants):
                 place = next(at for at, (is_it, _) in cases.items() if holds(is_it, self.model))
                 return self._text(cases[place][1], variants[place])
-            case SetOf(element, contains), _:
+            case LogicSet(element, contains), _:
                 inside = (x for x in self._values(element) if holds(contains(x), self.model))
                 return f"{{{', '.join(self._text(x, element) for x in inside)}}}"
-            case MapOf(key, _, get), _:
+            case LogicMap(key, _, get), _:
                 return self._items(value, ((one, get(one)) for one in self._values(key)))
         return str(holds(value, self.model) if isinstance(value, bool | z3.BoolRef) else "?")
 
     def _is_there(self, slot: Meaning) -> bool:
-        return isinstance(slot, Optional) and holds(slot.present, self.model)
+        return isinstance(slot, LogicOption) and holds(slot.present, self.model)
 
-    def _items(self, table: MapOf, items: Iterator[tuple[Meaning, Meaning]]) -> str:
+    def _items(self, table: LogicMap, items: Iterator[tuple[Meaning, Meaning]]) -> str:
         told = (f"{self._text(k, table.key)}: {self._text(v, table.value)}" for k, v in items)
         return f"{{{', '.join(told)}}}"
 
@@ -146,12 +156,12 @@ class _Structure:
 def _substituted(value: Any, pairs: list[tuple[z3.ExprRef, z3.ExprRef]]) -> Any:
     """The value of a case, with terms for its variables."""
     match value:
-        case Individual() | Point() | Integer():
+        case SortElement() | OrdinalValue() | UnboundedInt():
             return replace(value, term=z3.substitute(value.term, *pairs))
-        case Optional(present, inner):
-            return Optional(present, _substituted(inner, pairs))
-        case Tuple(fields):
-            return Tuple(tuple(_substituted(one, pairs) for one in fields))
-        case Variants(cases):
-            return Variants({at: (b, _substituted(one, pairs)) for at, (b, one) in cases.items()})
+        case LogicOption(present, inner):
+            return LogicOption(present, _substituted(inner, pairs))
+        case LogicRecord(fields):
+            return LogicRecord(tuple(_substituted(one, pairs) for one in fields))
+        case LogicUnion(cases):
+            return LogicUnion({at: (b, _substituted(one, pairs)) for at, (b, one) in cases.items()})
     return value

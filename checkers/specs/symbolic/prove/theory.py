@@ -8,16 +8,16 @@ from dataclasses import dataclass
 from .....language.ir.nodes import Action, Expr, Parameter, Span, Variable
 from .. import bits
 from ..bits import Bit
-from .compare import Meanings
-from .expressions import Expressions, Frame
-from .lifting import Lifted, declared, extents
-from .logic import Logic
-from .statements import Body, LeftOut, Statements
-from .values import Meaning, Outside
+from .compare import LogicValueComparer
+from .expressions import LogicExpressionEncoder, LogicScope
+from .generalizing import SizeGenericSpec, declared, extents
+from .logic import FirstOrderSignature
+from .statements import AbstractedStatement, LogicActionEffect, LogicStatementEncoder
+from .values import Meaning, NotFirstOrder
 
 
 @dataclass(frozen=True, eq=False)
-class World:
+class LogicState:
     """A symbolic state. `fits` says that each variable has a value of its type."""
 
     variables: Mapping[str, Meaning]
@@ -25,70 +25,70 @@ class World:
 
 
 @dataclass(frozen=True, eq=False)
-class Move:
+class LogicTransition:
     """An action out of a world, or the start: where `enabled`, it leads to `after`."""
 
     name: str
     action: Action | None
     parameters: Mapping[str, Meaning]
     enabled: Bit
-    after: World
-    left_out: tuple[LeftOut, ...]
+    after: LogicState
+    left_out: tuple[AbstractedStatement, ...]
     failures: tuple[tuple[Span | None, Bit], ...]  # the condition under which an assertion fails
     raises: Bit  # true at least where it raises another exception
     returns: Bit  # true at least where it does not
 
 
-class Theory:
+class LogicTransitionSystem:
     """The logic of one spec."""
 
-    def __init__(self, lifted: Lifted) -> None:
+    def __init__(self, lifted: SizeGenericSpec) -> None:
         self.lifted = lifted
-        self.logic = Logic()
-        self.meanings = Meanings(self.logic, extents(lifted.ir), lifted.least)
+        self.logic = FirstOrderSignature()
+        self.meanings = LogicValueComparer(self.logic, extents(lifted.ir), lifted.least)
         for kind in declared(lifted.ir):  # it has values in every size, so its first one is there
             least = lifted.least.get(kind.parameter, kind.low - kind.above)
             self.logic.certain(kind.parameter, max(kind.low, least + kind.above))
 
-    def world(self, name: str = "") -> World:
+    def world(self, name: str = "") -> LogicState:
         """A state of which nothing is known."""
         prefix = f"{name}." if name else ""
         made = {v.name: self._any(v, prefix, v.span) for v in self.lifted.ir.variables}
         variables = {name: value for name, (value, _) in made.items()}
-        return World(variables, tuple(fits for _, fits in made.values()))
+        return LogicState(variables, tuple(fits for _, fits in made.values()))
 
     def _any(
         self, declared: Variable | Parameter, prefix: str, span: Span | None
     ) -> tuple[Meaning, Bit]:
-        """Any value of a variable or parameter, and that it is one; raises `Outside`."""
+        """Any value of a variable or parameter, and that it is one; raises `NotFirstOrder`."""
         try:
             value = self.meanings.unknown(declared.type, f"{prefix}{declared.name}")
             return value, self.meanings.fits(value, declared.type)
-        except Outside as outside:
-            raise Outside(f"{outside} (in {declared.name})", outside.span or span) from None
+        except NotFirstOrder as outside:
+            raise NotFirstOrder(f"{outside} (in {declared.name})", outside.span or span) from None
 
-    def start(self) -> Move:
-        """The initial states; raises `Outside`."""
-        statements = Statements(self.meanings, "the start", self.lifted.ir.variables)
-        made = Body(Frame({}))
+    def start(self) -> LogicTransition:
+        """The initial states; raises `NotFirstOrder`."""
+        statements = LogicStatementEncoder(self.meanings, "the start", self.lifted.ir.variables)
+        made = LogicActionEffect(LogicScope({}))
         for v in self.lifted.ir.variables:
             made.frame = made.frame.storing(v.name, statements.initial(v.initial, v.type, made))
         body = statements.run(self.lifted.ir.start, made)
         return self._move("the initial states", None, {}, body, [])
 
-    def moves(self, before: World) -> Iterator[Move]:
-        """Every action out of a world; raises `Outside`."""
+    def moves(self, before: LogicState) -> Iterator[LogicTransition]:
+        """Every action out of a world; raises `NotFirstOrder`."""
         for action in self.lifted.ir.actions:
             yield self.move(action, before)
 
-    def move(self, action: Action, before: World) -> Move:
-        """An action out of a world; raises `Outside`."""
+    def move(self, action: Action, before: LogicState) -> LogicTransition:
+        """An action out of a world; raises `NotFirstOrder`."""
         made = {p.name: self._any(p, f"{action.name}.", action.span) for p in action.parameters}
         parameters = {name: value for name, (value, _) in made.items()}
         fits = [fits for _, fits in made.values()]
-        frame = Frame(before.variables, None, parameters)
-        statements = Statements(self.meanings, action.name, self.lifted.ir.variables)
-        body = statements.run(action.body, Body(frame))
+        frame = LogicScope(before.variables, None, parameters)
+        statements = LogicStatementEncoder(self.meanings, action.name, self.lifted.ir.variables)
+        body = statements.run(action.body, LogicActionEffect(frame))
         return self._move(action.name, action, parameters, body, fits)
 
     def _move(
@@ -96,17 +96,19 @@ class Theory:
         name: str,
         action: Action | None,
         parameters: Mapping[str, Meaning],
-        body: Body,
+        body: LogicActionEffect,
         fits: list[Bit],
-    ) -> Move:
+    ) -> LogicTransition:
         enabled = bits.every((*fits, *body.enabled))
-        after = World(body.frame.variables)
+        after = LogicState(body.frame.variables)
         failures = tuple((span, bits.every((*fits, bad))) for span, bad in body.failures)
         left_out, returns = tuple(body.left_out), bits.every(body.returns)
         raises = bits.every((*fits, bits.some(body.raises)))
-        return Move(name, action, parameters, enabled, after, left_out, failures, raises, returns)
+        return LogicTransition(
+            name, action, parameters, enabled, after, left_out, failures, raises, returns
+        )
 
-    def holds(self, predicate: Expr, world: World) -> Bit:
-        """A predicate of a state; raises `Outside`."""
+    def holds(self, predicate: Expr, world: LogicState) -> Bit:
+        """A predicate of a state; raises `NotFirstOrder`."""
         with self.logic.formula():
-            return Expressions(self.meanings).bit(predicate, Frame(world.variables))
+            return LogicExpressionEncoder(self.meanings).bit(predicate, LogicScope(world.variables))

@@ -23,25 +23,25 @@ from .....language.ir.types import (
 )
 from .. import bits
 from ..bits import Bit
+from .generalizing import OrderedIntType
 from .integers import term_of
-from .lifting import Ordered
-from .logic import Logic, forall
+from .logic import FirstOrderSignature, forall
 from .values import (
-    Case,
-    End,
-    Individual,
-    Integer,
-    Listed,
-    Loose,
-    MapOf,
+    KnownInt,
+    LogicMap,
+    LogicOption,
+    LogicRecord,
+    LogicSet,
+    LogicUnion,
+    MaybeOrdinal,
     Meaning,
-    Number,
-    Optional,
-    Outside,
-    Point,
-    SetOf,
-    Tuple,
-    Variants,
+    NotFirstOrder,
+    OrdinalValue,
+    ParamOffset,
+    QuantifiedValues,
+    SortElement,
+    UnboundedInt,
+    UnorderedSequence,
     as_bit,
     as_tuple,
     describe,
@@ -51,7 +51,7 @@ MOST = 9
 """The largest number, counted from the least value, that an ordered type has a name for."""
 
 
-class Unknowns(ABC):
+class FreshValueFactory(ABC):
     """Values by type: unknowns, the forms they have, all values.
 
     `extents` has the values of each ordered parameter, over all declared types; `least` the
@@ -59,7 +59,10 @@ class Unknowns(ABC):
     """
 
     def __init__(
-        self, logic: Logic, extents: Mapping[str, Ordered], least: Mapping[str, int] | None = None
+        self,
+        logic: FirstOrderSignature,
+        extents: Mapping[str, OrderedIntType],
+        least: Mapping[str, int] | None = None,
     ) -> None:
         self.logic = logic
         self.extents = extents
@@ -67,7 +70,7 @@ class Unknowns(ABC):
 
     # --- Ordered values ---
 
-    def within(self, kind: Ordered, term: z3.ExprRef, *, exactly: bool = False) -> Bit:
+    def within(self, kind: OrderedIntType, term: z3.ExprRef, *, exactly: bool = False) -> Bit:
         """The formula that a point is in its type. The upper bound applies only if `exactly`.
 
         Raises Outside where exactly that cannot be said.
@@ -80,39 +83,39 @@ class Unknowns(ABC):
         if kind.above == extent.above - 1:
             parts.append(self.logic.less(name, term, self.logic.largest(name)))
         elif exactly and kind.above < extent.above:
-            raise Outside(f"values of {name} that end before others do")
+            raise NotFirstOrder(f"values of {name} that end before others do")
         return bits.every(parts)
 
-    def point(self, value: Meaning, kind: Ordered) -> Point:
+    def point(self, value: Meaning, kind: OrderedIntType) -> OrdinalValue:
         """A value of an ordered type as a point."""
         match value:
-            case Number(number):
+            case KnownInt(number):
                 return self.certain(kind.parameter, number)
-            case End(parameter, above) if parameter == kind.parameter:
+            case ParamOffset(parameter, above) if parameter == kind.parameter:
                 extent = self.extents[parameter]
                 if above == extent.above:
-                    return Point(parameter, extent.low, self.logic.largest(parameter))
-            case Point(parameter, _, _, 0) if parameter == kind.parameter:
+                    return OrdinalValue(parameter, extent.low, self.logic.largest(parameter))
+            case OrdinalValue(parameter, _, _, 0) if parameter == kind.parameter:
                 return value
-        raise Outside(f"a number that is not known to be one of {kind.parameter}")
+        raise NotFirstOrder(f"a number that is not known to be one of {kind.parameter}")
 
-    def certain(self, parameter: str, value: int) -> Point:
+    def certain(self, parameter: str, value: int) -> OrdinalValue:
         """A number as a point of a parameter that has it in every size."""
         there, point = self.numbered(parameter, value)
         if there is not True:
-            raise Outside(f"{value}, which {parameter} has in some sizes only")
+            raise NotFirstOrder(f"{value}, which {parameter} has in some sizes only")
         return point
 
-    def numbered(self, parameter: str, value: int) -> tuple[Bit, Point]:
+    def numbered(self, parameter: str, value: int) -> tuple[Bit, OrdinalValue]:
         """The condition that a number is a value of a parameter, and the corresponding point."""
         low = self.extents[parameter].low
         if value - low > MOST:
-            raise Outside(f"{value} among the values of {parameter}")
+            raise NotFirstOrder(f"{value} among the values of {parameter}")
         there = low <= value and self.logic.there(parameter, value)
         return there, self.as_point(parameter, low, max(low, value))
 
-    def as_point(self, parameter: str, low: int, value: int) -> Point:
-        return Point(
+    def as_point(self, parameter: str, low: int, value: int) -> OrdinalValue:
+        return OrdinalValue(
             parameter, low, self.logic.number(parameter, self.extents[parameter].low, value)
         )
 
@@ -133,30 +136,32 @@ class Unknowns(ABC):
             case BoolType():
                 return self._symbol(name, columns, z3.BoolSort())
             case NodeType(sort):
-                return Individual(
+                return SortElement(
                     sort.name, self._symbol(name, columns, self.logic.sort(sort.name))
                 )
             case EnumType():
                 sort = self.logic.members(kind)[0].sort()
-                return Individual(kind.name, self._symbol(name, columns, sort))
-            case Ordered(parameter, low, _):
-                return Point(
+                return SortElement(kind.name, self._symbol(name, columns, sort))
+            case OrderedIntType(parameter, low, _):
+                return OrdinalValue(
                     parameter, low, self._symbol(name, columns, self.logic.sort(parameter))
                 )
             case IntType() if is_wide(kind):
-                return Integer(self._symbol(name, columns, z3.IntSort()))
+                return UnboundedInt(self._symbol(name, columns, z3.IntSort()))
             case OptionType(inner):
                 present = self._symbol(f"{name}.present", columns, z3.BoolSort())
-                return Optional(present, self.unknown(inner, f"{name}.value", columns))
+                return LogicOption(present, self.unknown(inner, f"{name}.value", columns))
             case RecordType(_, fields):
-                return Tuple(tuple(self.unknown(k, f"{name}.{n}", columns) for n, k in fields))
+                return LogicRecord(
+                    tuple(self.unknown(k, f"{name}.{n}", columns) for n, k in fields)
+                )
             case UnionType(variants):
                 return self._unknown_variant(variants, name, columns)
             case SetType(element):
-                return SetOf(element, lambda item: self._holds(item, element, name, columns))
+                return LogicSet(element, lambda item: self._holds(item, element, name, columns))
             case MapType(key, value):
-                return MapOf(key, value, lambda k: self._at(k, key, value, name, columns))
-        raise Outside(describe(kind))
+                return LogicMap(key, value, lambda k: self._at(k, key, value, name, columns))
+        raise NotFirstOrder(describe(kind))
 
     def _symbol(self, name: str, columns: tuple[z3.ExprRef, ...], sort: z3.SortRef) -> z3.ExprRef:
         if not columns:
@@ -165,17 +170,17 @@ class Unknowns(ABC):
 
     def _unknown_variant(
         self, variants: tuple[RecordType, ...], name: str, columns: tuple[z3.ExprRef, ...]
-    ) -> Variants:
-        cases: dict[int, tuple[Bit, Tuple]] = {}
+    ) -> LogicUnion:
+        cases: dict[int, tuple[Bit, LogicRecord]] = {}
         other: list[Bit] = []
         for place, variant in enumerate(variants):
             last = place == len(variants) - 1
             is_it: Bit = True if last else self._symbol(f"{name}.{place}", columns, z3.BoolSort())
             record = self.unknown(variant, f"{name}.{variant.name}", columns)
-            assert isinstance(record, Tuple)
+            assert isinstance(record, LogicRecord)
             cases[place] = (bits.every((*other, is_it)), record)
             other.append(bits.negation(is_it))
-        return Variants(cases)
+        return LogicUnion(cases)
 
     def _holds(
         self, item: Meaning, element: Any, name: str, columns: tuple[z3.ExprRef, ...]
@@ -202,23 +207,23 @@ class Unknowns(ABC):
             case BoolType(), _:
                 yield as_bit(value), ".true", ()
                 yield bits.negation(as_bit(value)), ".false", ()
-            case ((NodeType() | EnumType()), Individual(_, term)):
+            case ((NodeType() | EnumType()), SortElement(_, term)):
                 yield True, "", (term,)
             case IntType(), _ if is_wide(kind):
                 yield True, "", (term_of(value),)
-            case Ordered(parameter), Number(number):
+            case OrderedIntType(parameter), KnownInt(number):
                 there, point = self.numbered(parameter, number)
                 yield there, "", (point.term,)
-            case Ordered(), Loose(point, inside):
+            case OrderedIntType(), MaybeOrdinal(point, inside):
                 yield inside, "", (self.point(point, kind).term,)
-            case Ordered(), _:
+            case OrderedIntType(), _:
                 yield True, "", (self.point(value, kind).term,)
-            case OptionType(inner), Optional(present, content):
+            case OptionType(inner), LogicOption(present, content):
                 yield bits.negation(present), ".none", ()
                 if content is not None:
                     for when, form, terms in self.forms(content, inner):
                         yield bits.both(present, when), f".some{form}", terms
-            case RecordType(_, fields), Tuple(parts):
+            case RecordType(_, fields), LogicRecord(parts):
                 pairs = zip(parts, fields, strict=True)
                 for combined in itertools.product(
                     *(tuple(self.forms(p, k)) for p, (_, k) in pairs)
@@ -226,12 +231,12 @@ class Unknowns(ABC):
                     when = bits.every(one for one, _, _ in combined)
                     form = "".join(name for _, name, _ in combined)
                     yield when, form, tuple(t for _, _, terms in combined for t in terms)
-            case UnionType(variants), Variants(cases):
+            case UnionType(variants), LogicUnion(cases):
                 for place, (is_it, record) in cases.items():
                     for when, form, terms in self.forms(record, variants[place]):
                         yield bits.both(is_it, when), f".{variants[place].name}{form}", terms
             case _:
-                raise Outside(f"a set or map over {describe(kind)}")
+                raise NotFirstOrder(f"a set or map over {describe(kind)}")
 
     def fits(self, value: Meaning, kind: Any, *, exactly: bool = False) -> Bit:
         """The formula that a value respects its types' lower bounds, at every key of a map.
@@ -239,29 +244,29 @@ class Unknowns(ABC):
         `exactly`: to all values of its types; see `within`.
         """
         match kind, value:
-            case IntType(), Integer() if exactly:
-                raise Outside(f"all {describe(kind)}")
-            case Ordered(), Point(_, _, term, 0):
+            case IntType(), UnboundedInt() if exactly:
+                raise NotFirstOrder(f"all {describe(kind)}")
+            case OrderedIntType(), OrdinalValue(_, _, term, 0):
                 return self.within(kind, term, exactly=exactly)
-            case Ordered(), _:
-                raise Outside("a number that may be beyond its type")
-            case OptionType(inner), Optional(present, content) if content is not None:
+            case OrderedIntType(), _:
+                raise NotFirstOrder("a number that may be beyond its type")
+            case OptionType(inner), LogicOption(present, content) if content is not None:
                 return bits.implies(present, self.fits(content, inner, exactly=exactly))
-            case RecordType(_, fields), Tuple(parts):
+            case RecordType(_, fields), LogicRecord(parts):
                 pairs = zip(parts, fields, strict=True)
                 return bits.every(self.fits(p, field, exactly=exactly) for p, (_, field) in pairs)
-            case UnionType(variants), Variants(cases):
+            case UnionType(variants), LogicUnion(cases):
                 return bits.every(
                     bits.implies(is_it, self.fits(record, variants[place], exactly=exactly))
                     for place, (is_it, record) in cases.items()
                 )
-            case SetType(element), SetOf():
+            case SetType(element), LogicSet():
                 return self._elements_fit(element, value)
-            case MapType(key, inner), MapOf():
+            case MapType(key, inner), LogicMap():
                 return self.for_all(key, lambda k: self.fits(value.get(k), inner))
         return True
 
-    def _elements_fit(self, element: Any, value: SetOf) -> Bit:
+    def _elements_fit(self, element: Any, value: LogicSet) -> Bit:
         """The formula that a set's elements respect their type's lower bounds."""
         return bits.every(
             forall(case.variables, bits.implies(value.contains(case.value), case.fits))
@@ -270,65 +275,67 @@ class Unknowns(ABC):
 
     # --- All values ---
 
-    def cases(self, kind: Any, name: str = "", *, exactly: bool = True) -> list[Case]:
+    def cases(self, kind: Any, name: str = "", *, exactly: bool = True) -> list[QuantifiedValues]:
         """All values of a type: those of one case or another, as variables run.
 
         `name` is how they are called in the spec. Where not `exactly`, there may be others.
         """
         match kind:
             case BoolType():
-                return [Case((), False), Case((), True)]
+                return [QuantifiedValues((), False), QuantifiedValues((), True)]
             case NodeType(sort):
                 variable = self.logic.variable(self.logic.sort(sort.name), name or sort.name)
-                return [Case((variable,), Individual(sort.name, variable))]
+                return [QuantifiedValues((variable,), SortElement(sort.name, variable))]
             case EnumType():
                 sort = self.logic.members(kind)[0].sort()
                 variable = self.logic.variable(sort, name or kind.name)
-                return [Case((variable,), Individual(kind.name, variable))]
-            case Ordered(parameter, low, _):
+                return [QuantifiedValues((variable,), SortElement(kind.name, variable))]
+            case OrderedIntType(parameter, low, _):
                 variable = self.logic.variable(self.logic.sort(parameter), name or parameter)
                 fits = self.within(kind, variable, exactly=exactly)
-                return [Case((variable,), Point(parameter, low, variable), fits)]
+                return [QuantifiedValues((variable,), OrdinalValue(parameter, low, variable), fits)]
             case IntType() if is_wide(kind):
                 variable = self.logic.variable(z3.IntSort(), name or "int")
-                return [Case((variable,), Integer(variable))]
+                return [QuantifiedValues((variable,), UnboundedInt(variable))]
             case OptionType(inner):
                 present = [
-                    Case(case.variables, Optional(True, case.value), case.fits)
+                    QuantifiedValues(case.variables, LogicOption(True, case.value), case.fits)
                     for case in self.cases(inner, name, exactly=exactly)
                 ]
-                return [Case((), Optional(False, None)), *present]
+                return [QuantifiedValues((), LogicOption(False, None)), *present]
             case RecordType(_, fields):
                 return self._products(
                     [self.cases(field, f"{name}.{n}", exactly=exactly) for n, field in fields]
                 )
             case UnionType(variants):
                 return [
-                    Case(case.variables, Variants({place: (True, as_tuple(case.value))}), case.fits)
+                    QuantifiedValues(
+                        case.variables, LogicUnion({place: (True, as_tuple(case.value))}), case.fits
+                    )
                     for place, variant in enumerate(variants)
                     for case in self.cases(variant, name, exactly=exactly)
                 ]
-        raise Outside(f"all {describe(kind)}")
+        raise NotFirstOrder(f"all {describe(kind)}")
 
-    def _products(self, parts: list[list[Case]]) -> list[Case]:
+    def _products(self, parts: list[list[QuantifiedValues]]) -> list[QuantifiedValues]:
         return [
-            Case(
+            QuantifiedValues(
                 tuple(v for case in combined for v in case.variables),
-                Tuple(tuple(case.value for case in combined)),
+                LogicRecord(tuple(case.value for case in combined)),
                 bits.every(case.fits for case in combined),
             )
             for combined in itertools.product(*parts)
         ]
 
     def require_words(self, value: Meaning) -> None:
-        """Raise `Outside` where a set or map will, once it is asked."""
+        """Raise `NotFirstOrder` where a set or map will, once it is asked."""
         match value:
-            case Listed(members):
+            case UnorderedSequence(members):
                 self.require_words(members)
-            case SetOf(element, items=None):
+            case LogicSet(element, items=None):
                 for case in self.cases(element, exactly=False):
                     value.contains(case.value)
-            case MapOf(key):
+            case LogicMap(key):
                 for case in self.cases(key, exactly=False):
                     self.require_words(value.get(case.value))
 

@@ -3,9 +3,9 @@
 Sets and maps are what they answer: a set whether something is in it, a map what it has at a key. A
 state variable answers with relations and functions that nothing is known of.
 
-Integers are `Point`s of an ordered parameter, `Number`s that are known, the `End` of a parameter,
-or the `Count` of a set: of that can be asked whether it is 0, or `HowMany` nodes there are.
-Only an `Integer` has arithmetic.
+Integers are `OrdinalValue`s of an ordered parameter, `KnownInt`s that are known, the `ParamOffset`
+of a parameter, or the `SetCardinality` of a set: of that can be asked whether it is 0, or
+`SortSize` nodes there are. Only an `UnboundedInt` has arithmetic.
 """
 
 from __future__ import annotations
@@ -19,10 +19,10 @@ import z3
 from .....language.ir.nodes import Span
 from .....language.ir.types import IntType, MapType, SeqType, SetType
 from ..bits import Bit
-from .lifting import Ordered
+from .generalizing import OrderedIntType
 
 
-class Outside(Exception):
+class NotFirstOrder(Exception):
     """A construct that cannot be expressed in first-order logic, with its position."""
 
     def __init__(self, what: str, span: Span | None = None) -> None:
@@ -31,7 +31,7 @@ class Outside(Exception):
 
 
 @dataclass(frozen=True, eq=False)
-class Individual:
+class SortElement:
     """A node, or a member of an enumeration; `sort` is the name of its sort."""
 
     sort: str
@@ -39,7 +39,7 @@ class Individual:
 
 
 @dataclass(frozen=True, eq=False)
-class Point:
+class OrdinalValue:
     """A value of an ordered parameter, `offset` steps further on."""
 
     parameter: str
@@ -49,33 +49,33 @@ class Point:
 
 
 @dataclass(frozen=True, eq=False)
-class Loose:
+class MaybeOrdinal:
     """A temporary integer: `point` if it is `inside` the values of a parameter.
 
     Otherwise it is `above` them all, or below.
     """
 
-    point: Point
+    point: OrdinalValue
     inside: Bit
     above: Bit
 
 
 @dataclass(frozen=True)
-class Number:
+class KnownInt:
     """An integer that is known."""
 
     value: int
 
 
 @dataclass(frozen=True, eq=False)
-class Integer:
+class UnboundedInt:
     """An int without bounds."""
 
     term: z3.ArithRef
 
 
 @dataclass(frozen=True)
-class End:
+class ParamOffset:
     """A parameter plus a number."""
 
     parameter: str
@@ -83,7 +83,7 @@ class End:
 
 
 @dataclass(frozen=True)
-class HowMany:
+class SortSize:
     """The size of a sort, plus an offset."""
 
     sort: str
@@ -91,14 +91,14 @@ class HowMany:
 
 
 @dataclass(frozen=True, eq=False)
-class Count:
+class SetCardinality:
     """The cardinality of a set. If its elements are bools, a number that is 0 when it is empty."""
 
-    of: SetOf
+    of: LogicSet
 
 
 @dataclass(frozen=True, eq=False)
-class Optional:
+class LogicOption:
     """None unless `present`; `inner` is None where it can never be present."""
 
     present: Bit
@@ -106,21 +106,21 @@ class Optional:
 
 
 @dataclass(frozen=True, eq=False)
-class Tuple:
+class LogicRecord:
     """A record: its fields in order of definition."""
 
     fields: tuple[Meaning, ...]
 
 
 @dataclass(frozen=True, eq=False)
-class Variants:
+class LogicUnion:
     """A value of a union: for each variant that it may be, when it is that and its record."""
 
-    cases: Mapping[int, tuple[Bit, Tuple]]
+    cases: Mapping[int, tuple[Bit, LogicRecord]]
 
 
 @dataclass(frozen=True, eq=False)
-class SetOf:
+class LogicSet:
     """A set: whether a value of `element` is in it. `whole`: certainly all values are.
 
     A set that is written out has its `items`.
@@ -133,14 +133,14 @@ class SetOf:
 
 
 @dataclass(frozen=True, eq=False)
-class Listed:
+class UnorderedSequence:
     """A temporary sequence. Its elements are known, but not their order or number."""
 
-    members: SetOf
+    members: LogicSet
 
 
 @dataclass(frozen=True, eq=False)
-class MapOf:
+class LogicMap:
     """A map, as a function from key to value."""
 
     key: Any
@@ -150,25 +150,25 @@ class MapOf:
 
 Meaning: TypeAlias = (
     Bit
-    | Individual
-    | Point
-    | Loose
-    | Number
-    | Integer
-    | End
-    | HowMany
-    | Count
-    | Optional
-    | Tuple
-    | Variants
-    | SetOf
-    | Listed
-    | MapOf
+    | SortElement
+    | OrdinalValue
+    | MaybeOrdinal
+    | KnownInt
+    | UnboundedInt
+    | ParamOffset
+    | SortSize
+    | SetCardinality
+    | LogicOption
+    | LogicRecord
+    | LogicUnion
+    | LogicSet
+    | UnorderedSequence
+    | LogicMap
 )
 
 
 @dataclass(frozen=True, eq=False)
-class Case:
+class QuantifiedValues:
     """Some values of a type: those that `value` has as its variables run, where `fits` holds."""
 
     variables: tuple[z3.ExprRef, ...]
@@ -182,17 +182,17 @@ def as_bit(value: Meaning) -> Bit:
     return value
 
 
-def as_set(value: Meaning) -> SetOf:
-    """The elements of a set or sequence. Raises `Outside`."""
-    found = value.members if isinstance(value, Listed) else value
-    if not isinstance(found, SetOf):
-        raise Outside("a collection that is not a set")
+def as_set(value: Meaning) -> LogicSet:
+    """The elements of a set or sequence. Raises `NotFirstOrder`."""
+    found = value.members if isinstance(value, UnorderedSequence) else value
+    if not isinstance(found, LogicSet):
+        raise NotFirstOrder("a collection that is not a set")
     return found
 
 
-def as_tuple(value: Meaning) -> Tuple:
+def as_tuple(value: Meaning) -> LogicRecord:
     """A value that is a record."""
-    assert isinstance(value, Tuple)
+    assert isinstance(value, LogicRecord)
     return value
 
 
@@ -201,7 +201,7 @@ def describe(kind: Any) -> str:
     match kind:
         case IntType(low, high):
             return f"integers from {low} to {high}"
-        case Ordered(parameter):
+        case OrderedIntType(parameter):
             return f"values of {parameter}"
         case SetType():
             return "sets"

@@ -9,8 +9,8 @@ from typing import Any
 import pytest
 
 from quorate.checkers.code.conformance import Agreement, Conformance, conform
-from quorate.checkers.specs.stateful.findings import Against
-from quorate.checkers.specs.stateful.search import Budget, search
+from quorate.checkers.specs.stateful.findings import ImplementationUnderTest
+from quorate.checkers.specs.stateful.search import RandomSearchLimits, search
 from quorate.harness import IGNORE, Control, StepRefused, any_of, check_adapter
 from quorate.harness.conformance import walk
 from quorate.harness.lockstep.session_run import ALL_EFFECTS
@@ -324,7 +324,11 @@ def followed(library):
 
 
 def walked(library):
-    return search(LOAN, budget=Budget(runs=2, length=4), against=Against(library()))
+    return search(
+        LOAN,
+        budget=RandomSearchLimits(runs=2, length=4),
+        against=ImplementationUnderTest(library()),
+    )
 
 
 class Forgetful(Library):

@@ -2,7 +2,7 @@
 
 import textwrap
 
-from quorate.checkers.specs.opinion.verdict import under_python
+from quorate.checkers.specs.second_opinion.verdict import under_python
 from quorate.language.handover import under_cpython
 from quorate.tests.generated.sources import loaded
 

@@ -6,9 +6,9 @@ from functools import cache
 import pytest
 
 from quorate.checkers.specs.explorer import explore
-from quorate.checkers.specs.opinion.comparison import Comparison
-from quorate.checkers.specs.opinion.sharing import may_differ
-from quorate.checkers.specs.opinion.verdict import under_python
+from quorate.checkers.specs.second_opinion.aliasing import may_differ
+from quorate.checkers.specs.second_opinion.comparison import CompilerCrossCheck
+from quorate.checkers.specs.second_opinion.verdict import under_python
 from quorate.cli.catalog.registry import find, manifests
 from quorate.cli.catalog.settings import settle
 from quorate.cli.running import instances
@@ -36,7 +36,7 @@ def by_deepcopy(seed):
 
 def compared(spec, parameters):
     compiled = instantiate(spec, parameters)
-    return compiled, Comparison(
+    return compiled, CompilerCrossCheck(
         compiled, under_cpython(spec, parameters).ir.semantics.machine, None
     )
 
@@ -73,7 +73,9 @@ def test_every_model_takes_the_steps_that_cpython_takes(name):
     settings = settle(model)
     given = model, settings.parameters, settings.flaws
     machine, steps = instances.under_python(*given).ir.semantics.machine, by_depth(4, 40)
-    opinion = Comparison(instances.build(*given), machine, settings.properties).walked(steps)
+    opinion = CompilerCrossCheck(instances.build(*given), machine, settings.properties).walked(
+        steps
+    )
     assert (opinion.difference, opinion.obstacle) == ("", "")
     assert opinion.states > 1
 

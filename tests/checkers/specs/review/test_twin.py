@@ -8,7 +8,7 @@ import pytest
 
 from quorate.checkers.result import PropertyVerdict
 from quorate.checkers.specs.explorer import explore
-from quorate.checkers.specs.mutation.specs import mistakes
+from quorate.checkers.specs.mutation.specs import mutations
 from quorate.checkers.specs.review.engine import review
 from quorate.checkers.specs.review.result import ClaimStrength
 from quorate.checkers.specs.review.reviewer import InstanceReviewer, MutantName
@@ -109,7 +109,7 @@ def twins(request, tmp_path):
         claims = tuple(name for name in case.claims if name not in wrong)
         expected = {
             MutantName(one.kind, one.span): violated(ir, instance.universe) - wrong
-            for one in mistakes(instance.ir)
+            for one in mutations(instance.ir)
             if (ir := one.made_in(instance.ir))
         }
         case = replace(case, claims=claims, symmetry=bool(request.param % 2))
@@ -164,7 +164,7 @@ def test_the_schema_judges_progress_and_deadlock_as_a_check_of_each_mutant(seed,
         instance, bench = subject.build(case.parameters, ()), InstanceReviewer(subject, case)
         bench.baseline(CheckBudget(10_000, math.inf))
         seen = set()
-        possible = [one for one in mistakes(instance.ir) if one.made_in(instance.ir)]
+        possible = [one for one in mutations(instance.ir) if one.made_in(instance.ir)]
         for one in possible[:: by_depth(4, 1)]:
             wrong = instance.edited(one.made_in)
             results = [

@@ -13,10 +13,14 @@ from hypothesis import settings
 from hypothesis.stateful import invariant as also
 
 from quorate.checkers.result import Verdict
-from quorate.checkers.specs.stateful.findings import CONFORMANCE, Against
+from quorate.checkers.specs.stateful.findings import CONFORMANCE, ImplementationUnderTest
 from quorate.checkers.specs.stateful.machine import SpecMachine, state_machine
-from quorate.checkers.specs.stateful.search import Budget, search
-from quorate.checkers.specs.stateful.subject import Diverged, PoorReach, Violated
+from quorate.checkers.specs.stateful.search import RandomSearchLimits, search
+from quorate.checkers.specs.stateful.target import (
+    ImplementationDiverged,
+    PoorCoverageWarning,
+    PropertyViolated,
+)
 from quorate.cli.running import replay
 from quorate.harness import Control, NondeterministicStep, StepRefused
 from quorate.language import (
@@ -131,12 +135,20 @@ LEASE = instantiate(Lease, {"clients": 2})
 
 
 def test_a_server_that_keeps_to_the_spec_does_all_that_is_drawn() -> None:
-    result = search(LEASE, budget=Budget(runs=30, length=15), against=Against(Network()))
+    result = search(
+        LEASE,
+        budget=RandomSearchLimits(runs=30, length=15),
+        against=ImplementationUnderTest(Network()),
+    )
     assert (result.verdict, result.violations) == (Verdict.INCONCLUSIVE, ())
 
 
 def test_a_server_that_does_not_is_found_out_in_as_few_steps_as_possible() -> None:
-    result = search(LEASE, budget=Budget(runs=30, length=15), against=Against(Network(tired=True)))
+    result = search(
+        LEASE,
+        budget=RandomSearchLimits(runs=30, length=15),
+        against=ImplementationUnderTest(Network(tired=True)),
+    )
     (violation,) = result.violations
     assert (result.verdict, violation.kind) == (Verdict.VIOLATED, CONFORMANCE)
     assert violation.trace is not None
@@ -184,7 +196,7 @@ def test_a_test_of_what_is_right_passes(implementation: Any) -> None:
 
 def test_a_failing_test_is_told_as_code_that_fails(tmp_path: Path) -> None:
     machine = state_machine(Lease, clients=3, flaws=("generous",), folder=tmp_path)
-    with pytest.raises(Violated, match="exclusive") as raised:
+    with pytest.raises(PropertyViolated, match="exclusive") as raised:
         run(machine)
     told = str(raised.value)
     code = told[told.index("from ") : told.index("replay: ")]
@@ -199,7 +211,7 @@ def test_a_failing_test_is_told_as_code_that_fails(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("implementation", [Sticky, Network(tired=True)])
 def test_an_implementation_that_parts_fails_the_test(implementation: Any) -> None:
-    with pytest.raises(Diverged, match="differ in holders") as raised:
+    with pytest.raises(ImplementationDiverged, match="differ in holders") as raised:
         run(state_machine(Lease, clients=2, against=implementation, folder=None), 40)
     assert "+++ implementation" in str(raised.value)
 
@@ -219,12 +231,12 @@ def test_an_implementation_that_leaves_things_open_is_no_pass_without_a_word() -
         def lend(self, client: Node) -> None:
             raise NondeterministicStep("it depends")
 
-    with pytest.warns(PoorReach, match="not compared to the end: .*it depends"):
+    with pytest.warns(PoorCoverageWarning, match="not compared to the end: .*it depends"):
         run(state_machine(Lease, clients=2, against=Moody, folder=None))
 
 
 def test_a_test_that_saw_little_warns() -> None:
     machine = state_machine(Lease, clients=2, folder=None)
     machine.TestCase.settings = settings(machine.TestCase.settings, stateful_step_count=1)
-    with pytest.warns(PoorReach, match="never taken: give_back"):
+    with pytest.warns(PoorCoverageWarning, match="never taken: give_back"):
         machine.TestCase("runTest").debug()

@@ -9,7 +9,7 @@ import pytest
 from quorate.benchmarks.agreement import instance_of
 from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict
 from quorate.checkers.specs.explorer import explore
-from quorate.checkers.specs.stateful.search import Budget, search
+from quorate.checkers.specs.stateful.search import RandomSearchLimits, search
 from quorate.cli.catalog.registry import find
 from quorate.language import (
     Instance,
@@ -158,7 +158,7 @@ def test_what_is_found_in_specs_that_nobody_wrote_is_there() -> None:
     found = 0
     for seed in range(GENERATED):
         instance = Instance.from_ir(random_spec(seed))
-        result = search(instance, budget=Budget(runs=30, length=12))
+        result = search(instance, budget=RandomSearchLimits(runs=30, length=12))
         for violation in result.violations:
             if violation.trace is not None and violation.kind in ("always", "step"):
                 found += 1
@@ -171,7 +171,7 @@ def test_what_is_found_in_specs_that_nobody_wrote_is_there() -> None:
 
 def found(spec: type[Spec], *properties: str, runs: int = 200, **parameters: object) -> CheckResult:
     chosen = properties or None
-    return search(instantiate(spec, parameters), properties=chosen, budget=Budget(runs))
+    return search(instantiate(spec, parameters), properties=chosen, budget=RandomSearchLimits(runs))
 
 
 @pytest.mark.parametrize(
@@ -208,7 +208,7 @@ def test_the_constraint_ends_runs() -> None:
 
 def test_what_no_run_can_show_is_said_or_refused() -> None:
     instance = instantiate(Judged)
-    result = search(instance, properties=["five", "back"], budget=Budget(10))
+    result = search(instance, properties=["five", "back"], budget=RandomSearchLimits(10))
     assert "what one run cannot show: back" in result.not_checked
     with pytest.raises(UsageError, match="cannot check back"):
         search(instance, properties=["back"], named=["back"])
@@ -235,7 +235,7 @@ def test_the_same_seed_gives_the_same_runs() -> None:
     instance = instantiate(find("lock-service").spec, {"clients": 2, "max_token": 2})
 
     def seen(seed: int) -> object:
-        result = search(instance, budget=Budget(runs=50, seed=seed))
+        result = search(instance, budget=RandomSearchLimits(runs=50, seed=seed))
         return result.reach, result.coverage, result.witnesses
 
     assert seen(1) == seen(1)
@@ -248,7 +248,9 @@ def test_poor_reach_is_a_warning() -> None:
     assert (reach.runs, reach.states, reach.warnings) == (200, 10, ())
     raft = find("raft")
     instance, properties = instance_of(raft, raft.instances[0])
-    early = search(instance, properties=properties, budget=Budget(runs=20, length=3)).reach
+    early = search(
+        instance, properties=properties, budget=RandomSearchLimits(runs=20, length=3)
+    ).reach
     assert early is not None
     assert any("branches never taken" in warning for warning in early.warnings)
     assert early.missed

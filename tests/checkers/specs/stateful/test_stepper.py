@@ -7,10 +7,10 @@ from dataclasses import replace
 
 import pytest
 
-from quorate.checkers.specs.stateful.code import Valueless
-from quorate.checkers.specs.stateful.instrumentation import Branch, noted
+from quorate.checkers.specs.stateful.code import CompiledCodeTrapped
+from quorate.checkers.specs.stateful.instrumentation import BranchArm, noted
 from quorate.checkers.specs.stateful.projection import projection
-from quorate.checkers.specs.stateful.stepper import Stepper
+from quorate.checkers.specs.stateful.stepper import CompiledStepper
 from quorate.language import Instance, instantiate
 from quorate.language.evaluation.evaluator import Evaluator, _Branch
 from quorate.language.ir.nodes import If, SpecIR, Stmt
@@ -38,21 +38,21 @@ class Watching(Evaluator):
 
     def __init__(self, spec: SpecIR, instance: Instance) -> None:
         super().__init__(spec, instance.universe)
-        self.arms: set[Branch] = set()
+        self.arms: set[BranchArm] = set()
 
     def _meet(self, stmt: Stmt, branch: _Branch) -> None:
         if isinstance(stmt, If):
             holds = bool(self._value(stmt.condition, branch.frame))
-            self.arms.add(Branch(stmt.condition.span or stmt.span, holds))
+            self.arms.add(BranchArm(stmt.condition.span or stmt.span, holds))
 
 
 def compare(instance: Instance) -> int:
     """Hold both against each other in the first reachable states; how many steps there were."""
-    stepper = Stepper(instance, replace(instance.ir, properties=(), refinements=()))
+    stepper = CompiledStepper(instance, replace(instance.ir, properties=(), refinements=()))
     evaluator = Evaluator(instance.ir, instance.universe)
     wanted_starts = evaluator.initial_states()
     if any(isinstance(one, Trap) for one in wanted_starts):
-        with pytest.raises(Valueless):
+        with pytest.raises(CompiledCodeTrapped):
             assert stepper.initial
         return 0
     waiting, seen, steps = list(stepper.initial), set[int](), 0
@@ -67,7 +67,7 @@ def compare(instance: Instance) -> int:
         for number, action in enumerate(instance.ir.actions):
             wanted = [one for one in successors if one.label.action == action.name]
             if any(isinstance(one.target, Trap) for one in wanted):
-                with pytest.raises(Valueless) as raised:
+                with pytest.raises(CompiledCodeTrapped) as raised:
                     stepper.expand(packed, number)
                 assert raised.value.of_step
                 continue
@@ -88,7 +88,7 @@ def test_its_steps_are_those_of_the_evaluator() -> None:
 def test_its_branches_are_those_that_the_evaluator_takes() -> None:
     for spec, parameters in ((Ring, {"members": 3}), (TwoPhaseCommitSystem, {"participants": 1})):
         instance = instantiate(spec, parameters)
-        stepper = Stepper(instance, replace(instance.ir, properties=(), refinements=()))
+        stepper = CompiledStepper(instance, replace(instance.ir, properties=(), refinements=()))
         watching = Watching(instance.ir, instance)
         waiting, seen = list(stepper.initial), set[int]()
         while waiting and len(seen) < STATES:

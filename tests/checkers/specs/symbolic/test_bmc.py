@@ -14,12 +14,12 @@ import z3
 
 from quorate.benchmarks.agreement import Agreed, compare, instance_of, lengths, main
 from quorate.checkers.errors import InternalDisagreement
-from quorate.checkers.result import CheckResult, PropertyVerdict, Query, Verdict
+from quorate.checkers.result import CheckResult, PropertyVerdict, SolverQuery, Verdict
 from quorate.checkers.specs.confirmation import TraceConfirmer
 from quorate.checkers.specs.symbolic import bmc
 from quorate.checkers.specs.symbolic.bmc import search
 from quorate.checkers.specs.symbolic.induction import prove
-from quorate.checkers.specs.symbolic.queries import Answer, Solver
+from quorate.checkers.specs.symbolic.queries import SmtSolver, SolverAnswer
 from quorate.cli.catalog.manifest import InstanceEntry
 from quorate.cli.catalog.registry import Model, find
 from quorate.cli.running.instances import build
@@ -153,8 +153,8 @@ def test_the_limit_counts_while_formulas_are_built(engine: Callable[..., CheckRe
 
 
 def test_where_the_solver_gives_up_nothing_is_known(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(Solver, "ask", lambda *_, **__: Answer.UNKNOWN)
-    monkeypatch.setattr(Solver, "why_unknown", lambda _: "out of memory")
+    monkeypatch.setattr(SmtSolver, "ask", lambda *_, **__: SolverAnswer.UNKNOWN)
+    monkeypatch.setattr(SmtSolver, "why_unknown", lambda _: "out of memory")
     found = search(two_phase_commit(), max_depth=3)
     assert found.verdict is Verdict.INCONCLUSIVE
     assert found.reason.startswith("the solver gave up (out of memory)")
@@ -179,7 +179,7 @@ def test_engines_that_disagree_are_an_internal_error(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert main(["--max-depth", "3", "consensus"]) is Status.HOLDS
-    monkeypatch.setattr(bmc._Search, "_look", lambda *_: None)  # finds nothing
+    monkeypatch.setattr(bmc._BoundedModelChecker, "_find", lambda *_: None)  # finds nothing
     assert main(["--max-depth", "3", "consensus"]) is Status.INTERNAL
     assert "DISAGREEMENT" in capsys.readouterr().out
 
@@ -192,8 +192,8 @@ def hard() -> z3.BoolRef:
 
 
 def test_a_query_ends_with_the_time() -> None:
-    log: list[Query] = []
-    solver = Solver(Deadline(0.5), log)
+    log: list[SolverQuery] = []
+    solver = SmtSolver(Deadline(0.5), log)
     solver.add(hard())
     with pytest.raises(LimitReached):
         solver.ask("factors")
@@ -202,8 +202,8 @@ def test_a_query_ends_with_the_time() -> None:
 
 
 def test_a_query_can_be_interrupted() -> None:
-    log: list[Query] = []
-    solver = Solver(Deadline(), log)
+    log: list[SolverQuery] = []
+    solver = SmtSolver(Deadline(), log)
     solver.add(hard())
     begun, at_work = time.monotonic(), len(sys._current_frames())
     this = threading.get_ident()
@@ -216,12 +216,12 @@ def test_a_query_can_be_interrupted() -> None:
 
 
 def test_what_was_assumed_does_not_last() -> None:
-    log: list[Query] = []
-    solver = Solver(Deadline(), log)
+    log: list[SolverQuery] = []
+    solver = SmtSolver(Deadline(), log)
     a, b = z3.Bools("a b")
     solver.add(z3.Implies(a, b))
-    assert solver.ask("both", a, z3.Not(b)) is Answer.UNSAT
-    assert solver.ask("neither", z3.Not(b)) is Answer.SAT
+    assert solver.ask("both", a, z3.Not(b)) is SolverAnswer.UNSAT
+    assert solver.ask("neither", z3.Not(b)) is SolverAnswer.SAT
 
 
 class Never(Spec):

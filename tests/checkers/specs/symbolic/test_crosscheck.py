@@ -9,8 +9,8 @@ import pytest
 from quorate.checkers.errors import InternalDisagreement
 from quorate.checkers.result import PropertyVerdict, Verdict
 from quorate.checkers.specs.symbolic import bmc, crosscheck, induction, steps
-from quorate.checkers.specs.symbolic.expressions import Expressions
-from quorate.checkers.specs.symbolic.system import Predicate, System
+from quorate.checkers.specs.symbolic.expressions import ExpressionEncoder
+from quorate.checkers.specs.symbolic.system import SmtPredicate, SmtTransitionSystem
 from quorate.language import (
     Set,
     Spec,
@@ -78,21 +78,21 @@ class Answered(Replies):
 
 
 def test_a_witness_that_only_the_explorer_finds_is_an_internal_error(monkeypatch):
-    monkeypatch.setattr(System, "predicate", lambda *_: Predicate(False, ()))
+    monkeypatch.setattr(SmtTransitionSystem, "predicate", lambda *_: SmtPredicate(False, ()))
     with pytest.raises(InternalDisagreement, match="decides any_reply"):
         bmc.search(instantiate(Answered), properties=["any_reply"])
 
 
 @engines
 def test_a_wrong_encoding_is_an_internal_error(engine, monkeypatch):
-    monkeypatch.setattr(System, "predicate", lambda *_: Predicate(True, ()))
+    monkeypatch.setattr(SmtTransitionSystem, "predicate", lambda *_: SmtPredicate(True, ()))
     with pytest.raises(InternalDisagreement, match="decides answered"):
         engine(instantiate(Replies))
 
 
 @engines
 def test_an_exception_that_only_the_explorer_meets_is_the_verdict(engine, monkeypatch):
-    monkeypatch.setattr(Expressions, "trap", lambda *_: None)
+    monkeypatch.setattr(ExpressionEncoder, "trap", lambda *_: None)
     found = engine(instantiate(Dropped), properties=["positive"])
     assert (found.verdict, found.reason) == (Verdict.ERROR, "replies has no 1 to remove")
     assert found.properties == {"positive": PropertyVerdict.INCONCLUSIVE}

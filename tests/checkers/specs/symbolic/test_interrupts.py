@@ -6,13 +6,17 @@ import signal
 
 import pytest
 
-from quorate.support.interrupts import at_once, hear, held
+from quorate.support.interrupts import (
+    allowing_interrupts,
+    deferring_interrupts,
+    raise_if_interrupted,
+)
 from quorate.support.limits import Deadline
 
 
 def test_an_interrupt_waits_until_the_clock_is_looked_at() -> None:
     deadline = Deadline()
-    with held():
+    with deferring_interrupts():
         signal.raise_signal(signal.SIGINT)
         with pytest.raises(KeyboardInterrupt):
             deadline.check()
@@ -20,17 +24,17 @@ def test_an_interrupt_waits_until_the_clock_is_looked_at() -> None:
 
 
 def test_an_interrupt_is_heard_at_once_where_nothing_is_cut_short() -> None:
-    with held():
-        with pytest.raises(KeyboardInterrupt), at_once():
+    with deferring_interrupts():
+        with pytest.raises(KeyboardInterrupt), allowing_interrupts():
             signal.raise_signal(signal.SIGINT)
         signal.raise_signal(signal.SIGINT)
-        with pytest.raises(KeyboardInterrupt), at_once():
+        with pytest.raises(KeyboardInterrupt), allowing_interrupts():
             pytest.fail("it came before")
 
 
 def test_outside_an_interrupt_is_what_it_always_was() -> None:
     before = signal.getsignal(signal.SIGINT)
-    with held(), held():
+    with deferring_interrupts(), deferring_interrupts():
         assert signal.getsignal(signal.SIGINT) is not before
     assert signal.getsignal(signal.SIGINT) is before
-    hear()
+    raise_if_interrupted()

@@ -14,7 +14,7 @@ import z3
 
 from quorate.checkers.specs.symbolic import bits
 from quorate.checkers.specs.symbolic.bits import Bit
-from quorate.checkers.specs.symbolic.system import Snapshot, Step, System
+from quorate.checkers.specs.symbolic.system import SmtTransition, SmtTransitionSystem, SymbolicState
 from quorate.cli.catalog.registry import from_manifest, manifests
 from quorate.cli.catalog.settings import settle
 from quorate.cli.running.instances import build, under_python
@@ -54,7 +54,7 @@ class Formulas:
         self.equations: dict[tuple[int, State], z3.BoolRef] = {}
         self.compiled: dict[State, State] = {}
         """For a state of CPython, the equal one whose values are of the IR's classes."""
-        self.system = System.of(instance)
+        self.system = SmtTransitionSystem.of(instance)
         self.before = self.system.snapshot("before")
         self.after = self.system.snapshot("after")
         self.steps = [
@@ -65,7 +65,7 @@ class Formulas:
         """A solver that knows which state `before` is."""
         return self.solver((self.before, state))
 
-    def solver(self, *given: tuple[Snapshot, State]) -> z3.Solver:
+    def solver(self, *given: tuple[SymbolicState, State]) -> z3.Solver:
         """A solver that knows which states some unknown states are."""
         solver = z3.SolverFor("QF_FD")
         for snapshot, state in given:
@@ -77,7 +77,7 @@ class Formulas:
             solver.add(self.equations[key])
         return solver
 
-    def targets(self, state: State, step: Step) -> dict[State, Label]:
+    def targets(self, state: State, step: SmtTransition) -> dict[State, Label]:
         """Every next state that the formula of an action allows, with one label each."""
         solver, found = self.at(state), dict[State, Label]()
         arrives = self.system.is_state(step.target, self.after)
@@ -91,7 +91,7 @@ class Formulas:
             solver.add(bits.term(bits.negation(again)))
         return found
 
-    def traps(self, state: State, step: Step) -> set[Trap]:
+    def traps(self, state: State, step: SmtTransition) -> set[Trap]:
         """The traps that the formula of an action allows."""
         kinds = {trap for _, trap in step.endings}
         return {
@@ -167,7 +167,7 @@ def assert_agreement(instance: Instance, count: int, limit: int) -> None:
 
 
 def assert_same_start(instance: Instance, semantics: Semantics | None = None) -> None:
-    system = System.of(instance)
+    system = SmtTransitionSystem.of(instance)
     start, state = system.start(), system.snapshot("state")
     solver = z3.SolverFor("QF_FD")
     there = system.is_state(start.target, state)
@@ -251,7 +251,7 @@ def test_a_type_too_large_for_a_formula_is_refused() -> None:
     model = from_manifest(manifests()["paxos"])
     settings = settle(model, set_=["acceptors=6", "ballots=8", "values=8"])
     with pytest.raises(UsageError, match="too large for a formula"):
-        System.of(build(model, settings.parameters, ())).snapshot("state")
+        SmtTransitionSystem.of(build(model, settings.parameters, ())).snapshot("state")
 
 
 Wide = Annotated[int, between(0, 499)]

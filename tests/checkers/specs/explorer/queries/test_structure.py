@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from quorate.checkers.specs.explorer.queries.structure import Meaning, meaning
-from quorate.checkers.specs.mutation.specs import mistakes
+from quorate.checkers.specs.mutation.specs import mutations
 from quorate.cli.catalog import registry
 from quorate.cli.running.instances import build
 from quorate.language.ir.nodes import SpecIR
@@ -76,7 +76,7 @@ def test_a_guard_that_a_flaw_opens_counts_where_the_flaw_is_on(tmp_path: Path) -
 def test_every_mistake_has_a_meaning_of_its_own() -> None:
     model = registry.find("lock-service")
     ir = build(model, dict(model.instances[0].parameters), ()).ir
-    wrong = [one for mistake in mistakes(ir) if (one := mistake.made_in(ir)) is not None]
+    wrong = [one for mistake in mutations(ir) if (one := mistake.made_in(ir)) is not None]
     assert len({meaning(one).structure for one in (ir, *wrong)}) == len(wrong) + 1
 
 

@@ -12,12 +12,16 @@ import pytest
 from quorate.benchmarks.inference import inferred
 from quorate.checkers.result import PropertyVerdict, Verdict
 from quorate.checkers.specs.explorer.queries.visited import visited
-from quorate.checkers.specs.symbolic.infer.clauses import Clause, Template, candidates
+from quorate.checkers.specs.symbolic.infer.clauses import (
+    CandidateClause,
+    ClauseTemplate,
+    candidates,
+)
 from quorate.checkers.specs.symbolic.infer.engine import infer, loaded
-from quorate.checkers.specs.symbolic.infer.patterns import Grammar
+from quorate.checkers.specs.symbolic.infer.patterns import InvariantGrammar
 from quorate.checkers.specs.symbolic.infer.source import module
-from quorate.checkers.specs.symbolic.infer.truth import Literal, Truth
-from quorate.checkers.specs.symbolic.prove.lifting import lifted
+from quorate.checkers.specs.symbolic.infer.truth import ClauseLiteral, TruthTable
+from quorate.checkers.specs.symbolic.prove.generalizing import generalize_sizes
 from quorate.cli.catalog.registry import from_manifest, manifests
 from quorate.cli.running.instances import build
 from quorate.language import (
@@ -64,13 +68,13 @@ def test_an_invariant_is_rediscovered_without_help(name: str, goal: str) -> None
 
 
 def test_election_safety_of_raft_is_proved_without_help() -> None:
-    found = inferred("raft-election", "ElectionSafety", Template(variables=4))
+    found = inferred("raft-election", "ElectionSafety", ClauseTemplate(variables=4))
     assert found.result.verdict is Verdict.HOLDS, found.result.reason
     assert "is_quorum" in found.found.text
 
 
 def test_where_the_template_is_too_small_the_closest_and_a_step_are_shown() -> None:
-    found = inferred("two-phase-commit", "AC1", Template(variables=1, literals=1))
+    found = inferred("two-phase-commit", "AC1", ClauseTemplate(variables=1, literals=1))
     assert found.result.verdict is Verdict.INCONCLUSIVE
     (left,) = found.result.unproved
     assert (left.property, left.kind) == ("AC1", "inductive")
@@ -155,12 +159,14 @@ def test_what_counts_is_proved_for_the_instance_alone() -> None:
     assert "return not (spec.cut < spec.drilled)" in found.found.text
 
 
-def learnt(name: str, template: Template) -> tuple[Make, Grammar, Truth, list[Clause]]:
+def learnt(
+    name: str, template: ClauseTemplate
+) -> tuple[Make, InvariantGrammar, TruthTable, list[CandidateClause]]:
     make = maker(name)
     instance = make({}, {})
-    kinds = [v.type for v in lifted(instance, lambda sizes: make(sizes, {})).ir.variables]
-    grammar = Grammar(instance, kinds)
-    truth = Truth(grammar, visited(instance).states)
+    kinds = [v.type for v in generalize_sizes(instance, lambda sizes: make(sizes, {})).ir.variables]
+    grammar = InvariantGrammar(instance, kinds)
+    truth = TruthTable(grammar, visited(instance).states)
     return make, grammar, truth, candidates([truth], template, Deadline())
 
 
@@ -172,11 +178,11 @@ def learnt(name: str, template: Template) -> tuple[Make, Grammar, Truth, list[Cl
     ],
 )
 def test_candidates_are_what_the_reference_finds_true_and_no_shorter_clause_is(name: str) -> None:
-    make, grammar, truth, found = learnt(name, Template(variables=2, literals=2))
+    make, grammar, truth, found = learnt(name, ClauseTemplate(variables=2, literals=2))
     assert len(found) > 10
     some = found[:: max(1, len(found) // 40)]
     shorter = [
-        Clause(clause.variables, tuple(one for one in clause.literals if one != left))
+        CandidateClause(clause.variables, tuple(one for one in clause.literals if one != left))
         for clause in some
         for left in clause.literals
         if len(clause.literals) > 1
@@ -186,16 +192,20 @@ def test_candidates_are_what_the_reference_finds_true_and_no_shorter_clause_is(n
 
 
 def test_no_clause_is_forgotten() -> None:
-    make, grammar, truth, found = learnt("two-phase-commit", Template(variables=1, literals=2))
+    make, grammar, truth, found = learnt(
+        "two-phase-commit", ClauseTemplate(variables=1, literals=2)
+    )
     atoms = [
-        Literal(number, at, positive)
+        ClauseLiteral(number, at, positive)
         for number, pattern in enumerate(grammar.patterns)
         for at in ((), (0,))
         for positive in (True, False)
         if len(at) == len(pattern.holes)
     ]
-    every = [Clause(("rms",), (one,)) for one in atoms]
-    every += [Clause(("rms",), pair) for pair in sample(combinations(sorted(atoms), 2), 100)]
+    every = [CandidateClause(("rms",), (one,)) for one in atoms]
+    every += [
+        CandidateClause(("rms",), pair) for pair in sample(combinations(sorted(atoms), 2), 100)
+    ]
     holds = _true_everywhere(make, grammar, truth, every)
     true = [clause for clause, is_true in zip(every, holds, strict=True) if is_true]
     known = [set(clause.literals) for clause in found]
@@ -212,14 +222,14 @@ def test_a_time_limit_leaves_what_was_found() -> None:
     def with_goal(sizes: Mapping[str, Any], lemmas: Mapping[str, Any]) -> Instance:
         return make(sizes, {**goal, **lemmas})
 
-    template = Template(variables=4, literals=6)  # more than can be looked through
+    template = ClauseTemplate(variables=4, literals=6)  # more than can be looked through
     found = infer(with_goal({}, {}), with_goal, goals=("goal",), template=template, time_limit=2.0)
     assert found.result.verdict is Verdict.INCONCLUSIVE
     assert "2 seconds" in found.result.reason
 
 
 def _true_everywhere(
-    make: Make, grammar: Grammar, truth: Truth, clauses: list[Clause]
+    make: Make, grammar: InvariantGrammar, truth: TruthTable, clauses: list[CandidateClause]
 ) -> list[bool]:
     """Evaluate the clauses' Python source in every state."""
     written = module(grammar, clauses, "")

@@ -14,18 +14,22 @@ import z3
 
 from quorate.checkers.specs.symbolic import bits
 from quorate.checkers.specs.symbolic.bits import Bit
-from quorate.checkers.specs.symbolic.prove.lifting import Ordered, lifted
-from quorate.checkers.specs.symbolic.prove.theory import Move, Theory, World
+from quorate.checkers.specs.symbolic.prove.generalizing import OrderedIntType, generalize_sizes
+from quorate.checkers.specs.symbolic.prove.theory import (
+    LogicState,
+    LogicTransition,
+    LogicTransitionSystem,
+)
 from quorate.checkers.specs.symbolic.prove.values import (
-    Individual,
-    Integer,
-    MapOf,
+    LogicMap,
+    LogicOption,
+    LogicRecord,
+    LogicSet,
+    LogicUnion,
     Meaning,
-    Optional,
-    Point,
-    SetOf,
-    Tuple,
-    Variants,
+    OrdinalValue,
+    SortElement,
+    UnboundedInt,
 )
 from quorate.cli.catalog.registry import find
 from quorate.cli.running.instances import build
@@ -53,7 +57,7 @@ class Finite:
         self.model = find(name)
         self.sizes = dict(sizes)
         self.instance = self.resized({})
-        self.theory = Theory(lifted(self.instance, self.resized))
+        self.theory = LogicTransitionSystem(generalize_sizes(self.instance, self.resized))
         self.world = self.theory.world()
         self._values: dict[str, list[z3.ExprRef]] = {}
         self._grounded = {}
@@ -121,33 +125,33 @@ class Finite:
             case BoolType():
                 return bool(value)
             case NodeType(sort):
-                return Individual(sort.name, self.node(sort.name, value.index))
+                return SortElement(sort.name, self.node(sort.name, value.index))
             case EnumType(name, members):
-                return Individual(name, logic.members(kind)[members.index(value.name)])
-            case Ordered(parameter, low, _):
-                return Point(parameter, low, meanings.as_point(parameter, low, value).term)
+                return SortElement(name, logic.members(kind)[members.index(value.name)])
+            case OrderedIntType(parameter, low, _):
+                return OrdinalValue(parameter, low, meanings.as_point(parameter, low, value).term)
             case IntType():
-                return Integer(z3.IntVal(value))
+                return UnboundedInt(z3.IntVal(value))
             case DictType(_, ((_, held),)):
                 keys = values_of(held.key, self.instance.universe)
-                return Tuple((self.known({key: value.get(key) for key in keys}, held),))
+                return LogicRecord((self.known({key: value.get(key) for key in keys}, held),))
             case OptionType(inner):
-                return Optional(
+                return LogicOption(
                     value is not None, None if value is None else self.known(value, inner)
                 )
             case RecordType(_, fields):
-                return Tuple(tuple(self.known(getattr(value, n), k) for n, k in fields))
+                return LogicRecord(tuple(self.known(getattr(value, n), k) for n, k in fields))
             case UnionType(variants):
                 place: Any = kind.tag(type(value).__name__)
                 record = self.known(value, variants[place])
-                assert isinstance(record, Tuple)
-                return Variants({place: (True, record)})
+                assert isinstance(record, LogicRecord)
+                return LogicUnion({place: (True, record)})
             case SetType(element):
                 items = [self.known(item, element) for item in value]
-                return SetOf(element, lambda x: bits.some(meanings.equal(x, i) for i in items))
+                return LogicSet(element, lambda x: bits.some(meanings.equal(x, i) for i in items))
             case MapType(key, inner):
                 pairs = [(self.known(k, key), self.known(v, inner)) for k, v in value.items()]
-                return MapOf(key, inner, lambda k: self._looked_up(pairs, k))
+                return LogicMap(key, inner, lambda k: self._looked_up(pairs, k))
         raise AssertionError(kind)
 
     def _looked_up(self, pairs: list[tuple[Meaning, Meaning]], key: Meaning) -> Meaning:
@@ -157,7 +161,7 @@ class Finite:
             found = meanings.chosen(meanings.equal(one, key), value, found)
         return found
 
-    def is_state(self, world: World, state: State) -> Bit:
+    def is_state(self, world: LogicState, state: State) -> Bit:
         """The formula that a world equals a state."""
         pairs = zip(self.theory.lifted.ir.variables, state, strict=True)
         return bits.every(
@@ -165,7 +169,7 @@ class Finite:
             for v, value in pairs
         )
 
-    def parameters_are(self, move: Move, values: Mapping[str, Value]) -> Bit:
+    def parameters_are(self, move: LogicTransition, values: Mapping[str, Value]) -> Bit:
         assert move.action is not None
         return bits.every(
             self.theory.meanings.equal(move.parameters[p.name], self.known(values[p.name], p.type))

@@ -11,8 +11,8 @@ import pytest
 from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict
 from quorate.checkers.specs.symbolic.prove import examples
 from quorate.checkers.specs.symbolic.prove.engine import prove
-from quorate.checkers.specs.symbolic.prove.queries import QUICK, Form, Questions
-from quorate.checkers.specs.symbolic.queries import Answer
+from quorate.checkers.specs.symbolic.prove.queries import QUICK, Form, ProofQueryRunner
+from quorate.checkers.specs.symbolic.queries import SolverAnswer
 from quorate.cli.catalog.registry import find
 from quorate.cli.running.instances import build
 from quorate.harness.replay import replay
@@ -111,22 +111,22 @@ def test_what_only_the_logic_allows_is_not_blamed_on_the_spec() -> None:
 
 
 def test_what_z3_cannot_answer_quickly_gets_more_time(monkeypatch: pytest.MonkeyPatch) -> None:
-    put, rounds = Questions._put, []
+    put, rounds = ProofQueryRunner._put, []
 
-    def slowly(self: Questions, purpose: str, form: Form, number: int) -> Answer:
+    def slowly(self: ProofQueryRunner, purpose: str, form: Form, number: int) -> SolverAnswer:
         rounds.append(number)
-        return Answer.UNKNOWN if number in QUICK else put(self, purpose, form, number)
+        return SolverAnswer.UNKNOWN if number in QUICK else put(self, purpose, form, number)
 
-    monkeypatch.setattr(Questions, "_put", slowly)
+    monkeypatch.setattr(ProofQueryRunner, "_put", slowly)
     monkeypatch.setattr(examples, "MOST", 1)
     assert proved("transaction-commit").verdict is Verdict.HOLDS
     assert set(rounds) == {*QUICK, 2}
 
 
 def test_whether_z3_can_decide_it_is_said_first(monkeypatch: pytest.MonkeyPatch) -> None:
-    put, said, asked = Questions._put, [], []
+    put, said, asked = ProofQueryRunner._put, [], []
 
-    def noted(self: Questions, purpose: str, form: Form, number: int) -> Answer:
+    def noted(self: ProofQueryRunner, purpose: str, form: Form, number: int) -> SolverAnswer:
         asked.append(purpose)
         return put(self, purpose, form, number)
 
@@ -134,7 +134,7 @@ def test_whether_z3_can_decide_it_is_said_first(monkeypatch: pytest.MonkeyPatch)
         assert not asked
         said.append(line)
 
-    monkeypatch.setattr(Questions, "_put", noted)
+    monkeypatch.setattr(ProofQueryRunner, "_put", noted)
     result = proved("raft-election", announce=announced)
     assert asked
     assert said == [line for line in result.assumptions if "decidable fragment" in line]

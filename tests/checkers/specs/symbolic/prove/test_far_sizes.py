@@ -11,8 +11,8 @@ from typing import Any
 
 import pytest
 
-from quorate.checkers.specs.symbolic.prove.lifting import NotGeneric, lifted
-from quorate.checkers.specs.symbolic.prove.values import Outside
+from quorate.checkers.specs.symbolic.prove.generalizing import SizeDependentSpec, generalize_sizes
+from quorate.checkers.specs.symbolic.prove.values import NotFirstOrder
 from quorate.language import Instance, instantiate
 from quorate.tests.checkers.specs.symbolic.prove.test_generated import kept
 
@@ -45,8 +45,8 @@ def is_proved(folder: Path, body: str, last: str = "terms", least: int = 2) -> b
     def build(sizes: Mapping[str, Any]) -> Instance:
         return instantiate(spec, sizes)
 
-    with contextlib.suppress(NotGeneric, Outside):
-        return kept(lifted(build({}), build)) == ["ok"]
+    with contextlib.suppress(SizeDependentSpec, NotFirstOrder):
+        return kept(generalize_sizes(build({}), build)) == ["ok"]
     return False
 
 

@@ -15,13 +15,17 @@ from typing import Any
 
 import pytest
 
-from quorate.checkers.specs.symbolic.conjuncts import Conjunct, conjuncts
-from quorate.checkers.specs.symbolic.prove.lifting import Lifted, NotGeneric, lifted
-from quorate.checkers.specs.symbolic.prove.obligations import Claims
-from quorate.checkers.specs.symbolic.prove.queries import Question, Questions
-from quorate.checkers.specs.symbolic.prove.theory import Theory
-from quorate.checkers.specs.symbolic.prove.values import Outside
-from quorate.checkers.specs.symbolic.queries import Answer
+from quorate.checkers.specs.symbolic.conjuncts import PropertyConjunct, conjuncts
+from quorate.checkers.specs.symbolic.prove.generalizing import (
+    SizeDependentSpec,
+    SizeGenericSpec,
+    generalize_sizes,
+)
+from quorate.checkers.specs.symbolic.prove.obligations import ProofGoals
+from quorate.checkers.specs.symbolic.prove.queries import ProofQuery, ProofQueryRunner
+from quorate.checkers.specs.symbolic.prove.theory import LogicTransitionSystem
+from quorate.checkers.specs.symbolic.prove.values import NotFirstOrder
+from quorate.checkers.specs.symbolic.queries import SolverAnswer
 from quorate.language import Instance, Spec, SpecErrors, instantiate
 from quorate.support.limits import Deadline
 from quorate.tests.depth import by_depth
@@ -44,24 +48,24 @@ def spec_of(seed: int, folder: Path, monkeypatch: pytest.MonkeyPatch) -> type[Sp
     return found
 
 
-def kept(found: Lifted) -> list[str]:
+def kept(found: SizeGenericSpec) -> list[str]:
     """The invariants that are proved together: those that some step breaks are left out."""
-    theory, asked = Theory(found), Questions(Deadline())
+    theory, asked = LogicTransitionSystem(found), ProofQueryRunner(Deadline())
 
     def fails(claim: Any) -> bool:
-        return asked.ask(Question(claim, "it"), range(1)) is not Answer.UNSAT
+        return asked.ask(ProofQuery(claim, "it"), range(1)) is not SolverAnswer.UNSAT
 
-    items: list[Conjunct] = []
+    items: list[PropertyConjunct] = []
     for item in found.ir.properties:
         parts = tuple(conjuncts(item))
         try:
-            claims = Claims(theory, parts)
+            claims = ProofGoals(theory, parts)
             if not any(fails(claims.initial(part)) for part in parts):
                 items += parts
-        except Outside:
+        except NotFirstOrder:
             continue  # this one cannot be said
     while items:
-        claims = Claims(theory, tuple(items))
+        claims = ProofGoals(theory, tuple(items))
         lost = {part.item.name for part in items if any(fails(c) for c in claims.kept(part, items))}
         if not lost:
             break
@@ -87,9 +91,9 @@ def test_what_is_proved_holds_in_small_sizes(
             return instantiate(spec, {"nodes": 1 + seed % 4, "terms": 2 + seed % 2, **sizes})
 
         try:
-            found = lifted(build({}), build)
+            found = generalize_sizes(build({}), build)
             names = kept(found)
-        except (SpecErrors, NotGeneric, Outside):
+        except (SpecErrors, SizeDependentSpec, NotFirstOrder):
             continue
         proved += len(names)
         for nodes in range(1, 6) if names else ():  # Each size of either, in changing pairs.

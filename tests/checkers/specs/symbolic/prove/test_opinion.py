@@ -11,8 +11,8 @@ from quorate.checkers.errors import InternalDisagreement
 from quorate.checkers.result import CheckResult, Verdict
 from quorate.checkers.specs.symbolic.prove import crosscheck
 from quorate.checkers.specs.symbolic.prove.engine import prove
-from quorate.checkers.specs.symbolic.prove.queries import Questions
-from quorate.checkers.specs.symbolic.queries import Answer
+from quorate.checkers.specs.symbolic.prove.queries import ProofQueryRunner
+from quorate.checkers.specs.symbolic.queries import SolverAnswer
 from quorate.language import (
     Instance,
     Node,
@@ -84,6 +84,6 @@ def test_a_search_that_was_cut_says_so(monkeypatch: pytest.MonkeyPatch) -> None:
 def test_a_proof_that_the_explorer_breaks_is_an_internal_error(
     monkeypatch: pytest.MonkeyPatch, guests: int, where: str
 ) -> None:
-    monkeypatch.setattr(Questions, "ask", lambda *_: Answer.UNSAT)
+    monkeypatch.setattr(ProofQueryRunner, "ask", lambda *_: SolverAnswer.UNSAT)
     with pytest.raises(InternalDisagreement, match=rf"few .* breaks it .* {where}"):
         proved("few", guests)

@@ -11,7 +11,7 @@ import pytest
 
 from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict
 from quorate.checkers.specs.symbolic.prove import engine
-from quorate.checkers.specs.symbolic.prove.evidence import Evidence
+from quorate.checkers.specs.symbolic.prove.evidence import VacuityCheck
 from quorate.language import UsageError, instantiate
 
 SOURCE = """
@@ -60,8 +60,8 @@ def test_only_the_true_claim_is_proved(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, template: str, right: str, wrong: str
 ) -> None:
     monkeypatch.setattr(engine, "second_opinion", lambda *_: ())
-    monkeypatch.setattr(engine, "evidence", lambda *_: Evidence())
-    monkeypatch.setattr(engine.Examples, "look", lambda *_: None)
+    monkeypatch.setattr(engine, "evidence", lambda *_: VacuityCheck())
+    monkeypatch.setattr(engine.SmallCounterexampleFinder, "look", lambda *_: None)
     assert proof(tmp_path, template.format(right)).verdict is Verdict.HOLDS
     assert proof(tmp_path, template.format(wrong)).verdict is Verdict.INCONCLUSIVE
 

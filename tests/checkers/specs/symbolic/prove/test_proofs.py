@@ -12,7 +12,7 @@ import pytest
 from quorate.checkers.result import CheckResult, Verdict
 from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.symbolic.prove.engine import prove
-from quorate.checkers.specs.symbolic.prove.lifting import NotGeneric, lifted
+from quorate.checkers.specs.symbolic.prove.generalizing import SizeDependentSpec, generalize_sizes
 from quorate.cli.catalog.registry import Model, from_manifest, manifests
 from quorate.cli.running.instances import build
 from quorate.language import (
@@ -273,7 +273,7 @@ def test_counting_is_refused_with_its_place() -> None:
     def resized(sizes: Mapping[str, Any]) -> Instance:
         return instantiate(Seats, {"guests": 3, "seats": 2, **sizes})
 
-    with pytest.raises((UsageError, NotGeneric), match=r"seats|how many elements"):
+    with pytest.raises((UsageError, SizeDependentSpec), match=r"seats|how many elements"):
         prove(resized({}), resized, properties=["few"])
 
 
@@ -285,7 +285,7 @@ def test_a_spec_is_compared_with_itself_in_sizes_that_it_allows(ballots: int) ->
     def resized(sizes: Mapping[str, Any]) -> Instance:
         return build(model, {"acceptors": 3, "values": 2, "ballots": ballots, **sizes}, ())
 
-    found = lifted(resized({}), resized)
+    found = generalize_sizes(resized({}), resized)
     assert (found.nodes, found.ordered) == (("acceptors", "values"), ("ballots",))
 
 

@@ -12,17 +12,17 @@ import pytest
 from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict
 from quorate.checkers.specs.symbolic.prove import crosscheck
 from quorate.checkers.specs.symbolic.prove.engine import prove
-from quorate.checkers.specs.symbolic.prove.lifting import lifted
-from quorate.checkers.specs.symbolic.prove.obligations import Claims
-from quorate.checkers.specs.symbolic.prove.queries import Questions
+from quorate.checkers.specs.symbolic.prove.generalizing import generalize_sizes
+from quorate.checkers.specs.symbolic.prove.obligations import ProofGoals
+from quorate.checkers.specs.symbolic.prove.queries import ProofQueryRunner
 from quorate.checkers.specs.symbolic.prove.ranking import (
     NEVER_GROWS,
     PERSISTS,
     SHRINKS,
     STAYS,
-    Ranking,
+    RankingProof,
 )
-from quorate.checkers.specs.symbolic.prove.theory import Theory
+from quorate.checkers.specs.symbolic.prove.theory import LogicTransitionSystem
 from quorate.cli.catalog.registry import from_manifest, manifests
 from quorate.cli.running.instances import build
 from quorate.language import instantiate
@@ -118,10 +118,12 @@ def in_any_size(engine: Callable[..., Any], source: str, **options: Any) -> Any:
 
 def unproved(source: str) -> dict[str, set[str]]:
     """The conditions that fail for each claim, without the explorer's opinion."""
-    found = in_any_size(lifted, source)
-    claims, ask = Claims(Theory(found), ()), Questions(Deadline()).ask
+    found = in_any_size(generalize_sizes, source)
+    claims, ask = ProofGoals(LogicTransitionSystem(found), ()), ProofQueryRunner(Deadline()).ask
     return {
-        p.name: {o.conjunct for o in Ranking(claims, p, ask).obligations() if o.answer != "proved"}
+        p.name: {
+            o.conjunct for o in RankingProof(claims, p, ask).obligations() if o.answer != "proved"
+        }
         for p in found.ir.properties
     }
 

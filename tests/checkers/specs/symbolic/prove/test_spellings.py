@@ -11,9 +11,9 @@ import pytest
 from quorate.checkers.result import Verdict
 from quorate.checkers.specs.symbolic import bits
 from quorate.checkers.specs.symbolic.prove import engine
-from quorate.checkers.specs.symbolic.prove.lifting import lifted
-from quorate.checkers.specs.symbolic.prove.theory import Theory
-from quorate.checkers.specs.symbolic.prove.values import Outside
+from quorate.checkers.specs.symbolic.prove.generalizing import generalize_sizes
+from quorate.checkers.specs.symbolic.prove.theory import LogicTransitionSystem
+from quorate.checkers.specs.symbolic.prove.values import NotFirstOrder
 from quorate.language import instantiate
 from quorate.language.values.labels import Trap
 from quorate.tests.checkers.specs.symbolic.test_system import reached
@@ -127,10 +127,10 @@ def test_steps_have_the_successors_and_exceptions_of_the_evaluator(finite):
 def test_what_depends_on_order_or_number_is_not_translated(step):
     with loaded(source([step])) as spec:
         build = lambda sizes: instantiate(spec, {"nodes": 2, **sizes})  # noqa: E731
-        theory = Theory(lifted(build({}), build))
+        theory = LogicTransitionSystem(generalize_sizes(build({}), build))
     try:
         (move,) = theory.moves(theory.world())
-    except Outside:
+    except NotFirstOrder:
         return
     assert move.left_out
 
@@ -148,7 +148,7 @@ SOLVENT = "return all(v >= 0 for v in self.mark.values())"
 @pytest.fixture
 def one_size(monkeypatch):
     monkeypatch.setattr(engine, "second_opinion", lambda *_: ())
-    monkeypatch.setattr(engine, "evidence", lambda *_: engine.Evidence())
+    monkeypatch.setattr(engine, "evidence", lambda *_: engine.VacuityCheck())
 
 
 @pytest.mark.usefixtures("one_size")
@@ -189,7 +189,7 @@ def test_an_exception_in_another_size_is_the_verdict():
 
 @pytest.mark.usefixtures("one_size")
 def test_a_failed_assertion_that_no_run_reaches_shows_its_state(monkeypatch):
-    monkeypatch.setattr(engine.Examples, "look", lambda *_: None)
+    monkeypatch.setattr(engine.SmallCounterexampleFinder, "look", lambda *_: None)
     step = "assert not (self.mark.get(u) == -3 and self.who == u and u in self.inbox[u])"
     (found,) = proved([step], "return self.n == 0").unproved
     lines = {line.strip() for line in found.message.splitlines()}

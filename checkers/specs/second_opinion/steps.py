@@ -15,36 +15,36 @@ from ....language.values.core import State
 from ....language.values.labels import Label, Trap
 from ....traces.differences import state_differences
 from ....traces.formatting import show_briefly, step_text
-from .compiled import Compiled, Numbers
+from .compiled import MemoizedEvaluator, Numbers
 
 _START = Label("start", Kind.INTERNAL)
 
 
-class Visit(NamedTuple):
+class StatePair(NamedTuple):
     """A state of both sides, and the way there."""
 
     snapshot: Snapshot
     state: Numbers
-    before: Visit | None = None
+    before: StatePair | None = None
     label: Label | None = None
 
 
-class Differs(Exception):
+class SemanticsMismatch(Exception):
     """The two sides differ. The argument says how."""
 
 
-class NoOpinion(Exception):
+class CrossCheckUnavailable(Exception):
     """CPython cannot be asked. The argument says why."""
 
 
-class Sides:
+class StepComparer:
     """One spec, compiled and under CPython. Its methods raise Differs and NoOpinion."""
 
-    def __init__(self, machine: Machine, compiled: Compiled) -> None:
+    def __init__(self, machine: Machine, compiled: MemoizedEvaluator) -> None:
         self.machine, self.compiled = machine, compiled
         own = list(machine.program.variables)
         if missing := [name for name in compiled.names if name not in own]:
-            raise NoOpinion(f"the class does not declare {missing[0]}")
+            raise CrossCheckUnavailable(f"the class does not declare {missing[0]}")
         self._places = [own.index(name) for name in compiled.names]
         self._numbers: list[dict[Frozen, int]] = [{} for _ in self._places]
         self._actions = {one.name for one in compiled.ir.actions}
@@ -68,7 +68,7 @@ class Sides:
                     self._numbers[place][snapshot[at]] = number
         return tuple(found)
 
-    def starts(self) -> list[Visit]:
+    def starts(self) -> list[StatePair]:
         """The initial states."""
         own = [Step(_START, one) for one in self.machine.initial_states()]
         theirs = [
@@ -77,7 +77,7 @@ class Sides:
         ]
         return self._matched(own, theirs, None, _START, self.machine.initial_states)
 
-    def successors(self, visit: Visit) -> list[Visit]:
+    def successors(self, visit: StatePair) -> list[StatePair]:
         """The states after each step."""
         found, machine = [], self.machine
         for name, rule in machine.rules.actions.items():
@@ -99,23 +99,23 @@ class Sides:
                 found += self._matched(own or again(), ends, visit, label, again)
             if cut != bool(cuts) and not self.ended:
                 side = "when compiled" if cut else "under CPython"
-                raise Differs(f"{name} ends at a `within` only {side}")
+                raise SemanticsMismatch(f"{name} ends at a `within` only {side}")
         return found
 
     def _matched(
         self,
         own: list[Step],
         theirs: Sequence[Numbers | Trap],
-        before: Visit | None,
+        before: StatePair | None,
         label: Label,
         again: Callable[[], object],
-    ) -> list[Visit]:
+    ) -> list[StatePair]:
         """Pair the ends of one step on both sides."""
         traps = [one.target for one in own if isinstance(one.target, Trap)]
         others = [one for one in theirs if isinstance(one, Trap)]
         if not (traps or others):
             found: Any = [
-                Visit(one.target, self._numbered(one.target), before, before and one.label)  # type: ignore[arg-type]
+                StatePair(one.target, self._numbered(one.target), before, before and one.label)  # type: ignore[arg-type]
                 for one in own
             ]
             if {one.state for one in found} == set(theirs):
@@ -127,9 +127,10 @@ class Sides:
         if traps or others:
             side, trap = ("under CPython", traps[0]) if traps else ("when compiled", others[0])
             how = "in another way" if traps and others else "only"
-            raise Differs(f"{where}, the step fails {how} {side} ({trap.message})")
+            raise SemanticsMismatch(f"{where}, the step fails {how} {side} ({trap.message})")
         ours = [self.values(one.snapshot) for one in found]
-        raise Differs(f"{where}, {self._told(ours, [self.compiled.state(one) for one in theirs])}")  # type: ignore[arg-type]
+        compiled = [self.compiled.state(one) for one in theirs]  # type: ignore[arg-type]
+        raise SemanticsMismatch(f"{where}, {self._told(ours, compiled)}")
 
     def _told(self, own: list[State], theirs: list[State]) -> str:
         ours = next((one for one in own if one not in theirs), None)
@@ -145,34 +146,36 @@ class Sides:
         return f"the state is {show_briefly(ours)} under CPython, and another when compiled"
 
 
-class Images:
+class AbstractStepComparer:
     """The two sides of an abstract spec, compared in every state that has mapped values.
 
     Several states under CPython can have the same values, and share different objects.
     """
 
-    def __init__(self, sides: Sides) -> None:
-        self.sides = sides
+    def __init__(self, comparer: StepComparer) -> None:
+        self.comparer = comparer
         self._mapped: set[Numbers] = set()
         self._met: set[Snapshot] = set()
-        self._waiting: dict[Numbers, list[Visit]] = {}
+        self._waiting: dict[Numbers, list[StatePair]] = {}
 
     def compare(self, image: State) -> None:
         """Take up the values that a mapping has given. Raises Differs."""
-        state = self.sides.compiled.numbered(image)
+        state = self.comparer.compiled.numbered(image)
         if state in self._mapped:
             return
-        with self.sides.machine.entered():
-            todo = self._waiting.pop(state, []) if self._mapped else self._new(self.sides.starts())
+        with self.comparer.machine.entered():
+            todo = (
+                self._waiting.pop(state, []) if self._mapped else self._new(self.comparer.starts())
+            )
             self._mapped.add(state)
             while todo:
                 visit = todo.pop()
                 if visit.state in self._mapped:
-                    todo += self._new(self.sides.successors(visit))
+                    todo += self._new(self.comparer.successors(visit))
                 else:
                     self._waiting.setdefault(visit.state, []).append(visit)
 
-    def _new(self, visits: list[Visit]) -> list[Visit]:
+    def _new(self, visits: list[StatePair]) -> list[StatePair]:
         found = {one.snapshot: one for one in visits if one.snapshot not in self._met}
         self._met.update(found)
         return list(found.values())

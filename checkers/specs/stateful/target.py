@@ -13,61 +13,65 @@ from ....traces import itf
 from ....traces.claims.lassos import finite_runs_note
 from ....traces.display.code import as_code
 from ....traces.trace import Outcome, Trace
-from ...result import Reach, Violation
-from .coverage import Atlas
-from .findings import CONFORMANCE, Against, Findings
+from ...result import RandomCoverage, Violation
+from .coverage import AbstractStateCoverage
+from .findings import CONFORMANCE, FailureShrinker, ImplementationUnderTest
 from .search import LENGTH, judged
-from .stepper import Stepper
-from .walk import Walk, Walker
+from .stepper import CompiledStepper
+from .walk import RandomWalk, RandomWalker
 
 
-class Violated(AssertionError):
+class PropertyViolated(AssertionError):
     """A run violates a property. The message shows the run as Python code."""
 
 
-class Diverged(AssertionError):
+class ImplementationDiverged(AssertionError):
     """The implementation diverges from the spec. The message shows the run as Python code."""
 
 
-class Found(BaseException):
+class UnshrunkFailure(BaseException):
     """Carries a failure past Hypothesis, bypassing its shrinker.
 
     `walk.shortened` takes under a second. Hypothesis would rerun the test hundreds of times and
     usually leave a longer run.
     """
 
-    def __init__(self, failure: Violated | Diverged) -> None:
+    def __init__(self, failure: PropertyViolated | ImplementationDiverged) -> None:
         super().__init__(str(failure))
         self.failure = failure
 
 
-class PoorReach(UserWarning):
+class PoorCoverageWarning(UserWarning):
     """A test passed with poor coverage."""
 
 
-class Subject:
+class HypothesisTarget:
     """An instance, and optionally an implementation, tested with runs that Hypothesis draws.
 
     Counterexamples are saved in `folder` unless it is None. Raises SpecErrors.
     """
 
-    def __init__(self, instance: Instance, against: Against | None, folder: Path | None) -> None:
+    def __init__(
+        self, instance: Instance, against: ImplementationUnderTest | None, folder: Path | None
+    ) -> None:
         ir, _ = judged(instance.ir)
         self.instance = instance
-        self.stepper = Stepper(instance, ir)
-        self.walker = Walker(self.stepper, LENGTH)
-        self.atlas = Atlas(self.stepper)
-        self._findings = Findings(instance, ir, self.walker, against)
+        self.stepper = CompiledStepper(instance, ir)
+        self.walker = RandomWalker(self.stepper, LENGTH)
+        self.atlas = AbstractStateCoverage(self.stepper)
+        self._findings = FailureShrinker(instance, ir, self.walker, against)
         self._against = against
         self._folder = folder
         self._undecided = ""
 
-    def judge(self, walk: Walk) -> None:
+    def judge(self, walk: RandomWalk) -> None:
         """Raise Found where a run violates something."""
         if walk.finding is not None:
-            raise Found(Violated(self._told(self._findings.violated(walk, walk.finding))))
+            raise UnshrunkFailure(
+                PropertyViolated(self._told(self._findings.violated(walk, walk.finding)))
+            )
 
-    def finish(self, walk: Walk) -> None:
+    def finish(self, walk: RandomWalk) -> None:
         """Record a passing run and replay it on the implementation.
 
         Raises Found on a divergence, and UsageError if the adapter fails.
@@ -79,9 +83,11 @@ class Subject:
         if result.outcome is Outcome.INCONCLUSIVE:
             self._undecided = f"the implementation was not compared to the end: {result.reason}"
         elif result.outcome is not Outcome.REPRODUCED:
-            raise Found(Diverged(self._told(self._findings.parted(walk, result))))
+            raise UnshrunkFailure(
+                ImplementationDiverged(self._told(self._findings.parted(walk, result)))
+            )
 
-    def reach(self) -> Reach:
+    def reach(self) -> RandomCoverage:
         """Summarise the coverage, without the advice to take more runs."""
         reach = self.atlas.reach()
         names = [action.name for action in self.instance.ir.actions]

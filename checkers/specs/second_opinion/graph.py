@@ -12,13 +12,13 @@ from ....language.outline import Outline
 from ....language.values.core import State
 from ....language.values.labels import Label
 from ...result import INTERRUPTED
-from ..cpython.search import NO_MEMORY, OUTSIDE, Limits, Search
+from ..cpython.search import NO_MEMORY, OUTSIDE, InterpretedSearch, Limits
 from ..explorer.bfs.search import Reason
 from ..explorer.queries.graph import Graph, no_next_state
 
 
 @dataclass(frozen=True)
-class _Listed(Graph):
+class _StoredStateGraph(Graph):
     """A graph that holds its states and labels."""
 
     _states: list[State] = field(default_factory=list, repr=False)
@@ -41,7 +41,7 @@ def python_graph(
     """`graph_of` for an instance that is not compiled."""
     assert isinstance(instance.ir, Outline)
     machine = instance.ir.semantics.machine
-    search = Search(machine, (), Limits(max_states, None, time_limit), graph=True)
+    search = InterpretedSearch(machine, (), Limits(max_states, None, time_limit), graph=True)
     with instance.ir.semantics.guard(), machine.entered():
         stop = search.run()
     if stop == INTERRUPTED:
@@ -59,7 +59,7 @@ def python_graph(
     full = max_states is not None and len(search.states) > max_states
     limit = Reason.MAX_STATES if full else Reason.MEMORY if NO_MEMORY in stop else Reason.TIME_LIMIT
     actions = list(machine.rules.actions)
-    return _Listed(
+    return _StoredStateGraph(
         instance,
         limit if stop else Reason.COMPLETE,
         np.array(initial, np.int64),

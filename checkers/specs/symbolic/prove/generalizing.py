@@ -2,8 +2,9 @@
 
 Sizes are literals in the IR, so the IR is taken at several sizes and compared: the smallest, the
 next larger one, and a much larger one. A type of integers whose upper end moves with a parameter
-becomes an ordered type (`Ordered`), of which only the order counts; a literal that moves with a
-size becomes `LIMIT`, one that depends on it in any other way is of the type `Unsteady`.
+becomes an ordered type (`OrderedIntType`), of which only the order counts; a literal that moves
+with a size becomes `LIMIT`, one that depends on it in any other way is of the type
+`SizeDependentType`.
 
 No sample shows what `terms > 200` does. So the IRs are translated without folding the sizes
 (`Instance.unfolded`): the comparison only has to find the literals that are sizes.
@@ -35,7 +36,7 @@ FAR = 10
 
 
 @dataclass(frozen=True)
-class Ordered:
+class OrderedIntType:
     """Integers from `low` to the parameter plus `above`, of which only the order counts."""
 
     parameter: str
@@ -44,18 +45,18 @@ class Ordered:
 
 
 @dataclass(frozen=True)
-class Unsteady:
+class SizeDependentType:
     """The type of a literal that depends on sizes, and is not one of them plus a number."""
 
 
 @dataclass(frozen=True)
-class Lifted:
+class SizeGenericSpec:
     """A spec without its sizes.
 
-    `ir` is a `SpecIR` in whose types `Ordered` may stand for an integer type. `nodes` are the
-    parameters that are node sets of any size, `ordered` those that are the end of ordered types;
-    `fixed` are the others, with their values, and `reasons` says of some why they are. `least` has
-    the least values that the spec declares.
+    `ir` is a `SpecIR` in whose types `OrderedIntType` may stand for an integer type. `nodes` are
+    the parameters that are node sets of any size, `ordered` those that are the end of ordered
+    types; `fixed` are the others, with their values, and `reasons` says of some why they are.
+    `least` has the least values that the spec declares.
     """
 
     ir: Any
@@ -66,7 +67,7 @@ class Lifted:
     least: Mapping[str, int] = field(default_factory=dict)
 
 
-class NotGeneric(UsageError):
+class SizeDependentSpec(UsageError):
     """A spec that depends on its sizes, and why."""
 
     def __init__(self, reason: str) -> None:
@@ -79,37 +80,41 @@ Build = Callable[[Mapping[str, Any]], Instance]
 
 
 @dataclass(frozen=True)
-class _Sample:
+class _ResizedSpec:
     """The spec with other sizes, and by how much these are larger."""
 
     more: Mapping[str, int]
     ir: SpecIR
 
 
-def lifted(instance: Instance, build: Build, properties: Sequence[str] | None = None) -> Lifted:
+def generalize_sizes(
+    instance: Instance, build: Build, properties: Sequence[str] | None = None
+) -> SizeGenericSpec:
     """Forget the sizes of an instance; raises NotGeneric where the spec depends on them.
 
     Only the named properties are considered; None selects all.
     """
     if any(sort.groups for sort in instance.ir.sorts):
         advice = "give each its own: `class Acceptor(Node): ...`, `Nodes[Acceptor]`"
-        raise NotGeneric(f"two node sets have members of one class; {advice}")
+        raise SizeDependentSpec(f"two node sets have members of one class; {advice}")
     nodes = tuple(sort.name for sort in instance.ir.sorts)
     sizes = {name: value for name, value in instance.parameters.items() if type(value) is int}
     least = _declared_least(instance)
     resized: dict[str, list[Instance]] = {}
     reasons: dict[str, str] = {}
 
-    def sample(other: Instance, ir: SpecIR) -> _Sample:
+    def sample(other: Instance, ir: SpecIR) -> _ResizedSpec:
         more = {name: other.parameters[name] - size for name, size in sizes.items()}
-        return _Sample({name: by for name, by in more.items() if by}, _provable(ir, properties))
+        return _ResizedSpec(
+            {name: by for name, by in more.items() if by}, _provable(ir, properties)
+        )
 
     computed = _computed_from(instance)
     for name, size in sizes.items():
         if name in computed:
             reasons[name] = f"the initial value of {computed[name]} is computed from {name}"
             if name in nodes:
-                raise NotGeneric(reasons[name])
+                raise SizeDependentSpec(reasons[name])
             continue
         found = _resized(build, name, size)
         why = None
@@ -118,9 +123,9 @@ def lifted(instance: Instance, build: Build, properties: Sequence[str] | None = 
             bound = instance.scaled_bound(name)
             why = f"{bound} is not linear" if bound else _why_fixed(here.ir, there, name, size)
         elif not found:
-            raise NotGeneric(f"{name} can have no other size than {size}")
+            raise SizeDependentSpec(f"{name} can have no other size than {size}")
         elif least.get(name, 1) < 1:
-            raise NotGeneric(f"{name} may be empty (at_least={least[name]})")
+            raise SizeDependentSpec(f"{name} may be empty (at_least={least[name]})")
         if why is None:
             resized[name] = found
         elif why:
@@ -130,11 +135,11 @@ def lifted(instance: Instance, build: Build, properties: Sequence[str] | None = 
         ours, *others = (sample(one, one.unfolded(resized)) for one in every)
     except SpecErrors as errors:
         first = errors.diagnostics[0]
-        raise NotGeneric(f"in another size, {first.message}{_at(first.span)}") from None
-    ir = _Lift(sizes, others, nodes).spec(ours.ir)
+        raise SizeDependentSpec(f"in another size, {first.message}{_at(first.span)}") from None
+    ir = _SizeGeneralizer(sizes, others, nodes).spec(ours.ir)
     fixed = {name: value for name, value in instance.parameters.items() if name not in resized}
     ordered = tuple(name for name in resized if name not in nodes)
-    return Lifted(ir, nodes, ordered, fixed, reasons, least)
+    return SizeGenericSpec(ir, nodes, ordered, fixed, reasons, least)
 
 
 def _computed_from(instance: Instance) -> dict[str, str]:
@@ -176,28 +181,28 @@ def _at(span: Span | None) -> str:
     return "" if span is None else f" ({span.file}, line {span.line})"
 
 
-def _why_fixed(ours: SpecIR, samples: Sequence[_Sample], name: str, size: int) -> str | None:
+def _why_fixed(ours: SpecIR, samples: Sequence[_ResizedSpec], name: str, size: int) -> str | None:
     """The reason that a parameter is more than an upper bound of types and ranges, or None.
 
     Empty where it is none at all.
     """
     try:
-        ir = _Lift({name: size}, samples, strict=True).spec(ours)
-    except NotGeneric as reason:
+        ir = _SizeGeneralizer({name: size}, samples, strict=True).spec(ours)
+    except SizeDependentSpec as reason:
         return reason.reason
     return None if name in extents(ir) else ""
 
 
-def extents(ir: Any) -> dict[str, Ordered]:
+def extents(ir: Any) -> dict[str, OrderedIntType]:
     """The values of each ordered parameter: over the types of variables and of parameters.
 
     These types have values in every size. Where a range goes one further, so do the values.
     """
-    found: dict[str, Ordered] = {}
+    found: dict[str, OrderedIntType] = {}
     for one in declared(ir):
         known = found.setdefault(one.parameter, one)
         low, above = min(one.low, known.low), max(one.above, known.above)
-        found[one.parameter] = Ordered(one.parameter, low, above)
+        found[one.parameter] = OrderedIntType(one.parameter, low, above)
     for one in _ranges(ir):
         known = found.get(one.parameter, one)
         if one.above == known.above + 1:
@@ -205,22 +210,22 @@ def extents(ir: Any) -> dict[str, Ordered]:
     return found
 
 
-def _ranges(ir: Any) -> Iterator[Ordered]:
+def _ranges(ir: Any) -> Iterator[OrderedIntType]:
     """The ordered element types of ranges."""
     return _ordered(tuple(one.type for one in find(ir, Apply) if one.op is Op.RANGE))
 
 
-def declared(ir: Any) -> Iterator[Ordered]:
+def declared(ir: Any) -> Iterator[OrderedIntType]:
     """The ordered types of variables and of parameters of actions."""
     parameters = (one for action in ir.actions for one in action.parameters)
     return _ordered(tuple(one.type for one in (*ir.variables, *parameters)))
 
 
-def _ordered(root: Any) -> Iterator[Ordered]:
-    return (kind for kind in types_of(root) if isinstance(kind, Ordered))
+def _ordered(root: Any) -> Iterator[OrderedIntType]:
+    return (kind for kind in types_of(root) if isinstance(kind, OrderedIntType))
 
 
-class _Lift:
+class _SizeGeneralizer:
     """Goes through IRs side by side: that with the sizes at hand, and those of the samples.
 
     `nodes` are the sizes that are those of node sets. `strict`: no literal may depend on a size in
@@ -230,7 +235,7 @@ class _Lift:
     def __init__(
         self,
         sizes: Mapping[str, int],
-        samples: Sequence[_Sample],
+        samples: Sequence[_ResizedSpec],
         nodes: Sequence[str] = (),
         *,
         strict: bool = False,
@@ -299,7 +304,7 @@ class _Lift:
         name = self._moving(one.high, [other.high for other in others], one.low)
         if not name or name in self._nodes or any(other.low != one.low for other in others):
             return one  # counts and sums: what is said of one is looked at where it is used
-        return Ordered(name, one.low, one.high - self._sizes[name])
+        return OrderedIntType(name, one.low, one.high - self._sizes[name])
 
     def _literal(self, one: Const, others: Sequence[Any], span: Span | None) -> Const:
         span = one.span or span
@@ -311,11 +316,11 @@ class _Lift:
         name = self._moving(one.value, values) if type(one.value) is int else None
         if name:
             assert isinstance(one.value, int)
-            kind: Any = Ordered(name, 0, one.value - self._sizes[name])
+            kind: Any = OrderedIntType(name, 0, one.value - self._sizes[name])
             return Const(kind, LIMIT, span)
         if self._strict:
             raise self._differs([value == one.value for value in values].index(False), span)
-        return Const(Unsteady(), None, span)  # type: ignore[arg-type]
+        return Const(SizeDependentType(), None, span)  # type: ignore[arg-type]
 
     def _moving(self, value: int, others: Sequence[int], least: int | None = None) -> str | None:
         """The parameter with which a number grows by the same, and does not fall below `least`."""
@@ -331,11 +336,13 @@ class _Lift:
             if type(other) is not type(one):
                 raise self._differs(place, span)
 
-    def _differs(self, place: int, span: Span | None) -> NotGeneric:
+    def _differs(self, place: int, span: Span | None) -> SizeDependentSpec:
         more = self._samples[place].more
         other = ", ".join(f"{name}={self._sizes[name] + by}" for name, by in more.items())
         here = ", ".join(f"{name}={self._sizes[name]}" for name in more)
-        return NotGeneric(f"the spec means something else with {other} than with {here}{_at(span)}")
+        return SizeDependentSpec(
+            f"the spec means something else with {other} than with {here}{_at(span)}"
+        )
 
 
 def _plain(expr: Any) -> Any:

@@ -6,7 +6,7 @@ from collections import Counter
 from pathlib import Path
 from typing import Annotated
 
-from quorate.checkers.specs.lines import lines_of
+from quorate.checkers.specs.line_coverage import line_coverage
 from quorate.language import (
     Map,
     Node,
@@ -93,7 +93,7 @@ class Follower(Evaluator):
 
 def test_lines_are_counted_as_a_walk_through_every_step_does() -> None:
     instance = instantiate(Walk, {"walkers": 2})
-    found = lines_of(instance)
+    found = line_coverage(instance)
     states = list(reference_search(instance.evaluator()).states)
     counts = Follower(instance.ir, instance.universe).count(states)
     here = {line: times for (file, line), times in found.ran.items() if file == __file__}

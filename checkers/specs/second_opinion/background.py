@@ -15,16 +15,16 @@ from ....support.limits import Limit
 from ....support.processes import Aside, ProcessDied
 from ....traces.trace import stored
 from ...result import CheckResult, SecondOpinion, Verdict
-from .sharing import may_differ
+from .aliasing import may_differ
 
 if TYPE_CHECKING:
-    from .comparison import Comparison
+    from .comparison import CompilerCrossCheck
 
 _GRACE = 5.0
 """Times its budget that a comparison is waited for: a busy machine gives it a part of a core."""
 
 
-class Asking:
+class BackgroundCrossCheck:
     """Compares a compiled instance with the one that `python` makes, while the block runs.
 
     `seconds` are of processor time; infinity asks for all states, and 0 for none.
@@ -39,7 +39,7 @@ class Asking:
     ) -> None:
         self._instance, self._python = instance, python
         self._properties, self._seconds = properties, seconds
-        self._aside = self._begun(lambda one: one.searched(seconds)) if seconds else None
+        self._background = self._begun(lambda one: one.searched(seconds)) if seconds else None
 
     def __enter__(self) -> Self:
         return self
@@ -50,11 +50,11 @@ class Asking:
         error: BaseException | None,
         at: TracebackType | None,
     ) -> None:
-        if self._aside is not None:
-            self._aside.close()
+        if self._background is not None:
+            self._background.close()
 
-    def _begun(self, work: Callable[[Comparison], SecondOpinion]) -> Aside[SecondOpinion]:
-        from .comparison import Comparison
+    def _begun(self, work: Callable[[CompilerCrossCheck], SecondOpinion]) -> Aside[SecondOpinion]:
+        from .comparison import CompilerCrossCheck
 
         def compared() -> SecondOpinion:
             try:
@@ -64,13 +64,15 @@ class Asking:
             except UsageError as error:
                 return SecondOpinion(obstacle=str(error))
             assert isinstance(outline, Outline)
-            return work(Comparison(self._instance, outline.semantics.machine, self._properties))
+            return work(
+                CompilerCrossCheck(self._instance, outline.semantics.machine, self._properties)
+            )
 
         return Aside(compared)
 
-    def _awaited(self, aside: Aside[SecondOpinion]) -> SecondOpinion:
+    def _awaited(self, task: Aside[SecondOpinion]) -> SecondOpinion:
         try:
-            return aside.result(_GRACE * max(self._seconds, 1))
+            return task.result(_GRACE * max(self._seconds, 1))
         except Limit.TIME.reached():
             return SecondOpinion(obstacle="a step takes too long")
         except ProcessDied as error:
@@ -78,12 +80,12 @@ class Asking:
         except Exception as error:  # noqa: BLE001 - a missing opinion is said, and is no verdict
             return SecondOpinion(obstacle=f"the comparison has failed: {error!r}")
         finally:
-            aside.close()
+            task.close()
 
     def opinion(self, result: CheckResult | None = None) -> SecondOpinion:
         """Wait for the comparison, and hold an engine's result against it."""
-        found = SecondOpinion() if self._aside is None else self._awaited(self._aside)
-        if result is not None and self._aside is not None and not found.difference:
+        found = SecondOpinion() if self._background is None else self._awaited(self._background)
+        if result is not None and self._background is not None and not found.difference:
             found = self._of_result(found, result)
         for_all_sizes = result is not None and result.engine == "prove"
         shown = result is not None and any(one.kind != "inductive" for one in result.violations)

@@ -31,22 +31,22 @@ SOUGHT = {
 
 
 @dataclass(frozen=True)
-class Way:
-    """A path: the number of its first state among `Walker.starts`, and the names of its steps."""
+class NamedPath:
+    """A path: the number of its first state among the initial ones, and the names of its steps."""
 
     start: int = 0
     steps: tuple[str, ...] = ()
 
-    def then(self, *names: str) -> Way:
+    def then(self, *names: str) -> NamedPath:
         """The path with further steps."""
-        return Way(self.start, (*self.steps, *names))
+        return NamedPath(self.start, (*self.steps, *names))
 
-    def first(self, count: int) -> Way:
+    def first(self, count: int) -> NamedPath:
         """The beginning of the path."""
-        return Way(self.start, self.steps[:count])
+        return NamedPath(self.start, self.steps[:count])
 
 
-class Walker:
+class StateNavigator:
     """The states of an instance. Paths may also begin at `origin`. Methods raise OutOfRoom."""
 
     def __init__(self, instance: Instance, origin: State | None = None) -> None:
@@ -77,10 +77,10 @@ class Walker:
             return self.semantics.allowed(state)
         return False
 
-    def follow(self, way: Way, meta: TraceMeta) -> Trace:
+    def follow(self, path: NamedPath, meta: TraceMeta) -> Trace:
         """The run along a path, as far as the spec has its steps. It claims what it violates."""
-        states, labels, trap = [self.starts[way.start % len(self.starts)]], [], None
-        for name in way.steps:
+        states, labels, trap = [self.starts[path.start % len(self.starts)]], [], None
+        for name in path.steps:
             step = self.moves(states[-1]).get(name)
             if step is None:
                 break
@@ -107,7 +107,7 @@ class Walker:
             one.name: one.kind for one in found if one.kind in kinds and one.values[-1] is False
         }
 
-    def way_of(self, trace: Trace) -> tuple[Way, int | None]:
+    def path_of(self, trace: Trace) -> tuple[NamedPath, int | None]:
         """The path of a trace, and the first of its steps that the spec does not take."""
         steps = list(map(Transition, trace.labels, trace.states[1:]))
         steps += [Transition(trap.label, trap.trap)] if (trap := trace.meta.trap) else []
@@ -122,51 +122,53 @@ class Walker:
             name = next(same, None)
             names.append(name or step_text(step.label))
             lost += [number] * (name is None)
-        return Way(self.starts.index(trace.states[0]), tuple(names)), min(lost, default=None)
+        return NamedPath(self.starts.index(trace.states[0]), tuple(names)), min(lost, default=None)
 
-    def reached(self, roots: dict[State, Way]) -> Iterator[tuple[State, Way]]:
+    def reached(self, roots: dict[State, NamedPath]) -> Iterator[tuple[State, NamedPath]]:
         """Yield the states that `roots` lead to, nearest first, each with a shortest path."""
         seen, level = set(roots), roots
         yield from roots.items()
         while level:
             previous, level = level, {}
-            for state, way in previous.items():
+            for state, path in previous.items():
                 for name, step in self.moves(state).items():
                     if not isinstance(step.target, Trap) and step.target not in seen:
                         seen.add(step.target)
-                        level[step.target] = way.then(name)
+                        level[step.target] = path.then(name)
                         yield step.target, level[step.target]
 
     @property
-    def roots(self) -> dict[State, Way]:
+    def roots(self) -> dict[State, NamedPath]:
         """The first states, with their paths."""
-        return {state: Way(number) for number, state in enumerate(self.starts)}
+        return {state: NamedPath(number) for number, state in enumerate(self.starts)}
 
     @property
-    def initial(self) -> dict[State, Way]:
+    def initial(self) -> dict[State, NamedPath]:
         """The first states that the spec has. That of a failed proof may not be among them."""
         own = set(self._initial)
-        return {state: way for state, way in self.roots.items() if state in own}
+        return {state: path for state, path in self.roots.items() if state in own}
 
     @cached_property
-    def whole(self) -> dict[State, Way] | None:
+    def whole(self) -> dict[State, NamedPath] | None:
         """All states, unless there are more than `SMALL`."""
         found = dict(zip(range(SMALL + 1), self.reached(self.roots), strict=False))
         return dict(found.values()) if len(found) <= SMALL else None
 
-    def shortest(self, roots: dict[State, Way], goal: str, seconds: float) -> Way | None:
+    def shortest(
+        self, roots: dict[State, NamedPath], goal: str, seconds: float
+    ) -> NamedPath | None:
         """A shortest path to where a property has its `SOUGHT` value, or to a deadlock.
 
         None if there is none. Raises LimitReached with the number of states that were seen.
         """
         deadline = Deadline(seconds)
         kind = next((one.kind for one in self.ir.properties if one.name == goal), None)
-        for count, (state, way) in enumerate(self.reached(roots)):
+        for count, (state, path) in enumerate(self.reached(roots)):
             if deadline.is_over:
                 raise LimitReached(done=count)
             if kind is None:
                 if self.goes_on(state) and not (self.moves(state) or self.semantics.cut(state)):
-                    return way
+                    return path
             elif kind.of_steps:
                 for name, step in self.moves(state).items():
                     after = step.target
@@ -174,9 +176,9 @@ class Walker:
                         not isinstance(after, Trap)
                         and self._value(goal, state, after) is SOUGHT[kind]
                     ):
-                        return way.then(name)
+                        return path.then(name)
             elif self._value(goal, state) is SOUGHT[kind]:
-                return way
+                return path
         return None
 
     def _value(self, name: str, state: State, after: State | None = None) -> bool:

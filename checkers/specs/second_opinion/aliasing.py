@@ -97,19 +97,19 @@ def _inner(kind: Type) -> Iterator[Type]:
 
 
 def cause_of(
-    machine: Machine, instance: Instance, way: Sequence[tuple[Snapshot, Label | None]]
+    machine: Machine, instance: Instance, path: Sequence[tuple[Snapshot, Label | None]]
 ) -> str:
     """Name the store that made Python's objects differ from copies, on the way to a difference."""
-    counts = [len(machine.objects.shared(snapshot)) for snapshot, _ in way]
-    for at in reversed(range(len(way) if counts and counts[-1] else 0)):
-        snapshot, label = way[at]
+    counts = [len(machine.objects.shared(snapshot)) for snapshot, _ in path]
+    for at in reversed(range(len(path) if counts and counts[-1] else 0)):
+        snapshot, label = path[at]
         if at and counts[at - 1] >= counts[at]:
             continue
-        known = machine.objects.shared(way[at - 1][0]) if at else []
+        known = machine.objects.shared(path[at - 1][0]) if at else []
         pairs = machine.objects.shared(snapshot)
         first, second = next((one for one in pairs if one not in known), pairs[0])
         places = f"two places of {first}" if first == second else f"{first} and {second}"
-        where = "the start" if label is None else _store(machine, way[at - 1][0], label)
+        where = "the start" if label is None else _store(machine, path[at - 1][0], label)
         return f"{where} leaves one object in {places}"
     if instance.shape and instance.shape.converted:
         return f"compiled code changes the class of what it stores: {min(instance.shape.converted)}"

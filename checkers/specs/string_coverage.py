@@ -25,7 +25,7 @@ def untried_strings(instance: Instance) -> Iterator[str]:
         for action in instance.ir.actions
         for depth, parameter in enumerate(action.parameters)
         if any(map(is_string, parts(parameter.type)))
-        # The IR does not tell `str` from a `Literal`.
+        # The IR does not tell `str` from a `ClauseLiteral`.
         and re.search(r"\bstr\b", str(hints.get(action.name, {}).get(parameter.name)))
         and supply(action, depth) is None
     ]

@@ -29,7 +29,7 @@ Line = tuple[str, int]
 
 
 @dataclass(frozen=True)
-class Lines:
+class LineCoverage:
     """Execution counts of lines; `complete` if the whole state graph was measured.
 
     1. `ran` maps each line of the instance's actions to the number of steps that ran it.
@@ -46,13 +46,13 @@ class Lines:
     judged: frozenset[Line]
 
 
-def lines_of(
+def line_coverage(
     instance: Instance, *, max_states: int | None = None, time_limit: float | None = None
-) -> Lines:
+) -> LineCoverage:
     """Measure the line coverage of an instance within the limits. Raises as `graph_of` does."""
     graph = graph_of(instance, max_states=max_states, time_limit=time_limit)
     ir = instance.ir
-    marker = _Marker()
+    marker = _BlockInstrumenter()
     actions = tuple(dataclasses.replace(one, body=marker.body(one.body)) for one in ir.actions)
     times = _times(graph, SpecIR(ir.name, ir.sorts, ir.variables, actions), marker)
     ran: Counter[Line] = Counter()
@@ -68,11 +68,11 @@ def lines_of(
     others = (ir.start, ir.constraint, ir.properties, *(one.mapping for one in ir.refinements))
     judged = frozenset([*_spans(others), *_either(others)]) - ran.keys() - either
     complete = graph.reason is Reason.COMPLETE
-    return Lines(graph.states, graph.edges, complete, dict(ran), either, judged)
+    return LineCoverage(graph.states, graph.edges, complete, dict(ran), either, judged)
 
 
 @dataclass
-class _Marker:
+class _BlockInstrumenter:
     """Adds a flag variable to every nested block of an action, set when the block runs."""
 
     lines: dict[str, frozenset[Line]] = field(default_factory=dict)
@@ -94,23 +94,23 @@ class _Marker:
             return body
         name = f"block {len(self.lines)}"
         self.lines[name] = frozenset(_lines_of(body))
-        return (flag(name), *self.body(body))
+        return (set_flag(name), *self.body(body))
 
 
-def _times(graph: Graph, spec: SpecIR, marker: _Marker) -> Counter[str]:
+def _times(graph: Graph, spec: SpecIR, marker: _BlockInstrumenter) -> Counter[str]:
     """Count the steps that enter each block."""
     if not marker.lines:
         return Counter()
-    native = with_flags(spec, marker.lines, graph.instance.universe)
-    return flags_set(native, marker.lines, graph.noted(native))
+    native = compile_with_flags(spec, marker.lines, graph.instance.universe)
+    return count_flags(native, marker.lines, graph.noted(native))
 
 
-def flag(name: str) -> Assign:
+def set_flag(name: str) -> Assign:
     """The statement that sets a flag. Its name has a space, which no variable of a spec has."""
     return Assign(Path(name, (), BOOL), Const(BOOL, True))
 
 
-def with_flags(spec: SpecIR, flags: Iterable[str], universe: Universe) -> NativeSpec:
+def compile_with_flags(spec: SpecIR, flags: Iterable[str], universe: Universe) -> NativeSpec:
     """Compile actions that set flags, which are kept in words behind the state."""
     more = [Variable(name, BOOL, Const(BOOL, False)) for name in flags]
     layout = StateLayout.of(spec.variables).extended(more)
@@ -118,7 +118,7 @@ def with_flags(spec: SpecIR, flags: Iterable[str], universe: Universe) -> Native
     return compile_quickly(noted, universe=universe, layout=layout)
 
 
-def flags_set(native: NativeSpec, flags: Collection[str], steps: Iterable[Rows]) -> Counter[str]:
+def count_flags(native: NativeSpec, flags: Collection[str], steps: Iterable[Rows]) -> Counter[str]:
     """Count the steps of such code that have set each flag."""
     found: Counter[str] = Counter()
     for rows in steps:

@@ -16,25 +16,27 @@ from ....language.values.core import State
 from ....language.values.labels import Label
 from ....traces.claims.disabled import FalseGuard, drawing_guards, false_guards
 from ....traces.formatting import show_briefly, step_text
-from .walker import Walker
+from .navigator import StateNavigator
 
 MOST = 24
 """Forbidden steps of one action that are explained."""
 
 
 @dataclass(frozen=True)
-class Forbidden:
+class DisabledSteps:
     """Steps that are not enabled; no `guards` if it is a `choose` that has nothing to choose."""
 
     text: str
     guards: tuple[FalseGuard, ...]
 
 
-def forbidden(walker: Walker, state: State) -> Iterator[tuple[str, list[Forbidden], int]]:
+def disabled_steps(
+    navigator: StateNavigator, state: State
+) -> Iterator[tuple[str, list[DisabledSteps], int]]:
     """Yield each action with some of its forbidden steps, and the number of the others."""
-    semantics: Any = walker.semantics
-    enabled = {(one.label.action, one.label.parameters) for one in walker.moves(state).values()}
-    for action in walker.ir.actions:
+    semantics: Any = navigator.semantics
+    enabled = {(one.label.action, one.label.parameters) for one in navigator.moves(state).values()}
+    for action in navigator.ir.actions:
         names = [one.name for one in action.parameters]
         every = [
             tuple(zip(names, row, strict=True)) for row in semantics.bindings(action.name, state)
@@ -42,23 +44,24 @@ def forbidden(walker: Walker, state: State) -> Iterator[tuple[str, list[Forbidde
         off = [Label(action.name, action.kind, one) for one in every]
         off = [one for one in off if (one.action, one.parameters) not in enabled]
         found = [
-            Forbidden(step_text(one), _guards(walker, action, one, state)) for one in off[:MOST]
+            DisabledSteps(step_text(one), _guards(navigator, action, one, state))
+            for one in off[:MOST]
         ]
         if not every:
-            found = [Forbidden(f"{action.name}(…)", _guards(walker, action, None, state))]
+            found = [DisabledSteps(f"{action.name}(…)", _guards(navigator, action, None, state))]
         if found:
             yield action.name, found, max(0, len(off) - MOST)
 
 
 def _guards(
-    walker: Walker, action: Action, label: Label | None, state: State
+    navigator: StateNavigator, action: Action, label: Label | None, state: State
 ) -> tuple[FalseGuard, ...]:
     """The false guards of a step; without a label, those that leave the action no arguments."""
-    semantics, universe = walker.semantics, walker.instance.universe
+    semantics, universe = navigator.semantics, navigator.instance.universe
     if not isinstance(semantics, CPython):
         if label is None:
-            return drawing_guards(action, walker.ir, universe)
-        return false_guards(action, label, state, walker.ir, universe, show_briefly)
+            return drawing_guards(action, navigator.ir, universe)
+        return false_guards(action, label, state, navigator.ir, universe, show_briefly)
     if label is None:
         return _raised(lambda: semantics.bindings(action.name, state))
     return _raised(lambda: semantics.taken(state, label))

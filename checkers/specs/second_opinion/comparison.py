@@ -25,16 +25,22 @@ from ....support.limits import LimitReached
 from ....traces.formatting import show_briefly, step_text
 from ....traces.trace import Trace
 from ...result import SecondOpinion
-from .compiled import Compiled, Numbers
-from .sharing import cause_of
-from .sides import Differs, Images, NoOpinion, Sides, Visit
+from .aliasing import cause_of
+from .compiled import MemoizedEvaluator, Numbers
+from .steps import (
+    AbstractStepComparer,
+    CrossCheckUnavailable,
+    SemanticsMismatch,
+    StatePair,
+    StepComparer,
+)
 
 _BY_LEVELS = 0.8  # of the time; random runs get the rest
 _LONGEST_RUN = 200
 _CLAIMS = PropertyKind.ALWAYS, PropertyKind.STEP
 
 
-class Comparison:
+class CompilerCrossCheck:
     """Holds a compiled instance against a machine, in its steps and in the named properties."""
 
     def __init__(self, instance: Instance, machine: Machine, names: Iterable[str] | None) -> None:
@@ -46,11 +52,11 @@ class Comparison:
         self._of_states = [one for one in claims if not one.kind.of_steps]
         self._fair = any(one.fairness for one in claims)
         self._refinements = [one for one in instance.ir.refinements if one.name in asked]
-        self._compiled = Compiled(instance.ir, Growing(instance, instance))
-        self._abstract: dict[str, Images] = {}
+        self._compiled = MemoizedEvaluator(instance.ir, Growing(instance, instance))
+        self._abstract: dict[str, AbstractStepComparer] = {}
         self._allowed: dict[Snapshot, bool] = {}
         self._states: set[Numbers] = set()
-        self._at: Visit | None = None
+        self._at: StatePair | None = None
         self._depth = self._runs = 0
         self._whole = self._failed = False
 
@@ -72,38 +78,38 @@ class Comparison:
         difference = obstacle = ""
         with self._machine.entered():
             try:
-                self._sides = Sides(self._machine, self._compiled)
+                self._comparer = StepComparer(self._machine, self._compiled)
                 work()
-                self._failed |= self._sides.ended
-            except Differs as differs:
-                cause = cause_of(self._machine, self._instance, self._way())
+                self._failed |= self._comparer.ended
+            except SemanticsMismatch as differs:
+                cause = cause_of(self._machine, self._instance, self._path())
                 difference = f"{differs}{cause and '; '}{cause}"
             except OutsideError as error:
                 difference = error.message
-            except (DeclarationError, NoOpinion, LimitReached) as error:
+            except (DeclarationError, CrossCheckUnavailable, LimitReached) as error:
                 obstacle = str(error)
         figures = len(self._states), self._whole, self._depth, self._runs
         return SecondOpinion(*figures, self._failed, difference, obstacle)
 
-    def _way(self) -> list[tuple[Snapshot, Label | None]]:
-        way, at = [], self._at
+    def _path(self) -> list[tuple[Snapshot, Label | None]]:
+        path, at = [], self._at
         while at is not None:
-            way.append((at.snapshot, at.label))
+            path.append((at.snapshot, at.label))
             at = at.before
-        return way[::-1]
+        return path[::-1]
 
-    def _starts(self) -> list[Visit]:
+    def _starts(self) -> list[StatePair]:
         return list(
-            {one.snapshot: one for one in self._sides.starts() if self._judge(one)}.values()
+            {one.snapshot: one for one in self._comparer.starts() if self._judge(one)}.values()
         )
 
     def _search(self, begun: float, seconds: float) -> None:
         level = starts = self._starts()
-        while not (self._failed or self._sides.ended):
+        while not (self._failed or self._comparer.ended):
             if not level:
                 self._whole = True
                 return
-            following: list[Visit] = []
+            following: list[StatePair] = []
             for visit in level:
                 if time.thread_time() - begun > _BY_LEVELS * seconds:
                     self._wander(starts, lambda: time.thread_time() - begun < seconds)
@@ -111,13 +117,13 @@ class Comparison:
                 following += self._expand(visit, new=True)
             level, self._depth = following, self._depth + 1
 
-    def _wander(self, starts: list[Visit], goes_on: Callable[[], bool]) -> None:
+    def _wander(self, starts: list[StatePair], goes_on: Callable[[], bool]) -> None:
         """Take random runs. Each action that is enabled is as likely as any other."""
-        chance, options, length = random.Random(0), list[list[Visit]](), 0
+        chance, options, length = random.Random(0), list[list[StatePair]](), 0
         while starts and goes_on():
             if not options or length == _LONGEST_RUN:
                 options, length, self._runs = [starts], 0, self._runs + 1
-            visit, by_action = chance.choice(chance.choice(options)), dict[str, list[Visit]]()
+            visit, by_action = chance.choice(chance.choice(options)), dict[str, list[StatePair]]()
             for one in self._expand(visit):
                 if one.label is not None and one.snapshot != visit.snapshot:
                     by_action.setdefault(one.label.action, []).append(one)
@@ -132,20 +138,20 @@ class Comparison:
         visits = self._starts()
         for state in states:
             if time.thread_time() > end:
-                raise NoOpinion("there was no time for all of the counterexample")
+                raise CrossCheckUnavailable("there was no time for all of the counterexample")
             here = {one.snapshot: one for one in visits if one.state == state}
             visits = [one for visit in here.values() for one in self._expand(visit)]
 
-    def _expand(self, visit: Visit, *, new: bool = False) -> list[Visit]:
+    def _expand(self, visit: StatePair, *, new: bool = False) -> list[StatePair]:
         """Compare the steps out of a state. Return those inside the constraint, or the new ones."""
         self._at, found = visit, []
-        for one in self._sides.successors(visit):
+        for one in self._comparer.successors(visit):
             self._at, seen = one, one.snapshot in self._allowed
             if self._fair and one.state == visit.state and one.snapshot != visit.snapshot:
                 what = (
                     "changes only an order or what is shared, which fairness counts under CPython"
                 )
-                raise Differs(f"{step_text(one.label) if one.label else 'a step'} {what}")
+                raise SemanticsMismatch(f"{step_text(one.label) if one.label else 'a step'} {what}")
             for claim in self._of_steps:
                 self._compare(claim, "holds", claim.function, (visit, one))
             if not (new and seen) and self._judge(one):
@@ -153,7 +159,7 @@ class Comparison:
         self._states.add(visit.state)
         return found
 
-    def _judge(self, visit: Visit) -> bool:
+    def _judge(self, visit: StatePair) -> bool:
         """Compare all that is said about a state, once. True if it is inside the constraint."""
         if visit.snapshot not in self._allowed:
             self._at = visit
@@ -174,7 +180,7 @@ class Comparison:
         claim: Claim,
         method: str,
         function: Function | None,
-        at: Sequence[Visit],
+        at: Sequence[StatePair],
         case: Any = (),
     ) -> None:
         if function is not None:
@@ -182,7 +188,7 @@ class Comparison:
             theirs = self._compiled.value(method, claim.name, [one.state for one in at], case)
             self._failed |= self._agreed(claim.name, own, theirs) is False and claim.kind in _CLAIMS
 
-    def _compare_image(self, refinement: Refinement, visit: Visit) -> None:
+    def _compare_image(self, refinement: Refinement, visit: StatePair) -> None:
         """Compare a refinement's mapping, and the abstract spec in the state that it gives."""
         name = refinement.name
 
@@ -190,16 +196,16 @@ class Comparison:
             machine, snapshot = self._machine.abstract(name, visit.snapshot)
             if name not in self._abstract:
                 evaluator = Evaluator(refinement.abstract, self._instance.universe)
-                compiled = Compiled(refinement.abstract, lambda work: work(evaluator))
-                self._abstract[name] = Images(Sides(machine, compiled))
-            return self._abstract[name].sides.values(snapshot)
+                compiled = MemoizedEvaluator(refinement.abstract, lambda work: work(evaluator))
+                self._abstract[name] = AbstractStepComparer(StepComparer(machine, compiled))
+            return self._abstract[name].comparer.values(snapshot)
 
         image = self._agreed(name, own, self._compiled.value("abstract", name, [visit.state]))
         if image is not None:
             try:
                 self._abstract[name].compare(image)
-            except Differs as differs:
-                raise Differs(f"in {refinement.abstract.name}, {differs}") from None
+            except SemanticsMismatch as differs:
+                raise SemanticsMismatch(f"in {refinement.abstract.name}, {differs}") from None
 
     def _agreed(self, name: str, own: Callable[[], Any], theirs: Any) -> Any:
         """The value that both sides give, or None if both fail. Raises Differs."""
@@ -220,4 +226,4 @@ class Comparison:
         )
         label = self._at.label if self._at else None
         where = f"after {step_text(label)}" if label else "at the start"
-        raise Differs(f"{where}, {name} {left} under CPython and {right} when compiled")
+        raise SemanticsMismatch(f"{where}, {name} {left} under CPython and {right} when compiled")

@@ -18,14 +18,14 @@ Ask = Callable[[Callable[[Any], Any]], Any]
 """Does some work with the evaluator."""
 
 
-class Successors(NamedTuple):
+class ActionSuccessors(NamedTuple):
     """The steps of one action. `cut`: some end at a `within`."""
 
     steps: list[tuple[Label, Numbers | Trap]]
     cut: bool
 
 
-class Compiled:
+class MemoizedEvaluator:
     """Evaluates an action or a property once for the same values of the variables that it names."""
 
     def __init__(self, ir: SpecIR, ask: Ask) -> None:
@@ -66,7 +66,7 @@ class Compiled:
         """The values of some numbers."""
         return tuple([self._values[one] for one in numbers])
 
-    def successors(self, action: str, numbers: Numbers) -> Successors:
+    def successors(self, action: str, numbers: Numbers) -> ActionSuccessors:
         """The steps of an action out of a state."""
         places = self._places[action]
         key = action, *[numbers[at] for at in places]
@@ -91,7 +91,7 @@ class Compiled:
             for at, one in () if isinstance(change, Trap) else zip(places, change, strict=True):
                 after[at] = one
             steps.append((label, change if isinstance(change, Trap) else tuple(after)))
-        return Successors(steps, cut)
+        return ActionSuccessors(steps, cut)
 
     def value(self, method: str, name: str, states: Sequence[Numbers], case: Any = ()) -> Any:
         """The answer or the trap of a method of `Semantics`. The constraint has an empty name."""
