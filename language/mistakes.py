@@ -7,7 +7,6 @@ make a later stage fail with an error about something else: `explained` replaces
 from __future__ import annotations
 
 import ast
-import difflib
 import inspect
 import re
 import sys
@@ -20,6 +19,7 @@ from pathlib import Path
 from typing import Any
 
 from ..support.files import lines_of
+from ..support.suggestions import suggestion
 from .base.diagnostics import Code, Diagnostic, SpecErrors, read_source, syntax_tree
 from .base.kinds import Span
 from .declare.declarations import mark_of
@@ -222,9 +222,8 @@ def _wrong_calls(spec: type, written: _Written) -> Iterator[Diagnostic]:
             for use in (use for use in written.uses(name) if use.attr not in value.members):
                 if hasattr(spec, value.prefix + use.attr):
                     continue
-                near = difflib.get_close_matches(use.attr, value.members, 1)
                 known = ", ".join(sorted(value.members))
-                advice = f"did you mean {near[0]!r}?" if near else f"it has {known}"
+                advice = suggestion(use.attr, value.members) or f"it has {known}"
                 yield written.error(use, f"the part {name} has no {use.attr!r}", advice)
         elif type(value) in _EMPTY and not value and name not in annotated:
             if re.search(rf"\.{name}\s*=[^=]", written.text):

@@ -17,14 +17,20 @@ def brief(text: str) -> str:
     return text if len(text) <= 100 else f"{text[:80]}...{text[-10:]}"
 
 
+def suggestion(given: str, allowed: Iterable[str], most: int = 1, cutoff: float = 0.6) -> str:
+    """The question "did you mean ...?" with the nearest names; empty if none is near."""
+    close = difflib.get_close_matches(brief(given), list(allowed), most, cutoff)
+    return f"did you mean {' or '.join(map(repr, close))}?" if close else ""
+
+
 def unknown(what: str, given: str, allowed: Iterable[str], hint: str = "") -> UsageError:
     """An error that names what was given and what is allowed, close matches first."""
     names, given, what = list(allowed), brief(given), what.rstrip(":")
-    close = difflib.get_close_matches(given, names, n=3, cutoff=0.6)
+    close = difflib.get_close_matches(given, names, n=3)
     ordered = close + [name for name in names if name not in close]
     lines = [f"unknown {what} {given!r}"]
     if close:
-        lines.append(f"  did you mean {' or '.join(repr(name) for name in close)}?")
+        lines.append(f"  {suggestion(given, close, 3)}")
     listed = f"  allowed: {', '.join(ordered)}" if ordered else f"  there is no {what}"
     lines += textwrap.wrap(
         listed, _WIDTH, subsequent_indent="    ", break_long_words=False, break_on_hyphens=False

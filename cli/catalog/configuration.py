@@ -7,18 +7,12 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
+from ...support import toml
 from ...support.errors import UsageError
 from ..terminal.outputs import DEFAULT_TRACE_DIR
 from .built_in import manifests_in
 from .loading import PROJECT
-from .manifest import (
-    Manifest,
-    ManifestError,
-    describes_a_model,
-    entry_of,
-    load,
-    read_table,
-)
+from .manifest import Manifest, ManifestError, describes_a_model, load
 
 _EXAMPLE = '[tool.quorate]\nmanifests = ["specs"]'
 
@@ -67,15 +61,13 @@ def read_configuration(file: Path | None) -> tuple[Configuration, Path]:
 
 def configured(file: Path) -> Configuration | None:
     """Read Quorate's settings from a file, if it has any. Raises ManifestError."""
-    table = read_table(file)
-    tool = table.get("tool", {})
-    own = tool.get("quorate") if isinstance(tool, dict) else None
-    if own is None and file.name != PROJECT and "tool" not in table:
-        own = table
-    if not isinstance(own, dict):
-        return None
-    entry: Configuration = entry_of(own, Configuration, f"{file}: [tool.quorate]")
-    return entry
+    own = toml.read(file, ManifestError)
+    if file.name == PROJECT or "tool" in own.value:
+        for key in ("tool", "quorate"):
+            own = own.table().entry(key, None)
+            if not isinstance(own.value, dict):
+                return None
+    return own.decoded(Configuration)
 
 
 def _nearest() -> Path:

@@ -8,18 +8,17 @@ from __future__ import annotations
 
 import dataclasses
 import functools
-import types
 import typing
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from ...language.declare.flaws import MANIFEST as MANIFEST
-from ...support.errors import FileError, UsageError
-from ...support.files import LARGEST_WRITTEN, read_text
+from ...support import toml
+from ...support.errors import FileError
 from ...support.suggestions import unknown
-from ...support.toml import toml_table
+from ...support.toml import Entry, Table
 from ...traces.trace import Outcome, Setting
 from .built_in import adapter_of, is_built_in
 
@@ -369,8 +368,10 @@ class Manifest:
     def explained_mutants(self) -> tuple[SurvivorEntry, ...]:
         """Read the model's entries in `survivors.toml` beside the manifest, and add its own."""
         path = self.path.with_name(SURVIVORS)
-        table = read_table(path) if path.is_file() else {}
-        return self.survivors + _entries(table, self.name, SurvivorEntry, path)
+        if not path.is_file():
+            return self.survivors
+        table = toml.read(path, ManifestError).table()
+        return self.survivors + _entries(table, self.name, SurvivorEntry)
 
     def instance(self, name: str) -> InstanceEntry:
         """The instance of that name; UsageError where there is none."""
@@ -410,56 +411,45 @@ def describes_a_model(path: Path) -> bool:
     return "model" in read_table(path)
 
 
-def _text(path: Path) -> str:
-    try:
-        return read_text(path, LARGEST_WRITTEN)
-    except OSError as error:
-        raise ManifestError(f"{path}: {error.strerror}") from None
-    except UnicodeDecodeError as error:
-        raise ManifestError(f"{path}: not TOML: {error}") from None
-
-
 def read_table(path: Path) -> dict[str, Any]:
     """Parse a TOML file. Raises ManifestError."""
-    return _table(path, _text(path))
+    return dict(toml.read(path, ManifestError).value)
 
 
-def _table(path: Path, text: str) -> dict[str, Any]:
-    try:
-        return toml_table(path, text)
-    except FileError as error:
-        raise ManifestError(str(error)) from None
+def entry_of(row: Mapping[str, Any], kind: type[T], where: str) -> T:
+    """A table that comes from no file as the dataclass `kind`. Raises ManifestError."""
+    return Entry(dict(row), where, raises=ManifestError).decoded(kind)
 
 
 def load(path: Path) -> Manifest:
     """Read and check a manifest. Raises ManifestError."""
-    return _manifest(path, _text(path))
+    return _manifest(path, toml.text_of(path, ManifestError))
 
 
 @functools.lru_cache(maxsize=128)
 def _manifest(path: Path, text: str) -> Manifest:
     """Parse a manifest. Cached, because each replayed trace looks manifests up."""
-    table = _table(path, text)
-    _known(table, ("model", "flaws", "no_code", *FAMILIES, *RATE_TABLES), f"{path}")
-    model = table.get("model")
-    if not isinstance(model, dict):
-        raise ManifestError(f"{path}: no [model] table")
-    about = entry_of(model, ModelEntry, f"{path}: [model]")
+    whole = toml.parse(path, text, ManifestError)
+    table = whole.table(("model", "flaws", "no_code", *FAMILIES, *RATE_TABLES))
+    if not isinstance(whole.value.get("model"), dict):
+        raise whole.error("no [model] table")
+    about = table["model"].decoded(ModelEntry)
     entries: dict[str, Any] = {
-        family: _entries(table, family, kind, path) for family, kind in FAMILIES.items()
+        family: _entries(table, family, kind) for family, kind in FAMILIES.items()
     }
     entries["implementations"] = _with_adapters(entries["implementations"], about.name, path)
     manifest = Manifest(
         path=path,
         **dataclasses.asdict(about),
         **entries,
-        flaws=_by_flaw(table, "flaws", "source", path),
-        no_code=_by_flaw(table, "no_code", "reason", path),
+        flaws=_by_flaw(table, "flaws", "source"),
+        no_code=_by_flaw(table, "no_code", "reason"),
     )
-    _targets(manifest)
+    _require_targets(table)
+    _require_references(manifest, table)
     if manifest.instances and manifest.instances[0].flaws:
-        where = f"{path}: [[instances]] {manifest.instances[0].name!r}"
-        raise ManifestError(f"{where}: the first instance is the default and cannot have flaws")
+        first = table["instances"].rows()[0].table()["flaws"]
+        raise first.error("the first instance is the default and cannot have flaws")
     return manifest
 
 
@@ -505,125 +495,71 @@ def _with_adapters(
     )
 
 
-def _targets(manifest: Manifest) -> None:
-    targets = [("[model] spec", manifest.spec)]
-    targets += [("[model] flawed", manifest.flawed)] if manifest.flawed else []
-    targets += [(f"property {e.name!r}", e.target) for e in manifest.properties]
-    targets += [(f"implementation {e.name!r}", e.adapter) for e in manifest.implementations]
-    targets += [(f"log {e.name!r}", e.map) for e in manifest.logs]
-    for what, target in targets:
-        module, colon, name = target.partition(":")
+def _require_targets(table: Table) -> None:
+    """Validate the names of code."""
+    model = table["model"].table()
+    targets = [model["spec"], *([model["flawed"]] if model.take("flawed", str, "") else [])]
+    for family, key in (("properties", "target"), ("implementations", "adapter"), ("logs", "map")):
+        targets += [row.table().entry(key, _ADAPTER) for row in table.entry(family, []).rows()]
+    for target in targets:
+        module, colon, name = target.value.partition(":")
         if not (module and colon and name.isidentifier()):
-            raise ManifestError(f"{manifest.path}: {what}: {target!r} is not `module:name`")
-    known = {entry.name for entry in manifest.implementations}
+            raise target.error(f"{target.value!r} is not `module:name`")
+
+
+def _require_references(manifest: Manifest, table: Table) -> None:
+    """Validate the names by which entries refer to each other."""
+
+    def rows(family: str) -> Iterator[tuple[Entry, Any]]:
+        return zip(table.entry(family, []).rows(), getattr(manifest, family), strict=False)
+
+    def require(row: Entry, key: str, what: str, allowed: list[str]) -> None:
+        if key in row.value and row.value[key] not in allowed:
+            raise row.table()[key].error(unknown(what, row.value[key], allowed))
+
+    known = sorted(entry.name for entry in manifest.implementations)
     shown = [one.name for one in manifest.instances] + [one.name for one in manifest.runs]
-    for defect in manifest.defects:
-        where = f"{manifest.path}: [[defects]] {defect.name!r}"
-        if defect.name not in shown:
-            raise ManifestError(f"{where}: {unknown('instance or run', defect.name, shown)}")
-        if defect.implementation not in known:
-            error = unknown("implementation", defect.implementation, sorted(known))
-            raise ManifestError(f"{where}: {error}")
-    for code in manifest.implementations:
-        _judged_on(manifest, code)
-    for lift in manifest.lifts:
+    for row, _ in rows("defects"):
+        require(row, "name", "instance or run", shown)
+        require(row, "implementation", "implementation", known)
+    for row, code in rows("implementations"):
+        with row.blamed():
+            _judged_on(manifest, code)
+    for row, lift in rows("lifts"):
         if lift.name in known:
-            where = f"{manifest.path}: [[lifts]] {lift.name!r}"
-            raise ManifestError(f"{where}: the name is taken by an implementation")
-        known.add(lift.name)
-    for instance in manifest.instances:
-        if instance.implementation is not None and instance.implementation not in known:
-            where = f"{manifest.path}: instance {instance.name!r}"
-            error = unknown("implementation", instance.implementation, sorted(known))
-            raise ManifestError(f"{where}: {error}")
+            raise row.error(f"{lift.name!r}: the name is taken by an implementation")
+        known.append(lift.name)
+    for row, _ in rows("instances"):
+        require(row, "implementation", "implementation", known)
 
 
 def _judged_on(manifest: Manifest, code: ImplementationEntry) -> None:
     """Validate the instances that an implementation refers to."""
-    try:
-        for name in code.mistakes:
-            if manifest.instance(name).expected == "holds":
-                raise ManifestError(f"mistakes: {name!r} is expected to hold")
-        if code.instance and manifest.instance(code.instance).flaws:
-            raise ManifestError(f"instance = {code.instance!r}: it has flaws")
-    except UsageError as error:
-        where = f"{manifest.path}: [[implementations]] {code.name!r}"
-        raise ManifestError(f"{where}: {error}") from None
+    for name in code.mistakes:
+        if manifest.instance(name).expected == "holds":
+            raise ManifestError(f"mistakes: {name!r} is expected to hold")
+    if code.instance and manifest.instance(code.instance).flaws:
+        raise ManifestError(f"instance = {code.instance!r}: it has flaws")
 
 
-def _by_flaw(table: Mapping[str, Any], key: str, what: str, path: Path) -> dict[str, str]:
-    rows = table.get(key, {})
-    if not isinstance(rows, dict):
-        raise ManifestError(f'{path}: write the flaws as one table [{key}], with FLAW = "{what}"')
-    for name, text in rows.items():
+def _by_flaw(table: Table, key: str, what: str) -> dict[str, str]:
+    whole = table.entry(key, {})
+    if not isinstance(whole.value, dict):
+        raise whole.error(f'write the flaws as one table [{key}], with FLAW = "{what}"')
+    for name, text in whole.value.items():
         if not isinstance(text, str) or not text.strip():
-            raise ManifestError(f"{path}: [{key}]: {name!r} must be its {what}, not {text!r}")
-    return rows
+            raise whole.table()[name].error(f"must be its {what}, not {text!r}")
+    return whole.value
 
 
-def _entries(table: Mapping[str, Any], family: str, kind: type[T], path: Path) -> tuple[T, ...]:
-    rows = table.get(family, [])
-    if not isinstance(rows, list) or not all(isinstance(row, dict) for row in rows):
-        raise ManifestError(f"{path}: write each of the {family} as [[{family}]]")
-    found: dict[str, T] = {}
-    for number, row in enumerate(rows, 1):
-        name = row.get("name", f"number {number}")  # survivors have no names
-        where = f"{path}: [[{family}]] {name!r}"
-        entry = entry_of(row, kind, where)
-        if name in found:
-            raise ManifestError(f"{where}: the name is taken")
+def _entries(table: Table, family: str, kind: type[T]) -> tuple[T, ...]:
+    rows = table.entry(family, [])
+    if not isinstance(rows.value, list):
+        raise rows.error(f"write each of the {family} as [[{family}]]")
+    found: dict[str | int, T] = {}
+    for number, row in enumerate(rows.rows()):
+        entry = row.decoded(kind)
+        if (name := row.value.get("name", number)) in found:  # survivors have no names
+            raise row.error(f"{name!r}: the name is taken")
         found[name] = entry
     return tuple(found.values())
-
-
-_hints = functools.lru_cache(typing.get_type_hints)
-
-
-def entry_of(row: Mapping[str, Any], kind: type, where: str) -> Any:
-    """A table of TOML as the dataclass `kind`, whose fields are the keys. Raises ManifestError."""
-    hints = _hints(kind)
-    _known(row, hints, where)
-    values: dict[str, Any] = {}
-    for field in dataclasses.fields(kind):
-        if field.name in row:
-            values[field.name] = _value(row[field.name], hints[field.name], field.name, where)
-        elif field.default is dataclasses.MISSING is field.default_factory:
-            raise ManifestError(f"{where}: {field.name!r} is missing")
-    entry = kind(**values)
-    if hasattr(entry, "validate"):
-        try:
-            entry.validate()
-        except ManifestError as error:
-            raise ManifestError(f"{where}: {error}") from None
-    return entry
-
-
-def _known(row: Mapping[str, Any], allowed: typing.Iterable[str], where: str) -> None:
-    names = list(allowed)
-    for key in row:
-        if key not in names:
-            raise ManifestError(f"{where}: {unknown('key', key, names)}")
-
-
-def _value(value: Any, hint: Any, name: str, where: str) -> Any:
-    """The value of a key, if it is of the kind that the field's annotation asks for."""
-    if isinstance(hint, types.UnionType):
-        hint = next(a for a in typing.get_args(hint) if a is not types.NoneType)
-    if typing.get_origin(hint) is tuple:
-        if isinstance(value, list) and all(isinstance(item, str) for item in value):
-            return tuple(value)
-        wanted = "a list of strings"
-    elif hint is str or hint is bool:
-        if isinstance(value, hint):
-            return value
-        wanted = "a string" if hint is str else "true or false"
-    elif hint is int:
-        if type(value) is int and value >= 0:
-            return value
-        wanted = "a number, 0 or more"
-    else:
-        settings = value.values() if isinstance(value, dict) else [None]
-        if all(isinstance(setting, bool | int | str) for setting in settings):
-            return value
-        wanted = "a table of parameters: numbers, true or false, names"
-    raise ManifestError(f"{where}: {name!r} must be {wanted}, not {value!r}")

@@ -51,7 +51,7 @@ def _on_interrupt(program: str, json: str | None = None, **_: Any) -> None:
 @guarded(interrupted=_on_interrupt, doing="trying schedules")
 def command(
     program: Annotated[str, typer.Argument(metavar="FILE.py:FUNCTION", help=_PROGRAM)],
-    fault: Annotated[list[str] | None, text_option("KIND", _FAULT)] = None,
+    fault: Annotated[list[str] | None, text_option("KIND", _FAULT, "--fault", "--faults")] = None,
     max_delay: Annotated[float | None, seconds_option(_DELAY)] = None,
     time_limit: Annotated[float, seconds_option("Stop after this time.")] = TIME_LIMIT,
     schedules: Annotated[int | None, int_option("Stop after N runs.")] = None,
@@ -77,7 +77,7 @@ def command(
             time_limit=time_limit,
             schedules=schedules,
             seed=seed,
-            faults=fault or (),
+            faults=[kind for one in fault or () for kind in one.split(",")],
             max_delay=max_delay,
             workers=workers,
             saved=saved,

@@ -66,7 +66,7 @@ def command(
         str | None, text_option("COMMAND", "A node that speaks Maelstrom's protocol.")
     ] = None,
     workload: Annotated[str | None, text_option("NAME", _WORKLOAD)] = None,
-    faults: Annotated[str | None, text_option("LIST", _FAULTS)] = None,
+    fault: Annotated[list[str] | None, text_option("LIST", _FAULTS, "--faults", "--fault")] = None,
     seed: Annotated[int, int_option("Random seed of the faults.", 0)] = 0,
     only: Annotated[str | None, text_option("NUMBERS", _ONLY)] = None,
     set_: Annotated[list[str] | None, text_option("NAME=VALUE", _SET, "--set")] = None,
@@ -83,6 +83,7 @@ def command(
 ) -> Status:
     """Run a system as real processes under faults, and judge what its clients saw."""
     limit = time_limit or 60.0
+    faults = ",".join(fault) if fault else None
     spent = time.perf_counter() - interrupts.began() if interrupts.ours() else 0.0
     rest = 0.03 * limit + min(1, limit / 8)  # for the report, and for Python to start and end
     deadline = Deadline(limit - rest, spent)

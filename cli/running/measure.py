@@ -23,16 +23,16 @@ from ...checkers.specs.measure.figures import (
     property_of,
 )
 from ...checkers.specs.measure.rates import RateRule, RateTables, rate_rule
-from ...checkers.specs.measure.tables import Entry
 from ...language import witness
 from ...language.base.diagnostics import SpecErrors
 from ...language.base.kinds import Kind
 from ...language.declare.declarations import mark_of
 from ...language.spec import Spec
 from ...reports.measures import Measurement, Point
-from ...support.errors import UsageError
+from ...support.errors import FileError, UsageError
 from ...support.limits import LimitReached
 from ...support.suggestions import brief, unknown
+from ...support.toml import Entry, parse, text_of
 from ..catalog.manifest import RATE_TABLES, MeasureEntry
 from ..catalog.registry import Model, manifests
 from ..catalog.settings import Settings, assignments, settle
@@ -59,7 +59,12 @@ class Limits:
 
 def read_rates(path: Path) -> tuple[RateTables, DependencyGraph | None]:
     """The tables of a file of rates, or of a manifest. Raises FileError."""
-    whole = Entry.read(path)
+    text = text_of(path)
+    try:
+        whole = parse(path, text)
+    except FileError as error:
+        quotes = 'durations, and keys with parentheses, need plain quotes: "fail(a)" = "2 min"'
+        raise FileError(f"{error}\n  {quotes}") from None
     for entry in whole.table().values():
         if isinstance(entry.value, str):
             raise entry.error("this belongs in a table: write the line [rates] above it")
@@ -124,7 +129,7 @@ def _question(
         return replace(question, per_condition=True), rates
     subject = per.partition("(")[0]
     if mark_of(getattr(model.spec, subject, None)) or subject in (one.value for one in Kind):
-        counter = (RateRule.of(Entry(1, "--per", (per,), {}), 1.0),)
+        counter = (RateRule.of(Entry(1, "--per", (per,)), 1.0),)
         return question, replace(rates, counters={**rates.counters, per: counter})
     with _option("--per").blamed():
         advice = f"give a counter ({', '.join(rates.counters)}), an action, a method or a duration"
@@ -132,7 +137,7 @@ def _question(
 
 
 def _option(name: str) -> Entry:
-    return Entry(None, name, (), {})
+    return Entry(None, name)
 
 
 def _sweep(text: str, model: Model) -> tuple[str, list[str], bool]:
@@ -176,7 +181,7 @@ def _cases(
                 (value, replace(settings, parameters={**settings.parameters, **given}), rates)
             )
         else:
-            rule = rate_rule(Entry(value, "--sweep", (name,), {}))
+            rule = rate_rule(Entry(value, "--sweep", (name,)))
             cases.append((value, settings, rates.with_rate(rule)))
     return name, cases
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import contextlib
 import os
-import tomllib
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from ...support import toml
 from ...support.errors import UsageError
 from ...support.installation import ROOT
 from ..catalog.configuration import configured
@@ -106,7 +106,7 @@ def _configure(plan: Plan) -> None:
 def _takes_configuration(file: Path) -> bool:
     """Return True if the table can be appended. An inline `tool = {...}` rules that out."""
     try:
-        table = tomllib.loads(f"{file.read_text(encoding='utf-8-sig')}\n{_CONFIGURATION}")
+        table = toml.parse(file, f"{file.read_text(encoding='utf-8-sig')}\n{_CONFIGURATION}").value
     except ValueError:
         return False
     return table != read_table(file) and isinstance(table["tool"], dict)

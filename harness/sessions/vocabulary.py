@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import difflib
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
@@ -14,6 +13,7 @@ from ...language.schema.shape import Shape, variable_attributes
 from ...runtime import contract
 from ...runtime.storage import Log
 from ...support.errors import UsageError
+from ...support.suggestions import suggestion
 from .guarantees import NetworkGuarantee
 from .networks import Network, StepArguments, UnorderedNetwork
 from .results import effects_of
@@ -131,11 +131,9 @@ class Vocabulary:
         steps = [one.name for one in shape.methods if one.mark.role == "action"]
         wordless = [name for name in steps if name not in self._steps]
         for name in self._steps:
-            close = [] if name in steps else difflib.get_close_matches(name, wordless, n=1)
-            if close and not _is_defined(name, Spec):
-                raise UsageError(
-                    f"{self.spec.__name__} has no step {name!r}; did you mean {close[0]!r}?"
-                )
+            near = "" if name in steps else suggestion(name, wordless)
+            if near and not _is_defined(name, Spec):
+                raise UsageError(f"{self.spec.__name__} has no step {name!r}; {near}")
 
     def require_known(self) -> None:
         """Raises UsageError for a step that no spec has, which only a hand-driven test can take."""

@@ -17,9 +17,8 @@ from pathlib import Path
 from types import CodeType, FunctionType, ModuleType
 from typing import Any, TypeVar, cast
 
+from ...support import toml
 from ...support.errors import FileError
-from ...support.files import LARGEST_WRITTEN, read_text
-from ...support.toml import toml_table
 from .declarations import FlawDeclaration, ParameterDeclaration, mark_of
 
 S = TypeVar("S")
@@ -134,10 +133,10 @@ def _flawed_class(spec: type) -> type | None:
 def _model_table(path: Path) -> dict[str, Any]:
     """Read `[model]` of a manifest that mentions `flawed`."""
     try:
-        text = read_text(path, LARGEST_WRITTEN) if os.path.isfile(path) else ""
-    except (OSError, UnicodeDecodeError):
+        text = toml.text_of(path) if os.path.isfile(path) else ""
+    except FileError:
         return {}  # it may be another tool's
-    model = toml_table(path, text).get("model") if "flawed" in text else None
+    model = toml.parse(path, text).value.get("model") if "flawed" in text else None
     return model if isinstance(model, dict) else {}
 
 

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import builtins
 import dataclasses
-import difflib
 import dis
 import inspect
 from collections.abc import Callable, Iterator
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any
 
+from ...support.suggestions import suggestion
 from ..base.diagnostics import Diagnostic
 from ..declare.computed import Computed, parts_of
 from ..declare.declarations import (
@@ -122,10 +122,8 @@ def _misspelled(spec: type) -> Iterator[DeclarationError]:
                 else:
                     continue
                 if step.argval not in known and step.positions:
-                    near = difflib.get_close_matches(step.argval, sorted(known), 1)
                     message = f"{step.argval!r} in line {step.positions.lineno} is not defined"
-                    advice = f"did you mean {near[0]!r}?" if near else ""
-                    yield DeclarationError(message, owner, name, advice)
+                    yield DeclarationError(message, owner, name, suggestion(step.argval, known))
 
 
 def result_hint(spec: type, function: Callable[..., Any], line: int) -> Any:

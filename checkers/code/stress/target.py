@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
-import tomllib
-from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, fields, replace
 from functools import partial
 from pathlib import Path
 from random import Random
 from typing import Any, Protocol
 
+from ....support import toml
 from ....support.errors import UsageError
+from ....support.suggestions import unknown
+from ....support.toml import Entry, Table
 from .calls import Call, Endpoint, Workload
 from .http_client import FIELDS, HttpRequestTemplate, HttpTemplateClient
 from .loopback import require_loopback_text
@@ -20,6 +22,8 @@ from .workloads import WORKLOADS
 
 MOST_NODES = 32
 MOST_CLIENTS = 256
+_REALS = ("rate", "timeout", "lasts", "patience")
+_KEYS = ["nodes", "client", "workload", "parameters", "lists", "events", "faults", "clients"]
 
 Loader = Callable[[str], Any]
 """Imports `file.py:name` or `package.module:name`."""
@@ -138,97 +142,36 @@ class MethodCallClient:
         getattr(self._client, "close", lambda: None)()
 
 
-class _Table:
-    """A table of the file. Each key is taken once, with its type, and none may be left."""
-
-    def __init__(self, data: Mapping[str, Any], where: str) -> None:
-        self.rest, self.where, self._known = dict(data), where, list[str]()
-
-    def error(self, problem: str) -> UsageError:
-        return UsageError(f"{self.where}: {problem}")
-
-    def take(self, key: str, kind: Any, default: Any = ..., *, of: Any = object) -> Any:
-        """The value of a key. `of` is the type of the items of a list or table."""
-        self._known.append(key)
-        if key not in self.rest:
-            if default is ...:
-                raise self.error(f"`{key}` is missing")
-            return default
-        value = self.rest.pop(key)
-        items = value.values() if type(value) is dict else value if type(value) is list else ()
-        if not isinstance(value, kind) or not all(isinstance(one, of) for one in items):
-            wanted = f"{_named(kind)}{'' if of is object else f' of {_named(of)}'}"
-            raise self.error(f"`{key}` takes {wanted}, not {value!r:.60}")
-        return value
-
-    def number(self, key: str, default: float, most: float) -> Any:
-        value = self.take(key, int if type(default) is int else int | float, default)
-        if isinstance(value, bool) or not 0 < value <= most:
-            raise self.error(f"{key} = {value}: allowed is more than 0, up to {most:g}")
-        return value
-
-    def table(self, key: str, default: Any = ...) -> _Table:
-        return _Table(self.take(key, dict, default), f"{self.where}: {key}")
-
-    def code(self, key: str, name: str, load: Loader) -> Any:
-        if not callable(found := load(name)):
-            raise self.error(f"`{key}` names {name}, which is neither class nor function")
-        return found
-
-    def done(self) -> None:
-        for key in self.rest:
-            raise self.error(f"unknown key {key!r} (allowed: {', '.join(self._known)})")
-
-
-def _named(kind: Any) -> str:
-    names = {str: "text", int: "integer", float: "number", list: "list", dict: "table"}
-    return " or ".join(names[one] for one in getattr(kind, "__args__", [kind]))
-
-
-def _read(path: Path, *, extends: bool = True) -> dict[str, Any]:
-    """The keys of a file, and those that it lacks from the file that it `extends`."""
-    try:
-        with path.open("rb") as stream:
-            data = tomllib.loads(stream.read(1 << 20).decode())
-    except (OSError, ValueError, RecursionError) as error:
-        raise UsageError(f"{path}: {getattr(error, 'strerror', None) or error}") from None
-    if extends and isinstance(data.get("extends"), str):
-        return _read(path.parent / data.pop("extends"), extends=False) | data
-    return data
-
-
 def read_target(path: Path, name: str, load: Loader) -> StressTarget:
     """Read and check a target. Raises UsageError, SpecErrors."""
-    data = _read(path)
-    _require_loopback(data, str(path))  # before any of its Python runs
-    top = _Table(data, str(path))
-    listed = top.take("nodes", list | dict)
-    tables = listed if isinstance(listed, list) else [listed]
-    if not tables or not all(isinstance(one, dict) for one in tables):
-        raise top.error("`nodes` takes a table, or a list of tables")
-    groups = [_group(_Table(one, f"{path}: nodes"), load) for one in tables]
-    operations, connect = _client(top.table("client"), groups[0], load)
-    workload = workload_named(top.take("workload", str, "lin-kv"), load)
-    values = {k: str(v) for k, v in top.take("parameters", dict, {}, of=str | int | float).items()}
-    lists = top.take("lists", dict, {}, of=dict)
+    top = toml.read(path).table((*_KEYS, *_REALS, "extends"))
+    if "extends" in top:
+        base = toml.read(path.parent / top.pop("extends").typed(str)).table((*_KEYS, *_REALS))
+        top = Table(top.whole, base | top)
+    _require_loopback(top.values())  # before any of its Python runs
+    nodes = top["nodes"]
+    tables = nodes.rows() if nodes.value and isinstance(nodes.value, list) else [nodes]
+    groups = [_group(one, load) for one in tables]
+    operations, connect = _client(top["client"].table(), groups[0], load)
+    named = top.take("workload", str, "lin-kv")
+    with top.entry("workload", named).blamed():
+        workload = workload_named(named, load)
+    values = {k: str(v) for k, v in top.take("parameters", dict[str, str | float], {}).items()}
+    lists = {key: _listing(one, groups) for key, one in top.entry("lists", {}).table().items()}
     target = StressTarget(
         *(name, groups, workload, operations, connect),
         folder=path.parent.absolute(),
-        values=values | {k: _listing(_Table(v, f"{path}: {k}"), groups) for k, v in lists.items()},
-        events=_events(top.table("events", {})),
-        clients=top.number("clients", StressTarget.clients, MOST_CLIENTS),
-        **{
-            key: top.number(key, getattr(StressTarget, key), 1e6)
-            for key in ("rate", "timeout", "lasts", "patience")
-        },
+        values=values | lists,
+        events=_events(top.entry("events", {})),
+        clients=_number(top.entry("clients", StressTarget.clients), int, MOST_CLIENTS),
+        **{key: _number(top.entry(key, getattr(StressTarget, key)), float, 1e6) for key in _REALS},
     )
-    faults = top.take("faults", list | dict, target.possible, of=str | int | float)
-    top.done()
     if len({*target.nodes, *(one.name for one in groups)}) < len(target.nodes) + len(groups):
-        raise top.error("each group of nodes needs a `name` of its own")
-    if isinstance(faults, dict) and any(isinstance(one, str) for one in faults.values()):
-        raise top.error("`faults` takes a list of names, or a table of numbers")
-    return target.with_faults(faults if isinstance(faults, dict) else dict.fromkeys(faults))
+        raise nodes.error("each group of nodes needs a `name` of its own")
+    faults = top.entry("faults", target.possible)
+    rates = faults.typed(list[str] | dict[str, float])
+    with faults.blamed():
+        return target.with_faults(rates if isinstance(rates, dict) else dict.fromkeys(rates))
 
 
 def workload_named(name: str, load: Loader) -> type[Workload]:
@@ -240,94 +183,99 @@ def workload_named(name: str, load: Loader) -> type[Workload]:
     return found
 
 
-def _require_loopback(value: Any, where: str) -> None:
-    if isinstance(value, str):
-        require_loopback_text(value, where)
-    elif isinstance(value, dict | list):
-        for one in value.values() if isinstance(value, dict) else value:
-            _require_loopback(one, where)
+def _require_loopback(entries: Iterable[Entry]) -> None:
+    for entry in entries:
+        if isinstance(entry.value, str):
+            require_loopback_text(entry.value, entry.place)
+        elif isinstance(entry.value, dict):
+            _require_loopback(entry.table().values())
+        elif isinstance(entry.value, list):
+            _require_loopback(entry.rows())
 
 
-def _group(table: _Table, load: Loader) -> NodeGroup:
-    command, tear = table.take("command", list | str, of=str), table.take("tear", str, "")
+def _number(entry: Entry, kind: type, most: float) -> Any:
+    if not 0 < entry.typed(kind) <= most:
+        raise entry.error(f"allowed is more than 0, up to {most:g}, not {entry.value}")
+    return entry.value
+
+
+def _code(table: Table, key: str, load: Loader) -> Any:
+    """The class or function that a key names, if it names any."""
+    if not (name := table.take(key, str, "")):
+        return None
+    if not callable(found := load(name)):
+        raise table[key].error(f"{name} is neither class nor function")
+    return found
+
+
+def _group(entry: Entry, load: Loader) -> NodeGroup:
+    table = entry.table([one.name for one in fields(NodeGroup) if one.name != "folder"])
+    command = table.take("command", list[str] | str)
     if isinstance(command, str):
         if " " in command or ":" not in command:
-            raise table.error("`command` takes a list of arguments, or file.py:function")
-        command = table.code("command", command, load)
-    more = table.take("more", str, "")
+            raise table["command"].error("must be a list of arguments, or file.py:function")
+        command = _code(table, "command", load)
     group = NodeGroup(
         name=table.take("name", str, "n"),
-        count=table.number("count", 3, MOST_NODES),
+        count=_number(table.entry("count", 3), int, MOST_NODES),
         command=command,
-        ports=table.take("ports", list, of=str),
-        files=table.take("files", dict, {}, of=str),
-        environment=table.take("environment", dict, {}, of=str),
+        ports=table.take("ports", list[str]),
+        files=table.take("files", dict[str, str], {}),
+        environment=table.take("environment", dict[str, str], {}),
         user=table.take("user", str, ""),
         torn=table.take("torn", str, ""),
-        tear=table.code("tear", tear, load) if tear else None,
-        more=table.code("more", more, load) if more else None,
+        tear=_code(table, "tear", load),
+        more=_code(table, "more", load),
     )
-    table.done()
     if not group.name.isidentifier() or group.name in (CLIENTS, "port", "public", "all", "others"):
-        raise table.error(f"{group.name!r} cannot be the name of nodes")
+        raise table["name"].error(f"{group.name!r} cannot be the name of nodes")
     if not group.command or not group.ports:
-        raise table.error("neither `command` nor `ports` may be empty")
+        raise entry.error("neither `command` nor `ports` may be empty")
     for name in (*group.files, group.torn or "-"):
-        _require_inside(name, table)
+        _require_inside(name, entry)
     return group
 
 
-def _require_inside(name: str, table: _Table) -> None:
+def _require_inside(name: str, entry: Entry) -> None:
     if not Path(name).parts or Path(name).is_absolute() or ".." in Path(name).parts:
-        raise table.error(f"{name!r} is not a path inside the node's folder")
+        raise entry.error(f"{name!r} is not a path inside the node's folder")
 
 
 def _client(
-    table: _Table, group: NodeGroup, load: Loader
+    table: Table, group: NodeGroup, load: Loader
 ) -> tuple[frozenset[str], Callable[[Endpoint], NodeClient]]:
-    if python := table.take("python", str, ""):
-        table.done()
-        kind = table.code("python", python, load)
+    if table.take("python", str, ""):
+        kind = _code(table.only(["python"]), "python", load)
         return frozenset(dir(kind)), partial(MethodCallClient, kind)
-    port, refused = table.take("port", str, group.ports[0]), table.take("refused", list, [], of=int)
+    port, refused = table.take("port", str, group.ports[0]), table.take("refused", list[int], ())
     if port not in group.ports:
-        raise table.error(f"unknown port {port!r} (allowed: {', '.join(group.ports)})")
-    requests = {name: _request(table.table(name), refused) for name in [*table.rest]}
+        raise table["port"].error(unknown("port", port, group.ports))
+    names = [name for name, one in table.items() if isinstance(one.value, dict)]
+    table.only(["python", "port", "refused", *names])
+    requests = {name: _request(table[name], refused) for name in names}
     return frozenset(requests), partial(HttpTemplateClient, requests, port)
 
 
-def _request(table: _Table, refused: Sequence[int]) -> HttpRequestTemplate:
-    request = HttpRequestTemplate(
-        path=table.take("path", str),
-        method=table.take("method", str, "GET"),
-        body=table.take("body", str, None),
-        headers=table.take("headers", dict, {}, of=str),
-        result=table.take("result", str, ""),
-        missing=table.take("missing", list, [], of=int),
-        refused=[*refused, *table.take("refused", list, [], of=int)],
-    )
-    table.done()
+def _request(entry: Entry, refused: Sequence[int]) -> HttpRequestTemplate:
+    request = entry.decoded(HttpRequestTemplate)
     if not request.path.startswith("/"):
-        raise table.error("`path` begins with /: the run chooses host and port")
+        raise entry.error("`path` begins with /: the run chooses host and port")
     for name in request.fields:
         if name not in FIELDS:
-            raise table.error(f"unknown placeholder {{{name}}} (allowed: {', '.join(FIELDS)})")
-    return request
+            raise entry.error(f"unknown placeholder {{{name}}} (allowed: {', '.join(FIELDS)})")
+    return replace(request, refused=[*refused, *request.refused])
 
 
-def _listing(table: _Table, groups: Sequence[NodeGroup]) -> NodeListTemplate:
-    each, of = table.take("each", str), table.take("of", str, "others")
-    listing = NodeListTemplate(each, of, table.take("join", str, None))
-    table.done()
-    if of not in (allowed := ["others", "all", *(one.name for one in groups)]):
-        raise table.error(f"unknown nodes {of!r} (allowed: {', '.join(allowed)})")
+def _listing(entry: Entry, groups: Sequence[NodeGroup]) -> NodeListTemplate:
+    listing = entry.decoded(NodeListTemplate)
+    if listing.of not in (allowed := ["others", "all", *(one.name for one in groups)]):
+        raise entry.error(unknown("nodes", listing.of, allowed))
     return listing
 
 
-def _events(table: _Table) -> EventLogSettings | None:
-    if not table.rest:
+def _events(entry: Entry) -> EventLogSettings | None:
+    if not entry.table():
         return None
-    events = EventLogSettings(table.take("files", str), table.take("validate", list, of=str))
-    table.done()
-    _require_inside(events.files, table)
+    events = entry.decoded(EventLogSettings)
+    _require_inside(events.files, entry)
     return events

@@ -17,7 +17,6 @@ Only `event` is required. Other keys are left alone. `patterns.py` has the form 
 
 from __future__ import annotations
 
-import difflib
 import json
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
@@ -41,6 +40,7 @@ from ....language.values.core import Value
 from ....language.values.frozen_dicts import FrozenDict
 from ....support.errors import UsageError
 from ....support.memory import free_memory, without_collector
+from ....support.suggestions import suggestion
 from ....traces.itf.values import fail
 from ....traces.trace import Setting, TraceError
 from .patterns import (
@@ -322,8 +322,7 @@ class _EventReader:
             if told[number] is None:
                 asked += names
         if asked and not self._is_node(node):
-            close = difflib.get_close_matches(node, asked, n=1)
-            hint = f"; did you mean {close[0]!r}?" if close else f" ({_few(asked)})"
+            hint = f"; {near}" if (near := suggestion(node, asked)) else f" ({_few(asked)})"
             raise TraceError(f"{where}: no node {node!r}{counted_from_zero(node, asked) or hint}")
 
     def _is_node(self, name: str) -> bool:

@@ -16,9 +16,10 @@ from functools import cache
 import networkx
 
 from ....support.limits import Limit, LimitReached
+from ....support.suggestions import unknown
+from ....support.toml import Entry
 from . import units
 from .figures import MetricValue
-from .tables import Entry, meant
 
 MEASURED = "measured"
 """As an availability: the share that was measured on the model."""
@@ -57,7 +58,8 @@ def _down(entry: Entry, keys: dict[str, Entry]) -> float | None:
     if given == {"availability"}:
         if keys["availability"].value == MEASURED:
             return None
-        return float(f"{1 - keys['availability'].probability():.15f}")
+        with keys["availability"].blamed():
+            return float(f"{1 - units.probability(keys['availability'].value):.15f}")
     if given == {"fails", "repair"}:
         rates = []
         for key in (keys["fails"], keys["repair"]):
@@ -71,12 +73,10 @@ def _down(entry: Entry, keys: dict[str, Entry]) -> float | None:
 
 def _part(entry: Entry, names: dict[str, Entry]) -> SystemComponent:
     keys = entry.table(_KEYS)
-    needs = keys["needs"].value if "needs" in keys else []
-    if not isinstance(needs, list) or not all(isinstance(one, str) for one in needs):
-        raise keys["needs"].error(f"must be a list of parts, not {needs!r}")
+    needs = keys.take("needs", list[str], ())
     for name in needs:
         if name not in names:
-            raise keys["needs"].error(f"there is no part {name!r}{meant(name, names)}")
+            raise keys["needs"].error(unknown("part", name, names))
         if needs.count(name) > 1:
             raise keys["needs"].error(f"{name!r} is listed twice")
     at_least = len(needs)
@@ -86,7 +86,7 @@ def _part(entry: Entry, names: dict[str, Entry]) -> SystemComponent:
             example = f"{len(needs) // 2 + 1} of {len(needs)}"
             wanted = f'a number from 1 to {len(needs)}, or "{example}"'
             raise keys["at_least"].error(f"`needs` lists {len(needs)} parts, so write {wanted}")
-    return SystemComponent(entry, tuple(needs), at_least, _down(entry, keys))
+    return SystemComponent(entry, needs, at_least, _down(entry, keys))
 
 
 class DependencyGraph:

@@ -12,9 +12,10 @@ from ....language.base.kinds import Kind
 from ....language.ir.nodes import Action
 from ....language.values.core import Value
 from ....language.values.labels import Label
+from ....support.suggestions import unknown
+from ....support.toml import Entry
 from ....traces.formatting import is_record, record_fields, record_name
 from . import units
-from .tables import Entry, meant
 
 INSTANT, NEVER = math.inf, 0.0
 START, RACE = "start", "instant"
@@ -103,7 +104,7 @@ class RateTables:
     def of(cls, file: str, tables: Mapping[str, Entry]) -> RateTables:
         """Raises FileError."""
 
-        def entries(name: str, allowed: Iterable[str] | None = None) -> Iterable[Entry]:
+        def entries(name: str, allowed: list[str] | None = None) -> Iterable[Entry]:
             return tables[name].table(allowed).values() if name in tables else ()
 
         return cls(
@@ -141,8 +142,8 @@ class RateTables:
         kinds = dict.fromkeys(one.kind.value for one in actions if one.kind.value not in names)
         for rule in self.rules:
             if rule.subject not in (*names, *_KINDS):
-                allowed = meant(rule.subject, [*names, *kinds])
-                raise rule.entry.error(f"the spec has no such action or kind of step{allowed}")
+                what = "action or kind of step"
+                raise rule.entry.error(unknown(what, rule.subject, [*names, *kinds]))
         for rules in filter(None, self.counters.values()):
             if not any(rule.covers(one.name, one.kind) for rule in rules for one in actions):
                 allowed = ", ".join([*names, *kinds])
@@ -205,7 +206,10 @@ def _table(entry: Entry) -> dict[str, float]:
     if not isinstance(entry.value, dict):
         example = '"uniform", or a table such as { true = 0.01, false = 0.99 }'
         raise entry.error(f"write {example}, not {entry.value!r}")
-    table = {key.lower(): one.probability() for key, one in entry.table().items()}
+    table = {}
+    for key, one in entry.table().items():
+        with one.blamed():
+            table[key.lower()] = units.probability(one.value)
     if (total := math.fsum(table.values())) > 1 + 1e-12:
         raise entry.error(f"the probabilities add up to {total:.12g}, which is above 1")
     return table

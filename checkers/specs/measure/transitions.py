@@ -13,12 +13,12 @@ import numpy as np
 from ....language.values.core import Value
 from ....language.values.labels import Label
 from ....support.errors import FileError
+from ....support.suggestions import unknown
 from ..explorer.bfs.expansion import Rows
 from ..explorer.queries.graph import no_next_state
 from .rates import INSTANT, RACE, START, RateRule, RateTables, facts, matching, words
 from .solving.elimination import Flags, Floats, Ints
 from .steps import BatchStepper, FirstSeenNumbering, StepDescription
-from .tables import meant
 
 
 class RateAndCosts(NamedTuple):
@@ -186,13 +186,13 @@ class RateAssigner:
             seen = sorted({fact for name in covered for fact in self._facts.get(name, ())})
             if rule.conditions and covered and id(rule) not in self._matched:
                 given = ", ".join(word for _, word in sorted(rule.conditions))
-                raise rule.entry.error(f"no step has such arguments{meant(given, seen[:40])}")
+                raise rule.entry.error(unknown("arguments", given, seen[:40], "no step has them"))
         for rule in self.rates.choices:
             offered = self._offered.get(id(rule), set())
             for table in rule.tables if offered and rule.subject not in (START, RACE) else ():
                 for word in table.keys() - offered:
-                    allowed = meant(word, sorted(offered))
-                    raise rule.entry.error(f"{word!r} can never be chosen{allowed}")
+                    hint = f"{word!r} can never be chosen"
+                    raise rule.entry.error(unknown("value", word, sorted(offered), hint))
                 if table and _rest(table) and id(table) not in self._left_over:
                     total = f"the probabilities add up to {1 - _rest(table):.12g}"
                     raise rule.entry.error(f"{total}, and no other value can take the rest")

@@ -1,4 +1,4 @@
-"""Durations and rates as people write them. Inside, all times are in seconds."""
+"""Durations, rates and probabilities as people write them. Inside, all times are in seconds."""
 
 from __future__ import annotations
 
@@ -80,3 +80,16 @@ def duration_text(seconds: float, digits: int = 3) -> str:
     name, size = unit_of(seconds)
     number = f"{float(f'{seconds / size:.{digits}g}'):.{max(digits, 6)}g}"
     return f"{number} {name.removesuffix('s') if number == '1' and len(name) > 3 else name}"
+
+
+def probability(given: object) -> float:
+    """A number from 0 to 1, or a percentage. Raises UsageError."""
+    value = given
+    if isinstance(value, str) and re.fullmatch(r"[0-9]{1,9}(\.[0-9]{1,30})? ?%", value):
+        value = float(value.rstrip("%")) / 100
+    if isinstance(value, bool) or not isinstance(value, int | float):
+        raise UsageError(f'{value!r} is not a probability: write 0.25 or "25%"')
+    if not 0 <= value <= 1:
+        hint = f': write "{value}%"' if value == given and 1 < value <= 100 else ""
+        raise UsageError(f"a probability is from 0 to 1, not {given!r}{hint}")
+    return float(value)

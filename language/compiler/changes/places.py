@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import ast
-import difflib
 from dataclasses import replace
 
+from ....support.suggestions import suggestion
 from ...base.diagnostics import Code
 from ...evaluation.traps import place_name
 from ...ir import dicts
@@ -112,8 +112,8 @@ def _variable(body: Builder, found: SpecObject, name: str, node: ast.expr) -> Pa
         known = ", ".join(body.shape.variables)
         what = "a parameter" if name in body.shape.parameters else "not a variable"
         advice = f"the variables are: {known}" if known else "there are no variables"
-        if near := difflib.get_close_matches(name, dir(body.shape.spec), 1, 0.75):
-            advice = advice if near[0] == name else f"did you mean {near[0]!r}?"
+        if name not in dir(body.shape.spec):
+            advice = suggestion(name, dir(body.shape.spec), cutoff=0.75) or advice
         if hasattr(body.shape.spec, name) and name not in body.shape.parameters:
             line = constants.declaration(name, getattr(body.shape.spec, name))
             advice = f"declare it in the spec as `{line}`"

@@ -87,7 +87,7 @@ def test_what_is_wrong_with_a_manifest_is_said_where_it_matters(
     assert (quorate("check", "lock").err, quorate("list", "voting").err) == ("", "")
     missing = quorate("check", "look")
     assert "did you mean 'lock'?" in missing.err
-    assert "specs/other/manifest.toml: not TOML" in missing.err
+    assert "specs/other/manifest.toml:1: not TOML" in missing.err
     listed = quorate("list")
     assert listed.status == 2
     assert "specs/third/manifest.toml: specs/manifest.toml has the same name, 'lock'" in listed.err

@@ -69,7 +69,7 @@ def test_a_counterexample_is_shown_and_told_to_github(
     ("change", "status", "said"),
     [
         (("specs/lock/lock.py", "def x(:\n"), 2, "lock/three\n  cannot be judged: error[Q101]"),
-        (("specs/lock/manifest.toml", "[model]\nname = 1\n"), 2, "'name' must be a string"),
+        (("specs/lock/manifest.toml", "[model]\nname = 1\n"), 2, "name: must be a string"),
         (("pyproject.toml", PROJECT + "max_states = 1\n"), 3, "the limit of 1 state was reached"),
         (("pyproject.toml", PROJECT + "total_time = 0\n"), 0, "2 of 2 instances"),
     ],
@@ -90,7 +90,7 @@ def test_statuses(quorate: Quorate, change: tuple[str, str], status: int, said: 
         ("[tool.quorate]\nmanifests = []\n", "`manifests` is empty"),
         ('[tool.quorate]\nmanifests = ["nowhere/*"]\n', "'nowhere/*' matches no manifest"),
         (PROJECT.replace("1", "0"), "workers = 0 (allowed: 1 to 64)"),
-        (PROJECT + 'slow = "yes"\n', "'slow' must be true or false"),
+        (PROJECT + 'slow = "yes"\n', "slow: must be true or false"),
         (PROJECT + 'trace_dir = "pyproject.toml/x"\n', "trace_dir = 'pyproject.toml/x'"),
         ("[tool.quorate\n", "not TOML"),
     ],

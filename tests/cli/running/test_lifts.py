@@ -293,7 +293,7 @@ def test_a_wrong_run_is_an_internal_error(monkeypatch, damage):
 @pytest.mark.parametrize(
     ("more", "told"),
     [
-        ('[no_code]\ncrowds = " "', "'crowds' must be its reason"),
+        ('[no_code]\ncrowds = " "', "crowds: must be its reason"),
         ('[no_code]\ncrowd = "why"', "[no_code]: unknown flaw"),
         ('[[implementations]]\nname = "real"', "taken by an implementation"),
     ],

@@ -48,7 +48,7 @@ write = { path = "/" }
         ("[nodes]", "extends = 'none.toml'\n[nodes]", "none.toml: No such file"),
         ("[nodes]", "[nodes]\ntorn = '../x'", "not a path inside"),
         ("[nodes]", "[nodes]\ncount = 1000", "up to 32"),
-        ('["http"]', "[80]", "`ports` takes list of text"),
+        ('["http"]', "[80]", "ports: must be a list of strings"),
         ("write =", "put =", "the client has no write"),
     ],
 )
