@@ -7,11 +7,11 @@ import dataclasses
 import functools
 import re
 import tomllib
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping
 from dataclasses import MISSING, dataclass
 from pathlib import Path
 from types import NoneType, UnionType
-from typing import Any, TypeVar, get_args, get_origin, get_type_hints
+from typing import Any, TypeVar, cast, get_args, get_origin, get_type_hints
 
 from .errors import FileError, UsageError, abridged
 from .files import LARGEST_WRITTEN, from_here, lines_of, read_text
@@ -94,7 +94,8 @@ class Entry:
 
     def typed(self, hint: Any) -> Any:
         """The value, if it is of the type. A plain `int` is a count. Raises FileError."""
-        value = self.value
+        if type(value := self.value) is hint is not int:
+            return value
         for kind in _members(hint):
             misfit = kind in (int, float) and isinstance(value, bool)
             if _fits(value, kind) and not (misfit or (kind is int and value < 0)):
@@ -103,7 +104,7 @@ class Entry:
 
     def decoded(self, kind: type[T]) -> T:
         """The table as a dataclass whose fields are its keys, checked by its `validate`."""
-        hints, required = _fields(kind)
+        hints, required = _fields(cast(Hashable, kind))
         table = self.table(hints)
         made = kind(**{key: table.take(key, hints[key]) for key in {**table, **required}})
         if callable(validate := getattr(made, "validate", None)):
@@ -237,9 +238,8 @@ def _fits(value: Any, kind: Any) -> bool:
     if kind in _NAMES:
         return isinstance(value, int | float if kind is float else kind)
     container, item = _container(kind)
-    return isinstance(value, container) and all(
-        any(_fits(one, member) for member in _members(item)) for one in _items(value)
-    )
+    item = item | int if float in _members(item) else item
+    return isinstance(value, container) and all(isinstance(one, item) for one in _items(value))
 
 
 def _described(kind: Any) -> str:

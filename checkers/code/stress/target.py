@@ -161,7 +161,7 @@ def read_target(path: Path, name: str, load: Loader) -> StressTarget:
     target = StressTarget(
         *(name, groups, workload, operations, connect),
         folder=path.parent.absolute(),
-        values=values | lists,
+        values={**values, **lists},
         events=_events(top.entry("events", {})),
         clients=_number(top.entry("clients", StressTarget.clients), int, MOST_CLIENTS),
         **{key: _number(top.entry(key, getattr(StressTarget, key)), float, 1e6) for key in _REALS},

@@ -76,4 +76,4 @@ def test_a_manifest_that_is_wrong_is_said(quorate: Quorate, lock: str, tmp_path:
     write(tmp_path, "manifest.toml", MANIFEST.replace("= 3 }", "= 3"))
     ran = quorate("list", lock)
     assert (ran.status, ran.out) == (2, "")
-    assert "manifest.toml:1: not TOML" in ran.err
+    assert "manifest.toml:9: not TOML" in ran.err
