@@ -18,6 +18,7 @@ from .declare.members import DeclarationError, DeclarationErrors
 from .declare.processes import ProcessTable, expansion_of, variables_of
 from .declare.temporal import refined_claims
 from .evaluation.evaluator import Evaluator
+from .implicit_parameters import with_parameters
 from .ir.capacity import (
     MOST_CELLS,
     MOST_STRINGS,
@@ -38,7 +39,6 @@ from .outline import Outline, semantics_of
 from .reference import Reference
 from .schema.shape import Shape, flaws_of, shape_of
 from .semantics import Semantics
-from .settable import with_parameters
 from .spec import Spec, inferred_hint, sizes
 from .string_survey import LONGEST, new_strings, rearranged
 from .syntax.source import Sources

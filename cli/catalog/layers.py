@@ -14,8 +14,8 @@ from pathlib import Path
 
 from ...language.base.diagnostics import SpecErrors
 from ...language.declare.members import DeclarationErrors
+from ...language.implicit_parameters import with_parameters
 from ...language.schema.shape import shape_of
-from ...language.settable import with_parameters
 from ...support.errors import UsageError
 from ...traces.trace import Setting
 from ..terminal.status import say

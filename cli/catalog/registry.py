@@ -29,10 +29,10 @@ from ...language.declare.declarations import ParameterDeclaration, given_name, m
 from ...language.declare.flaws import manifest_beside, with_flaws
 from ...language.declare.members import node_class_of
 from ...language.declare.temporal import refined_claims
+from ...language.implicit_parameters import with_parameters
 from ...language.instance import require_annotations
 from ...language.ir.nodes import PropertyKind
 from ...language.schema.shape import flaws_of, parameter_attributes
-from ...language.settable import with_parameters
 from ...language.spec import Spec
 from ...support.errors import UsageError
 from ...support.installation import ROOT

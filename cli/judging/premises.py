@@ -18,11 +18,11 @@ from ...language.declare.assumptions import Assumption
 from ...language.declare.declarations import assume
 from ...language.declare.flaws import GENERATED
 from ...language.declare.members import DeclarationErrors
+from ...language.implicit_parameters import with_parameters
 from ...language.instance import Instance
 from ...language.ir.nodes import Kind
 from ...language.progress import is_bound, without_assumption
 from ...language.schema.shape import shape_of
-from ...language.settable import with_parameters
 from ...language.spec import Spec
 from ...reports.contents import Case, Premise, states
 from ...reports.counterexample import counterexample

@@ -15,8 +15,8 @@ from ...checkers.specs.review.inputs import (
     ReviewedParameter,
 )
 from ...language.declare.members import DeclarationError, DeclarationErrors
+from ...language.implicit_parameters import with_parameters
 from ...language.schema.shape import shape_of
-from ...language.settable import with_parameters
 from ...support.errors import UsageError
 from ...support.installation import ROOT
 from ...support.suggestions import unknown

@@ -7,7 +7,7 @@ from typing import Any
 
 from ...harness.adapter import Adapter
 from ...language.base.diagnostics import SpecErrors
-from ...language.handover import NotCompiled, under_cpython
+from ...language.cpython_fallback import NotCompiled, under_cpython
 from ...language.instance import Instance, instantiate
 from ...support.errors import UsageError
 from ...traces.trace import Setting, stored

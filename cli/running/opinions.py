@@ -20,7 +20,7 @@ from ...checkers.result import (
 from ...checkers.specs.second_opinion.aliasing import may_differ
 from ...checkers.specs.second_opinion.background import BackgroundCrossCheck
 from ...language.base.diagnostics import Code, SpecErrors
-from ...language.handover import SLOWER
+from ...language.cpython_fallback import SLOWER
 from ...language.instance import Instance
 from ...support.errors import UsageError
 from ...traces.trace import stored

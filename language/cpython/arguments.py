@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 
 from ..declare.computed import parts_of
 from ..declare.members import DeclarationError
-from .declared import ANYTHING, Declared, Ints, Many, OneOf, Record, Strings
+from .declared_types import ANYTHING, Declared, Ints, Many, OneOf, Record, Strings
 from .guards import GuardError, changing, guarded_values
 from .objects import Objects
 from .probes import Needed, Probe, Split

@@ -15,9 +15,9 @@ from types import FrameType
 from typing import Any
 
 from ..values.tuples import assembled, field_names
-from .anatomy import attributes_of, is_written_in_python
-from .declared import Declared, Way
+from .declared_types import Declared, Way
 from .library import LIBRARY, is_frozen
+from .object_structure import attributes_of, is_written_in_python
 
 _STORING = {
     code

@@ -17,7 +17,7 @@ from typing import Any
 from ..base.diagnostics import read_source
 from ..declare.declarations import require
 from .probes import is_listing
-from .reach import nested
+from .reachable_code import nested
 
 _DEEPEST = 4  # helpers within helpers
 _STORES = {dis.opmap[f"{a}_{b}"] for a in ("STORE", "DELETE") for b in ("ATTR", "SUBSCR")}

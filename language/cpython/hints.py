@@ -21,7 +21,7 @@ from ..runtime.collections import Bag, Map, Nodes, Seq, Set
 from ..values.core import Node
 from ..values.enums import members_of
 from ..values.tuples import as_dataclass, field_names, is_record_class
-from .declared import ANYTHING, Declared, Ints, Keyed, Listed, Many, OneOf, Record, Strings
+from .declared_types import ANYTHING, Declared, Ints, Keyed, Listed, Many, OneOf, Record, Strings
 
 _MANY: dict[Any, type] = {
     **{cls: cls for cls in (Set, Seq, Bag, set, frozenset, list, deque, tuple)},

@@ -13,13 +13,13 @@ from ..base.kinds import TrapKind
 from ..declare.members import DeclarationError
 from ..values.core import Value
 from ..values.labels import Label, Trap, Trapped
-from .anatomy import attributes_of, is_written_in_python
 from .arguments import Arguments, Binding, Probed
 from .failures import trap_of
-from .judge import Judge
+from .object_structure import attributes_of, is_written_in_python
 from .objects import Objects
 from .probes import probing
 from .program import Program
+from .properties import Judge
 from .rules import Function, Rule
 from .snapshots import Frozen, Snapshot, Thawing, UnstorableError
 

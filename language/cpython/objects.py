@@ -10,13 +10,13 @@ from typing import Any, NamedTuple
 
 from ..declare.members import MISSING
 from ..values.core import State, Value, order_key
-from .anatomy import can_change, is_written_in_python
 from .copies import Copies
+from .instrumented import Trials
+from .object_structure import can_change, is_written_in_python
 from .probes import probing
 from .program import Program
-from .reach import Reach
+from .reachable_code import Reach
 from .snapshots import Frozen, Snapshot, Store, Thawing, UnstorableError, first_places
-from .trials import Trials
 from .views import Viewer
 
 THAWING = " thawing"

@@ -37,9 +37,9 @@ from ..runtime.frozen import Each, Empty
 from ..values.core import Node, State
 from ..values.labels import Trapped
 from .copies import Copies
-from .declared import ANYTHING, Declared, Keyed, Way, holds_library
+from .declared_types import ANYTHING, Declared, Keyed, Way, holds_library
 from .hints import Hints
-from .reach import Reach, nested, span_in
+from .reachable_code import Reach, nested, span_in
 from .snapshots import Store, Thawing
 from .views import Viewer
 

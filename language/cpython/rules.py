@@ -23,7 +23,7 @@ from ..declare.claims import (
 from ..declare.declarations import Condition, Mark, mark_of
 from ..declare.members import DeclarationError, DeclarationErrors, evaluated
 from ..declare.temporal import fairness_of
-from .declared import ANYTHING, Declared
+from .declared_types import ANYTHING, Declared
 from .program import Program
 
 Function = Callable[..., Any]

@@ -18,11 +18,11 @@ from ..values.labels import Trap, Trapped
 from .arguments import Binding
 from .choices import Script
 from .failures import Endless, watching
+from .global_state import Outside
 from .memo import Memo
 from .objects import Objects
-from .outside import Outside
 from .program import Program
-from .reach import Reach
+from .reachable_code import Reach
 from .rules import Function, Rule, Rules
 from .snapshots import (
     Snapshot,

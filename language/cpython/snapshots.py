@@ -20,7 +20,8 @@ from typing import Any, cast
 from ..runtime.collections import Bag, Map, Seq, Set
 from ..values.core import Text
 from ..values.tuples import Row
-from .anatomy import (
+from .library import held, is_frozen
+from .object_structure import (
     ATOMS,
     BY_TEXT,
     LOCK,
@@ -33,7 +34,6 @@ from .anatomy import (
     slots_of,
     spelling,
 )
-from .library import held, is_frozen
 
 
 class UnstorableError(Exception):

@@ -22,8 +22,8 @@ from ..runtime.frozen import Empty, FrozenSeq, FrozenSet
 from ..values.core import FrozenBag, FrozenMap, Node, PlusInfinity, Text, Value
 from ..values.frozen_dicts import OrderedItems
 from ..values.tuples import Row, assembled, field_names, has_fields, is_row
-from .anatomy import attributes_of, is_written_in_python
 from .library import is_frozen
+from .object_structure import attributes_of, is_written_in_python
 
 _DEEPEST = 100
 _OPAQUE = bytes, complex, Decimal, Fraction, UUID, PurePath, date, time, timedelta

@@ -18,7 +18,7 @@ from ..syntax.wrappers import is_helper
 from . import library
 from .expressions import Bound, Closure, Scope, Self
 from .hints import has_gap, hint_of
-from .kept import Kept
+from .saved_locals import Kept
 from .statements import Run
 from .values import (
     NONE,

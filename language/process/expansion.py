@@ -23,13 +23,13 @@ from ..declare.flaws import GENERATED
 from ..declare.members import spec_classes, type_variables, value_of
 from ..declare.processes import ALL_ENDED, ENDED, EXPANSIONS, Expansion, expansion_of
 from ..values.core import Node
+from .call_graph import names_in, reached
 from .calls import require_right_calls
 from .declaration import Process
+from .generated_source import compiled
 from .graph import Graph
-from .reach import names_in, reached
 from .source import MEMBERS, Function, RefusedError, UnreadableError, code, expression, name_of
 from .translation import Translation
-from .writing import compiled
 
 HOOK = "crash_processes"
 """The method that `CrashRestart` calls in a crash. In a named part, it has the part's prefix."""

@@ -14,8 +14,8 @@ from ..declare.parts import members_of
 from . import loops
 from .awaits import Awaits, assignment, waits
 from .declaration import Process, kind_of, point
+from .loop_sources import require_snapshot
 from .nodes import Branch, Handler, Loop, Node, Run, Stop
-from .snapshots import require_snapshot
 from .source import (
     Function,
     Names,

@@ -15,8 +15,8 @@ from functools import lru_cache
 
 from ..base.diagnostics import syntax_tree
 from . import dispatch, rewrites
+from .facts import Note
 from .forms import keep_text
-from .notes import Note
 from .templates import cloned
 
 CODE_NAME = Note[str]()

@@ -6,7 +6,7 @@ import ast
 import heapq
 from typing import Any
 
-from .notes import Note
+from .facts import Note
 from .templates import edited
 
 TEXT = Note[str]()

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 from enum import Enum, auto
 
-from .notes import Note
+from .facts import Note
 
 
 class Want(Enum):

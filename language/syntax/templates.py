@@ -7,8 +7,8 @@ import builtins
 from functools import lru_cache
 from typing import Any, TypeVar, cast
 
+from .facts import Note, inherit
 from .nodes import WANT
-from .notes import Note, inherit
 
 N = TypeVar("N", bound=ast.AST)
 T = TypeVar("T")

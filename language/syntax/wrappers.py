@@ -16,7 +16,7 @@ from typing import Any
 
 from ..base.diagnostics import REDEFINE
 from ..base.origin import LANGUAGE_FOLDER
-from .notes import Note
+from .facts import Note
 
 ENTRY = Note[list[ast.AST]]()
 """The code in a manager's `try` that runs before its `yield`."""

@@ -16,8 +16,8 @@ from ..ir.walk import find
 from ..values.core import Node
 from .bodies import Bodies
 from .domains import values
+from .enabled_values import Occurring
 from .literals import Literals
-from .occurring import Occurring
 from .scope import Scope
 from .terms import (
     TRUE,

@@ -21,7 +21,7 @@ from contextlib import AbstractContextManager, contextmanager, suppress
 from enum import Enum
 from typing import Any, cast
 
-from ....language.cpython.declared import (
+from ....language.cpython.declared_types import (
     ANYTHING,
     Declared,
     Ints,
@@ -34,8 +34,8 @@ from ....language.cpython.declared import (
 from ....language.cpython.machine import Machine, Step
 from ....language.cpython.rules import Rule, only_asserts
 from ....language.cpython.snapshots import Snapshot
+from ....language.cpython_fallback import machine_of
 from ....language.declare.members import evaluated
-from ....language.handover import machine_of
 from ....language.spec import Spec
 from ....language.values.core import Node
 from ....language.values.labels import Trap

@@ -8,9 +8,9 @@ from collections.abc import Callable, Iterator, Sequence
 from itertools import accumulate
 
 from ....language.base.kinds import ASSERTIONS, PropertyKind, TrapKind
+from ....language.cpython.instrumented import PERMUTED
 from ....language.cpython.machine import Machine
 from ....language.cpython.semantics import ExactState
-from ....language.cpython.trials import PERMUTED
 from ....support.errors import UsageError
 from ....support.limits import LimitReached
 from ....support.memory import peak_memory

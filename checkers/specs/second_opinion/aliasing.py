@@ -44,7 +44,7 @@ def may_differ(instance: Instance) -> list[str]:
     kinds = {one.name: one.type for one in instance.ir.variables}
     found = {name for name, kind in kinds.items() if any(map(_is_object, _inner(kind)))}
     if whole := {name for name, kind in kinds.items() if _is_object(kind)} - found:
-        from ....language.cpython.reach import Reach
+        from ....language.cpython.reachable_code import Reach
 
         reach = Reach(instance.shape.spec, ())
         stored = {name for code in reach.codes() for name in assigned(code)}

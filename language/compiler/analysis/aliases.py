@@ -8,7 +8,7 @@ facts, and branches merge by union:
 - `SAME` or `SameAs`: the object itself, not only an element, has another name.
 - A `Link`: it is exactly that path. With another link, or `UNLINKED`, the link is lost.
 
-A stale local is read and changed through its link (`links.py`), or refused if it has none.
+A stale local is read and changed through its link (`path_aliases.py`), or refused if it has none.
 
 NOTE(marks): a copy has the same IR as its original. It gets a `Span` object of its own, which
 survives `replace`, and its facts are kept under the identity of that span.

@@ -28,7 +28,8 @@ from ...ir.unions import INFINITY, is_mixed
 from ...schema import union_annotations
 from ...syntax.scopes import assigned_in, attributes_changed, attributes_in, is_none, key_of
 from ...values.tuples import is_record_class
-from ..core import construct, meanings
+from ..core import construct
+from ..core import names as meanings
 from ..core.builder import Builder
 from ..core.context import Constant, SpecObject
 from ..core.typing_rules import describe, typed_dict, without_none

@@ -2,9 +2,9 @@
 
 from .. import primitives
 from . import (
+    asserts,
     attributes,
     calls,
-    claims,
     comparisons,
     displays,
     expressions,
@@ -13,7 +13,7 @@ from . import (
     operators,
     statements,
     subscripts,
-    truths,
+    truth_values,
 )
 
 __all__ = [

@@ -20,14 +20,14 @@ from ...ir.types import (
     is_string,
 )
 from ...ir.unions import is_mixed
-from ..core import construct, meanings
+from ..core import construct, names
 from ..core.builder import Builder
 from ..core.context import Constant, SpecObject
 from ..core.typing_rules import describe, is_table, join
 from ..dispatch import hooks
 from ..dispatch.tables import EXPRESSIONS
 from ..functions.inlining import property_value
-from ..values import eager, members, none_checks
+from ..values import eager_operands, members, none_checks
 
 
 @EXPRESSIONS.entry(ast.Attribute)
@@ -89,7 +89,9 @@ def field_of(body: Builder, base: Expr, node: ast.Attribute) -> Expr:
             )
     if node.attr == "maxlen" and getattr(base.type, "spelled", "") == "deque":
         most = hooks.deque_limit(body, node.value) or None
-        return eager.after(body, [base], body.constant(most, node, OptionType(IntType(0, 0))))
+        return eager_operands.after(
+            body, [base], body.constant(most, node, OptionType(IntType(0, 0)))
+        )
     if type(base.type) is RecordType and base.type.spelled != "TypedDict":
         kind = base.type.field(node.attr)
         if kind is not None:
@@ -114,7 +116,7 @@ def field_of(body: Builder, base: Expr, node: ast.Attribute) -> Expr:
 
 def _members_have(body: Builder, kind: Type, name: str) -> bool:
     """True for an enumeration whose members all store an attribute."""
-    every = getattr(meanings.class_of(body, kind), "__members__", {}).values()
+    every = getattr(names.class_of(body, kind), "__members__", {}).values()
     return bool(every) and all(name in ("name", "value", *vars(one)) for one in every)
 
 

@@ -16,14 +16,14 @@ from ...syntax.templates import edited
 from ...syntax.wrappers import is_helper, uncached
 from ..analysis import callees
 from ..analysis.callees import method_of
-from ..core import construct, meanings
+from ..core import construct, names
 from ..core.builder import Builder, Closure, Intrinsic, Target
 from ..core.context import Constant
-from ..core.meanings import require_known
+from ..core.names import require_known
 from ..core.typing_rules import VIEWS, describe, is_positional, typed_dict
 from ..dispatch import hooks, refusals
 from ..dispatch.tables import EXPRESSIONS, FUNCTIONS, ITERATORS, METHODS, python_class
-from ..functions import passing
+from ..functions import escaping_iterators
 from ..values import arguments, fields, members, none_checks, records
 
 
@@ -44,7 +44,7 @@ def call(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
     if isinstance(picked := node.func, ast.IfExp):
         then, orelse = (edited(node, func=one) for one in (picked.body, picked.orelse))
         return body.expression_hinted(edited(picked, body=then, orelse=orelse), None)
-    if meanings.subject_of(body, node.func):
+    if names.subject_of(body, node.func):
         return hooks.by_class(body, node.func, lambda cls: _call_constant(body, cls, node, None))
     if isinstance(node.func, ast.Attribute):
         return _call_method(body, node.func, node)
@@ -61,7 +61,7 @@ def _call_constant(body: Builder, value: Any, node: ast.Call, expected: Type | N
     if (handler := FUNCTIONS.get(value)) and (made := handler(body, node, expected)) is not None:
         return made
     if ITERATORS.get(value):
-        return passing.as_value(body, node, expected)
+        return escaping_iterators.as_value(body, node, expected)
     refusals.refuse_call(body, value, node)
     match value:
         case Closure():
@@ -97,7 +97,7 @@ def _call_method(body: Builder, function: ast.Attribute, node: ast.Call) -> Expr
     read = none_checks.iterable if function.attr in VIEWS else none_checks.operand
     base = read(body, function.value)
     if (inner := hooks.mixed_collection(body, base, function.value, function.attr)) is not base:
-        function = edited(function, value=meanings.named(body, inner, function.value))
+        function = edited(function, value=names.named(body, inner, function.value))
         base, node = inner, edited(node, func=function)
     if hasattr(str, function.attr):
         base = construct.plain_part(base, construct.TEXT)

@@ -32,9 +32,9 @@ from ...syntax.scopes import is_none
 from ..analysis import callees, ordering
 from ..analysis.aliases import is_range
 from ..checks import class_uses
-from ..core import construct, meanings
+from ..core import construct, names
 from ..core.builder import Builder
-from ..core.meanings import untyped_field
+from ..core.names import untyped_field
 from ..core.typing_rules import (
     describe,
     fits,
@@ -49,7 +49,7 @@ from ..dispatch.tables import EXPRESSIONS, operate
 from ..values import (
     arithmetic,
     dict_reads,
-    eager,
+    eager_operands,
     enumerations,
     members,
     node_order,
@@ -87,7 +87,7 @@ def _comparison(
 ) -> Expr:
     identity = isinstance(operator, ast.Is | ast.IsNot)
     for operand in () if isinstance(operator, ast.In | ast.NotIn) else (left, right):
-        if is_range(body, operand) or isinstance(meanings.constant_named(body, operand), range):
+        if is_range(body, operand) or isinstance(names.constant_named(body, operand), range):
             body.fail(Code.TYPE, "a range does not compare as a set", operand, "write `set(...)`")
     match operator:
         case ast.Is() | ast.Eq():
@@ -105,7 +105,7 @@ def _comparison(
 def _equality(
     body: Builder, left: ast.expr, right: ast.expr, node: ast.expr, *, identity: bool = False
 ) -> Expr:
-    if meanings.subject_of(body, left) or meanings.subject_of(body, right):
+    if names.subject_of(body, left) or names.subject_of(body, right):
         return hooks.same_class(body, left, right, node)
     if is_none(left):
         left, right = right, left
@@ -150,7 +150,7 @@ def _equality(
 def _is_member(body: Builder, kind: Type) -> bool:
     """True for an enumeration whose members are equal to nothing else."""
     return isinstance(kind, EnumType) and not issubclass(
-        meanings.class_of(body, kind) or str, int | str
+        names.class_of(body, kind) or str, int | str
     )
 
 
@@ -170,7 +170,7 @@ def _membership(body: Builder, left: ast.expr, right: ast.expr, node: ast.expr) 
     starred = any(isinstance(one, ast.Starred) for one in getattr(right, "elts", ()))
     if isinstance(right, ast.Tuple | ast.Set | ast.List) and not starred:
         if not right.elts:
-            return eager.after(body, [body.expression(left)], construct.truth(False, span))
+            return eager_operands.after(body, [body.expression(left)], construct.truth(False, span))
         tests = [_equality(body, left, item, node) for item in right.elts]
         for item in [left, *right.elts] if isinstance(right, ast.Set) else []:
             if item in body.unit.translated:
@@ -180,14 +180,14 @@ def _membership(body: Builder, left: ast.expr, right: ast.expr, node: ast.expr) 
             for test, item in zip(tests[1:], right.elts[1:], strict=True)
             if not isinstance(item, ast.Constant) and body.meaning(item) is None
         ]
-        return eager.after(body, late, construct.junction(Op.OR, tests, span))
+        return eager_operands.after(body, late, construct.junction(Op.OR, tests, span))
     if is_none(left) and (
         body.is_lazy(right) or isinstance(none_checks.operand(body, right).type, SetType | SeqType)
     ):
         return _has_none(body, right)
     if body.is_lazy(right):
         return streams.has(body, right, body.expression(left))
-    if type(table := meanings.constant_named(body, right)) is dict and any(
+    if type(table := names.constant_named(body, right)) is dict and any(
         map(callable, table.values())
     ):
         return dict_reads.contains(
@@ -195,12 +195,14 @@ def _membership(body: Builder, left: ast.expr, right: ast.expr, node: ast.expr) 
         )
     whole = hooks.mixed_collection(body, none_checks.operand(body, right), right)
     if whole.type == tuple_of([]):
-        return eager.after(body, [body.expression(left), whole], construct.truth(False, span))
+        return eager_operands.after(
+            body, [body.expression(left), whole], construct.truth(False, span)
+        )
     collection = tuples.as_sequence(body, whole, right)
     if isinstance(collection.type, DictType | MapType):
         return dict_reads.contains(body, collection, left)
     if record := typed_dict(collection.type):
-        collection = eager.after(
+        collection = eager_operands.after(
             body,
             [collection],
             hooks.constant_table(body, [name for name, _ in record.fields], right),
@@ -217,7 +219,7 @@ def _membership(body: Builder, left: ast.expr, right: ast.expr, node: ast.expr) 
     if made := operate(body, ast.In(), value, collection, node):
         return made
     if (own := hooks.call_special(body, collection, "__contains__", right, left)) is not None:
-        return eager.after(body, [value], body.truth_of(own, node))
+        return eager_operands.after(body, [value], body.truth_of(own, node))
     body.fail(
         Code.TYPE,
         f"{describe(collection.type)} is not a collection",
@@ -313,7 +315,7 @@ def ordered(body: Builder, op: Op, left: Expr, right: Expr, node: ast.expr) -> E
         case UnionType() if is_mixed(a.type):
             return hooks.compare_mixed(body, op, a, b, node)
         case RecordType(INFINITY.name):
-            return eager.after(body, [a, b], construct.truth(op is Op.LE))
+            return eager_operands.after(body, [a, b], construct.truth(op is Op.LE))
         case RecordType() if not isinstance(a.type, DictType):
             if not is_positional(a.type):
                 members.require_order(body, a.type, node)

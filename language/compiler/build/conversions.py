@@ -25,7 +25,8 @@ from ...ir.types import (
 from ...ir.unions import NUMBERS, family, variant_for
 from ...schema.tables import Feature
 from ..analysis import aliases, class_flow
-from ..core import construct, meanings
+from ..core import construct
+from ..core import names as meanings
 from ..core.builder import Builder
 from ..core.typing_rules import describe, fits, has_blank, is_positional, join, with_none
 from ..dispatch import hooks

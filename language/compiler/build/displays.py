@@ -25,7 +25,7 @@ from ..core import construct
 from ..core.builder import Builder
 from ..core.typing_rules import BLANK_LIST, is_blank, is_blank_dict, without_none
 from ..dispatch.tables import EXPRESSIONS
-from ..functions import passing
+from ..functions import escaping_iterators
 from ..values import comprehensions, dict_making, tuples, unions
 from ..values.comprehensions import as_set
 
@@ -143,4 +143,4 @@ def dict_comprehension(body: Builder, node: ast.DictComp, expected: Type | None)
 
 EXPRESSIONS.add(ast.Dict, dict_making.display)
 EXPRESSIONS.add(ast.SetComp, comprehensions.set_comprehension)
-EXPRESSIONS.add(ast.GeneratorExp, passing.as_value)
+EXPRESSIONS.add(ast.GeneratorExp, escaping_iterators.as_value)

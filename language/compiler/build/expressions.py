@@ -21,17 +21,17 @@ from ...values.tuples import is_record_class
 from ..analysis import aliases, narrowing, ordering
 from ..analysis.effects import is_changed
 from ..analysis.ordering import Orders
-from ..changes.links import current
+from ..changes.path_aliases import current
 from ..checks import class_uses, classes
-from ..core import construct, meanings
+from ..core import construct, names
 from ..core.alias_facts import Aliases
 from ..core.builder import Builder
 from ..core.context import Constant, Lost, SpecObject
 from ..core.typing_rules import is_table
 from ..dispatch import hooks, refusals
 from ..dispatch.tables import EXPRESSIONS
-from ..values import constants, eager, enumerations, fields, none_checks, ranges
-from ..values.eager import Claims
+from ..values import constants, eager_operands, enumerations, fields, none_checks, ranges
+from ..values.eager_operands import Claims
 from ..values.node_order import members
 from ..variables import revisions
 
@@ -70,7 +70,7 @@ def translate(body: Builder, node: ast.expr, expected: Type | None) -> Expr:
         if unit[Orders].loosened:
             ordering.check(body, node, value)
         if unit[Claims].assertions + unit[Claims].late_reads > claims:
-            value = eager.keeping_claims(body, node, value)
+            value = eager_operands.keeping_claims(body, node, value)
         if type(value.type) in classes.TRACKED and form not in (ast.Name, ast.Attribute):
             classes.note(body, node, value)
         if unit.lost is not None:
@@ -167,7 +167,7 @@ def _name(body: Builder, node: ast.Name, expected: Type | None) -> Expr:
         case None if node.id in assigned_names(body.node):
             revisions.unbound(body, node)
         case None:
-            meanings.refuse_unknown(body, node)
+            names.refuse_unknown(body, node)
         case Lost(written):
             revisions.keep_loop_name(body, node.id)
             _, line = original_line(body.file.path, written)

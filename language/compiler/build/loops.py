@@ -24,7 +24,8 @@ from ..analysis.effects import CHOICE, effects_of
 from ..analysis.flow import Flow
 from ..analysis.ordering import Orders
 from ..changes import loop_sources
-from ..core import construct, meanings
+from ..core import construct
+from ..core import names as meanings
 from ..core.builder import Builder
 from ..core.context import Loop, Lost, Skip
 from ..core.typing_rules import most_elements, with_none

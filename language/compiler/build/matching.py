@@ -14,7 +14,8 @@ from ..analysis import aliases, ordering
 from ..analysis.flow import Flow
 from ..analysis.narrowing import CONTRADICTION, classes_of, forget, narrow_to
 from ..checks import class_uses
-from ..core import construct, meanings
+from ..core import construct
+from ..core import names as meanings
 from ..core.builder import Builder
 from ..core.context import Lost, Matched
 from ..core.typing_rules import describe

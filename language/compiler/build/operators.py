@@ -13,23 +13,23 @@ from ...syntax.scopes import is_none
 from ..analysis import aliases, ordering
 from ..analysis.narrowing import contradictory, learn
 from ..checks import class_uses
-from ..core import construct, meanings
+from ..core import construct, names
 from ..core.alias_facts import FROZEN
 from ..core.builder import Builder
 from ..core.construct import where
-from ..core.meanings import declines, described
+from ..core.names import declines, described
 from ..core.typing_rules import BLANK_SET, join, with_none
 from ..dispatch import hooks, refusals, tables
 from ..dispatch.blocks import Block
 from ..dispatch.tables import EXPRESSIONS
-from ..values import arithmetic, eager, enumerations, none_checks, tuples, unions
+from ..values import arithmetic, eager_operands, enumerations, none_checks, tuples, unions
 from ..values.comprehensions import as_set
 
 
 @EXPRESSIONS.entry(ast.UnaryOp)
 def unary(body: Builder, node: ast.UnaryOp, _: Type | None) -> Expr:
     """not, minus."""
-    if meanings.infinity_sign(body, node):
+    if names.infinity_sign(body, node):
         hooks.revise_infinity(body, node)
     match node.op:
         case ast.Not():
@@ -142,7 +142,7 @@ def conditional(body: Builder, node: ast.IfExp, expected: Type | None) -> Expr:
     finally:
         body.narrowed = before
     if len(arms) == 1:
-        return eager.after(body, [test], arms[0])
+        return eager_operands.after(body, [test], arms[0])
     then, orelse = arms
     if isinstance(test, Const):
         return then if test.value else orelse
@@ -178,7 +178,7 @@ def _item_by_item(
         kind = body.common_type(list(pair), node)
         a, b = (body.coerce(one, kind, node) for one in pair)
         items.append(construct.conditional(test, a, b, body.span(node)))
-    return eager.after(
+    return eager_operands.after(
         body,
         [test] * all(a == b for a, b in pairs),
         construct.tuple_display(items, body.span(node)),

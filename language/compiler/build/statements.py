@@ -25,17 +25,17 @@ from ..analysis.narrowing import contradictory, learn
 from ..changes import dict_changes, edits, sequencing, stores
 from ..changes.places import assign, lose_volatile, mutate, place
 from ..checks import class_uses
-from ..core import construct, meanings
+from ..core import construct, names
 from ..core.alias_facts import UNKNOWN, Aliases
 from ..core.builder import Builder, Result
 from ..core.context import Constant, Skip
-from ..core.meanings import declines, require_known
+from ..core.names import declines, require_known
 from ..core.typing_rules import fits
 from ..dispatch import hooks, refusals
 from ..dispatch.tables import BRANCHES, PROCEDURES, STATEMENTS
 from ..functions import assertions, returns
 from ..functions.inlining import inline_procedure
-from ..values import constants, eager, streams, targets
+from ..values import constants, eager_operands, streams, targets
 from ..values.comprehensions import element_type, set_comprehension
 from ..variables import empty_collections, retyping
 
@@ -166,7 +166,7 @@ def _assign(body: Builder, target: ast.expr, value: ast.expr, annotated: Type | 
             return [body.assign_local(target, body.condition(value), None)]
         hint = annotated or _annotated_local(body, target.id)
         return [body.assign_local(target, body.expression_hinted(value, hint), annotated)]
-    if not meanings.in_state(body, target):
+    if not names.in_state(body, target):
         return _store(body, target, _unpacked(body, target, value), value)
     where = place(body, target)
     stored = body.expression_stored(value, where.type, place_name(where))
@@ -200,7 +200,7 @@ def _annotated_local(body: Builder, name: str) -> Type | None:
 def _store(body: Builder, target: ast.expr, value: Expr, node: ast.expr) -> list[Stmt]:
     if isinstance(target, ast.Tuple | ast.List):
         if isinstance(value.type, SetType):
-            value = body.listed(meanings.named(body, value, node))
+            value = body.listed(names.named(body, value, node))
         if len(target.elts) > 1 and not idioms.only_tests_agreement(body.node, target):
             ordering.require_fixed(body, value, node)
         return targets.unpack(body, target, value, _store)
@@ -304,9 +304,9 @@ def _if(
     ended = then_ended and orelse_ended
     for nodes, learnt in zip((node.body, node.orelse), known, strict=True):
         if contradictory(learnt) and assigned_in(nodes):  # An empty arm would leave them unbound.
-            return [*eager.evaluated(body, [test]), *then, *orelse], ended
+            return [*eager_operands.evaluated(body, [test]), *then, *orelse], ended
     if not then and not orelse:
-        return eager.evaluated(body, [test]), ended
+        return eager_operands.evaluated(body, [test]), ended
     if not then:
         test, then, orelse = construct.negation(test), orelse, ()
     return [If(test, then, orelse, body.span(node))], ended

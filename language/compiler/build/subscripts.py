@@ -14,7 +14,7 @@ from ..checks import class_uses
 from ..core import construct
 from ..core.alias_facts import DEQUE
 from ..core.builder import Builder
-from ..core.meanings import label_for, label_of
+from ..core.names import label_for, label_of
 from ..core.typing_rules import describe, is_positional, join
 from ..dispatch import hooks
 from ..dispatch.tables import EXPRESSIONS

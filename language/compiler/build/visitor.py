@@ -24,7 +24,7 @@ from . import (
     matching,
     operators,
     statements,
-    truths,
+    truth_values,
 )
 
 
@@ -38,8 +38,8 @@ class Visitor(Builder):
     expression_stored = expressions.expression_stored
     int_expression = expressions.int_expression
     end_expression = expressions.end_expression
-    condition = truths.condition
-    truth_of = truths.truth_of
+    condition = truth_values.condition
+    truth_of = truth_values.truth_of
     coerce = conversions.coerce
     stored_as = conversions.stored_as
     settled = conversions.settled

@@ -13,13 +13,13 @@ from ...ir.types import DictType, MapType
 from ...syntax.templates import written
 from ..analysis.effects import CHANGING, effects_of, position_of
 from ..checks import sharing
-from ..core import meanings
+from ..core import names
 from ..core.alias_facts import RESIZES, Aliases
 from ..core.builder import Builder
 from ..core.typing_rules import COUNTER_OPERATORS, VIEWS, is_blank_dict, is_counter
 from ..dispatch import hooks
 from ..dispatch.tables import DICT_CHANGES, Outcome, python_class
-from ..values import eager, streams
+from ..values import eager_operands, streams
 from ..values.dict_reads import as_dict
 
 _CHANGING = CHANGING & {*dir(Counter), *dir(OrderedDict)}
@@ -69,7 +69,7 @@ def _changed(body: Builder) -> set[object]:
 
 def partial_type(body: Builder, whole: Expr, node: ast.expr) -> DictType:
     """The type of a dict that is about to lose keys."""
-    if isinstance(whole.type, MapType) and meanings.in_state(body, node):
+    if isinstance(whole.type, MapType) and names.in_state(body, node):
         advice = "declare it as `dict[..., ...]`, or store None"
         body.fail(Code.TYPE, "a Map has every key: none can be removed", node, advice)
     return dicts.type_of(as_dict(body, whole, node))
@@ -86,19 +86,19 @@ def updated(
     body: Builder, whole: Expr, receiver: ast.expr, other: Expr, node: ast.Call, sign: str = ""
 ) -> Outcome:
     """Store the items of another dict; with a sign, add or subtract their values."""
-    out = eager.evaluated(body, [body.expression(receiver)])
+    out = eager_operands.evaluated(body, [body.expression(receiver)])
     if is_blank_dict(other.type):
         return out, None
     for given in node.args:
         streams.require_apart(body, given, other, whole)
     local = body.bind_local("other", other, out, node)
-    if meanings.in_state(body, receiver):  # The state takes copies.
+    if names.in_state(body, receiver):  # The state takes copies.
         body.unit[Aliases].facts[local.name] = frozenset()
     template = f"for _key, _value in O.items(): D[_key] {sign}= _value"
-    loop = written(template, node, D=receiver, O=meanings.named(body, local, node))
+    loop = written(template, node, D=receiver, O=names.named(body, local, node))
     out += body.block([loop], None)[0]
-    if meanings.in_state(body, receiver):
-        at = (*meanings.position(body, receiver), RESIZES)
+    if names.in_state(body, receiver):
+        at = (*names.position(body, receiver), RESIZES)
         sharing.note_store(body, at, whole.type, other, node)
     return out, None
 
@@ -106,7 +106,7 @@ def updated(
 def _called(body: Builder, whole: Expr, node: ast.Call) -> list[Stmt]:
     done = outcome(body, whole, node)
     return (
-        done[0] if done else eager.evaluated(body, [body.expression(node)])
+        done[0] if done else eager_operands.evaluated(body, [body.expression(node)])
     )  # It is refused there.
 
 

@@ -7,7 +7,7 @@ import dataclasses
 
 from ...ir.nodes import Expr, Span
 from ...schema.tables import Feature
-from ..core import meanings
+from ..core import names
 from ..core.builder import Builder
 from ..core.typing_rules import VIEWS
 from ..dispatch import hooks
@@ -32,7 +32,7 @@ def by_key(body: Builder, node: ast.For) -> ast.For:
             source, view = inner, name
     if not view and Feature.DICTS not in body.shape.resolver.features:
         return node
-    whole = None if meanings.constant_named(body, source) else dict_changes.peek(body, source)
+    whole = None if names.constant_named(body, source) else dict_changes.peek(body, source)
     return node if whole is None else hooks.dict_loop(body, node, whole, source, view, live)
 
 

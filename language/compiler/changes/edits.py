@@ -19,13 +19,13 @@ from ..analysis import aliases, loop_elements, narrowing, ordering
 from ..analysis.callees import helper_of
 from ..analysis.effects import CHANGING, own_effects
 from ..checks import class_uses
-from ..core import meanings
+from ..core import names
 from ..core.alias_facts import FROZEN, GROWS, RESIZES, Aliases, has_other_name
 from ..core.builder import Builder
 from ..core.typing_rules import describe
 from ..dispatch import blocks, hooks
 from ..values import arguments, constants, none_checks
-from . import in_place, links, places, stores
+from . import in_place, path_aliases, places, stores
 
 Plain = Callable[[Builder, ast.stmt], list[Stmt]]
 
@@ -90,7 +90,7 @@ def valued(
     if not isinstance(node.func, ast.Attribute) or node.func.attr not in CHANGING:
         return plain(body, node)
     constants.refuse_change(body, node.func.value)
-    at = links.followed(body, node.func.value)
+    at = path_aliases.followed(body, node.func.value)
     call = templates.edited(node, func=templates.edited(node.func, value=at))
     if isinstance(root := root_of(at), ast.IfExp):
         name = located(ast.Name(f"_{body.unit.fresh('taken')}_", ast.Store()), node)
@@ -119,7 +119,7 @@ def _is_value(body: Builder, node: ast.expr) -> bool:
         case ast.Name():
             return (
                 isinstance(body.names.get(node.id), Expr)
-                or meanings.constant_named(body, node) is not None
+                or names.constant_named(body, node) is not None
             )
         case ast.Call(func=ast.Name(id="super")):
             return False
@@ -132,16 +132,16 @@ def _through(
     """Make a change at the place that a path stands for, or at either of two."""
     constants.refuse_change(body, path)
     first = none_checks.checked_path(body, path if itself else getattr(path, "value", path))
-    given, path = path, links.followed(body, path)
+    given, path = path, path_aliases.followed(body, path)
     root = root_of(path)
     if not isinstance(root, ast.IfExp):
         whole = path if itself else getattr(path, "value", path)
         with loop_elements.changing(body, given):
             return [*first, *none_checks.checked_path(body, whole), *make(path)]
     test, narrowed = body.condition(root.test), dict(body.narrowed)
-    body.narrowed = narrowed | (links.NARROWINGS.get(root.body) or {})
+    body.narrowed = narrowed | (path_aliases.NARROWINGS.get(root.body) or {})
     then = _through(body, with_root(path, root.body), make, itself)
-    kept, body.narrowed = body.narrowed, narrowed | (links.NARROWINGS.get(root.orelse) or {})
+    kept, body.narrowed = body.narrowed, narrowed | (path_aliases.NARROWINGS.get(root.orelse) or {})
     orelse = _through(body, with_root(path, root.orelse), make, itself)
     body.narrowed = {key: kind for key, kind in body.narrowed.items() if kept.get(key) == kind}
     return [*first, If(test, tuple(then), tuple(orelse), body.span(path))]
@@ -151,7 +151,7 @@ def _through(
 def _writing(body: Builder, path: ast.expr, *more: str) -> Iterator[None]:
     """Tell `aliases.note_change` which part the stores within stand for."""
     unit = body.unit
-    before, unit[Aliases].writing = unit[Aliases].writing, (*meanings.position(body, path), *more)
+    before, unit[Aliases].writing = unit[Aliases].writing, (*names.position(body, path), *more)
     try:
         yield
     finally:
@@ -162,11 +162,11 @@ def _assign(body: Builder, node: ast.Assign, target: ast.expr, plain: Plain) -> 
     assert isinstance(target, ast.Subscript | ast.Attribute)
     if isinstance(getattr(target, "slice", None), ast.Slice):
         return _spliced(body, target, node.value)
-    if not meanings.in_state(body, target) and is_mutable(stores.read(body, target.value).type):
+    if not names.in_state(body, target) and is_mutable(stores.read(body, target.value).type):
         hint = body.translate(stores.loaded(target), None).type
         value = body.expression_hinted(node.value, hint)
         return assigned(body, target, value, node.value)
-    if isinstance(target, ast.Subscript) and not meanings.in_state(body, target):
+    if isinstance(target, ast.Subscript) and not names.in_state(body, target):
         outer = stores.read(body, target.value).type
         if isinstance(outer, SeqType | MapType | DictType):
             hint = outer.element if isinstance(outer, SeqType) else outer.value
@@ -182,7 +182,7 @@ def assigned(body: Builder, target: ast.expr, value: Expr, node: ast.expr) -> li
 
     def make(at: ast.expr) -> list[Stmt]:
         if isinstance(getattr(at, "slice", None), ast.Slice):
-            return _spliced(body, at, meanings.named(body, value, node))
+            return _spliced(body, at, names.named(body, value, node))
         ordering.require_fixed(body, value, node)
         with _writing(body, at):
             return stores.store(body, at, value, node, gains=aliases.facts_of(body.unit, value))
@@ -228,7 +228,7 @@ def _has_one_name(body: Builder, value: Expr) -> bool:
 
 def _augmented(body: Builder, node: ast.AugAssign, target: ast.expr, plain: Plain) -> list[Stmt]:
     old = stores.read(body, target)
-    named, state = isinstance(node.target, ast.Name), meanings.in_state(body, target)
+    named, state = isinstance(node.target, ast.Name), names.in_state(body, target)
     collection = isinstance(old.type, SetType | SeqType)
     builtin = getattr(old.type, "spelled", "") in ("set", "list", "deque")
     if isinstance(node.target, ast.Subscript) and is_tuple(
@@ -244,14 +244,14 @@ def _augmented(body: Builder, node: ast.AugAssign, target: ast.expr, plain: Plai
         with _writing(body, target, RESIZES):
             made = _in_place(body, node, target, old, plain)
         if state and not named:  # The result is stored again, and the state keeps a copy.
-            aliases.note_change(body.unit, meanings.position(body, target), body.span(node))
+            aliases.note_change(body.unit, names.position(body, target), body.span(node))
         return made
     if state or (named and not collection):
         in_place = aliases.may_be_live(old.type) and not collection
         with _writing(body, target, *[RESIZES] * in_place):
             made = plain(body, templates.edited(node, target=target))
         if in_place and state:
-            aliases.note_change(body.unit, meanings.position(body, target), body.span(node))
+            aliases.note_change(body.unit, names.position(body, target), body.span(node))
         return made
     if aliases.may_be_live(old.type) and not collection:
         return plain(body, templates.edited(node, target=target))
@@ -265,7 +265,7 @@ def _in_place(
     body: Builder, node: ast.AugAssign, target: ast.expr, old: Expr, plain: Plain
 ) -> list[Stmt]:
     method = _IN_PLACE.get((type(old.type), type(node.op)))
-    state, made = meanings.in_state(body, target), None
+    state, made = names.in_state(body, target), None
     if method != "extend":
         whole = located(ast.BinOp(stores.loaded(target), node.op, node.value), node)
         new = body.expression(whole)
@@ -287,5 +287,5 @@ def _in_place(
         message = "this collection has two names, and the operator may change only one of them"
         advice = f"write `{ast.unparse(node.target)}.{method}({ast.unparse(node.value)})`"
         body.fail(Code.ALIAS, message, node, advice)
-    aliases.note_change(body.unit, meanings.position(body, target), body.span(node))
+    aliases.note_change(body.unit, names.position(body, target), body.span(node))
     return made

@@ -8,10 +8,11 @@ from ...base.diagnostics import Code
 from ...evaluation.traps import TIE
 from ...ir.nodes import Apply, Expr, Op, Stmt
 from ...ir.types import SeqType, SetType, is_subtype
-from ...syntax.notes import Note
+from ...syntax.facts import Note
 from ...syntax.templates import written
 from ..analysis import aliases
-from ..core import construct, meanings
+from ..core import construct
+from ..core import names as meanings
 from ..core.alias_facts import DEQUE
 from ..core.builder import Builder
 from ..core.typing_rules import describe

@@ -18,20 +18,20 @@ from ...ir.types import DictType, SeqType, SetType
 from ...ir.walk import locals_read, state_read, statements_of
 from ...schema.tables import Feature
 from ...syntax import scopes
+from ...syntax.facts import Note
 from ...syntax.nodes import Want, want_of
-from ...syntax.notes import Note
 from ...syntax.templates import edited, located, noted
 from ..analysis import aliases, ordering
 from ..analysis.effects import CHOICE, effects_of
 from ..analysis.ordering import Orders
 from ..checks import sharing
-from ..core import alias_facts, construct, ir_paths, meanings
+from ..core import alias_facts, construct, ir_paths, names
 from ..core.alias_facts import GROWS, RESIZES, VIEW, Aliases, Fact, LocalRoot, Position, Root
 from ..core.builder import Builder
 from ..core.typing_rules import VIEWS
 from ..dispatch import blocks, hooks
 from ..values import none_checks
-from . import links
+from . import path_aliases
 from .dict_loops import Walks
 
 
@@ -114,7 +114,7 @@ def by_index(body: Builder, node: ast.For) -> ast.For:
     if start is None and not aliases.may_be_live(items.type.element):
         return node
     index = body.new_name(source, "index")
-    whole = links.written(body, path, source)
+    whole = path_aliases.written(body, path, source)
     first: list[ast.stmt] = []
     target, value = node.target, ast.Subscript(whole, index, ast.Load())
     if start is not None:
@@ -128,7 +128,7 @@ def by_index(body: Builder, node: ast.For) -> ast.For:
         edited(
             node,
             target=edited(index, ctx=ast.Store()),
-            iter=meanings.named(body, count, node.iter),
+            iter=names.named(body, count, node.iter),
             body=[*first, *node.body],
         ),
         INDEXED,
@@ -281,9 +281,7 @@ def _is_appending(store: Bind) -> bool:
 def around(body: Builder, node: ast.For) -> set[str]:
     """The locals in the tests of the `while` loops around a loop."""
     tested = (
-        body.names.get(name)
-        for loop in meanings.whiles(body, node)
-        for name in names_read(loop.test)
+        body.names.get(name) for loop in names.whiles(body, node) for name in names_read(loop.test)
     )
     return {one.name for one in tested if isinstance(one, Local)}
 
@@ -291,7 +289,7 @@ def around(body: Builder, node: ast.For) -> set[str]:
 def draining(body: Builder, pop: ast.Call) -> Span | None:
     """The place of a `while` that tests the collection of a `pop`, and makes no choice."""
     whole = ast.unparse(cast(ast.Attribute, pop.func).value)
-    for loop in meanings.whiles(body, pop):
+    for loop in names.whiles(body, pop):
         if whole in map(ast.unparse, ast.walk(loop.test)) and CHOICE not in effects_of(body, loop):
             return body.span(loop)
     return None

@@ -12,12 +12,13 @@ from collections.abc import Callable
 from ...declare import declarations
 from ...ir.types import DictType, MapType, SeqType
 from ...syntax import idioms, scopes, templates
-from ...syntax.notes import Note
+from ...syntax.facts import Note
 from ...syntax.scopes import assigned_names, parents_in
 from ...syntax.templates import edited, located, noted
 from ..analysis import aliases, effects
 from ..analysis.effects import effects_of
-from ..core import construct, meanings
+from ..core import construct
+from ..core import names as meanings
 from ..core.alias_facts import Aliases
 from ..core.builder import Builder
 from ..core.context import Picked

@@ -31,7 +31,7 @@ from ..analysis.effects import (
     position_of,
 )
 from ..checks import sharing
-from ..core import construct, meanings
+from ..core import construct, names
 from ..core.alias_facts import Aliases, Facts
 from ..core.builder import Builder
 from ..core.context import Constant, Skip
@@ -39,7 +39,7 @@ from ..dispatch import hooks
 from ..functions import assertions
 from ..functions.inlining import inline_effects
 from ..values import none_checks
-from . import dict_changes, dict_loops, edits, links, loop_sources, places, references
+from . import dict_changes, dict_loops, edits, loop_sources, path_aliases, places, references
 
 
 def valued(body: Builder, node: ast.expr) -> tuple[list[Stmt], Expr] | None:
@@ -226,7 +226,7 @@ class _Order:
             return edited(node, value=self.call(value) if whole else self.pure(value))
         stores = {Effect(n.id) for t in targets for n in ast.walk(t) if isinstance(n, ast.Name)}
         value = self.pure(value)
-        shared = len(targets) > 1 and not all(meanings.in_state(self.body, one) for one in targets)
+        shared = len(targets) > 1 and not all(names.in_state(self.body, one) for one in targets)
         fresh = shared and not isinstance(value, ast.Constant)
         value = self.saved(value) if fresh else self.operand(value, {GUARD, *stores})
         for target in targets:
@@ -234,9 +234,11 @@ class _Order:
             self.out += self.body.statement(made)
         if len(targets) > 1 and not isinstance(value, ast.Constant):
             paths = (
-                links.followed(self.body, one) for one in targets if not isinstance(one, ast.Name)
+                path_aliases.followed(self.body, one)
+                for one in targets
+                if not isinstance(one, ast.Name)
             )
-            ways = [at for path in paths if (at := meanings.position(self.body, path))]
+            ways = [at for path in paths if (at := names.position(self.body, path))]
             sharing.note_chained(self.body, ways, node)
         return located(ast.Pass(), node)
 

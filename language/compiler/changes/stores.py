@@ -14,13 +14,13 @@ from ...syntax.templates import edited, root_of
 from ..analysis import aliases, narrowing, ordering
 from ..analysis.loop_elements import LoopElements
 from ..checks import sharing
-from ..core import meanings
+from ..core import names
 from ..core.alias_facts import RESIZES, UNKNOWN, Aliases, Facts, LocalRoot, Position
 from ..core.builder import Builder
 from ..core.typing_rules import describe, join
 from ..dispatch import blocks
 from ..values import dict_making, fields, slices
-from . import links, places
+from . import path_aliases, places
 from .places import assign, place
 
 
@@ -46,7 +46,7 @@ def store(
     `gains` are the facts of the objects that the change puts in; by default, those of the value.
     """
     unit = body.unit
-    if meanings.in_state(body, target):
+    if names.in_state(body, target):
         unit[Aliases].gains = aliases.elements_of(unit, value) if gains is None else gains
         try:
             return store_in_state(body, target, value, node)
@@ -57,9 +57,9 @@ def store(
         body.expression(root)
         advice = "keep it in a local or a state variable"
         body.fail(Code.EFFECT, "only state variables and locals can be changed", target, advice)
-    at = meanings.position(body, target)
+    at = names.position(body, target)
     at = unit[Aliases].writing if unit[Aliases].writing[:1] == at[:1] else (*at, RESIZES)
-    local = links.require_own(body, root, max(0, len(at) - 2))
+    local = path_aliases.require_own(body, root, max(0, len(at) - 2))
     if gains is None:
         gains = aliases.facts_of(unit, value) - aliases.itself(local.name)
     elif LocalRoot(local.name) in gains:  # One of its own parts may now be there twice.

@@ -35,7 +35,7 @@ from ...schema.annotations import scattered
 from ...syntax.imports import global_named
 from ...syntax.scopes import without_docstring
 from ...syntax.wrappers import is_wrapper
-from ..core import meanings
+from ..core import names as meanings
 from ..core.builder import Builder
 from ..core.construct import ends
 from ..core.typing_rules import join

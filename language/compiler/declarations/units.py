@@ -29,7 +29,7 @@ from ..driver import Driver
 from ..functions import returns
 from ..functions.inlining import open_body, value_of
 from ..variables.local_variables import rebindable
-from . import starting
+from . import start_method
 from .parameters import drawing_keys, literal_guards, parameter_type, require_few_values
 
 
@@ -123,10 +123,10 @@ class Units(Driver):
             for method in methods:
                 body = self.body(unit, sink, method.function, method.owner)
                 body.effects = body.guards = True
-                out.extend(starting.choices(body, self.parameters(body, unit)))
+                out.extend(start_method.choices(body, self.parameters(body, unit)))
                 out.extend(_step(body))
                 if method is methods[-1]:
-                    starting.require_set(body, out)
+                    start_method.require_set(body, out)
             return tuple(out)
 
         return self.attempt(build) or ()

@@ -21,7 +21,7 @@ from ...syntax import imports
 from ...syntax.forms import HEAP_FUNCTIONS, appends_to_source
 from ...syntax.nodes import Attempt, Comprehending
 from ..analysis import loop_elements
-from ..core import meanings
+from ..core import names as meanings
 from ..core.alias_facts import Facts
 from ..core.builder import Builder, Closure, Target
 from ..core.context import Constant, Doubts, Keywords, Listing, Matched, Meaning, Unit, Verdicts

@@ -6,8 +6,8 @@ import ast
 from typing import Any, NoReturn
 
 from ...base.diagnostics import Code
-from ...syntax.notes import Note
-from ..core import meanings
+from ...syntax.facts import Note
+from ..core import names
 from ..core.builder import Builder
 from . import hooks
 
@@ -54,7 +54,7 @@ def refuse_call(body: Builder, function: Any, node: ast.Call) -> None:
 
 
 def _try_infinity(body: Builder, node: ast.expr) -> None:
-    if body.in_function and meanings.infinity_sign(body, node):
+    if body.in_function and names.infinity_sign(body, node):
         hooks.revise_infinity(body, node)
 
 

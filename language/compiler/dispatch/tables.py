@@ -24,7 +24,7 @@ from ...ir.types import (
     is_string,
 )
 from ...runtime.collections import Bag
-from ..core import construct, meanings
+from ..core import construct, names
 from ..core.alias_facts import Facts
 from ..core.builder import Builder, Result
 from ..core.context import Matched, Stream
@@ -108,7 +108,7 @@ def operand_class(body: Builder, value: Expr) -> type:
     """The class under which the operators of a value are listed."""
     if construct.may_be_infinite(value):
         return float
-    if meanings.is_flag(body, value):
+    if names.is_flag(body, value):
         return Flag
     return int if isinstance(value.type, BoolType) else python_class(value.type)
 

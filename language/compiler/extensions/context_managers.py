@@ -12,8 +12,8 @@ from itertools import takewhile
 from typing import Any
 
 from ...syntax import imports, rewrites, wrappers
+from ...syntax.facts import Note
 from ...syntax.forms import keep_text
-from ...syntax.notes import Note
 from ...syntax.scopes import assigned_in
 from ...syntax.templates import cloned
 from ...syntax.wrappers import ENTRY

@@ -19,13 +19,14 @@ from ...ir.nodes import Expr
 from ...ir.types import Type
 from ...runtime.collections import Seq, Set
 from ...syntax import scopes
-from ...syntax.notes import Note
+from ...syntax.facts import Note
 from ...syntax.scopes import assigned_in, parents_in
 from ...syntax.templates import cloned, edited, located, noted, written
 from ..analysis import aliases, callees
 from ..analysis.effects import effects_of, own_effects
 from ..analysis.ordering import Orders
-from ..core import construct, meanings
+from ..core import construct
+from ..core import names as meanings
 from ..core.builder import Builder, Target
 from ..dispatch import blocks, hooks
 from ..dispatch.tables import EXPRESSIONS

@@ -22,7 +22,7 @@ from ...syntax.scopes import own_statements, parents_in
 from ...syntax.templates import edited, located, written
 from ...values.domains import values_of
 from ..analysis import effects, ordering
-from ..core import construct, ir_paths, meanings
+from ..core import construct, ir_paths, names
 from ..core.builder import Builder
 from ..core.context import Listing
 from ..core.typing_rules import is_blank
@@ -76,7 +76,7 @@ def _inserted_keys(body: Builder, node: ast.expr) -> Expr | None:
         return None
     block = blocks.Block(body, node)
     whole, named = (
-        meanings.named(body, block.let(one), node) for one in (body.expression(node), inserted)
+        names.named(body, block.let(one), node) for one in (body.expression(node), inserted)
     )
     # The value of a store may read the dict when its key is logged, but not yet there.
     form = "[_key for _at, _key in enumerate(L) if _key not in L[:_at] and _key in D]"

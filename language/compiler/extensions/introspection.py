@@ -17,13 +17,13 @@ from ...syntax.templates import located
 from ...values.mutable_records import original
 from ...values.tuples import field_names, is_record_class
 from ..analysis import aliases
-from ..core import construct, meanings
+from ..core import construct, names
 from ..core.builder import Builder
 from ..core.context import Constant, SpecObject
 from ..core.typing_rules import describe
 from ..dispatch import blocks, hooks
 from ..dispatch.tables import FUNCTIONS
-from ..values import eager, enumerations
+from ..values import eager_operands, enumerations
 
 Cases = dict[type, Expr]
 """The classes that a value may have, each with its test."""
@@ -41,7 +41,7 @@ def same(body: Builder, left: ast.expr, right: ast.expr, node: ast.expr) -> Expr
 @hooks.class_name.register
 def class_name(body: Builder, node: ast.Attribute) -> Expr | None:
     """`type(x).__name__`; None for the name of anything else."""
-    if meanings.subject_of(body, node.value) is None:
+    if names.subject_of(body, node.value) is None:
         return None
     body.shape.resolver.rooms.learn(Strings.BUILT)
     return by_class(body, node.value, lambda cls: body.constant(cls.__name__, node))
@@ -61,9 +61,9 @@ def by_class(body: Builder, node: ast.expr, use: Callable[[type], Expr]) -> Expr
 @hooks.entry_for_class.register
 def entry_for_class(body: Builder, node: ast.Subscript) -> Expr | None:
     """`TABLE[type(x)]`, or the same of a display of constants; None for other subscripts."""
-    if meanings.subject_of(body, node.slice) is None:
+    if names.subject_of(body, node.slice) is None:
         return None
-    table = meanings.constant_named(body, node.value)
+    table = names.constant_named(body, node.value)
     if isinstance(shown := node.value, ast.Dict):
         keys = [key and getattr(body.meaning(key), "value", None) for key in shown.keys]
         values = [one.value for one in shown.values if isinstance(one, ast.Constant)]
@@ -109,10 +109,10 @@ def _attribute(body: Builder, node: ast.Call, expected: Type | None) -> Expr | N
         return block.done(has)
     default = rest[0] if rest else None
     if default and not isinstance(default, ast.Constant):
-        default = meanings.named(body, block.let(body.expression(default)), node)
-    read: ast.expr = ast.Attribute(meanings.named(body, value, node), name, ast.Load())
+        default = names.named(body, block.let(body.expression(default)), node)
+    read: ast.expr = ast.Attribute(names.named(body, value, node), name, ast.Load())
     if default:
-        read = ast.IfExp(meanings.named(body, has, node), read, default) if tests else default
+        read = ast.IfExp(names.named(body, has, node), read, default) if tests else default
     made = body.expression(located(read, node))
     if aliases.holds_live(made.type) or aliases.may_be_live(made.type):
         advice = f"write `{ast.unparse(subject)}.{name}` under a test with `hasattr`"
@@ -122,7 +122,7 @@ def _attribute(body: Builder, node: ast.Call, expected: Type | None) -> Expr | N
 
 def _written(block: blocks.Block, node: ast.expr) -> Cases:
     body = block.body
-    if subject := meanings.subject_of(body, node):
+    if subject := names.subject_of(body, node):
         if scopes.is_none(subject):
             return {NoneType: construct.truth(True)}
         return _cases(body, block.let(body.expression(subject)), subject)
@@ -143,7 +143,7 @@ def _cases(body: Builder, value: Expr, node: ast.expr) -> Cases:
         return {NoneType: absent, **guarded}
     cases: Cases = {}
     for one in kind.variants if isinstance(kind, UnionType) else (kind,):
-        cls = meanings.class_of(body, one)
+        cls = names.class_of(body, one)
         if cls is None or one == INFINITY or getattr(one, "spelled", "") in ("plain", "TypedDict"):
             advice = f"write `isinstance({ast.unparse(node)}, ...)`, or test for None"
             body.fail(Code.TYPE, f"a record is needed, this is {describe(kind)}", node, advice)
@@ -157,8 +157,8 @@ def _type(body: Builder, node: ast.Call, expected: Type | None) -> Expr | None:
     if len(node.args) == 1:
         member = body.expression(node.args[0])
         if isinstance(member.type, EnumType) and not is_string(member.type):
-            every = enumerations.listed(body, meanings.class_of(body, member.type), node)
-            return eager.after(body, [member], every)
-    if meanings.subject_of(body, node):
+            every = enumerations.listed(body, names.class_of(body, member.type), node)
+            return eager_operands.after(body, [member], every)
+    if names.subject_of(body, node):
         return hooks.by_class(body, node, lambda cls: body.constant(cls, node))
     return None

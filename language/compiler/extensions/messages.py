@@ -14,7 +14,7 @@ from ..core.builder import Builder
 from ..core.context import Constant, SpecObject
 from ..dispatch import hooks
 from ..functions import assertions
-from ..values import eager
+from ..values import eager_operands
 
 
 @hooks.evaluate_message.register
@@ -94,7 +94,9 @@ def reason(body: Builder, call: ast.Call) -> list[Stmt]:
         message = "require() takes one condition, and a string as its reason"
         body.fail(Code.CALL, message, call, "join conditions with `and`")
     shown = evaluated(body, ast.copy_location(ast.Call(call.func, [given], []), call))
-    return [*eager.evaluated(body, [body.condition(call.args[0])]), *shown] if shown else []
+    return (
+        [*eager_operands.evaluated(body, [body.condition(call.args[0])]), *shown] if shown else []
+    )
 
 
 def is_text(body: Builder, node: ast.expr) -> bool:

@@ -10,7 +10,8 @@ from ...ir.types import SeqType, UnionType
 from ...ir.unions import variant_for
 from ...syntax.templates import written
 from ..analysis.narrowing import CONTRADICTION, classes_of, narrow_to
-from ..core import construct, meanings
+from ..core import construct
+from ..core import names as meanings
 from ..core.builder import Builder
 from ..core.context import Matched
 from ..core.typing_rules import BLANK_LIST, describe, is_positional, typed_dict

@@ -25,7 +25,7 @@ from ..core.typing_rules import BLANK_LIST
 from ..dispatch import hooks
 from ..dispatch.tables import STATEMENTS
 from ..functions import assertions
-from ..values.eager import Claims
+from ..values.eager_operands import Claims
 
 RECURSION_LIMIT, DEEPEST = 6, 20
 """The default `recursion_limit`, and the largest."""

@@ -21,8 +21,9 @@ from ...syntax.wrappers import is_wrapper
 from ...values.tuples import field_names
 from ..analysis import aliases
 from ..analysis.effects import effects_of, record_methods
-from ..changes import links
-from ..core import construct, meanings
+from ..changes import path_aliases
+from ..core import construct
+from ..core import names as meanings
 from ..core.builder import Builder, Target
 from ..core.context import SpecObject
 from ..dispatch import blocks, hooks
@@ -275,7 +276,7 @@ def as_call(body: Builder, node: ast.stmt) -> ast.stmt:
     if name.startswith("__i") and not isinstance(whole, ast.Name):
         _refuse_property(body, whole)
         # The result is stored again, and the state keeps a copy.
-        at = meanings.position(body, links.followed(body, edited(whole, ctx=ast.Load())))
+        at = meanings.position(body, path_aliases.followed(body, edited(whole, ctx=ast.Load())))
         if at:
             aliases.note_change(body.unit, at, body.span(node))
     function = ast.Attribute(edited(whole, ctx=ast.Load()), name, ast.Load())

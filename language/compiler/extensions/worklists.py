@@ -25,7 +25,8 @@ from ..analysis import aliases
 from ..analysis.effects import effects_of
 from ..analysis.ordering import Orders
 from ..changes import loop_sources
-from ..core import construct, meanings
+from ..core import construct
+from ..core import names as meanings
 from ..core.alias_facts import Aliases, has_other_name
 from ..core.builder import Builder
 from ..dispatch import blocks, hooks

@@ -31,7 +31,7 @@ from ..core.context import Constant, Meaning, Skip, SpecObject, TooLarge, Unit
 from ..dispatch import hooks
 from ..values import tuples
 from ..variables import optionals, revisions
-from . import passing
+from . import escaping_iterators
 from .returns import is_test, returning
 
 MAX_DEPTH = 24
@@ -111,7 +111,7 @@ def bind_arguments(
         if name == getattr(child.node.args.kwarg, "arg", None):
             child.names[name] = hooks.gathered_keywords(body, argument, binds)
             continue
-        if items := passing.iterator(body, argument, child, name, node):
+        if items := escaping_iterators.iterator(body, argument, child, name, node):
             child.names[name] = child.bind_local(name, items, binds, node)
             continue
         child.names[name] = _argument(

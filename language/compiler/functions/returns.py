@@ -20,7 +20,7 @@ from ..core.alias_facts import Aliases
 from ..core.builder import Builder
 from ..core.context import Skip
 from ..dispatch import hooks
-from ..values.eager import Claims
+from ..values.eager_operands import Claims
 from . import assertions, searches
 
 _UNUSED = Const(BOOL, False)

@@ -20,10 +20,10 @@ from ..checks import sharing
 from ..core import construct
 from ..core.alias_facts import FROZEN, SAME, VIEW, Aliases
 from ..core.builder import Builder
-from ..core.meanings import label_of
+from ..core.names import label_of
 from ..core.typing_rules import VIEWS, is_blank_dict, with_none
 from ..dispatch.tables import DICT_CHANGES, FUNCTIONS, METHODS, Outcome
-from ..values import dict_making, dict_reads, eager
+from ..values import dict_making, dict_reads, eager_operands
 from ..values.dict_reads import as_dict, key_for, of_family
 
 
@@ -106,10 +106,10 @@ def _get(body: Builder, whole: Expr, name: str, node: ast.Call) -> Expr | None:
         given = node.args[1]
         default = narrowing.narrowed(body, given, body.translate(given, hint))
     if hint is None:
-        return eager.after(body, [key], default)
+        return eager_operands.after(body, [key], default)
     if isinstance(kind, MapType) and is_subtype(key.type, kind.key):
         found = dict_reads.value_at(whole, body.coerce(key, kind.key, node))
-        return eager.after(body, [default], found)
+        return eager_operands.after(body, [default], found)
     first: list[Stmt] = []
     whole = as_dict(body, whole, node)
     if construct.may_trap(default):
@@ -135,7 +135,7 @@ def _setdefault(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) 
         return None
     value = node.args[1] if node.args[1:] else written("None", node)
     assert isinstance(whole.type, DictType | MapType)
-    first = eager.evaluated(body, [dict_making.value_for(body, value, whole.type.value)])
+    first = eager_operands.evaluated(body, [dict_making.value_for(body, value, whole.type.value)])
     store = written("if K not in D: D[K] = V", node, D=receiver, K=node.args[0], V=value)
     return [*first, *body.statement(store)], None
 
@@ -175,7 +175,7 @@ def _fromkeys(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
     if aliases.may_be_live(made.type.value):
         advice = f"write `{{key: {ast.unparse(value)} for key in {ast.unparse(node.args[0])}}}`"
         body.fail(Code.ALIAS, "all keys would share one object", node, advice)
-    return eager.after(body, [dict_making.value_for(body, value, made.type.value)], made)
+    return eager_operands.after(body, [dict_making.value_for(body, value, made.type.value)], made)
 
 
 FUNCTIONS.add(dict, dict_making.from_arguments)

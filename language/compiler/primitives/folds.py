@@ -24,13 +24,13 @@ from ...ir.unions import INFINITY, content, family
 from ...syntax.templates import edited
 from ..analysis import aliases, callees
 from ..checks import class_uses
-from ..core import construct, meanings
+from ..core import construct, names
 from ..core.builder import Builder
 from ..core.typing_rules import describe, is_counter, is_positional
 from ..dispatch import blocks, hooks
 from ..dispatch.tables import FUNCTIONS
 from ..functions.signatures import without_keywords
-from ..values import arguments, comprehensions, eager, none_checks, selection, streams
+from ..values import arguments, comprehensions, eager_operands, none_checks, selection, streams
 
 
 def _length(body: Builder, collection: Expr, node: ast.Call) -> Expr:
@@ -45,10 +45,10 @@ def _length(body: Builder, collection: Expr, node: ast.Call) -> Expr:
         )
     collection = construct.plain_part(collection, construct.TEXT)
     if is_positional(collection.type):
-        return eager.after(
+        return eager_operands.after(
             body, [collection], construct.integer(len(construct.fields_of(collection)))
         )
-    if is_string(collection.type) or meanings.is_flag(body, collection):
+    if is_string(collection.type) or names.is_flag(body, collection):
         return hooks.apply_to_scalars(body, node, len, collection)
     if isinstance(collection.type, DictType):
         return dicts.size(collection, body.span(node))

@@ -16,7 +16,7 @@ from ..core.builder import Builder
 from ..core.typing_rules import describe
 from ..dispatch.tables import FUNCTIONS
 from ..functions.signatures import without_keywords
-from ..values import arguments, eager, records, unions
+from ..values import arguments, eager_operands, records, unions
 
 
 @without_keywords(isinstance)
@@ -30,12 +30,12 @@ def _isinstance(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
         subject = Apply(subject.type.inner, Op.NARROW, (subject,), span=span)
     if (decided := narrowing.decided_instance(body, subject.type, classes)) is not None:
         test = construct.junction(Op.AND, [*guard, construct.truth(decided, span)], span)
-        return eager.after(body, guard or [subject], test)
+        return eager_operands.after(body, guard or [subject], test)
     named = classes_of(body, classes)
     subject = unions.testable(body, subject, named, subject_node)
     if isinstance(subject.type, RecordType) and not is_tuple(subject.type):
         known = construct.truth(subject.type in named, span)
-        return eager.after(
+        return eager_operands.after(
             body, [] if guard else [subject], construct.junction(Op.AND, [*guard, known], span)
         )
     if not isinstance(subject.type, UnionType):

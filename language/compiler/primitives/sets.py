@@ -13,7 +13,7 @@ from ...syntax.forms import SET_FUNCTIONS
 from ...syntax.templates import edited, written
 from ..analysis import aliases, callees, ordering
 from ..checks import class_uses
-from ..core import construct, meanings
+from ..core import construct, names
 from ..core.alias_facts import DEQUE, FROZEN
 from ..core.builder import Builder
 from ..core.construct import integer
@@ -71,7 +71,7 @@ def _combined(block: blocks.Block, result: Expr, name: str, node: ast.Call) -> E
 
 def _common(block: blocks.Block, first: Expr, sets: Stream) -> Expr:
     made = block.local(first)
-    other = as_set(block.body, meanings.named(block.body, sets.value, block.node))
+    other = as_set(block.body, names.named(block.body, sets.value, block.node))
     both = block.body.binary(ast.BitAnd(), made, other, block.node)
     block.loop(sets.binders, block.set(made, both))
     return made
@@ -88,7 +88,7 @@ def _unbound(body: Builder, node: ast.Call, expected: Type | None) -> Expr | Non
     if isinstance(first, ast.Starred):
         sets = block.let(body.listed(first.value))
         base = block.local(block.at(sets, integer(0), "the list of arguments"))
-        others.insert(0, edited(first, value=meanings.named(body, sets, node)))
+        others.insert(0, edited(first, value=names.named(body, sets, node)))
     else:
         base = block.local(body.expression(first))
     spelled = getattr(base.type, "spelled", "")
@@ -172,7 +172,7 @@ def _relation(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr:
     block, (given,) = blocks.Block(body, node), node.args
     if name != "issubset" and callees.generator_called(body, given):
         form = f"all(_each {'not in' if name == 'isdisjoint' else 'in'} S for _each in G)"
-        whole = meanings.named(body, block.let(base), node)
+        whole = names.named(body, block.let(base), node)
         return block.done(body.condition(written(form, node, S=whole, G=given)))
     other = as_set(body, given)
     class_uses.all_hashed(body, other, given, base)

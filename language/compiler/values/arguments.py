@@ -13,7 +13,8 @@ from ...ir.types import Type
 from ...syntax import scopes
 from ...syntax.templates import located
 from ..analysis import narrowing, ordering
-from ..core import construct, meanings
+from ..core import construct
+from ..core import names as meanings
 from ..core.builder import Builder
 from ..core.context import Constant
 from ..core.typing_rules import describe, is_blank, with_none

@@ -25,11 +25,21 @@ from ...ir.unions import NUMBERS
 from ...syntax import scopes
 from ..analysis import aliases, narrowing, ordering
 from ..analysis.narrowing import learn
-from ..core import construct, meanings
+from ..core import construct
+from ..core import names as meanings
 from ..core.builder import Builder
 from ..core.typing_rules import BLANK_SET, describe, is_blank, most_elements
 from ..dispatch import blocks, hooks
-from . import constants, dict_reads, eager, key_orders, none_checks, streams, targets, tuples
+from . import (
+    constants,
+    dict_reads,
+    eager_operands,
+    key_orders,
+    none_checks,
+    streams,
+    targets,
+    tuples,
+)
 
 
 def source_of(body: Builder, node: ast.expr) -> Expr:
@@ -219,7 +229,9 @@ def folded(
     assert isinstance(other.type, IntType)
     kind = IntType(min(value.type.low, other.type.low), max(value.type.high, other.type.high))
     value, other = body.coerce(value, kind, node.elt), body.coerce(other, kind, default)
-    return eager.after(body, [other], Comprehension(kind, fold, binders, value, other, span=span))
+    return eager_operands.after(
+        body, [other], Comprehension(kind, fold, binders, value, other, span=span)
+    )
 
 
 def set_comprehension(

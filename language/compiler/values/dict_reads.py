@@ -23,15 +23,15 @@ from ...ir.types import (
 from ...schema.dict_annotations import growing
 from ...schema.tables import Feature
 from ...syntax import scopes
-from ...syntax.notes import Note
+from ...syntax.facts import Note
 from ...syntax.templates import written
 from ..analysis import narrowing
 from ..checks import class_uses
-from ..core import construct, meanings
+from ..core import construct, names
 from ..core.builder import Builder
 from ..core.typing_rules import describe, is_blank_dict, join, with_none
 from ..dispatch import blocks
-from . import eager
+from . import eager_operands
 
 PRESENT = Note[bool]()
 """The key of a subscript is known to be there."""
@@ -72,7 +72,7 @@ def _of_length(body: Builder, key: Expr, length: int, node: ast.expr) -> Expr:
     """A sequence as a tuple of fixed length; None if it has another."""
     block = blocks.Block(body, node)
     items = "".join(f"K[{at}], " for at in range(length))
-    name = meanings.named(body, block.let(key), node)
+    name = names.named(body, block.let(key), node)
     form = written(f"({items}) if len(K) == {length} else None", node, K=name)
     return block.done(body.expression(form))
 
@@ -89,7 +89,7 @@ def item(body: Builder, whole: Expr, node: ast.Subscript) -> Expr:
         return dicts.known(whole, key)
     if kind.family == "defaultdict" and isinstance(whole, Local) and whole.name in body.unit.types:
         body.unit.store(whole.name, widened(body, kind, key.type, kind.value, node))  # It inserts.
-    return dicts.item(whole, key, meanings.label_for(body, whole, node.value), body.span(node))
+    return dicts.item(whole, key, names.label_for(body, whole, node.value), body.span(node))
 
 
 def contains(body: Builder, whole: Expr, node: ast.expr) -> Expr:
@@ -97,7 +97,7 @@ def contains(body: Builder, whole: Expr, node: ast.expr) -> Expr:
     assert isinstance(whole.type, DictType | MapType)
     key = key_for(body, whole.type, node)
     if isinstance(whole.type, MapType) and is_subtype(key.type, whole.type.key):
-        return eager.after(body, [key, whole], construct.truth(True))
+        return eager_operands.after(body, [key, whole], construct.truth(True))
     return dicts.has(as_dict(body, whole, node), key, body.span(node))
 
 

@@ -16,7 +16,7 @@ from ...syntax.wrappers import is_helper
 from ...values.enums import members_of, name_of
 from ..core import construct
 from ..core.builder import Builder
-from . import eager
+from . import eager_operands
 
 
 def listed(body: Builder, members: type[Enum], node: ast.expr) -> Expr:
@@ -76,7 +76,7 @@ def as_number(body: Builder, value: Expr) -> Expr:
     numbers = _integers(body, value.type)
     if numbers is None or max(map(abs, numbers)) > construct.LIMIT:
         return value
-    return eager.after(body, [value], number(value, numbers, value.span))
+    return eager_operands.after(body, [value], number(value, numbers, value.span))
 
 
 def beside_int(body: Builder, left: Expr, right: Expr) -> tuple[Expr, Expr]:

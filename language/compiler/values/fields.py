@@ -10,7 +10,7 @@ from ...ir.types import DictType, RecordType, SetType, Type, UnionType, is_mutab
 from ..core import construct
 from ..core.builder import Builder
 from ..core.typing_rules import describe
-from . import eager
+from . import eager_operands
 
 
 def key_of(body: Builder, kind: RecordType, node: ast.expr) -> str:
@@ -40,7 +40,9 @@ def optional_entry(body: Builder, whole: Expr, node: ast.Call) -> Expr:
     found = entry(
         body, whole, ast.copy_location(ast.Subscript(node, node.args[0], ast.Load()), node)
     )
-    return eager.after(body, [body.expression_hinted(one, None) for one in node.args[1:]], found)
+    return eager_operands.after(
+        body, [body.expression_hinted(one, None) for one in node.args[1:]], found
+    )
 
 
 def place(body: Builder, outer: Path, target: ast.Attribute | ast.Subscript) -> Path:

@@ -12,13 +12,13 @@ from ...base.diagnostics import Code
 from ...declare.records import options_of, own_method
 from ...ir.nodes import Apply, Expr, Op
 from ...ir.types import BOOL, RecordType, Type, UnionType
-from ...syntax.notes import Note
+from ...syntax.facts import Note
 from ...syntax.templates import standing_for
-from ..core import construct, meanings
+from ..core import construct, names
 from ..core.builder import Builder, Target
 from ..core.context import Constant
 from ..core.typing_rules import without_none
-from . import eager, none_checks
+from . import eager_operands, none_checks
 
 AS_WRITTEN = Note[ast.expr]()
 """The author's syntax of a call of a record's method."""
@@ -26,7 +26,7 @@ AS_WRITTEN = Note[ast.expr]()
 
 def defined(body: Builder, kind: Type, name: str) -> Any:
     """The author's method, property or constant of that name in a type's class; else None."""
-    cls = meanings.class_of(body, kind)
+    cls = names.class_of(body, kind)
     if cls is None or (isinstance(kind, RecordType) and kind.field(name) is not None):
         return None
     if name in ("_replace", "_asdict", "_make", "_fields"):
@@ -55,7 +55,7 @@ def use(
     if kind is not base.type:
         body.fail(Code.NONE, "this may be None here", node.value, "guard it: `if x is not None`")
     if not isinstance(kind, UnionType):
-        return eager.after(body, [base], _of_one(body, base, node, call))
+        return eager_operands.after(body, [base], _of_one(body, base, node, call))
     span = body.span(node)
     arms = [_of_one(body, Apply(v, Op.NARROW, (base,), span=span), node, call) for v in kinds]
     result = arms.pop()
@@ -69,7 +69,7 @@ def only_in(body: Builder, union: UnionType, able: list[RecordType], name: str) 
     """True if some variants have an attribute, and reading it of any other raises."""
     others = [one for one in union.variants if one not in able]
     return bool(able) and not any(
-        one.field(name) or hasattr(meanings.class_of(body, one), known)
+        one.field(name) or hasattr(names.class_of(body, one), known)
         for one in others
         for known in (name, "__getattr__")
     )
@@ -93,7 +93,7 @@ def _of_one(body: Builder, base: Expr, node: ast.Attribute, call: ast.Call | Non
     made = ast.Call(node, [*first, *(call.args if call else ())], call.keywords if call else [])
     AS_WRITTEN.set(made, call or node)
     body.names[name] = (
-        Constant(meanings.class_of(body, base.type)) if isinstance(found, classmethod) else base
+        Constant(names.class_of(body, base.type)) if isinstance(found, classmethod) else base
     )
     try:
         return body.inline_value(
@@ -114,7 +114,7 @@ def with_receiver(call: ast.Call) -> ast.Call:
 
 def require_order(body: Builder, kind: RecordType, node: ast.expr) -> None:
     """Refuse `<` of a dataclass that does not compare its fields."""
-    options = options_of(meanings.class_of(body, kind))
+    options = options_of(names.class_of(body, kind))
     if options is None or not options.order:
         advice = "declare it with `@dataclass(frozen=True, order=True)`" if options else ""
         body.fail(Code.TYPE, f"{kind.name} has no order", node, advice)

@@ -28,10 +28,11 @@ from ...ir.walk import find
 from ...schema.tables import Feature
 from ...syntax import scopes
 from ...syntax.templates import edited
-from ..core import construct, meanings
+from ..core import construct
+from ..core import names as meanings
 from ..core.builder import Builder
 from ..core.typing_rules import fits, without_none
-from . import eager
+from . import eager_operands
 
 
 def _label(body: Builder, node: ast.expr, complaint: str) -> str:
@@ -90,7 +91,7 @@ def checked_path(body: Builder, path: ast.expr) -> list[Stmt]:
         body.unit.names = names
         return out
     body.narrowed = {**body.narrowed, key: checked.type}
-    return [*out, *eager.evaluated(body, [checked])]
+    return [*out, *eager_operands.evaluated(body, [checked])]
 
 
 def before_effects(body: Builder, path: ast.expr, method: str = "") -> list[Stmt]:
@@ -106,7 +107,7 @@ def before_effects(body: Builder, path: ast.expr, method: str = "") -> list[Stmt
     if not any(one.label.startswith(UNTESTED) for one in find(value, Apply)):
         return []
     read = body.expression(edited(path, ctx=ast.Load()))
-    return eager.evaluated(body, [present(body, read, path) if method else read])
+    return eager_operands.evaluated(body, [present(body, read, path) if method else read])
 
 
 def _has_option(body: Builder, path: ast.expr) -> bool:
@@ -150,7 +151,7 @@ def by_variant(
     for variant, arm in zip(able, arms, strict=False):
         test = Apply(BOOL, Op.IS, (value,), name=variant.name, span=span)
         result = construct.conditional(test, *body.unify(arm, result, node), span)
-    return eager.after(body, [value], result) if isinstance(result, Const) else result
+    return eager_operands.after(body, [value], result) if isinstance(result, Const) else result
 
 
 def _without_none(source: Type, target: Type) -> Type:

@@ -14,11 +14,11 @@ from ...syntax.idioms import needs_hint
 from ...syntax.scopes import is_none
 from ...syntax.templates import edited
 from ...values.tuples import field_names
-from ..core import meanings
+from ..core import names as meanings
 from ..core.builder import Builder
 from ..core.typing_rules import describe, is_positional
 from ..dispatch import hooks
-from . import eager, none_checks, tuples
+from . import eager_operands, none_checks, tuples
 
 
 def made(body: Builder, cls: type, node: ast.Call) -> Expr:
@@ -145,4 +145,4 @@ def _replaced(body: Builder, base: Expr, node: ast.Call, named: bool) -> Expr:
     if given:
         body.fail(Code.CALL, f"{base.type.name} has no field {next(iter(given))!r}", node)
     made = _finished(body, base.type, dict(zip(dict(base.type.fields), args, strict=True)), node)
-    return eager.after(body, [base], made) if len(node.keywords) == len(args) else made
+    return eager_operands.after(body, [base], made) if len(node.keywords) == len(args) else made

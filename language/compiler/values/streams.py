@@ -16,12 +16,13 @@ from ...ir.nodes import Apply, Binder, Comprehension, Const, Do, Expr, Fold, Loc
 from ...ir.signatures import element_type
 from ...ir.types import BOOL, BagType, IntType, SeqType, SetType, Type
 from ...ir.walk import find, state_read
-from ...syntax.notes import Note
+from ...syntax.facts import Note
 from ..analysis import aliases, class_flow, ordering
 from ..analysis.class_flow import ClassOrigins
 from ..analysis.effects import OfSpec, effects_of, position_of
 from ..checks import class_uses
-from ..core import construct, meanings
+from ..core import construct
+from ..core import names as meanings
 from ..core.alias_facts import FROZEN
 from ..core.builder import Builder
 from ..core.construct import size

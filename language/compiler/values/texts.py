@@ -8,11 +8,11 @@ from collections.abc import Sequence
 from ...base.diagnostics import Code
 from ...ir.nodes import Const, Expr, Op
 from ...ir.types import EnumType, Type, is_string, strings
-from ...syntax.notes import Note
+from ...syntax.facts import Note
 from ..core import construct
 from ..core.builder import Builder
 from ..core.typing_rules import without_none
-from . import eager
+from . import eager_operands
 
 BUILT = Note[bool]()
 """A string literal is not one that the author wrote."""
@@ -38,7 +38,7 @@ def of_member(body: Builder, member: Expr, texts: Sequence[str]) -> Expr:
     for name, text in zip(member.type.members, texts[:-1], strict=False):
         found = construct.comparison(Op.EQ, member, Const(member.type, name))
         result = construct.conditional(found, Const(kind, text), result, member.span)
-    return eager.after(body, [member], result)
+    return eager_operands.after(body, [member], result)
 
 
 def comparable(body: Builder, value: Expr, other: Expr) -> Expr:

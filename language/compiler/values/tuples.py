@@ -12,11 +12,11 @@ from ...ir.nodes import Apply, Bind, Const, Do, Expr, Local, Op, Span
 from ...ir.types import BOOL, IntType, OptionType, RecordType, SeqType, Type, is_tuple
 from ...ir.unions import is_mixed, is_tagged
 from ..analysis import ordering
-from ..core import construct, meanings
+from ..core import construct, names
 from ..core.builder import Builder
 from ..core.typing_rules import BLANK_LIST, describe, fits, is_positional, without_none
 from ..dispatch import blocks
-from . import eager, none_checks, unions
+from . import eager_operands, none_checks, unions
 
 
 def _all_parts(whole: Expr) -> Sequence[Expr]:
@@ -157,7 +157,7 @@ def _spread_out(body: Builder, items: Expr, count: int, node: ast.expr) -> list[
     block = blocks.Block(body, node)
     fits, (first, *rest) = spread(items, count, None, block.span)
     block.require(fits, ARGUMENTS)
-    return [meanings.named(body, one, node) for one in (block.done(first), *rest)]
+    return [names.named(body, one, node) for one in (block.done(first), *rest)]
 
 
 def joined(left: Expr, right: Expr, span: Span) -> Expr:
@@ -173,7 +173,9 @@ def subscript(body: Builder, whole: Expr, node: ast.Subscript) -> Expr:
         if ends[2] == 0:
             body.fail(Code.TYPE, "the step of a slice cannot be zero", node)
         kept = items[slice(*ends)]
-        return eager.after(body, [] if kept else [whole], construct.tuple_display(kept, span))
+        return eager_operands.after(
+            body, [] if kept else [whole], construct.tuple_display(kept, span)
+        )
     index = body.int_expression(node.slice)
     if isinstance(index, Const) and isinstance(index.value, int):
         if not -len(items) <= index.value < len(items):

@@ -12,7 +12,7 @@ from ...syntax import scopes
 from ...syntax.scopes import assigned_in
 from ..analysis import aliases, narrowing
 from ..analysis.aliases import note_alias
-from ..core import meanings
+from ..core import names as meanings
 from ..core.builder import Builder
 from ..core.context import SpecObject
 from ..core.typing_rules import describe, has_blank, is_address

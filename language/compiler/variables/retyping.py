@@ -15,7 +15,7 @@ from ...syntax import idioms
 from ...syntax.scopes import parents_in
 from ...syntax.templates import edited, located
 from ..analysis import aliases
-from ..core import meanings
+from ..core import names
 from ..core.builder import Builder
 from ..core.context import Meaning, Restart
 from ..core.typing_rules import join
@@ -56,7 +56,7 @@ def as_source(body: Builder, target: ast.Name, value: Expr) -> Expr:
                 return value
     key = body.site, name
     if key in unit[ElementTypes].known and isinstance(value.type, SetType):
-        return body.listed(meanings.named(body, value, target))
+        return body.listed(names.named(body, value, target))
     old = unit.types.get(found.name) if isinstance(found, Local) else None
     mixed = {type(old), type(value.type)} == {SetType, SeqType} and key not in unit[
         ElementTypes
@@ -81,4 +81,4 @@ def branched(body: Builder, node: ast.stmt) -> ast.If | None:
 
 
 def _is_variable(body: Builder, node: ast.expr) -> bool:
-    return isinstance(node, ast.Attribute) and len(meanings.position(body, node)) == 1
+    return isinstance(node, ast.Attribute) and len(names.position(body, node)) == 1

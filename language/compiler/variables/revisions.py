@@ -16,13 +16,13 @@ from ...evaluation.traps import UNBOUND
 from ...ir.nodes import Apply, Expr, Op
 from ...ir.types import OptionType
 from ...syntax.dispatch import is_pure
+from ...syntax.facts import Note
 from ...syntax.forms import TEXT, text_of
-from ...syntax.notes import Note
 from ...syntax.scopes import assigned_in, own_statements, parents_in
 from ...syntax.templates import edited, located, noted
 from ..core.builder import Builder
 from ..core.context import Lasting, Restart, Unit
-from ..values.eager import Claims
+from ..values.eager_operands import Claims
 
 _LATE = Note[str]()
 """A target gives this name its first None, which stands for no value."""

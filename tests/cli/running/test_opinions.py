@@ -13,7 +13,7 @@ from quorate.checkers.specs.second_opinion import comparison
 from quorate.checkers.specs.second_opinion.background import BackgroundCrossCheck
 from quorate.language import instantiate
 from quorate.language.cpython.views import Viewer
-from quorate.language.handover import under_cpython
+from quorate.language.cpython_fallback import under_cpython
 from quorate.tests.checkers.specs.cpython.specs import source
 from quorate.tests.cli.specs import write
 from quorate.tests.generated.sources import loaded

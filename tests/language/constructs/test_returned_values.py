@@ -12,7 +12,7 @@ from quorate.checkers.specs.second_opinion.verdict import under_python
 from quorate.checkers.specs.symbolic.bmc import search
 from quorate.language import SpecErrors
 from quorate.language.base.diagnostics import Code
-from quorate.language.handover import under_cpython
+from quorate.language.cpython_fallback import under_cpython
 from quorate.tests.generated.plain_lists import assert_as_python, instance
 from quorate.tests.generated.sources import instance_of, loaded
 

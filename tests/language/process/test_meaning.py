@@ -3,7 +3,7 @@
 import pytest
 
 from quorate.language import SpecErrors, instantiate
-from quorate.language.handover import under_cpython
+from quorate.language.cpython_fallback import under_cpython
 from quorate.tests.depth import by_depth
 from quorate.tests.language.process import elsewhere, specs
 from quorate.tests.language.process.coroutines import FAILS, both_graphs

@@ -6,7 +6,7 @@ from textwrap import dedent, indent
 import pytest
 
 from quorate.language import SpecErrors, UsageError, instantiate, process
-from quorate.language.handover import under_cpython
+from quorate.language.cpython_fallback import under_cpython
 from quorate.tests.language.process.generated import loaded
 
 HEAD = """\

@@ -12,7 +12,7 @@ from quorate.checkers.errors import InternalDisagreement
 from quorate.cli.catalog.registry import find
 from quorate.cli.catalog.settings import settle
 from quorate.cli.commands.export import export_model
-from quorate.language.tla import occurring
+from quorate.language.tla import enabled_values
 from quorate.language.tla.module import Checked, Module, write_module
 from quorate.tests.generated.ir.progress import HEAD, progress_instance
 from quorate.tests.generated.sources import instance_of
@@ -106,7 +106,7 @@ def test_each_claim_is_configured_with_its_own_fairness(tmp_path: Path) -> None:
 
 def test_an_incomplete_list_of_values_is_said(monkeypatch: pytest.MonkeyPatch) -> None:
     assert not post("served").warnings
-    monkeypatch.setattr(occurring, "MOST_STATES", 2)
+    monkeypatch.setattr(enabled_values, "MOST_STATES", 2)
     assert "incomplete search" in post("served").warnings[0]
     assert not post("rests").warnings
 

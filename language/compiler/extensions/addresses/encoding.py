@@ -24,13 +24,13 @@ from ....syntax.templates import edited, located, noted, written
 from ...analysis import aliases, narrowing
 from ...checks.identity import note_identity
 from ...checks.sharing import may_be_twice
-from ...core import construct, meanings
+from ...core import construct, names
 from ...core.alias_facts import SAME
 from ...core.builder import Builder
 from ...core.context import Restart
 from ...core.typing_rules import ADDRESS_TAG, is_address, with_none, without_none
 from ...dispatch import blocks, hooks
-from ...values import dict_reads, eager
+from ...values import dict_reads, eager_operands
 from ...variables.empty_collections import ElementTypes
 from ...variables.optionals import OptionalTypes
 from . import requests
@@ -68,7 +68,7 @@ def taken(body: Builder, value: Expr, node: ast.expr) -> Expr:
     if made is None:
         return value
     if not isinstance(value.type, OptionType):
-        return eager.after(body, [value], made)
+        return eager_operands.after(body, [value], made)
     absent = Apply(BOOL, Op.IS_NONE, (value,))
     return block.either(absent, construct.none(OptionType(made.type)), made)
 
@@ -145,10 +145,10 @@ def _elements(body: Builder, value: Expr, node: ast.expr, want: Want) -> Expr:
             return value
     if not aliases.may_be_live(element):
         return value
-    holes = {"D": meanings.named(body, whole, node)}
+    holes = {"D": names.named(body, whole, node)}
     if want is not Want.ENTRIES:
         indexes = blocks.Block(body, node).below(construct.size(whole))[0].source
-        holes["R"] = meanings.named(body, indexes, node)
+        holes["R"] = names.named(body, indexes, node)
     entry = noted(written("D[_at]", node, **holes), WANT, Want.ADDRESS)
     dict_reads.PRESENT.set(entry, True)
     return _computed(body, form, node, E=entry, **holes)
@@ -188,7 +188,7 @@ def looked_up(body: Builder, value: Expr, node: ast.expr) -> Expr:
         return construct.tuple_display(
             [looked_up(body, one, node) for one in construct.fields_of(value)], block.span
         )
-    whole = noted(meanings.named(body, value, node), WANT, Want.OUTER)
+    whole = noted(names.named(body, value, node), WANT, Want.OUTER)
     if isinstance(kind, SeqType):
         made = _computed(body, "[_one for _one in D]", node, D=whole)
     elif isinstance(kind, DictType | MapType) and getattr(kind, "family", "") in ("", "dict"):

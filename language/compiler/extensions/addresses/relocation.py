@@ -14,15 +14,15 @@ from typing import Any
 from ....base.diagnostics import Code
 from ....ir.nodes import Apply, Expr, Local, Op, Stmt
 from ....ir.types import DictType, SeqType, is_mutable
+from ....syntax.facts import Note
 from ....syntax.nodes import WANT, Want
-from ....syntax.notes import Note
 from ....syntax.scopes import assigned_in
 from ....syntax.templates import edited, located, noted, written
 from ...analysis import aliases
 from ...analysis.effects import effects_of
-from ...changes import links, loop_sources
+from ...changes import loop_sources, path_aliases
 from ...checks import sharing
-from ...core import ir_paths, meanings
+from ...core import ir_paths, names
 from ...core.alias_facts import ITEM, SAME, UNLINKED, Aliases, Facts, local_of
 from ...core.builder import Builder
 from ...dispatch import hooks
@@ -64,7 +64,7 @@ def before(body: Builder, node: ast.stmt) -> list[Stmt]:
                 continue
             read = located(ast.Name(name, ast.Load()), node)
             if local.name in body.unit[Aliases].stale and (
-                value := links.current(body, local.name, read)
+                value := path_aliases.current(body, local.name, read)
             ):
                 facts = body.unit[Aliases].facts[local.name]
                 out.append(body.store_local(local.name, value, read))
@@ -151,7 +151,7 @@ class _Move:
                     ast.Attribute(whole, "pop" | "popleft" | "remove" | "insert" | "appendleft")
                 )
             ):
-                return (*meanings.position(self.body, whole), ITEM) in aliases.positions(self.path)
+                return (*names.position(self.body, whole), ITEM) in aliases.positions(self.path)
         return False
 
     def _method(self, whole: ast.expr, method: str, args: list[ast.expr]) -> ast.If | None:
@@ -181,7 +181,7 @@ class _Move:
         outer, own = path.args
         if isinstance(key, ast.Slice) or effects_of(body, key) or not self._is_at(whole, outer):
             return None
-        holes: dict[str, Any] = {"C": whole, "X": self.name, "O": meanings.named(body, own, node)}
+        holes: dict[str, Any] = {"C": whole, "X": self.name, "O": names.named(body, own, node)}
         holes |= {"K": body.new_name(key), "P": body.new_name(key), "G": key}
         if isinstance(outer.type, DictType):
             forms, index = ["K = O", "P = G"], "K"
@@ -189,7 +189,7 @@ class _Move:
             forms = ["K = O % len(C)", "P = G + len(C) if G < 0 else G"]
         else:
             return None
-        holes["D"] = links.written(body, outer, whole)
+        holes["D"] = path_aliases.written(body, outer, whole)
         stays = [node, written(f"X = D[{index}]", node, **holes)]
         if index == "K":
             stays = [node, self.kept]
@@ -213,7 +213,7 @@ class _Move:
         """True if some syntax certainly is a path, whose keys the statement cannot change."""
         body = self.body
         node = edited(node, ctx=ast.Load())
-        if not meanings.position(body, node) or effects_of(body, node):
+        if not names.position(body, node) or effects_of(body, node):
             return False
         found = aliases.path_of(body.unit, body.peek(node))
         steady = aliases.key_roots(path).isdisjoint(way[0] for way in aliases.positions(path))
@@ -232,7 +232,7 @@ def thinning(body: Builder, node: ast.stmt) -> ast.stmt:
             ast.Call(ast.Name("list"), [whole], [])
             | ast.Subscript(whole, ast.Slice(None, None, None))
             | ast.Call(ast.Attribute(whole, "copy"), [], [])
-        ) if meanings.position(body, whole) and node.target.id not in assigned_in(node.body):
+        ) if names.position(body, whole) and node.target.id not in assigned_in(node.body):
             removals = _removals(node.body, f"{ast.unparse(whole)}.remove({node.target.id})")
         case _:
             return node

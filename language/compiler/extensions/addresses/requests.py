@@ -16,10 +16,10 @@ from typing import Any
 
 from ....declare.declarations import choose
 from ....syntax import scopes
+from ....syntax.facts import Note
 from ....syntax.forms import keep_text, reread
 from ....syntax.imports import global_named
 from ....syntax.nodes import WANT, Want, want_of
-from ....syntax.notes import Note
 from ....syntax.scopes import assigned_in, own_statements
 from ....syntax.templates import cloned, edited, located, noted, root_of, written
 from ....values.tuples import as_dataclass

@@ -16,9 +16,9 @@ from ....base.diagnostics import Code
 from ....ir.nodes import Apply, Const, Expr, Op, Stmt
 from ....ir.types import BoolType, EnumType, IntType, OptionType, SeqType, SetType, Type
 from ....syntax import scopes, wrappers
+from ....syntax.facts import Note
 from ....syntax.imports import global_named
 from ....syntax.nodes import Abandon, Attempt
-from ....syntax.notes import Note
 from ....syntax.scopes import assigned_names
 from ....syntax.templates import edited, located, noted
 from ....syntax.wrappers import ENTRY
@@ -26,7 +26,7 @@ from ...analysis import callees
 from ...analysis.effects import effects_of
 from ...core import construct
 from ...core.builder import Builder, Target
-from ...core.meanings import require_known
+from ...core.names import require_known
 from ...dispatch import hooks
 from ...dispatch.tables import BRANCHES, STATEMENTS
 from ...functions import assertions, inlining

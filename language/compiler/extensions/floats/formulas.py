@@ -21,7 +21,7 @@ from ....ir.types import Type
 from ....syntax import idioms
 from ....syntax.scopes import assigned_names, parents_in
 from ....syntax.templates import written
-from ...core import construct, meanings
+from ...core import construct, names
 from ...core.builder import Builder
 from ...core.context import Constant, Formula
 from ...dispatch import blocks, hooks
@@ -75,14 +75,14 @@ def _value(part: Formula | Expr, known: dict[Expr, int]) -> Any:
 @hooks.has_partial_domain.register
 def is_partial(function: object) -> bool:
     """True for those of these functions that may raise a ValueError."""
-    return function in (*meanings.REAL, *_MEANS, *_MEDIANS, *_COUNTING, statistics.median)
+    return function in (*names.REAL, *_MEANS, *_MEDIANS, *_COUNTING, statistics.median)
 
 
 def _of_items(block: blocks.Block, node: ast.Call, listing: str, *forms: str) -> tuple[Expr, ...]:
     """Ints that are computed from the argument of a function of `statistics`."""
     body = block.body
     source = written(listing, node, **arguments.given(body, node, "data"))
-    items = meanings.named(body, block.let(body.expression(source)), node)
+    items = names.named(body, block.let(body.expression(source)), node)
     made = (written(form, node, S=items) for form in forms)
     block.require(body.condition(items), NO_NUMBER)
     return tuple(block.let(body.int_expression(one)) for one in made)
@@ -90,7 +90,7 @@ def _of_items(block: blocks.Block, node: ast.Call, listing: str, *forms: str) ->
 
 def _formula(block: blocks.Block, node: ast.expr) -> Formula | Expr:
     body = block.body
-    if not meanings.is_real(body, node):
+    if not names.is_real(body, node):
         value = body.int_expression(node)
         same = (one for one in block.out if isinstance(one, Bind) and one.value == value)
         if (earlier := next(same, None)) is not None:
@@ -101,19 +101,17 @@ def _formula(block: blocks.Block, node: ast.expr) -> Formula | Expr:
             return _applied(block, _OPERATORS[type(op)], left, right)
         case ast.UnaryOp(_, operand):
             return _applied(block, operator.neg, operand)
-        case ast.Call(name) if meanings.constant_value(body, name) in _MEANS:
+        case ast.Call(name) if names.constant_value(body, name) in _MEANS:
             divide = (
-                _mean
-                if meanings.constant_value(body, name) is statistics.mean
-                else operator.truediv
+                _mean if names.constant_value(body, name) is statistics.mean else operator.truediv
             )
             return Formula(divide, _of_items(block, node, "[*data]", "sum(S)", "len(S)"))
-        case ast.Call(name) if meanings.constant_value(body, name) is statistics.median:
+        case ast.Call(name) if names.constant_value(body, name) is statistics.median:
             both = " + ".join(_MEDIANS.values())
             return Formula(lambda total: total / 2, _of_items(block, node, "sorted(data)", both))
         case ast.Call(name, args):
-            return _applied(block, meanings.constant_value(body, name), *args)
-    found = meanings.constant_value(body, node)
+            return _applied(block, names.constant_value(body, name), *args)
+    found = names.constant_value(body, node)
     return found if isinstance(found, Formula) else Formula(lambda: found)
 
 
@@ -151,11 +149,11 @@ def _tabulated(block: blocks.Block, formula: Formula, instead: int) -> Expr:
 def compared(body: Builder, node: ast.Compare) -> Expr | None:
     """A comparison with a float; None for any other, and for those that `quotients.py` makes."""
     sides = [node.left, *node.comparators]
-    real = [one for one in sides if meanings.is_real(body, one)]
+    real = [one for one in sides if names.is_real(body, one)]
     if not real or not all(type(one) in _OPERATORS for one in node.ops):
         return None
     ordering = not any(isinstance(one, ast.Eq | ast.NotEq) for one in node.ops)
-    if ordering and len(real) == 1 and meanings.is_quotient(body, real[0]):
+    if ordering and len(real) == 1 and names.is_quotient(body, real[0]):
         return None
     tests = []
     for op, pair in zip(node.ops, itertools.pairwise(sides), strict=True):
@@ -167,7 +165,7 @@ def compared(body: Builder, node: ast.Compare) -> Expr | None:
 @hooks.name_float.register
 def named(body: Builder, target: ast.Name, value: ast.expr) -> list[Stmt] | None:
     """`rate = bad / total`. None unless the value is a float, and the name has no other."""
-    if not meanings.is_real(body, value) or target not in (parents := parents_in(body.node)):
+    if not names.is_real(body, value) or target not in (parents := parents_in(body.node)):
         return None
     after = {one for part in idioms.following(body.node, parents[target]) for one in ast.walk(part)}
     uses = {one for one in parents if getattr(one, "id", "") == target.id} - {target}

@@ -19,7 +19,8 @@ from ....ir.unions import INFINITY, INTS, NUMBERS
 from ....schema import union_annotations
 from ....syntax.scopes import parents_in
 from ....syntax.templates import edited, located, written
-from ...core import construct, meanings
+from ...core import construct
+from ...core import names as meanings
 from ...core.builder import Builder
 from ...core.context import Restart
 from ...core.typing_rules import describe

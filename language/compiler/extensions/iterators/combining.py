@@ -10,7 +10,7 @@ from ....base.diagnostics import Code
 from ....ir.nodes import Binder, Const, Expr, Op
 from ....syntax import scopes
 from ....syntax.templates import edited, located
-from ...core import construct, meanings
+from ...core import construct, names
 from ...core.construct import integer, size
 from ...core.context import Stream
 from ...dispatch import blocks
@@ -36,7 +36,7 @@ def _zipped(block: blocks.Block, sources: list[Expr], strict: Expr | None = None
 def _side_by_side(block: blocks.Block, nodes: list[ast.expr]) -> Stream:
     """`zip` of iterables of which some may be endless."""
     body, binders = block.body, list[Binder]()
-    finite = [one for one in nodes if not meanings.endless_function(body, one)]
+    finite = [one for one in nodes if not names.endless_function(body, one)]
     if len(finite) in (0, len(nodes)):
         return _zipped(block, [streams.sequence(body, one) for one in nodes])
     lists = {one: streams.once(block, streams.sequence(body, one), binders) for one in finite}

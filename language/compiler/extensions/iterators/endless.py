@@ -16,7 +16,7 @@ from ....evaluation.traps import ENDLESS
 from ....ir.nodes import Binder, Expr, Op
 from ....syntax.templates import edited, located, written
 from ...analysis import aliases
-from ...core import construct, meanings
+from ...core import construct, names
 from ...core.alias_facts import UNKNOWN
 from ...core.builder import Builder
 from ...core.context import Stream
@@ -43,7 +43,7 @@ def indexed(block: blocks.Block, node: ast.expr, binders: list[Binder]) -> Index
     """An endless iterator. The binders evaluate its arguments."""
     assert isinstance(node, ast.Call)
     body, calculated = block.body, construct.calculated
-    function = meanings.endless_function(body, node)
+    function = names.endless_function(body, node)
     if function is itertools.count:
         start, step = (
             streams.once(block, body.int_expression(one), binders)
@@ -70,12 +70,12 @@ def indexed(block: blocks.Block, node: ast.expr, binders: list[Binder]) -> Index
 def stream(block: blocks.Block, node: ast.Call) -> Stream:
     """The first `while_limit` elements, and then a trap."""
     body, binders = block.body, list[Binder]()
-    if meanings.endless_function(body, node) is None:
+    if names.endless_function(body, node) is None:
         given = arguments.given(body, node, "object", "times=")
         return body.stream(written("[object] * times", node, **given))
     source, limit = (
         indexed(block, node, binders),
-        meanings.limit_of(body, node, meanings.WHILE_LIMIT),
+        names.limit_of(body, node, names.WHILE_LIMIT),
     )
     binder, at = block.below(source.among(construct.integer(limit + 1)))
     block.require(construct.calculated(Op.LT, at, limit), ENDLESS)
@@ -94,12 +94,12 @@ def as_while(body: Builder, node: ast.For, emit: Callable[[ast.stmt], None]) -> 
         return name
 
     test: ast.expr = ast.Constant(True)
-    if meanings.endless_function(body, call) is itertools.count:
+    if names.endless_function(body, call) is itertools.count:
         turn, step = map(saved, progression(body, call))
         value: ast.expr = turn
     else:
         source = arguments.given(body, call, "iterable")["iterable"]
-        if meanings.endless_function(body, call) is itertools.repeat:
+        if names.endless_function(body, call) is itertools.repeat:
             source = located(ast.List([source], ast.Load()), call)
         copy = written("[*S]", call, S=source)
         if not streams.is_stable(body, source, body.peek(copy), [node]):

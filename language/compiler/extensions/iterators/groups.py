@@ -16,7 +16,7 @@ from ...core.builder import Builder
 from ...core.context import Stream
 from ...dispatch import blocks
 from ...dispatch.tables import ITERATORS
-from ...functions import passing
+from ...functions import escaping_iterators
 from ...values import arguments, streams
 
 
@@ -69,5 +69,7 @@ def _is_read_in_turn(body: Builder, call: ast.Call) -> bool:
                 if len(uses) != 1 or (later and uses[0] not in ast.walk(later[0].iter)):
                     return not uses
                 streams.IS_ITERATOR.set(uses[0], True)
-                return passing.runs_once(parents, uses[0], later[0] if later else scope, loop)
+                return escaping_iterators.runs_once(
+                    parents, uses[0], later[0] if later else scope, loop
+                )
     return False

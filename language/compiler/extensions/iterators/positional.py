@@ -14,7 +14,8 @@ from ....ir.types import BOOL, IntType, OptionType
 from ....syntax import scopes
 from ....syntax.templates import written
 from ...analysis import aliases
-from ...core import construct, meanings
+from ...core import construct
+from ...core import names as meanings
 from ...core.builder import Builder
 from ...core.context import Constant, Stream
 from ...core.typing_rules import is_positional, most_elements

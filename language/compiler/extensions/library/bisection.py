@@ -10,7 +10,7 @@ from ....ir.types import Type
 from ....syntax.templates import edited, located
 from ...analysis import aliases
 from ...checks import class_uses
-from ...core import construct, meanings
+from ...core import construct, names
 from ...core.builder import Builder
 from ...core.typing_rules import most_elements
 from ...dispatch import blocks
@@ -48,9 +48,9 @@ def _insort(body: Builder, node: ast.Call) -> list[Stmt]:
     given = arguments.given(body, node, "a", "x", "*", "key=")
     if "key" in given:  # Unlike `bisect`, it applies the key to the new element too.
         rank = arguments.applied(body, given["key"], body.expression(given["x"]))
-        args = [given["a"], meanings.named(body, rank, node)]
+        args = [given["a"], names.named(body, rank, node)]
         node = edited(node, args=args, keywords=[ast.keyword("key", given["key"])])
-    index = meanings.named(body, _bisected(body, node, left=function is bisect.insort_left), node)
+    index = names.named(body, _bisected(body, node, left=function is bisect.insort_left), node)
     method = ast.Attribute(given["a"], "insert", ast.Load())
     return body.block([located(ast.Expr(ast.Call(method, [index, given["x"]], [])), node)], None)[0]
 

@@ -13,7 +13,7 @@ from ....ir.types import INT, Type
 from ....syntax.templates import written
 from ...analysis import ordering
 from ...changes import dict_changes
-from ...core import meanings
+from ...core import names
 from ...core.builder import Builder
 from ...core.context import Constant, Stream
 from ...core.typing_rules import is_blank_dict, is_counter
@@ -88,7 +88,7 @@ def _filled(body: Builder, form: str, left: Expr, right: Expr, node: ast.expr) -
     if is_blank_dict(left.type) or is_blank_dict(right.type):
         left, right = body.unify(left, right, node)
     block = blocks.Block(body, node)
-    a, b = (meanings.named(body, block.let(one), node) for one in (left, right))
+    a, b = (names.named(body, block.let(one), node) for one in (left, right))
     body.names["_Counter_"] = Constant(Counter)
     maker = ast.copy_location(ast.Name("_Counter_", ast.Load()), node)
     return block.done(body.expression(written(form, node, A=a, B=b, C=maker)))
@@ -155,7 +155,7 @@ def _update(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> O
 def _counted(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
     """The Counter of the arguments of `Counter(...)`, `update(...)` or `subtract(...)`."""
     if node.keywords and not node.args:
-        given = meanings.named(body, dict_making.from_arguments(body, node, None), node)
+        given = names.named(body, dict_making.from_arguments(body, node, None), node)
         node = ast.copy_location(ast.Call(node.func, [given], []), node)
     if len(node.args) > 1 or node.keywords:
         body.fail(Code.CALL, f"{ast.unparse(node.func)}() takes one collection here", node)

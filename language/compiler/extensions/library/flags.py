@@ -12,7 +12,7 @@ from ....base.diagnostics import Code
 from ....ir.nodes import Const, Expr
 from ....ir.types import EnumType
 from ....values.enums import members_of
-from ...core import meanings
+from ...core import names
 from ...core.builder import Builder
 from ...core.typing_rules import describe
 from ...dispatch import blocks, hooks
@@ -47,7 +47,7 @@ def inverted(body: Builder, value: Expr, node: ast.expr) -> Expr:
 @OPERATORS.entry((Flag, ast.In))
 def contains(body: Builder, _: ast.In, part: Expr, whole: Expr, node: ast.expr) -> Expr | None:
     """`part in whole`."""
-    if not meanings.is_flag(body, whole):
+    if not names.is_flag(body, whole):
         return None
     if part.type != whole.type:
         body.fail(

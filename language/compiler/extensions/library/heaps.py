@@ -18,7 +18,7 @@ from ....syntax.imports import global_named
 from ....syntax.templates import edited, located, noted, written
 from ...analysis import aliases, ordering
 from ...changes import in_place
-from ...core import construct, meanings
+from ...core import construct, names
 from ...core.alias_facts import DEQUE
 from ...core.builder import Builder
 from ...core.construct import integer, size
@@ -56,7 +56,7 @@ def changed(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> tuple[
     if not isinstance(old.type, SeqType) or DEQUE in aliases.facts_of(body.unit, old):
         body.fail(Code.TYPE, "a heap is a list", node, "declare it as `list[...]`")
     ordering.require_fixed(body, old, node)
-    label = EMPTY_HEAP + meanings.label_for(body, old, cast(ast.Attribute, node.func).value)
+    label = EMPTY_HEAP + names.label_for(body, old, cast(ast.Attribute, node.func).value)
     old = block.let(old)
     if name == "append":
         hint = None if is_blank(old.type) else element_type(old.type)
@@ -138,12 +138,12 @@ def merged(block: blocks.Block, node: ast.Call) -> Stream:
     rows: list[ast.expr] = [
         one
         if isinstance(one, ast.Starred)
-        else meanings.named(body, streams.items_of(block, one, binders), one)
+        else names.named(body, streams.items_of(block, one, binders), one)
         for one in node.args
     ]
     listed = streams.sequence(body, located(ast.List(rows, ast.Load()), node))
     outer, row = block.each(streams.once(block, listed, binders))
-    items = streams.sequence(body, meanings.named(body, row, node))
+    items = streams.sequence(body, names.named(body, row, node))
     each, item = block.each(items)
     keyed = "key" in given and not scopes.is_none(given["key"])
     key = arguments.applied(body, given["key"], item) if keyed else item
@@ -151,7 +151,7 @@ def merged(block: blocks.Block, node: ast.Call) -> Stream:
         message = "the keys of merge() must be ints, strings or tuples of them, and cannot fail"
         body.fail(Code.SUBSET, message, node, "if the inputs are sorted, write `sorted(a + b)`")
     inner, at = block.below(size(items))
-    so_far = meanings.named(body, block.take(items, construct.calculated(Op.ADD, at, 1)), node)
+    so_far = names.named(body, block.take(items, construct.calculated(Op.ADD, at, 1)), node)
     backwards = down is not None and construct.is_true(down)
     form = f"{'min' if backwards else 'max'}({'map(K, S)' if keyed else 'S'})"
     rank = body.expression(written(form, node, S=so_far, K=given.get("key", node)))

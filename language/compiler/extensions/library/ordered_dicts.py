@@ -13,7 +13,7 @@ from ....ir.types import DictType, MapType, Type
 from ....syntax.templates import written
 from ...analysis import aliases
 from ...changes import dict_changes, stores
-from ...core import construct, meanings
+from ...core import construct, names
 from ...core.builder import Builder
 from ...core.typing_rules import is_positional, with_none
 from ...dispatch import blocks
@@ -53,7 +53,7 @@ def _pairs(block: blocks.Block, node: ast.Call, *, keys: bool) -> ast.expr:
         value = dict_making.value_for(body, rest[0] if rest else written("None", node), None)
         if aliases.may_be_live(value.type):
             body.fail(Code.ALIAS, "all keys would share one object", node, "write a loop")
-        form, holes["V"] = "[(_key, V) for _key in S]", meanings.named(body, block.let(value), node)
+        form, holes["V"] = "[(_key, V) for _key in S]", names.named(body, block.let(value), node)
     elif isinstance(source, ast.Dict) and source.keys and all(source.keys):
         pairs = zip(source.keys, source.values, strict=True)
         items = [written("K, V", node, K=k, V=v) for k, v in pairs]
@@ -78,7 +78,7 @@ def _update(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> O
 def _pop_item(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> Outcome:
     first: list[Stmt] = []
     key = body.bind_local("key", _end(body, body.expression(receiver), node), first, node)
-    call = written("D.pop(K)", node, D=receiver, K=meanings.named(body, key, node))
+    call = written("D.pop(K)", node, D=receiver, K=names.named(body, key, node))
     out, value = cast(tuple[list[Stmt], Expr], dict_changes.outcome(body, whole, call))
     return [*first, *out], construct.tuple_display([key, value])
 
@@ -93,7 +93,7 @@ def _moved(body: Builder, whole: Expr, node: ast.Call) -> Expr:
     block, given = blocks.Block(body, node), arguments.given(body, node, "key", "last=")
     key = block.let(dict_reads.key_for(body, dicts.type_of(whole), given["key"]))
     last = block.let(_is_last(body, given))
-    value = block.let(dicts.item(whole, key, meanings.label_of(block.body, whole), block.span))
+    value = block.let(dicts.item(whole, key, names.label_of(block.body, whole), block.span))
     back, front = (
         Apply(whole.type, Op.WITH, (whole, key, value), name, span=block.span)
         for name in (dicts.BACK, dicts.FRONT)
@@ -114,7 +114,7 @@ def _end(body: Builder, whole: Expr, node: ast.Call) -> Expr:
         dicts.item(
             whole,
             block.either(empty, nothing, found),
-            meanings.label_of(block.body, whole),
+            names.label_of(block.body, whole),
             block.span,
         )
     )

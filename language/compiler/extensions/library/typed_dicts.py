@@ -40,7 +40,8 @@ from ...analysis import aliases
 from ...analysis.aliases import may_be_live
 from ...analysis.effects import effects_of
 from ...checks import sharing
-from ...core import construct, meanings
+from ...core import construct
+from ...core import names as meanings
 from ...core.builder import Builder
 from ...core.context import Constant, Keywords
 from ...core.typing_rules import is_blank, join, typed_dict

@@ -13,7 +13,7 @@ from quorate.cli.catalog.registry import find, manifests
 from quorate.cli.catalog.settings import settle
 from quorate.cli.running import instances
 from quorate.language import SpecErrors, instantiate
-from quorate.language.handover import under_cpython
+from quorate.language.cpython_fallback import under_cpython
 from quorate.tests import reference_python
 from quorate.tests.checkers.specs.cpython.specs import checked, outcome
 from quorate.tests.checkers.specs.explorer.test_progress_twin import differences

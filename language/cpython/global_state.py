@@ -16,8 +16,8 @@ from types import CellType
 from typing import Any
 
 from ..runtime.frozen import Live
-from .anatomy import LOCKS, attributes_of, is_written_in_python
-from .reach import Reach, has_identity
+from .object_structure import LOCKS, attributes_of, is_written_in_python
+from .reachable_code import Reach, has_identity
 
 _ABSENT = object()
 _MOST = 100_000  # results of one cache that are remembered

@@ -14,7 +14,7 @@ from ..core import construct
 from ..core.builder import Builder
 from ..dispatch.tables import STATEMENTS
 from ..functions import assertions
-from ..values.eager import Claims
+from ..values.eager_operands import Claims
 
 
 @STATEMENTS.entry(ast.Assert, ast.Raise)

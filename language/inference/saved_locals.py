@@ -13,7 +13,7 @@ from ..base.kinds import Span
 from ..base.source_maps import original
 from ..declare.members import Attribute
 from ..declare.processes import expansion_of
-from ..process.snapshots import sources
+from ..process.loop_sources import sources
 from ..runtime.collections import Map
 from .expressions import Scope, text_of
 from .hints import hint_of

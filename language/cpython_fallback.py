@@ -15,11 +15,11 @@ from .compiler.declarations.methods import check_methods
 from .declare.declarations import property_mark
 from .declare.members import assumptions_among, spec_classes
 from .declare.temporal import refined_claims
+from .implicit_parameters import with_parameters
 from .instance import Instance, check_flaws, declarations
 from .mistakes import Mistakes, explained, require_no_mistakes
 from .outline import outline_of, universe_of
 from .schema.shape import flaws_of
-from .settable import with_parameters
 from .spec import Spec, inferred_hint, sizes
 from .syntax.source import Sources
 
@@ -109,7 +109,7 @@ def machine_of(spec: type[Spec], parameters: Mapping[str, Any], flaws: tuple[str
 
 def _require_meaning(machine: Machine) -> None:
     from .cpython.guards import changing
-    from .cpython.reach import COLLECTOR, span_in
+    from .cpython.reachable_code import COLLECTOR, span_in
 
     sources, sink = Sources(), Diagnostics()
     for owner in spec_classes(machine.program.spec):

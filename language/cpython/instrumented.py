@@ -23,7 +23,7 @@ from typing import Any
 from ..base.diagnostics import read_source
 from ..base.source_maps import original_line
 from .probes import caught, contains, getter, is_same, seen
-from .reach import Reach, nested
+from .reachable_code import Reach, nested
 
 _SELF = "the trials of this spec"  # a constant in the copy, until it is replaced by the object
 _MAKERS = {"set", "frozenset"}

@@ -9,13 +9,13 @@ from ...ir.dicts import KNOWN
 from ...ir.nodes import Apply, Expr, Local, Op, Var
 from ...ir.types import Type, is_tuple
 from ...syntax import scopes
+from ...syntax.facts import Note
 from ...syntax.nodes import WANT, Want
-from ...syntax.notes import Note
 from ...syntax.scopes import parents_in
 from ...syntax.templates import edited, located, noted, root_of, with_root
 from ..analysis import aliases
 from ..analysis.loop_elements import LoopElements
-from ..core import meanings
+from ..core import names as meanings
 from ..core.alias_facts import FROZEN, SAME, STORED, Aliases, has_other_name
 from ..core.builder import Builder
 from ..core.context import SpecObject

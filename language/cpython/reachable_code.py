@@ -20,7 +20,7 @@ from ..base.kinds import Span
 from ..base.source_maps import original
 from ..declare.computed import Computed
 from ..declare.declarations import mark_of
-from .anatomy import LANGUAGE, attributes_of, can_change, is_written_in_python
+from .object_structure import LANGUAGE, attributes_of, can_change, is_written_in_python
 
 _CHANCE = "chance", "write `choose(...)`, which tries every value"
 _TIME = "the time", "keep a variable `now` that an action advances"
