@@ -26,7 +26,7 @@ from ..cli.catalog.settings import settle
 from ..cli.running.instances import build
 from ..cli.terminal.status import Status, outcome, quit_with
 from ..language import Instance
-from ..language.tla.module import Checked, write_module
+from ..language.tla.module import TlcChecks, write_module
 from ..support.errors import UsageError
 from . import tlc
 
@@ -110,7 +110,7 @@ def compare_with_tlc(
         if ours is PropertyVerdict.INCONCLUSIVE:
             yield f"{told}; not asked: TLC has no such verdict"
             continue
-        module = write_module(instance.ir, Checked([name]))
+        module = write_module(instance.ir, TlcChecks([name]))
         try:
             holds = tlc.progress_by_tlc(module, command, seconds)
         except tlc.TooSlowError as error:

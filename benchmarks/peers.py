@@ -28,7 +28,7 @@ from ..cli.catalog.settings import assignments, settle
 from ..cli.commands.export import module_of
 from ..cli.running.instances import build
 from ..language import Instance
-from ..language.tla.module import Module
+from ..language.tla.module import TlaModule
 from . import tlc
 from .measure import prepare
 from .twins import promela
@@ -98,7 +98,7 @@ def by_spin(command: Sequence[str]) -> Run:
     return Run(int(figure("# states, stored")), seconds, figure(r"#\s+memory usage") * 2**20)
 
 
-def by_tlc(module: Module, command: Sequence[str]) -> Run:
+def by_tlc(module: TlaModule, command: Sequence[str]) -> Run:
     """Run TLC, whose default is one worker."""
     began = time.perf_counter()
     counts = tlc.counted_by_tlc(module, command, _TLC_SECONDS)

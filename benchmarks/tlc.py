@@ -27,7 +27,7 @@ from ..cli.catalog.settings import Settings, settle
 from ..cli.commands.export import module_of
 from ..cli.running.instances import build
 from ..language.ir.nodes import PropertyKind
-from ..language.tla.module import Module
+from ..language.tla.module import TlaModule
 from ..support.errors import UsageError
 
 HOW = "TLC is not here: set QUORATE_TLC to tla2tools.jar, or have a command `tlc`"
@@ -54,7 +54,7 @@ class TooSlowError(UsageError):
     """TLC did not finish in its time."""
 
 
-def _output(module: Module, configuration: str, command: Sequence[str], seconds: float) -> str:
+def _output(module: TlaModule, configuration: str, command: Sequence[str], seconds: float) -> str:
     """Run TLC on a module. Raises TooSlowError."""
     with tempfile.TemporaryDirectory(prefix="quorate-tlc-") as name:
         folder = Path(name)
@@ -81,7 +81,7 @@ def _output(module: Module, configuration: str, command: Sequence[str], seconds:
     return ran.stdout
 
 
-def progress_by_tlc(module: Module, command: Sequence[str], seconds: float) -> bool:
+def progress_by_tlc(module: TlaModule, command: Sequence[str], seconds: float) -> bool:
     """True if TLC finds no lasso in any configuration. Raises UsageError for any other error."""
     for configuration in (module.configuration, *module.further.values()):
         output = _output(module, configuration, command, seconds)
@@ -92,7 +92,7 @@ def progress_by_tlc(module: Module, command: Sequence[str], seconds: float) -> b
     return True
 
 
-def counted_by_tlc(module: Module, command: Sequence[str], seconds: float) -> Counts:
+def counted_by_tlc(module: TlaModule, command: Sequence[str], seconds: float) -> Counts:
     """Run TLC on a module. Raises UsageError with TLC's output if it does not finish."""
     output = _output(module, module.configuration, command, seconds)
     sizes = re.search(r"\n(\d+) states generated, (\d+) distinct states found, 0 states", output)

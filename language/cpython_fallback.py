@@ -9,22 +9,22 @@ from typing import TYPE_CHECKING, Any
 
 from ..support.escaping import plain
 from ..support.files import from_here
-from .base.diagnostics import Code, Diagnostic, Diagnostics, SpecErrors
-from .base.kinds import Span
+from .base.diagnostics import Code, Diagnostic, DiagnosticSink, SpecErrors
+from .base.kinds import SourceSpan
 from .compiler.declarations.methods import check_methods
 from .declare.declarations import property_mark
 from .declare.members import assumptions_among, spec_classes
 from .declare.temporal import refined_claims
 from .implicit_parameters import with_parameters
-from .instance import Instance, check_flaws, declarations
-from .mistakes import Mistakes, explained, require_no_mistakes
+from .instance import Instance, check_flaws, declaration_errors
+from .mistakes import SpecMistakes, require_no_mistakes, with_causes
 from .outline import outline_of, universe_of
 from .schema.shape import flaws_of
 from .spec import Spec, inferred_hint, sizes
-from .syntax.source import Sources
+from .syntax.source import SourceCache
 
 if TYPE_CHECKING:  # A check that holds may never need the plain engine.
-    from .cpython.machine import Machine
+    from .cpython.machine import SpecMachine
 
 SLOWER = "CPython runs the spec, about 1,000 times slower"
 
@@ -57,12 +57,12 @@ def under_cpython(
     `refused` are the compiler's errors, if it has some. Raises UsageError for parameters or flaws
     that are not allowed, and SpecErrors for a class that has no meaning as a spec.
     """
-    from .cpython.machine import Machine
+    from .cpython.machine import SpecMachine
     from .cpython.program import program_of
-    from .cpython.semantics import CPython
+    from .cpython.semantics import CPythonSemantics
 
     require_no_mistakes(spec)
-    if isinstance(refused, Mistakes):
+    if isinstance(refused, SpecMistakes):
         raise refused
     guard = partial(_refusing, spec, refused)
     for function in (properties or {}).values():
@@ -74,25 +74,27 @@ def under_cpython(
         program = program_of(
             spec, {**(parameters or {}), **dict.fromkeys(flaws, True)}, inferred_hint
         )
-        machine = Machine(program, {**(properties or {}), **refined_claims(spec)})
+        machine = SpecMachine(program, {**(properties or {}), **refined_claims(spec)})
         _require_meaning(machine)
     return Instance(
         spec,
         spec.__name__,
         {name: value for name, value in sizes(program.parameters).items() if name not in known},
         flaws,
-        outline_of(CPython(machine, guard), reason_of(refused) if refused else ""),
+        outline_of(CPythonSemantics(machine, guard), reason_of(refused) if refused else ""),
         universe_of(machine),
         assumptions_among(program.methods),
     )
 
 
-def machine_of(spec: type[Spec], parameters: Mapping[str, Any], flaws: tuple[str, ...]) -> Machine:
+def machine_of(
+    spec: type[Spec], parameters: Mapping[str, Any], flaws: tuple[str, ...]
+) -> SpecMachine:
     """The steps of a spec under CPython, for a caller that gives the arguments of each.
 
     Raises UsageError, SpecErrors.
     """
-    from .cpython.machine import Machine
+    from .cpython.machine import SpecMachine
     from .cpython.program import program_of
 
     require_no_mistakes(spec)
@@ -100,18 +102,18 @@ def machine_of(spec: type[Spec], parameters: Mapping[str, Any], flaws: tuple[str
         spec = with_parameters(spec, parameters)
         check_flaws(spec, flaws_of(spec), flaws)
         given = {**parameters, **dict.fromkeys(flaws, True)}
-        machine = Machine(program_of(spec, given, inferred_hint), {})
+        machine = SpecMachine(program_of(spec, given, inferred_hint), {})
         _require_meaning(machine)
         with machine.entered():
             machine.initial_states()
     return machine
 
 
-def _require_meaning(machine: Machine) -> None:
-    from .cpython.guards import changing
+def _require_meaning(machine: SpecMachine) -> None:
+    from .cpython.guards import mutating_names
     from .cpython.reachable_code import COLLECTOR, span_in
 
-    sources, sink = Sources(), Diagnostics()
+    sources, sink = SourceCache(), DiagnosticSink()
     for owner in spec_classes(machine.program.spec):
         check_methods(owner, sources, sink)
     found = [one for one in sink.all() if one.code is Code.DECLARATION]
@@ -119,9 +121,9 @@ def _require_meaning(machine: Machine) -> None:
         advice = "declare it in the class body, or set it in `__init__`"
         found.append(Diagnostic(Code.NAME, f"{name!r} is not a variable", place, advice))
     for message, at, advice in machine.reach.refusals:
-        span = at if isinstance(at, Span) else sources.attribute(*at)
+        span = at if isinstance(at, SourceSpan) else sources.attribute(*at)
         found.append(Diagnostic(Code.SUBSET, message, span, advice))
-    if "__del__" in changing(machine.reach.functions):
+    if "__del__" in mutating_names(machine.reach.functions):
         span = next(span_in(one) for one in machine.reach.codes() if one.co_name == "__del__")
         message = f"__del__ would let {COLLECTOR[0]} change the state"
         found.append(Diagnostic(Code.SUBSET, message, span, COLLECTOR[1]))
@@ -133,7 +135,7 @@ def _require_meaning(machine: Machine) -> None:
 def _refusing(spec: type, refused: SpecErrors | None) -> Iterator[None]:
     """Within it, mistakes are SpecErrors. The compiler's words for a line are preferred."""
     try:
-        with declarations(None, Diagnostics()):
+        with declaration_errors(None, DiagnosticSink()):
             yield
     except SpecErrors as errors:
         theirs = refused.diagnostics if refused else ()
@@ -142,7 +144,7 @@ def _refusing(spec: type, refused: SpecErrors | None) -> Iterator[None]:
             for one in errors.diagnostics
             for told in [other for other in theirs if _line(other) == _line(one)] or [one]
         ]
-        raise explained(spec, SpecErrors(list(dict.fromkeys(found)))) from None
+        raise with_causes(spec, SpecErrors(list(dict.fromkeys(found)))) from None
 
 
 def _line(one: Diagnostic) -> object:

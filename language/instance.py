@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any
 
 from ..support.errors import UsageError
-from .base.diagnostics import Code, Diagnostics, SpecErrors
+from .base.diagnostics import Code, DiagnosticSink, SpecErrors
 from .base.stack import on_large_stack
 from .compiler.translation import build_ir
 from .declare.assumptions import Assumption
@@ -17,45 +17,45 @@ from .declare.flaws import needs_flaws, with_flaws
 from .declare.members import DeclarationError, DeclarationErrors
 from .declare.processes import ProcessTable, expansion_of, variables_of
 from .declare.temporal import refined_claims
-from .evaluation.evaluator import Evaluator
+from .evaluation.evaluator import IREvaluator
 from .implicit_parameters import with_parameters
 from .ir.capacity import (
     MOST_CELLS,
     MOST_STRINGS,
+    CapacityTable,
     Key,
-    OutOfRoom,
+    OutOfCapacity,
     RoomLimitError,
-    Rooms,
     Stored,
-    Strings,
+    StringFact,
     cells,
     has_built_strings,
-    has_room,
+    is_growable,
 )
 from .ir.nodes import Apply, Op, SpecIR
 from .ir.walk import find
-from .mistakes import explained, require_no_mistakes
-from .outline import Outline, semantics_of
-from .reference import Reference
-from .schema.shape import Shape, flaws_of, shape_of
+from .mistakes import require_no_mistakes, with_causes
+from .outline import SpecOutline, semantics_of
+from .reference import ReferenceSemantics
+from .schema.shape import SpecSchema, flaws_of, shape_of
 from .semantics import Semantics
 from .spec import Spec, inferred_hint, sizes
 from .string_survey import LONGEST, new_strings, rearranged
-from .syntax.source import Sources
+from .syntax.source import SourceCache
 from .values.universe import Universe
 
 if TYPE_CHECKING:  # A check that holds may never need the plain engine.
-    from .cpython.machine import Machine
+    from .cpython.machine import SpecMachine
 
 
 @dataclass(frozen=True)
-class _Origin:
+class _TranslationSource:
     """An IR, and the inputs of its translation."""
 
     ir: SpecIR
-    shape: Shape
+    shape: SpecSchema
     properties: Mapping[str, tuple[Callable[..., Any], type | None]]
-    again: Callable[[Rooms], Instance]
+    again: Callable[[CapacityTable], Instance]
     followed: bool
 
 
@@ -75,8 +75,8 @@ class Instance:
     ir: SpecIR
     universe: Universe
     assumptions: tuple[Assumption, ...] = ()
-    _reference: Reference | None = field(default=None, compare=False, repr=False)
-    _origin: _Origin | None = field(default=None, compare=False, repr=False)
+    _reference: ReferenceSemantics | None = field(default=None, compare=False, repr=False)
+    _origin: _TranslationSource | None = field(default=None, compare=False, repr=False)
 
     @classmethod
     def from_ir(cls, ir: SpecIR) -> Instance:
@@ -99,15 +99,15 @@ class Instance:
     @property
     def compiled(self) -> bool:
         """False if the spec runs under CPython, and `ir` is only its outline."""
-        return not isinstance(self.ir, Outline)
+        return not isinstance(self.ir, SpecOutline)
 
     @property
     def not_compiled(self) -> str:
         """The line that says why the compiler has left the spec to CPython, if it has."""
-        return self.ir.reason if isinstance(self.ir, Outline) else ""
+        return self.ir.reason if isinstance(self.ir, SpecOutline) else ""
 
     @property
-    def shape(self) -> Shape | None:
+    def shape(self) -> SpecSchema | None:
         """The declarations of the spec; None for IR from text."""
         return None if self._origin is None else self._origin.shape
 
@@ -126,11 +126,11 @@ class Instance:
 
     @property
     def provisional(self) -> bool:
-        """True if something in the spec has provisional room."""
-        return self._origin is not None and bool(self._origin.shape.resolver.rooms.used)
+        """True if something in the spec has provisional capacity."""
+        return self._origin is not None and bool(self._origin.shape.resolver.capacities.used)
 
-    def grow(self, short: OutOfRoom) -> None:
-        """Translate again with more provisional room. Raises RoomLimitError, SpecErrors.
+    def grow(self, short: OutOfCapacity) -> None:
+        """Translate again with more provisional capacity. Raises RoomLimitError, SpecErrors.
 
         The meaning stays the same. The change is in place, so that a caller of an engine can use
         `ir` and `reference()` with the traces that it gets back.
@@ -138,58 +138,62 @@ class Instance:
         origin = self._origin
         if origin is None or origin.ir is not self.ir:
             raise RoomLimitError(short)
-        rooms = origin.shape.resolver.rooms
+        capacities = origin.shape.resolver.capacities
         grown = self._surveyed(origin, short) or origin.again(
-            rooms.grown(short, followed=origin.followed)
+            capacities.grown(short, followed=origin.followed)
         )
-        sizes = [cells(one.type) for one in grown.ir.variables if has_room(one.type)]
+        sizes = [cells(one.type) for one in grown.ir.variables if is_growable(one.type)]
         if not origin.followed and max(sizes, default=0) > MOST_CELLS:
             raise RoomLimitError(short)
         vars(self).update(vars(grown))
 
-    def _surveyed(self, origin: _Origin, short: OutOfRoom) -> Instance | None:
+    def _surveyed(self, origin: _TranslationSource, short: OutOfCapacity) -> Instance | None:
         """A translation with many new strings at once, if the spec joins strings and needs one."""
-        rooms = origin.shape.resolver.rooms
-        key = short.room.key
-        if Strings.JOINED not in rooms.used or not (
-            isinstance(key, Stored) or key is Strings.JOINED
+        capacities = origin.shape.resolver.capacities
+        key = short.capacity.key
+        if StringFact.JOINED not in capacities.used or not (
+            isinstance(key, Stored) or key is StringFact.JOINED
         ):
             return None
         if self._reference is None or origin.followed or _ranges_over_strings(self.ir):
             return None
-        sizes, left = dict(rooms.sizes), MOST_STRINGS - len(rooms.stored)
-        if Strings.SURVEYED not in sizes:
+        sizes, left = dict(capacities.sizes), MOST_STRINGS - len(capacities.stored)
+        if StringFact.SURVEYED not in sizes:
             found, ended = new_strings(self._reference, self.ir, left)
-            sizes |= {Strings.SURVEYED: 1} if ended else {}
+            sizes |= {StringFact.SURVEYED: 1} if ended else {}
         else:
             text = key.subject if isinstance(key, Stored) else ""
-            found = rearranged(text, rooms.stored) - rooms.stored
+            found = rearranged(text, capacities.stored) - capacities.stored
             found = found if len(found) <= left // 2 else set()  # They are only a guess.
         sizes |= {Stored(one): 1 for one in sorted(found)}
-        fits = found and len(rooms.stored) < MOST_STRINGS and max(map(len, found)) <= LONGEST
-        return origin.again(Rooms(sizes, rooms.least)) if fits else None
+        fits = found and len(capacities.stored) < MOST_STRINGS and max(map(len, found)) <= LONGEST
+        return origin.again(CapacityTable(sizes, capacities.least)) if fits else None
 
     def grow_like(self, other: Instance) -> None:
-        """Take the provisional room of another instance of the spec, to work on its states."""
-        if self._origin and other._origin and other._origin.shape.resolver.rooms.sizes:
-            vars(self).update(vars(self._origin.again(other._origin.shape.resolver.rooms)))
+        """Take the provisional capacity of another instance of the spec, to work on its states."""
+        if self._origin and other._origin and other._origin.shape.resolver.capacities.sizes:
+            vars(self).update(vars(self._origin.again(other._origin.shape.resolver.capacities)))
 
     @property
-    def rooms(self) -> Mapping[Key, int]:
-        """The provisional room that it has been given beyond the first."""
-        return self._origin.shape.resolver.rooms.sizes if self._origin else {}
+    def capacities(self) -> Mapping[Key, int]:
+        """The provisional capacity that it has been given beyond the first."""
+        return self._origin.shape.resolver.capacities.sizes if self._origin else {}
 
-    def take_rooms(self, sizes: Mapping[Key, int]) -> None:
-        """Translate again with the `rooms` that an instance of the spec had before."""
-        if self._origin is not None and sizes != self.rooms:
-            vars(self).update(vars(self._origin.again(Rooms(sizes))))
+    def take_capacities(self, sizes: Mapping[Key, int]) -> None:
+        """Translate again with the `capacities` that an instance of the spec had before."""
+        if self._origin is not None and sizes != self.capacities:
+            vars(self).update(vars(self._origin.again(CapacityTable(sizes))))
+
+    rooms, take_rooms = capacities, take_capacities  # their earlier names
 
     def edited(self, edit: Callable[[SpecIR], SpecIR]) -> Instance:
         """An instance with a changed IR, which keeps the change when it grows."""
         ir, origin = edit(self.ir), None
         if self._origin is not None and self._origin.ir is self.ir:
             again = self._origin.again
-            origin = replace(self._origin, ir=ir, again=lambda rooms: again(rooms).edited(edit))
+            origin = replace(
+                self._origin, ir=ir, again=lambda capacities: again(capacities).edited(edit)
+            )
         return replace(self, ir=ir, _reference=None, _origin=origin)
 
     def unfolded(self, sizes: Iterable[str]) -> SpecIR:
@@ -199,8 +203,8 @@ class Instance:
         """
         if self._origin is None or self._origin.ir is not self.ir or self._reference is None:
             return self.ir
-        shape, sink = replace(self._origin.shape, unfolded=frozenset(sizes)), Diagnostics()
-        ir = build_ir(shape, self._origin.properties, Sources(), sink, followed=True)
+        shape, sink = replace(self._origin.shape, unfolded=frozenset(sizes)), DiagnosticSink()
+        ir = build_ir(shape, self._origin.properties, SourceCache(), sink, followed=True)
         sink.raise_if_any()
         return ir
 
@@ -226,13 +230,13 @@ def instantiate(
     given = dict(parameters or {}), flaws, dict(properties or {})
     require_no_mistakes(spec)
     try:
-        return _Request(spec, *given, followed, Sources()).translated(Rooms())
+        return _InstanceRequest(spec, *given, followed, SourceCache()).translated(CapacityTable())
     except SpecErrors as errors:
-        raise explained(spec, errors) from None
+        raise with_causes(spec, errors) from None
 
 
 @dataclass(frozen=True)
-class _Request:
+class _InstanceRequest:
     """The arguments of `instantiate`, and the sources as they were then: files may change."""
 
     spec: type[Spec]
@@ -240,37 +244,37 @@ class _Request:
     flaws: tuple[str, ...]
     properties: Mapping[str, Callable[..., Any]]
     followed: bool
-    sources: Sources
+    sources: SourceCache
 
-    def translated(self, rooms: Rooms) -> Instance:
+    def translated(self, capacities: CapacityTable) -> Instance:
         try:
-            return on_large_stack(_translated, self, rooms)
-        except OutOfRoom as short:  # of an initial value or a constant
-            return self.translated(rooms.grown(short, followed=self.followed))
+            return on_large_stack(_translated, self, capacities)
+        except OutOfCapacity as short:  # of an initial value or a constant
+            return self.translated(capacities.grown(short, followed=self.followed))
 
 
-def _translated(request: _Request, rooms: Rooms) -> Instance:
+def _translated(request: _InstanceRequest, capacities: CapacityTable) -> Instance:
     spec, flaws, followed = request.spec, request.flaws, request.followed
-    sources, sink = request.sources, Diagnostics()
-    with declarations(sources, sink):
+    sources, sink = request.sources, DiagnosticSink()
+    with declaration_errors(sources, sink):
         spec = with_parameters(spec, request.parameters)
         known = flaws_of(spec)
         check_flaws(spec, known, flaws)
         given = {**request.parameters, **dict.fromkeys(flaws, True)}
-        shape = shape_of(spec, given, rooms)
+        shape = shape_of(spec, given, capacities)
     found = _properties(shape, request.properties)
     ir = build_ir(shape, found, sources, sink, followed=followed)
     sink.raise_if_any()
-    if rooms.related and _ranges_over_strings(ir):
-        rooms.related.clear()  # A parameter must not range over strings that are never stored.
+    if capacities.related and _ranges_over_strings(ir):
+        capacities.related.clear()  # A parameter must not range over strings that are never stored.
     shown = {n: v for n, v in sizes(shape.parameters).items() if n not in known}
 
-    def machine() -> Machine:
-        from .cpython.machine import Machine
+    def machine() -> SpecMachine:
+        from .cpython.machine import SpecMachine
         from .cpython.program import program_of
 
         added = {**request.properties, **refined_claims(spec)}
-        return Machine(program_of(spec, given, inferred_hint), added, ordering=False)
+        return SpecMachine(program_of(spec, given, inferred_hint), added, ordering=False)
 
     return Instance(
         spec,
@@ -280,8 +284,8 @@ def _translated(request: _Request, rooms: Rooms) -> Instance:
         ir,
         shape.universe,
         shape.assumptions,
-        Reference(Evaluator(ir, shape.universe), machine),
-        _Origin(ir, shape, found, request.translated, followed),
+        ReferenceSemantics(IREvaluator(ir, shape.universe), machine),
+        _TranslationSource(ir, shape, found, request.translated, followed),
     )
 
 
@@ -294,19 +298,19 @@ def _ranges_over_strings(ir: SpecIR) -> bool:
 def require_annotations(spec: type[Spec]) -> None:
     """Raise SpecErrors where an annotation of a spec's attributes has no value."""
     require_no_mistakes(spec)
-    with declarations(Sources(), Diagnostics()):
+    with declaration_errors(SourceCache(), DiagnosticSink()):
         flaws_of(spec)
 
 
 @contextlib.contextmanager
-def declarations(sources: Sources | None, sink: Diagnostics) -> Iterator[None]:
+def declaration_errors(sources: SourceCache | None, sink: DiagnosticSink) -> Iterator[None]:
     """Within it, what is wrong with a declaration is told with its place, as SpecErrors."""
     try:
         yield
     except (DeclarationError, DeclarationErrors) as failure:
         errors = failure.errors if isinstance(failure, DeclarationErrors) else (failure,)
         for error in errors:
-            span = (sources or Sources()).attribute(error.owner, error.attribute)
+            span = (sources or SourceCache()).attribute(error.owner, error.attribute)
             sink.error(Code.DECLARATION, error.message, span, error.advice)
         raise SpecErrors(sink.all()) from None
 
@@ -320,7 +324,7 @@ def check_flaws(spec: type[Spec], known: Mapping[str, str], flaws: tuple[str, ..
 
 
 def _properties(
-    shape: Shape, added: Mapping[str, Callable[..., Any]]
+    shape: SpecSchema, added: Mapping[str, Callable[..., Any]]
 ) -> dict[str, tuple[Callable[..., Any], type | None]]:
     found: dict[str, tuple[Callable[..., Any], type | None]] = {
         m.name: (m.function, m.owner) for m in shape.methods if m.mark.role == "property"

@@ -1,7 +1,7 @@
 """Ordinary mistakes in the body of a spec class, each told at the author's line with its cure.
 
 Some leave a spec that runs, but not as it was meant: `require_no_mistakes` refuses these. Others
-make a later stage fail with an error about something else: `explained` replaces that error.
+make a later stage fail with an error about something else: `with_causes` replaces that error.
 """
 
 from __future__ import annotations
@@ -21,10 +21,10 @@ from typing import Any
 from ..support.files import lines_of
 from ..support.suggestions import suggestion
 from .base.diagnostics import Code, Diagnostic, SpecErrors, read_source, syntax_tree
-from .base.kinds import Span
+from .base.kinds import SourceSpan
 from .declare.declarations import mark_of
 from .declare.flaws import with_flaws
-from .declare.parts import Part
+from .declare.parts import NamedMixin
 from .declare.processes import expansion_of
 from .declare.temporal import FairnessDeclaration, strong_fairness, weak_fairness
 from .runtime.collections import Nodes
@@ -36,7 +36,7 @@ _MIXINS = f"{_MODULE}environment"
 _EMPTY: dict[type, str] = {set: "set()", list: "[]", dict: "{}"}
 
 
-class Mistakes(SpecErrors):
+class SpecMistakes(SpecErrors):
     """Errors that are plain mistakes, so that CPython does not take the spec over."""
 
 
@@ -46,18 +46,18 @@ def require_no_mistakes(spec: type) -> None:
         raise SpecErrors(list(found))
 
 
-def explained(spec: type, errors: SpecErrors) -> SpecErrors:
+def with_causes(spec: type, errors: SpecErrors) -> SpecErrors:
     """The mistakes that have caused a spec's errors, if any are known; else these errors."""
     ours = [one for one in errors.diagnostics if one.span and str(_MODELS) in one.span.file]
     found: list[Diagnostic] = []
     for written in _written(spec):
         found += [*_wrong_values(spec, written), *_wrong_calls(spec, written)]
         found += [*_without_types(written), *_redeclared(spec, written)] if ours else []
-    return Mistakes(found) if found else errors
+    return SpecMistakes(found) if found else errors
 
 
 @dataclass(frozen=True)
-class _Written:
+class _ClassSource:
     """A class of the author's, with its syntax and that of its module."""
 
     owner: type
@@ -70,7 +70,7 @@ class _Written:
         line = lines_of(self.text)[node.lineno - 1].encode()
         end = node.end_col_offset if node.end_lineno == node.lineno else None
         first, last = (len(line[:offset].decode()) + 1 for offset in (node.col_offset, end))
-        span = Span(self.path, node.lineno, first, node.lineno, last)
+        span = SourceSpan(self.path, node.lineno, first, node.lineno, last)
         return Diagnostic(Code.DECLARATION, message, span, advice)
 
     def declarations(self) -> Iterator[tuple[str, ast.Assign | ast.AnnAssign]]:
@@ -101,7 +101,7 @@ class _Written:
         return called is weak_fairness or called is strong_fairness
 
 
-def _written(spec: type) -> Iterator[_Written]:
+def _written(spec: type) -> Iterator[_ClassSource]:
     """The classes of a spec that are not Quorate's, and stand at the top of a file."""
     for owner in spec.__mro__:
         if not _is_spec(owner) or owner.__module__.startswith(_MODULE):
@@ -114,7 +114,7 @@ def _written(spec: type) -> Iterator[_Written]:
         classes = (one for one in module.body if isinstance(one, ast.ClassDef))
         found = [one for one in classes if one.name == owner.__qualname__]
         if len(found) == 1 and getattr(sys.modules[owner.__module__], found[0].name, 0) is owner:
-            yield _Written(owner, path, text, module, found[0])
+            yield _ClassSource(owner, path, text, module, found[0])
 
 
 def _is_spec(value: object) -> bool:
@@ -145,7 +145,7 @@ def _of_processes(spec: type) -> Iterator[Diagnostic]:
             yield from expansion_of(one).errors or shared_locals(one)
 
 
-def _replaced_fairness(written: _Written) -> Iterator[Diagnostic]:
+def _replaced_fairness(written: _ClassSource) -> Iterator[Diagnostic]:
     earlier: dict[str, ast.stmt] = {}
     for name, one in written.declarations():
         if (lost := earlier.pop(name, None)) and ast.dump(lost) != ast.dump(one):
@@ -155,7 +155,7 @@ def _replaced_fairness(written: _Written) -> Iterator[Diagnostic]:
             earlier[name] = one
 
 
-def _stray_fairness(written: _Written) -> Iterator[Diagnostic]:
+def _stray_fairness(written: _ClassSource) -> Iterator[Diagnostic]:
     """Fairness at the top of a module that nothing there takes up."""
     for one in written.module.body:
         if not isinstance(one, ast.Assign | ast.AnnAssign | ast.Expr):
@@ -170,7 +170,7 @@ def _stray_fairness(written: _Written) -> Iterator[Diagnostic]:
             yield written.error(one, "a fairness outside the class has no effect", advice)
 
 
-def _hidden_mixins(spec: type, written: _Written) -> Iterator[Diagnostic]:
+def _hidden_mixins(spec: type, written: _ClassSource) -> Iterator[Diagnostic]:
     """Two mixins of the environment with a method of one name, such as two networks."""
     mixins = [one for one in written.owner.__mro__ if one.__module__.startswith(_MIXINS)]
     for first, second in combinations(mixins, 2):
@@ -186,7 +186,7 @@ def _hidden_mixins(spec: type, written: _Written) -> Iterator[Diagnostic]:
                 return
 
 
-def _nodes_as_value(written: _Written) -> Iterator[Diagnostic]:
+def _nodes_as_value(written: _ClassSource) -> Iterator[Diagnostic]:
     for name, one in written.declarations():
         kind = written.value(one.value)
         nodes = isinstance(kind, type) and issubclass(kind, Nodes)
@@ -198,7 +198,7 @@ def _nodes_as_value(written: _Written) -> Iterator[Diagnostic]:
 # Mistakes that make a later stage fail
 
 
-def _wrong_values(spec: type, written: _Written) -> Iterator[Diagnostic]:
+def _wrong_values(spec: type, written: _ClassSource) -> Iterator[Diagnostic]:
     for name, one in written.declarations():
         value = getattr(spec, name, None)
         if isinstance(one, ast.AnnAssign) and isinstance(value, FairnessDeclaration):
@@ -213,12 +213,12 @@ def _wrong_values(spec: type, written: _Written) -> Iterator[Diagnostic]:
             yield written.error(one, f"{name} names a mixin, but is no part", advice)
 
 
-def _wrong_calls(spec: type, written: _Written) -> Iterator[Diagnostic]:
+def _wrong_calls(spec: type, written: _ClassSource) -> Iterator[Diagnostic]:
     """Members that a part, or a collection without an annotation, does not have."""
     annotated = {name for owner in spec.__mro__ for name in inspect.get_annotations(owner)}
     for name in dir(spec):
         value = inspect.getattr_static(spec, name, None)
-        if isinstance(value, Part):
+        if isinstance(value, NamedMixin):
             for use in (use for use in written.uses(name) if use.attr not in value.members):
                 if hasattr(spec, value.prefix + use.attr):
                     continue
@@ -229,18 +229,20 @@ def _wrong_calls(spec: type, written: _Written) -> Iterator[Diagnostic]:
             if re.search(rf"\.{name}\s*=[^=]", written.text):
                 continue  # It may hold something else later.
             for use in (use for use in written.uses(name) if not hasattr(value, use.attr)):
-                if meant := next((one for one in _EMPTY if hasattr(one, use.attr)), None):
+                if intended := next((one for one in _EMPTY if hasattr(one, use.attr)), None):
                     kind, empty = type(value).__name__, _EMPTY[type(value)]
                     message = f"{name} starts as `{empty}`, a {kind}, which has no {use.attr!r}"
-                    advice = f"for a {meant.__name__}, write `{name} = {_EMPTY[meant]}`"
+                    advice = f"for a {intended.__name__}, write `{name} = {_EMPTY[intended]}`"
                     yield written.error(use, message, advice)
 
 
-def _without_types(written: _Written) -> Iterator[Diagnostic]:
+def _without_types(written: _ClassSource) -> Iterator[Diagnostic]:
     """Generic mixins whose type of message, say, is not given."""
     given = [*written.node.bases]
     for name, one in written.declarations():
-        if isinstance(vars(written.owner).get(name), Part) and isinstance(one.value, ast.Call):
+        if isinstance(vars(written.owner).get(name), NamedMixin) and isinstance(
+            one.value, ast.Call
+        ):
             given += one.value.args
     for node in (one for one in given if not isinstance(one, ast.Subscript)):
         variables = getattr(written.value(node), "__parameters__", ())
@@ -250,7 +252,7 @@ def _without_types(written: _Written) -> Iterator[Diagnostic]:
             yield written.error(node, message, f"write `{ast.unparse(node)}[{types}]`")
 
 
-def _redeclared(spec: type, written: _Written) -> Iterator[Diagnostic]:
+def _redeclared(spec: type, written: _ClassSource) -> Iterator[Diagnostic]:
     """Variables of Quorate's classes that the author declares again, as another kind."""
     for name, one in written.declarations():
         for base in (base for base in spec.__mro__ if base.__module__.startswith(_MODULE)):

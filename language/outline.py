@@ -8,17 +8,17 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
-from .evaluation.evaluator import Evaluator
-from .ir.bounds import lifted
+from .evaluation.evaluator import IREvaluator
+from .ir.bounds import without_bounds
 from .ir.nodes import Action, Const, Fairness, Parameter, Property, Refinement, SpecIR, Variable
 from .ir.types import BOOL, RecordType, strings
 from .values.core import Value
 from .values.universe import Universe
 
 if TYPE_CHECKING:  # A check that holds may never need the plain engine.
-    from .cpython.machine import Machine
-    from .cpython.rules import Claim
-    from .cpython.semantics import CPython
+    from .cpython.machine import SpecMachine
+    from .cpython.rules import PropertyRule
+    from .cpython.semantics import CPythonSemantics
 
 OBJECT = RecordType("object", (("text", strings([])),))
 """The type of every value in an outline. It may hold anything, strings included."""
@@ -27,10 +27,10 @@ _UNSEEN = Const(BOOL, True)
 
 
 @dataclass(frozen=True)
-class Outline(SpecIR):
+class SpecOutline(SpecIR):
     """A spec whose meaning is `semantics`. `reason` says why the compiler refuses it."""
 
-    semantics: CPython = field(kw_only=True, compare=False, repr=False)
+    semantics: CPythonSemantics = field(kw_only=True, compare=False, repr=False)
     reason: str = field(kw_only=True, default="")
 
 
@@ -41,12 +41,12 @@ class OutlinedClaim(Property):
     cases: tuple[tuple[Value, ...], ...] = ()
 
 
-def outline_of(semantics: CPython, reason: str = "") -> Outline:
+def outline_of(semantics: CPythonSemantics, reason: str = "") -> SpecOutline:
     """The outline of a spec under CPython."""
     machine = semantics.machine
     program, rules = machine.program, machine.rules
     variables = (program.variables[name] for name in program.names)
-    return Outline(
+    return SpecOutline(
         program.spec.__name__,
         tuple(program.sorts.values()),
         tuple(Variable(one.name, OBJECT, _UNSEEN, one.durability) for one in variables),
@@ -69,7 +69,7 @@ def outline_of(semantics: CPython, reason: str = "") -> Outline:
     )
 
 
-def _claim(claim: Claim) -> OutlinedClaim:
+def _claim(claim: PropertyRule) -> OutlinedClaim:
     return OutlinedClaim(
         claim.name,
         claim.kind,
@@ -84,14 +84,16 @@ def _claim(claim: Claim) -> OutlinedClaim:
     )
 
 
-def universe_of(machine: Machine) -> Universe:
+def universe_of(machine: SpecMachine) -> Universe:
     """The classes and nodes that the traces of a machine may name."""
     return Universe(*machine.objects.view.tables(), machine.program.nodes, of_python=True)
 
 
-def semantics_of(spec: SpecIR, universe: Universe, *, bounded: bool = True) -> Evaluator | CPython:
+def semantics_of(
+    spec: SpecIR, universe: Universe, *, bounded: bool = True
+) -> IREvaluator | CPythonSemantics:
     """The evaluator of an IR, or CPython for an outline. Without `bounded`, no `within` counts."""
-    if not isinstance(spec, Outline):
-        return Evaluator(spec if bounded else lifted(spec), universe)
+    if not isinstance(spec, SpecOutline):
+        return IREvaluator(spec if bounded else without_bounds(spec), universe)
     own = spec.semantics
     return own if bounded else type(own)(own.machine, own.guard, own.machine.rules.actions)

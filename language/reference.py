@@ -15,16 +15,16 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from ..support.errors import UsageError
 from .base.kinds import Kind, TrapKind
 from .declare.members import DeclarationError, DeclarationErrors
-from .evaluation.evaluator import Evaluator
+from .evaluation.evaluator import IREvaluator
 from .evaluation.traps import is_about_order, is_limit, nothing_to_pop
-from .ir.capacity import OutOfRoom, Strings, parts
+from .ir.capacity import OutOfCapacity, StringFact, parts
 from .ir.types import BoolType, DictType, IntType, OptionType, SeqType, SetType
-from .schema.checking import Destination, check
+from .schema.checking import StoreTarget, check
 from .values.core import State, Value
 from .values.labels import Label, Transition, Trap, Trapped
 
 if TYPE_CHECKING:  # A check that holds may never need the plain engine.
-    from .cpython.machine import Cut, Machine, Step
+    from .cpython.machine import MachineStep, PrunedStep, SpecMachine
     from .cpython.snapshots import Snapshot
 
 R = TypeVar("R")
@@ -36,25 +36,25 @@ _LOWERED = ValueError.__name__, StopIteration.__name__
 _FIRST = {OptionType: "None", IntType: "0", BoolType: "False", SetType: "set()", SeqType: "[]"}
 
 
-class Reference:
+class ReferenceSemantics:
     """A `Semantics` with the evaluator's answers, which notes where CPython's are others.
 
     CPython is asked in the states that have been reached from an initial one, and in any state if
     values say everything about the spec's objects. It is not asked about a step in which the
-    evaluator meets a limit of the engines. Raises OutOfRoom.
+    evaluator meets a limit of the engines. Raises OutOfCapacity.
     """
 
-    def __init__(self, evaluator: Evaluator, machine: Callable[[], Machine]) -> None:
+    def __init__(self, evaluator: IREvaluator, machine: Callable[[], SpecMachine]) -> None:
         self._evaluator, self._make = evaluator, machine
         self._places = [
-            Destination(one.type, one.name, evaluator.universe) for one in evaluator.spec.variables
+            StoreTarget(one.type, one.name, evaluator.universe) for one in evaluator.spec.variables
         ]
         self._snapshots: dict[State, Snapshot] = {}
         self.difference = ""
         """The first step or property in which CPython has differed from the IR."""
 
     @cached_property
-    def machine(self) -> Machine | None:
+    def machine(self) -> SpecMachine | None:
         """The plain engine; None if it cannot run the spec."""
         with contextlib.suppress(*_NO_OPINION):
             made = self._make()
@@ -70,21 +70,21 @@ class Reference:
         return _shown(self.machine, snapshot, [one.subject for one in self._places])
 
     def checked(self, state: State) -> State:
-        """A state in the classes that users see. Raises OutOfRoom, `Trapped`, TypeError."""
+        """A state in the classes that users see. Raises OutOfCapacity, `Trapped`, TypeError."""
         return tuple(map(check, state, self._places))
 
     @cached_property
-    def _starts(self) -> list[Step] | None:
-        from .cpython.machine import Step
+    def _starts(self) -> list[MachineStep] | None:
+        from .cpython.machine import MachineStep
 
         if self.machine is not None:
             with contextlib.suppress(*_NO_OPINION), self.machine.entered():
-                found = [Step(_START, one) for one in self.machine.initial_states()]
+                found = [MachineStep(_START, one) for one in self.machine.initial_states()]
                 self._note(found)
                 return found
         return None
 
-    def _note(self, steps: Sequence[Step]) -> set[State]:
+    def _note(self, steps: Sequence[MachineStep]) -> set[State]:
         """Remember the snapshots at the ends of some steps, and return their states."""
         found = {self.values(end): end for _, end in steps if not isinstance(end, Trap)}
         self._snapshots.update(found)
@@ -110,7 +110,7 @@ class Reference:
     def _restored(self, model: Snapshot, state: State) -> Snapshot | None:
         assert self.machine is not None
         objects, program = self.machine.objects, self.machine.program
-        with contextlib.suppress(OutOfRoom, Trapped, TypeError), self.machine.entered():
+        with contextlib.suppress(OutOfCapacity, Trapped, TypeError), self.machine.entered():
             live, _ = objects.live(model)
             for place, value in zip(self._places, self.checked(state), strict=True):
                 objects.complete(live)[place.subject] = program.stored(place.subject, value)
@@ -131,7 +131,7 @@ class Reference:
         """See `Semantics`."""
         found = [Transition(_START, one) for one in self._evaluator.initial_states()]
 
-        def ask(machine: Machine) -> list[Transition]:
+        def ask(machine: SpecMachine) -> list[Transition]:
             return self._held(found, self._starts or [], machine.initial_states)
 
         return [one.target for one in (found if _limited(found) else self._asked([], ask, found))]
@@ -141,8 +141,8 @@ class Reference:
         with self._naming_strings(state, lambda machine, snapshot: machine.steps(snapshot)):
             found = self._evaluator.successors(state)
 
-        def ask(machine: Machine, snapshot: Snapshot) -> list[Transition]:
-            calls: dict[Any, tuple[Label, list[Transition], list[Step]]] = {}
+        def ask(machine: SpecMachine, snapshot: Snapshot) -> list[Transition]:
+            calls: dict[Any, tuple[Label, list[Transition], list[MachineStep]]] = {}
             for one in found:
                 calls.setdefault(_call(one.label), (one.label, [], []))[1].append(one)
             limited = {one.label.action for one in found if _limited([one])}
@@ -163,14 +163,14 @@ class Reference:
         with self._naming_strings(state, lambda machine, at: machine.labelled(at, label)):
             found = self._evaluator.taken(state, label)
 
-        def ask(machine: Machine, snapshot: Snapshot) -> list[Transition]:
+        def ask(machine: SpecMachine, snapshot: Snapshot) -> list[Transition]:
             again = partial(machine.labelled, snapshot, label)
             return self._held(found, again(), again)
 
         return found if _limited(found) else self._asked([state], ask, found)
 
     def _held(
-        self, theirs: list[Transition], own: list[Step], again: Callable[[], object]
+        self, theirs: list[Transition], own: list[MachineStep], again: Callable[[], object]
     ) -> list[Transition]:
         """The evaluator's ends of one call of an action, held against CPython's."""
         assert self.machine is not None
@@ -224,14 +224,16 @@ class Reference:
         self.difference = self.difference or what
 
     @contextlib.contextmanager
-    def _naming_strings(self, state: State, steps: Callable[..., list[Step]]) -> Iterator[None]:
+    def _naming_strings(
+        self, state: State, steps: Callable[..., list[MachineStep]]
+    ) -> Iterator[None]:
         """Ask for the one string that CPython stores, rather than for a table of all joins."""
         try:
             yield
-        except OutOfRoom as short:
+        except OutOfCapacity as short:
             for one in (
-                self._asked([state], steps, list["Step"]())
-                if short.room.key is Strings.JOINED
+                self._asked([state], steps, list["MachineStep"]())
+                if short.capacity.key is StringFact.JOINED
                 else ()
             ):
                 if not isinstance(one.target, Trap):
@@ -243,8 +245,8 @@ class Reference:
         """See `Semantics`."""
         found = self._evaluator.cut(state)
 
-        def ask(machine: Machine, snapshot: Snapshot) -> list[Label]:
-            cuts: list[Cut] = []
+        def ask(machine: SpecMachine, snapshot: Snapshot) -> list[Label]:
+            cuts: list[PrunedStep] = []
             machine.steps(snapshot, cuts=cuts)
             if {one.label.action for one in cuts} != {one.action for one in found}:
                 self._differs("a `within`")
@@ -259,10 +261,12 @@ class Reference:
             return ""
         if label is not None and _limited(self.taken(state, label)):
             return ""
-        from .cpython.semantics import CPython, ExactState
+        from .cpython.semantics import CPythonSemantics, ExactState
 
         with contextlib.suppress(*_NO_OPINION):
-            return CPython(self.machine).printed(ExactState.of(self.machine, snapshot), label)
+            return CPythonSemantics(self.machine).printed(
+                ExactState.of(self.machine, snapshot), label
+            )
         return ""
 
     # -- properties --------------------------------------------------------------------------------
@@ -300,7 +304,7 @@ class Reference:
         arguments: Sequence[Value],
         theirs: Callable[[], bool],
     ) -> bool:
-        def own(machine: Machine, *snapshots: Snapshot) -> bool:
+        def own(machine: SpecMachine, *snapshots: Snapshot) -> bool:
             return machine.is_true(getattr(machine.rules.claims[name], part), snapshots, arguments)
 
         return self._value(name, states, own, theirs)
@@ -309,7 +313,7 @@ class Reference:
         """See `Semantics`."""
         theirs = partial(self._evaluator.allowed, state)
 
-        def own(machine: Machine, snapshot: Snapshot) -> bool:
+        def own(machine: SpecMachine, snapshot: Snapshot) -> bool:
             return machine.allowed(snapshot)
 
         return self._value("the constraint", [state], own, theirs)
@@ -319,7 +323,7 @@ class Reference:
         (link,) = (one for one in self._evaluator.spec.refinements if one.name == refinement_name)
         names = [one.name for one in link.abstract.variables]
 
-        def own(machine: Machine, snapshot: Snapshot) -> State:
+        def own(machine: SpecMachine, snapshot: Snapshot) -> State:
             return _shown(*machine.abstract(refinement_name, snapshot), names)
 
         theirs = partial(self._evaluator.abstract, refinement_name, state)
@@ -331,7 +335,7 @@ class Reference:
         """The value of a method that only looks. Raises `Trapped`."""
         found = _caught(theirs)
 
-        def ask(machine: Machine, *snapshots: Snapshot) -> R | Trap:
+        def ask(machine: SpecMachine, *snapshots: Snapshot) -> R | Trap:
             again = partial(own, machine, *snapshots)
             ours = _caught(again)
             traps, others = ([one] if isinstance(one, Trap) else [] for one in (ours, found))
@@ -349,7 +353,7 @@ class Reference:
 
 
 def same_failure(
-    machine: Machine, own: Sequence[Trap], theirs: Sequence[Trap], again: Callable[[], object]
+    machine: SpecMachine, own: Sequence[Trap], theirs: Sequence[Trap], again: Callable[[], object]
 ) -> bool:
     """True if the traps of CPython and those of compiled code mean the same verdict.
 
@@ -366,7 +370,7 @@ def same_failure(
     return ordinary and machine.sees_order(again)
 
 
-def _shown(machine: Machine, snapshot: Snapshot, names: Sequence[str]) -> State:
+def _shown(machine: SpecMachine, snapshot: Snapshot, names: Sequence[str]) -> State:
     places = map(list(machine.program.variables).index, names)
     return tuple([machine.objects.value(snapshot[at], snapshot, at) for at in places])
 
@@ -375,7 +379,7 @@ def _call(label: Label) -> object:
     return label.action, label.parameters
 
 
-def _traps(steps: Sequence[Transition | Step]) -> list[Trap]:
+def _traps(steps: Sequence[Transition | MachineStep]) -> list[Trap]:
     return [one.target for one in steps if isinstance(one.target, Trap)]
 
 

@@ -1,4 +1,4 @@
-"""Repeats work with more provisional room until that is enough (see `ir/capacity.py`)."""
+"""Repeats work with more provisional capacity until that is enough (see `ir/capacity.py`)."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Concatenate, ParamSpec, TypeVar, cast
 
 from ..support.limits import Deadline
 from .base.diagnostics import Code, SpecErrors
-from .ir.capacity import OutOfRoom, RoomLimitError
+from .ir.capacity import OutOfCapacity, RoomLimitError
 
 if TYPE_CHECKING:
     from .instance import Instance
@@ -22,22 +22,22 @@ R = TypeVar("R")
 _under_way: ContextVar[frozenset[int]] = ContextVar("under_way", default=frozenset())
 
 
-def with_room(instance: Instance, work: Callable[[], R], seconds: float | None = None) -> R:
-    """Run `work`, and again with a grown instance each time that it runs out of room.
+def with_capacity(instance: Instance, work: Callable[[], R], seconds: float | None = None) -> R:
+    """Run `work`, and again with a grown instance each time that it runs out of capacity.
 
     No further attempt begins after `seconds`. Raises RoomLimitError.
     """
     if id(instance) in _under_way.get():
-        # The outermost work starts over: half a proof with less room proves nothing.
+        # The outermost work starts over: half a proof with less capacity proves nothing.
         return work()
     token = _under_way.set(_under_way.get() | {id(instance)})
     deadline = Deadline(seconds or None)
-    short: OutOfRoom | None = None
+    short: OutOfCapacity | None = None
     try:
         while True:
             try:
                 return work()
-            except OutOfRoom as error:
+            except OutOfCapacity as error:
                 short = error.with_traceback(None)  # frees the states of this attempt
             if deadline.is_over:
                 raise RoomLimitError(short, "the time limit was reached")
@@ -54,16 +54,16 @@ def with_room(instance: Instance, work: Callable[[], R], seconds: float | None =
 
 
 def growing(work: Callable[Concatenate[Instance, P], R]) -> Callable[Concatenate[Instance, P], R]:
-    """Decorate a function of an instance so that it runs `with_room`."""
+    """Decorate a function of an instance so that it runs `with_capacity`."""
 
     @functools.wraps(work)
     def run(instance: Instance, *args: P.args, **kwargs: P.kwargs) -> R:
-        return with_room(instance, lambda: work(instance, *args, **kwargs))
+        return with_capacity(instance, lambda: work(instance, *args, **kwargs))
 
     return cast("Callable[Concatenate[Instance, P], R]", run)
 
 
-class Growing:
+class GrowingEvaluator:
     """An evaluator that grows by itself, for steps out of the states of the instance `like`."""
 
     def __init__(self, instance: Instance, like: Instance) -> None:
@@ -74,10 +74,10 @@ class Growing:
 
     def __call__(self, work: Callable[[Semantics], R]) -> R:
         """Do some work with the evaluator. Raises RoomLimitError."""
-        return with_room(self._instance, lambda: work(self.evaluator()))
+        return with_capacity(self._instance, lambda: work(self.evaluator()))
 
     def evaluator(self) -> Semantics:
-        """The evaluator as it is now. It raises OutOfRoom."""
+        """The evaluator as it is now. It raises OutOfCapacity."""
         if self._made[0] is not self._instance.ir:
             self._made = self._instance.ir, self._instance.evaluator()
         return self._made[1]

@@ -10,12 +10,12 @@ from .declare.computed import defer
 from .declare.declarations import start
 from .declare.members import CONSTRUCTOR
 from .declare.parts import mix_in
-from .process.declaration import Process
+from .process.declaration import ProcessMethod
 from .runtime.collections import Nodes
 from .values.core import Node, State
 
 if TYPE_CHECKING:
-    from .cpython.program import Program
+    from .cpython.program import SpecProgram
 
 
 class Spec:
@@ -28,7 +28,7 @@ class Spec:
 
     __quorate_spec__ = True
     if TYPE_CHECKING:
-        __shape: Program
+        __shape: SpecProgram
 
     def __init_subclass__(cls, **options: Any) -> None:
         super().__init_subclass__(**options)
@@ -43,7 +43,9 @@ class Spec:
             type.__setattr__(cls, CONSTRUCTOR, start(own))
         defer(cls)
         mix_in(cls)
-        if any(isinstance(one, Process) for base in cls.__mro__ for one in vars(base).values()):
+        if any(
+            isinstance(one, ProcessMethod) for base in cls.__mro__ for one in vars(base).values()
+        ):
             from .process.expansion import expand
 
             expand(cls)

@@ -10,15 +10,15 @@ from collections import Counter
 from itertools import permutations
 
 from .declare.members import DeclarationError
-from .ir.capacity import OutOfRoom, surveyed
+from .ir.capacity import OutOfCapacity, surveyed
 from .ir.nodes import PropertyKind, SpecIR
-from .reference import Reference
+from .reference import ReferenceSemantics
 from .values.labels import Trap, Trapped
 
 MOST_STEPS, LONGEST = 2000, 32
 
 
-def new_strings(reference: Reference, spec: SpecIR, most: int) -> tuple[set[str], bool]:
+def new_strings(reference: ReferenceSemantics, spec: SpecIR, most: int) -> tuple[set[str], bool]:
     """About `most` strings that `str` lacks, from the levels down to the first violation.
 
     Also whether the steps were used up.
@@ -32,7 +32,7 @@ def new_strings(reference: Reference, spec: SpecIR, most: int) -> tuple[set[str]
     token, steps = surveyed.set(found), 0
     try:
         with (
-            contextlib.suppress(OutOfRoom, Trapped, DeclarationError, TypeError),
+            contextlib.suppress(OutOfCapacity, Trapped, DeclarationError, TypeError),
             machine.entered(),
         ):
             level = [one for one in machine.initial_states() if not isinstance(one, Trap)]

@@ -14,7 +14,7 @@ from hypothesis import settings
 from quorate.cli.catalog import packages
 from quorate.language import instantiate
 from quorate.language.base.stack import on_large_stack
-from quorate.language.reference import Reference
+from quorate.language.reference import ReferenceSemantics
 from quorate.language.schema.shape import shape_of
 from quorate.language.spec import sizes
 from quorate.support.errors import UsageError
@@ -59,19 +59,21 @@ def garbage_of_one_file():
     gc.freeze()
 
 
-_NOTE = Reference._differs
+_NOTE = ReferenceSemantics._differs
 
 
 @pytest.fixture(autouse=True)
 def cpython_agrees(monkeypatch):
     """Fail where `reference()` finds that CPython differs from the IR, which it only notes."""
-    monkeypatch.setattr(Reference, "_differs", lambda _, what: pytest.fail(f"{what} differs"))
+    monkeypatch.setattr(
+        ReferenceSemantics, "_differs", lambda _, what: pytest.fail(f"{what} differs")
+    )
 
 
 @pytest.fixture
 def cpython_may_differ(monkeypatch):
     """For a spec that is known to mean something else when it is compiled."""
-    monkeypatch.setattr(Reference, "_differs", _NOTE)
+    monkeypatch.setattr(ReferenceSemantics, "_differs", _NOTE)
 
 
 _INSTANCES = {}

@@ -13,9 +13,9 @@ from itertools import product
 
 import networkx
 
-from quorate.language.evaluation.evaluator import Evaluator
+from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.instance import Instance
-from quorate.language.ir.bounds import lifted
+from quorate.language.ir.bounds import without_bounds
 from quorate.language.ir.nodes import Action, Fairness, Kind, Property, PropertyKind
 from quorate.language.semantics import Semantics
 from quorate.language.values.core import State, Value
@@ -172,7 +172,7 @@ class Judge:
             return fair or action.kind not in {*FAULTS, Kind.REQUEST}
 
         instance = self.runs.instance
-        free = Evaluator(lifted(instance.ir, is_bounded), instance.universe)
+        free = IREvaluator(without_bounds(instance.ir, is_bounded), instance.universe)
         steps = (step for state in self.runs.states for step in free.successors(state))
         return {step.target for step in steps if not isinstance(step.target, Trap)}
 

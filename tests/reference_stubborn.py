@@ -11,9 +11,9 @@ from quorate.checkers.specs.explorer.lowering.marks import keys_of
 from quorate.checkers.specs.explorer.stubborn.places import MISSING, follow
 from quorate.checkers.specs.explorer.stubborn.rules import LOST, POSTPONED, rules_of
 from quorate.checkers.specs.explorer.stubborn.search import PRESERVED
-from quorate.language.evaluation.evaluator import Evaluator
-from quorate.language.ir.bounds import lifted
-from quorate.language.ir.capacity import OutOfRoom
+from quorate.language.evaluation.evaluator import IREvaluator
+from quorate.language.ir.bounds import without_bounds
+from quorate.language.ir.capacity import OutOfCapacity
 from quorate.language.ir.nodes import PropertyKind
 from quorate.language.values.domains import values_of
 from quorate.language.values.labels import Trap, Trapped
@@ -28,8 +28,8 @@ class Twin:
         kept = tuple(item for item in instance.ir.properties if item.kind in PRESERVED)
         self.ir = replace(instance.ir, properties=kept, refinements=())
         self.universe, self.deadlock = instance.universe, deadlock
-        self.evaluator = Evaluator(self.ir, self.universe)
-        self.unbounded = Evaluator(lifted(self.ir), self.universe)
+        self.evaluator = IREvaluator(self.ir, self.universe)
+        self.unbounded = IREvaluator(without_bounds(self.ir), self.universe)
         initial = [s for s in self.evaluator.initial_states() if not isinstance(s, Trap)]
         self.rules = rules_of(self.ir, self.universe, initial, deadlock)
         self.keys = {action.name: keys_of(action) for action in self.ir.actions}
@@ -59,7 +59,7 @@ class Twin:
         """Pairs of transition and target; None if a step traps or needs more room."""
         try:
             found = self.evaluator.successors(self.states[state])
-        except OutOfRoom:
+        except OutOfCapacity:
             return None
         if any(isinstance(step.target, Trap) for step in found):
             return None
@@ -75,7 +75,7 @@ class Twin:
             }
             if not self.evaluator.allowed(values):
                 return met | {CUT}
-        except (Trapped, OutOfRoom):
+        except (Trapped, OutOfCapacity):
             return {VALUELESS}
         if self.steps(state) is None:
             return met | {TRAP}

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from quorate.language.evaluation.evaluator import Evaluator
+from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.ir.nodes import TrapKind
 from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.verifier import verify
@@ -15,7 +15,7 @@ from quorate.tests.two_phase_commit_ir import two_phase_commit
 def test_two_phase_commit_counts_as_tlc_does() -> None:
     spec = two_phase_commit(3)
     assert verify(spec) == []
-    found = reference_search(Evaluator(spec), spec.properties)
+    found = reference_search(IREvaluator(spec), spec.properties)
     assert (found.distinct, found.generated, found.depth) == (288, 1146, 11)
     assert found.complete
     assert found.deadlocks == []
@@ -26,7 +26,7 @@ def test_two_phase_commit_counts_as_tlc_does() -> None:
 
 def test_always_possible_depends_on_the_actions_allowed() -> None:
     spec = two_phase_commit(3)
-    semantics = Evaluator(spec)
+    semantics = IREvaluator(spec)
     found = reference_search(semantics)
     ended = {state for state in found.states if semantics.holds("can_end", state)}
     by = next(item.by for item in spec.properties if item.name == "can_end")
@@ -54,7 +54,7 @@ COUNTER = """
 def test_counts_of_a_counter(
     more: str, distinct: int, generated: int, depth: int, complete: bool
 ) -> None:
-    found = reference_search(Evaluator(parse_ir(COUNTER.replace("{more}", more))))
+    found = reference_search(IREvaluator(parse_ir(COUNTER.replace("{more}", more))))
     assert (found.distinct, found.generated, found.depth) == (distinct, generated, depth)
     assert found.complete is complete
 
@@ -62,24 +62,24 @@ def test_counts_of_a_counter(
 def test_a_state_outside_the_constraint_is_checked_but_not_expanded() -> None:
     more = "(constraint (lt self.x 2)) (property small always (lt self.x 2))"
     spec = parse_ir(COUNTER.replace("{more}", more))
-    found = reference_search(Evaluator(spec), spec.properties)
+    found = reference_search(IREvaluator(spec), spec.properties)
     assert found.violated == {"small": 3}
     assert (2,) not in found.states
 
 
 def test_the_first_trap_ends_the_search() -> None:
     text = COUNTER.replace("{more}", "").replace("(lt self.x 4)", "#true")
-    found = reference_search(Evaluator(parse_ir(text)))
+    found = reference_search(IREvaluator(parse_ir(text)))
     assert found.trap is not None
     assert (found.trap.kind, found.trap_length, found.complete) == (TrapKind.BOUND, 7, False)
 
 
 def test_a_limit_makes_the_search_incomplete() -> None:
-    found = reference_search(Evaluator(two_phase_commit(3)), max_states=50)
+    found = reference_search(IREvaluator(two_phase_commit(3)), max_states=50)
     assert not found.complete
     assert 50 < found.distinct < 288
 
 
 def test_deadlocks_are_states_without_successors() -> None:
-    found = reference_search(Evaluator(parse_ir(COUNTER.replace("{more}", ""))))
+    found = reference_search(IREvaluator(parse_ir(COUNTER.replace("{more}", ""))))
     assert found.deadlocks == [(4,)]

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from ..language.cpython.views import ObjectView, as_viewed
 from ..language.values.core import FrozenBag, Value
 from ..language.values.frozen_dicts import OrderedItems
-from ..language.values.mutable_records import original
+from ..language.values.mutable_records import original_class
 from ..language.values.tuples import is_row
 from .formatting import FEW, record_fields, record_name, show, sorted_values
 from .partial_states import IGNORE, AnyOf, Named
@@ -60,7 +60,7 @@ def differences(left: Value, right: Value, field: str) -> Iterator[FieldDiff]:
             is_row(left) or record_fields(right)
         ):
             yield from _spliced(left, tuple(right), field)
-        case _ if record_fields(left) and original(type(left)) is original(type(right)):
+        case _ if record_fields(left) and original_class(type(left)) is original_class(type(right)):
             yield from _records(left, right, field)
         case ObjectView(), _ if record_name(left) == record_name(right):
             for name, value in record_fields(left):

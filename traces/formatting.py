@@ -8,7 +8,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from enum import Enum
 
-from ..language.declare.processes import Move, Place
+from ..language.declare.processes import ProcessStep, ProgramPoint
 from ..language.values.core import FrozenBag, Node, Text, Value, order_key
 from ..language.values.enums import name_of
 from ..language.values.frozen_dicts import OrderedItems
@@ -98,10 +98,10 @@ def step_text(label: Label) -> str:
     return f"{label.action}({', '.join(values)})"
 
 
-def move_text(move: Move) -> str:
+def move_text(move: ProcessStep) -> str:
     """The course of a process's step: the points with their lines, and the locals that it keeps."""
 
-    def told(place: Place) -> str:
+    def told(place: ProgramPoint) -> str:
         return f"{place.name} ({os.path.basename(place.file)}:{place.line})"
 
     who = f"{move.process.name}({', '.join(map(show, move.arguments))})"

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import Any
 
-from ..language.declare.processes import Move, ProcessTable, move_of
+from ..language.declare.processes import ProcessStep, ProcessTable, move_of
 from ..language.values.core import State
 from ..language.values.labels import Label, Trap
 from ..support.errors import FileError
@@ -227,7 +227,7 @@ class Trace:
         """The state at an index, as variable -> value."""
         return dict(zip(self.variables, self.states[index], strict=True))
 
-    def move(self, step: int) -> Move | None:
+    def move(self, step: int) -> ProcessStep | None:
         """The process that takes the step to the state of this index, if one does.
 
         The index after the last stands for the step that fails, or that the spec forbids.

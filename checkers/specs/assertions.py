@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from ...language.evaluation.traps import ASSERTIONS, has_assertions
 from ...language.instance import Instance
 from ...language.ir.nodes import SpecIR, TrapKind
-from ...language.retries import with_room
+from ...language.retries import with_capacity
 from ...language.values.labels import Trap
 from ...support.errors import UsageError
 from ...traces.trace import Trace
@@ -41,7 +41,7 @@ def failure(trace: Trace) -> Violation:
 def require_start(instance: Instance) -> None:
     """Raise UsageError if an assertion fails in `start`: no run can be compared with the spec."""
     if has_assertions(instance.ir.start):
-        for one in with_room(instance, lambda: instance.evaluator().initial_states()):
+        for one in with_capacity(instance, lambda: instance.evaluator().initial_states()):
             if isinstance(one, Trap) and one.kind is TrapKind.ASSERT:
                 raise UsageError(f"{instance.name}: {start_failure(instance, one).message}")
 

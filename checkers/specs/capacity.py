@@ -50,7 +50,7 @@ def _answer(
     name: str, instance: Instance, check: Callable[..., CheckResult], options: dict[str, Any]
 ) -> CheckResult:
     # Processes that only compile import the explorer's package, and need none of these.
-    from ...language.retries import with_room
+    from ...language.retries import with_capacity
     from ...support.memory import peak_memory
     from ..result import CheckResult, PropertyVerdict, Verdict
 
@@ -71,7 +71,7 @@ def _answer(
     begun, attempts = time.perf_counter(), itertools.count()
     seconds = getattr(options.get("budget"), "time_limit", options.get("time_limit"))
     try:
-        return with_room(instance, confirmed, seconds)
+        return with_capacity(instance, confirmed, seconds)
     except LimitReached as limit:
         if isinstance(so_far := limit.so_far, CheckResult) and so_far.engine == name:
             return (

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from ...language.declare.strings import named_strings
 from ...language.instance import Instance
-from ...language.ir.analysis.guard_values import supply
+from ...language.ir.analysis.guard_values import candidates_of
 from ...language.ir.capacity import parts
 from ...language.ir.types import is_string
 
@@ -27,7 +27,7 @@ def untried_strings(instance: Instance) -> Iterator[str]:
         if any(map(is_string, parts(parameter.type)))
         # The IR does not tell `str` from a `ClauseLiteral`.
         and re.search(r"\bstr\b", str(hints.get(action.name, {}).get(parameter.name)))
-        and supply(action, depth) is None
+        and candidates_of(action, depth) is None
     ]
     if free:
         names = sorted(named_strings(shape.spec))

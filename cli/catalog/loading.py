@@ -19,7 +19,7 @@ from typing import Any
 
 from ...language.base.diagnostics import Code, Diagnostic, SpecErrors
 from ...language.declare.computed import advice_at
-from ...language.ir.nodes import Span
+from ...language.ir.nodes import SourceSpan
 from ...support.errors import UsageError
 from ...support.files import read_python
 from ...support.installation import ROOT
@@ -130,7 +130,7 @@ def _parse(path: Path) -> None:
     except SyntaxError as error:
         line, column = error.lineno or 1, error.offset or 1
         end_line, end_column = error.end_lineno or line, error.end_offset or column + 1
-        span = Span(str(path), line, column, end_line, max(end_column, column + 1))
+        span = SourceSpan(str(path), line, column, end_line, max(end_column, column + 1))
         raise SpecErrors([Diagnostic(Code.SYNTAX, error.msg, span)]) from None
     except UnicodeDecodeError as error:
         raise UsageError(f"{path}: not a Python file (byte {error.start} is not UTF-8)") from None
@@ -186,7 +186,7 @@ def _import_error(error: BaseException, what: str) -> Exception:
     if isinstance(error, SpecErrors):
         return error
     if isinstance(error, SyntaxError) and error.filename:
-        span = Span(
+        span = SourceSpan(
             error.filename,
             error.lineno or 1,
             error.offset or 1,

@@ -17,7 +17,7 @@ from ...language.instance import Instance
 from ...language.ir.capacity import parts
 from ...language.ir.types import INT
 from ...language.tla.domains import LARGEST
-from ...language.tla.module import Checked, Module, write_module
+from ...language.tla.module import TlaModule, TlcChecks, write_module
 from ...support.errors import UsageError
 from ...support.escaping import plain
 from ...support.files import write_whole
@@ -143,7 +143,7 @@ def export_model(model: Model, settings: Settings, out: Path) -> Status:
     return Status.HOLDS
 
 
-def module_of(model: Model, settings: Settings) -> Module:
+def module_of(model: Model, settings: Settings) -> TlaModule:
     """The module of an instance. Raises UsageError, SpecErrors."""
     instance = require_same(model, build(model, settings.parameters, settings.flaws))
     limits = list(_limits(instance, settings))
@@ -153,7 +153,7 @@ def module_of(model: Model, settings: Settings) -> Module:
     options = instance_options(settings, parameters)
     command = " ".join(["quorate export", model.name, "--to tla", *options])
     properties = settings.properties
-    checked = Checked(
+    checked = TlcChecks(
         properties=model.properties if properties is None else properties,
         deadlock=settings.deadlock,
         symmetry=bool(settings.symmetry),

@@ -7,7 +7,7 @@ import shlex
 from pathlib import Path
 from typing import Annotated
 
-from ...language.retries import with_room
+from ...language.retries import with_capacity
 from ...support.errors import UsageError
 from ...support.plurals import counted
 from ...traces import itf
@@ -63,7 +63,7 @@ def import_trace(path: Path, model: Model, settings: Settings, out: Path | None)
     instance = require_same(model, build(model, settings.parameters, settings.flaws))
     parameters = stored(instance.parameters)
     meta = TraceMeta(model.name, note=f"written by {foreign.tool}", processes=instance.processes)
-    trace = with_room(instance, lambda: match_trace(foreign, instance, meta))
+    trace = with_capacity(instance, lambda: match_trace(foreign, instance, meta))
     words = ["quorate", "import", str(path), "--model", model.name]
     command = shlex.join([*words, *instance_options(settings, parameters)])
     trace = sign(trace, model, settings, parameters, command)

@@ -14,7 +14,7 @@ from ...checkers.result import Verdict
 from ...checkers.specs.stepping import conditions
 from ...checkers.specs.stepping.navigator import DEADLOCK, SOUGHT, NamedPath, StateNavigator
 from ...language.instance import Instance
-from ...language.retries import with_room
+from ...language.retries import with_capacity
 from ...reports.contents import Glossary
 from ...reports.exploring import address, next_part, run_part
 from ...support.errors import UsageError
@@ -62,7 +62,7 @@ class Session:
         opened = self._opened[question.trace]
         work: Callable[[_Opened, Question], dict[str, Any]]
         work = {"view": self._view, "search": self._search, "save": self._save}[question.kind]
-        return with_room(opened.instance, lambda: work(opened, question))
+        return with_capacity(opened.instance, lambda: work(opened, question))
 
     def _traces(self) -> Iterator[str]:
         """Yield the names of the model's traces in the folder."""
@@ -108,7 +108,7 @@ class Session:
         anew = question.anew or not (here.steps or opened.navigator.starts[1:])
         told = f"No run leads there{'' if anew else ' from this state'} within the bounds."
         try:
-            found = with_room(
+            found = with_capacity(
                 opened.instance, lambda: opened.shortest(None if anew else here, goal, seconds)
             )
         except Limit.TIME.reached() as limit:
@@ -232,4 +232,4 @@ class _Opened:
 
 def _decoded(document: dict[str, Any], instance: Instance) -> Trace:
     read = document_of(document, "the trace")
-    return with_room(instance, lambda: itf.decode(read, instance.ir, instance.universe))
+    return with_capacity(instance, lambda: itf.decode(read, instance.ir, instance.universe))

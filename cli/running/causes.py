@@ -24,7 +24,7 @@ from ...language.base.source_maps import original_line
 from ...language.instance import Instance
 from ...language.ir import types
 from ...language.ir.types import Type
-from ...language.retries import with_room
+from ...language.retries import with_capacity
 from ...language.runtime.frozen import freeze
 from ...language.values.core import FrozenBag, FrozenMap, Value
 from ...language.values.domains import is_value
@@ -107,7 +107,7 @@ def cause_of(
     at, wrong = len(steps), seen
     if trace.meta.flaws and not (seen.has_failed or state_differences(seen.expected, seen.shown)):
         correct = without_flaws(model, instance)
-        at, wrong = with_room(correct, partial(_flawed_step, trace, correct)) or (at, wrong)
+        at, wrong = with_capacity(correct, partial(_flawed_step, trace, correct)) or (at, wrong)
     line = _suspect(steps[at - 1], wrong) if 0 < at <= len(steps) else None
     return Cause(
         line and _line(line), tuple(_broken(model, instance, seen)), tuple(map(_entered, steps))

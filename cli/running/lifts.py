@@ -10,7 +10,7 @@ from ...checkers.code.lifting.chain import RefinementChain, refinements_to
 from ...checkers.code.lifting.engine import TraceLifter
 from ...harness.replay import replay
 from ...language.instance import Instance
-from ...language.retries import with_room
+from ...language.retries import with_capacity
 from ...support.errors import UsageError
 from ...support.suggestions import unknown
 from ...traces.claims.lifted import LiftedTrace
@@ -64,7 +64,7 @@ class Lift:
         if not (about.flaws and about.property):
             return False
         concrete = without_flaws(self.target, chain.concrete)
-        ended = with_room(
+        ended = with_capacity(
             concrete,
             lambda: replay(run, concrete.evaluator(), ir=concrete.ir, universe=concrete.universe),
         )

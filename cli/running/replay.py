@@ -14,7 +14,7 @@ from ...harness.adapter import Adapter, Control
 from ...harness.judgement import ReplayVerdict, judge_replay, of_correct
 from ...harness.replay import IMPLEMENTATION, PARTED, ReplayResult, follow, replay, unproven
 from ...language.instance import Instance
-from ...language.retries import with_room
+from ...language.retries import with_capacity
 from ...support.errors import UsageError
 from ...traces import itf
 from ...traces.claims.continuation import can_continue, escape_path
@@ -97,7 +97,7 @@ def run(loaded: Loaded, against: str | None) -> ReplayResult:
     """Replay on the spec and, where one is named, on an implementation. Raises UsageError."""
     if against is not None and (lift := lift_of(loaded.model, against)):
         return _lifted(loaded, lift, against.removeprefix(lift.entry.name))
-    return with_room(loaded.instance, lambda: _run(loaded, against))
+    return with_capacity(loaded.instance, lambda: _run(loaded, against))
 
 
 def _lifted(loaded: Loaded, lift: Lift, suffix: str) -> ReplayResult:
@@ -119,7 +119,7 @@ def _lifted(loaded: Loaded, lift: Lift, suffix: str) -> ReplayResult:
 def _correct(loaded: Loaded, work: Callable[[Instance], R]) -> R:
     """Do some work on the trace's instance without flaws."""
     correct = without_flaws(loaded.model, loaded.instance)
-    return with_room(correct, lambda: work(correct))
+    return with_capacity(correct, lambda: work(correct))
 
 
 def _run(loaded: Loaded, against: str | None) -> ReplayResult:
@@ -237,7 +237,7 @@ def _gone_on(
     """For a flaw that gets the design stuck, test if the code goes on as the correct design."""
     trace = loaded.trace
     correct = without_flaws(loaded.model, loaded.instance)
-    longer = with_room(correct, lambda: _continued(trace, correct))
+    longer = with_capacity(correct, lambda: _continued(trace, correct))
     if longer is None:
         return result
     followed = follow(longer, adapter, ir=correct.ir, flaws=flaws)
@@ -313,4 +313,4 @@ def files_of(given: Iterable[Path]) -> Iterator[Path]:
 
 
 def _decode(document: ItfDocument, instance: Instance) -> Trace:
-    return with_room(instance, lambda: itf.decode(document, instance.ir, instance.universe))
+    return with_capacity(instance, lambda: itf.decode(document, instance.ir, instance.universe))

@@ -14,7 +14,7 @@ from typing import NoReturn, ParamSpec
 
 from ...checkers.errors import SpecProblem
 from ...language.base.diagnostics import SpecErrors
-from ...language.ir.capacity import OutOfRoom
+from ...language.ir.capacity import OutOfCapacity
 from ...support.errors import UsageError
 from ...support.escaping import plain
 from ...support.limits import LimitReached
@@ -177,7 +177,7 @@ def outcome(command: Callable[[], Status]) -> Status:
     except KeyboardInterrupt:
         say("interrupted: inconclusive")
         return Status.INCONCLUSIVE
-    except (LimitReached, OutOfRoom) as limit:
+    except (LimitReached, OutOfCapacity) as limit:
         say(f"inconclusive: {limit}")
         return Status.INCONCLUSIVE
     except BrokenPipeError:

@@ -39,7 +39,7 @@ def never_ran(result: object) -> str:
 
 @contextmanager
 def strict_awaiting(adapter: object = None) -> Iterator[None]:
-    """Make a call of a `AsyncCaller` fail if it drops a coroutine, of which Python only warns.
+    """Make a call of an `AsyncCaller` fail if it drops a coroutine, of which Python only warns.
 
     The background work of sessions is watched meanwhile, for the same reason. For an `adapter` on
     the scheduled loop, the standard library stays intercepted from one session to the next.

@@ -10,8 +10,8 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 from functools import cached_property
 
-from ...language.cpython.semantics import CPython
-from ...language.evaluation.evaluator import Evaluator
+from ...language.cpython.semantics import CPythonSemantics
+from ...language.evaluation.evaluator import IREvaluator
 from ...language.ir.nodes import Fairness, Kind
 from ...language.ir.walk import state_written
 from ...language.progress import FairnessObligation, obligations_met
@@ -33,11 +33,11 @@ class FairnessProbe:
 
     loop: LassoCycle
     run: SessionRun
-    evaluator: Evaluator | CPython
+    evaluator: IREvaluator | CPythonSemantics
     trusted: Collection[str | Kind]
 
     def require_fair(self) -> None:
-        """Raise Stopped if the code would leave the loop, or if that cannot be tested."""
+        """Raise ReplayStopped if the code would leave the loop, or if that cannot be tested."""
         trace, first = self.loop.trace, self.loop.places.start
         owed: dict[Fairness, dict[FairnessObligation, str]] = {}
         timers: list[str] = []

@@ -18,7 +18,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any, NamedTuple, TypeVar
 
-from ...language.declare.processes import ALL_ENDED, Move, ProcessTable, move_of
+from ...language.declare.processes import ALL_ENDED, ProcessStep, ProcessTable, move_of
 from ...language.ir.nodes import Kind as StepKind
 from ...language.values.labels import Label
 from ...traces.differences import state_differences
@@ -49,7 +49,7 @@ class _TakenStep(NamedTuple):
     label: Label | None
     before: Named
     after: Named
-    move: Move | None
+    move: ProcessStep | None
 
 
 @dataclass

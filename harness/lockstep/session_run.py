@@ -94,10 +94,10 @@ class CallExecutor(Protocol):
     """An executor for the methods of a session."""
 
     def __call__(self, what: str, function: Callable[[], T]) -> T:
-        """Return the function's result. Raises Stopped if it fails or hangs."""
+        """Return the function's result. Raises ReplayStopped if it fails or hangs."""
 
     def pause(self, seconds: float) -> None:
-        """Let the session's tasks run for a time. Raises Stopped if one of them hangs."""
+        """Let the session's tasks run for a time. Raises ReplayStopped if one of them hangs."""
 
     def close(self) -> None:
         """No more calls come."""
@@ -182,7 +182,7 @@ class ThreadExecutor:
 
 
 class SessionRun:
-    """One session of an adapter. Methods raise Stopped when the run ends.
+    """One session of an adapter. Methods raise ReplayStopped when the run ends.
 
     The adapter receives copies of values. `patience` is the time to wait after each step for a
     `ReportsQuiescence` session to become quiet. `compared` records the variables it shows. `texts`
@@ -276,8 +276,8 @@ class SessionRun:
     def finish(self, last: Named, seconds: float, *, passive: bool) -> None:
         """Let pending work run on after the last step, in which the spec reached `last`.
 
-        Raises Stopped if that work raises, or changes the state though the spec is `passive`. Only
-        then is the wait long: other specs have steps for the passing of time.
+        Raises ReplayStopped if that work raises, or changes the state though the spec is `passive`.
+        Only then is the wait long: other specs have steps for the passing of time.
         """
         if (scheduled := self._scheduled) is not None and not self._calls.stuck:
             pending = listed(scheduled.pending())
@@ -305,7 +305,7 @@ class SessionRun:
         """Try crashes between the effects of the last step, and return their number.
 
         `steps` are the spec's steps from the previous state, and `crashed` gives the states after
-        its crashes there. Raises Stopped for a crash that the spec lacks.
+        its crashes there. Raises ReplayStopped for a crash that the spec lacks.
         """
         session, crashes = self._tears, [one for one in steps if one.kind is Kind.CRASH]
         if session is None or not crashes:
@@ -319,8 +319,9 @@ class SessionRun:
     def attempt(self, label: Label, before: Named, is_allowed: Callable[[Named], bool]) -> bool:
         """Try a step that the spec forbids here. Return True if nothing changed.
 
-        Raises Stopped if it leads to a state that is not allowed. A step of several events may end
-        between two of them, where the spec has no state; `ComparisonCoverage.halfway` counts those.
+        Raises ReplayStopped if it leads to a state that is not allowed. A step of several events
+        may end between two of them, where the spec has no state; `ComparisonCoverage.halfway`
+        counts those.
         """
         text, partly = step_text(label), False
         try:
@@ -453,7 +454,7 @@ class SessionRun:
             raise
 
     def _require_sound(self) -> None:
-        """Raise Stopped if a task or thread has raised, and nobody has handled it."""
+        """Raise ReplayStopped if a task or thread has raised, and nobody has handled it."""
         raised = self.background.raised
         if raised():
             # Whoever awaits that task may not have had its turn.
@@ -527,7 +528,7 @@ class SessionRun:
         raise ReplayStopped(Outcome.INCONCLUSIVE, reason, found)
 
     def _agreed(self, expected: Named, shown: Named, effects: tuple[str, ...] = ()) -> Named:
-        """Return the projected state. Raises Stopped on a difference or on extra effects."""
+        """Return the projected state. Raises ReplayStopped on a difference or on extra effects."""
         found = self.compared.differences(expected, shown)
         if found:
             _refuse_text(expected, {n: v for n, v in shown.items() if n not in self._texts})
@@ -546,7 +547,7 @@ def _having(session: Any, method: str) -> Any:
 
 
 def _done(what: str, result: object) -> None:
-    """Raise Stopped if a method returned without running its body, as a generator does."""
+    """Raise ReplayStopped if a method returned without running its body, as a generator does."""
     if kind := never_ran(result):
         raise ReplayStopped(Outcome.ADAPTER_ERROR, f"{what} is a {kind} that is never run")
 
@@ -567,7 +568,7 @@ def with_strings(ir: SpecIR) -> frozenset[str]:
 
 
 def _refuse_text(expected: Named, shown: Named) -> None:
-    """Raise Stopped if a string stands in for a node: the two look alike in a diff."""
+    """Raise ReplayStopped if a string stands in for a node: the two look alike in a diff."""
     for variable, value in shown.items():
         text = first_text(value)
         if text is not None and first_text(expected[variable]) is None:

@@ -177,7 +177,7 @@ class Scheduler:
         self.last, self.since = key, 0
 
     def complete(self) -> None:
-        """Make one pass: complete the events that are due. Raises Over."""
+        """Make one pass: complete the events that are due. Raises RunAborted."""
         if self._fresh or self.pending or self.watches:
             due = self._due()
             for event in sorted(due, key=_DUE) if due[1:] else due:
@@ -230,7 +230,7 @@ class Scheduler:
         )
 
     def advance(self, deadline: float) -> None:
-        """Let time pass after a pass, until the next event or the deadline. Raises Stuck."""
+        """Let time pass after a pass, until the next event or the deadline. Raises Deadlocked."""
         until = min(self.wake_at, deadline)
         if until > self.now + NEVER:
             raise Deadlocked

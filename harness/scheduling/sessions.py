@@ -9,7 +9,7 @@ from contextvars import copy_context
 from copy import deepcopy
 from typing import Any
 
-from ...language.declare.processes import Move
+from ...language.declare.processes import ProcessStep
 from ...language.values.labels import Label
 from ...traces.formatting import show
 from ...traces.partial_states import Named
@@ -120,7 +120,7 @@ class SessionDriver:
         return result
 
 
-def process_name(move: Move) -> str:
+def process_name(move: ProcessStep) -> str:
     """The name of the task for an instance of a process."""
     return f"{move.process.name}({', '.join(map(show, move.arguments))})"
 

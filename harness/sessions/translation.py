@@ -26,7 +26,7 @@ from ...language.ir.types import (
 )
 from ...language.ir.unions import is_mixed
 from ...language.runtime.frozen import freeze
-from ...language.schema.shape import Shape, parameter_attributes, shape_of
+from ...language.schema.shape import SpecSchema, parameter_attributes, shape_of
 from ...language.values.core import FrozenBag, FrozenMap, Text, Value
 from ...language.values.frozen_dicts import CLASSES
 from ...language.values.tuples import Row
@@ -102,7 +102,7 @@ def _translation(
 class ValueTranslator:
     """Converts a core's values to the types of a spec instance."""
 
-    shape: Shape
+    shape: SpecSchema
     number: Callable[[Any], int] = int
     """See `Vocabulary.number`."""
     name: Callable[[Any], Any] = itself

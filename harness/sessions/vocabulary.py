@@ -9,7 +9,7 @@ from types import ModuleType
 from typing import Any, Protocol, TypeAlias
 
 from ...language import Spec
-from ...language.schema.shape import Shape, variable_attributes
+from ...language.schema.shape import SpecSchema, variable_attributes
 from ...runtime import contract
 from ...runtime.storage import Log
 from ...support.errors import UsageError
@@ -123,7 +123,7 @@ class Vocabulary:
             raise UsageError(f"{site.name} writes a record: the vocabulary needs `persist`")
         return effects
 
-    def require_steps(self, shape: Shape) -> None:
+    def require_steps(self, shape: SpecSchema) -> None:
         """Raise UsageError for a step name that looks like a typo.
 
         Steps of other specs are allowed, since vocabularies extend one another.

@@ -69,7 +69,7 @@ class IncomingSnapshot:
 
 @dataclass
 class Server:
-    """The state of one server. Subclasses add the rules, and `rules.Rules` combines them.
+    """The state of one server. Subclasses add the rules, and `rules.SpecRules` combines them.
 
     Invariants: 1. `current_term` >= the term of every entry. 2. base of the log <= `last_applied`
     <= `commit_index` <= last entry. 3. `voted_for` changes only when `current_term` grows, or from

@@ -10,7 +10,7 @@ from functools import lru_cache
 
 from ...support.escaping import plain
 from ...support.files import lines_of, read_python
-from .kinds import Span
+from .kinds import SourceSpan
 
 REDEFINE = "change the definition of "
 """Starts the advice for a mistake in a class, which is reported for only one of its uses."""
@@ -41,7 +41,7 @@ class Diagnostic:
 
     code: Code
     message: str
-    span: Span | None
+    span: SourceSpan | None
     advice: str = ""
 
 
@@ -53,18 +53,18 @@ class SpecErrors(Exception):
         super().__init__("\n\n".join(render(d) for d in self.diagnostics))
 
 
-class Diagnostics:
+class DiagnosticSink:
     """A sink: collects errors, each place once for each code."""
 
     def __init__(self) -> None:
-        self._found: dict[tuple[Code, Span | None, str], Diagnostic] = {}
+        self._found: dict[tuple[Code, SourceSpan | None, str], Diagnostic] = {}
 
-    def error(self, code: Code, message: str, span: Span | None, advice: str = "") -> None:
+    def error(self, code: Code, message: str, span: SourceSpan | None, advice: str = "") -> None:
         """Note an error."""
         key = (code, None, advice) if advice.startswith(REDEFINE) else (code, span, message)
         self._found.setdefault(key, Diagnostic(code, message, span, advice))
 
-    def extend(self, other: Diagnostics) -> None:
+    def extend(self, other: DiagnosticSink) -> None:
         """Take over what another sink collected."""
         for diagnostic in other.all():
             self.error(diagnostic.code, diagnostic.message, diagnostic.span, diagnostic.advice)
@@ -125,7 +125,7 @@ def syntax_tree(path: str, text: str) -> ast.Module:
     return ast.parse(text)
 
 
-def _source_line(span: Span) -> str | None:
+def _source_line(span: SourceSpan) -> str | None:
     try:
         return lines_of(read_source(span.file))[span.line - 1]
     except (OSError, UnicodeDecodeError, SyntaxError, IndexError):

@@ -1,9 +1,9 @@
 """Exceptions by which a running spec abandons a step."""
 
 
-class Disabled(Exception):
+class ActionDisabled(Exception):
     """A `require` was False: the action is not enabled. Never leaves the engine."""
 
 
-class LeftOut(Disabled):
+class BeyondBound(ActionDisabled):
     """A `within` was False: the step is beyond a bound of the model."""

@@ -29,7 +29,7 @@ def load(extension: str) -> bool:
     return bool(importlib.import_module(name))
 
 
-class Hook(Generic[P, R]):
+class ExtensionHook(Generic[P, R]):
     """A function that the core declares and calls, and an extension implements."""
 
     def __init__(
@@ -59,10 +59,10 @@ class Hook(Generic[P, R]):
 
 def hook(
     extension: str, *, when: Callable[..., object] | None = None, optional: bool = False
-) -> Callable[[Callable[P, R]], Hook[P, R]]:
+) -> Callable[[Callable[P, R]], ExtensionHook[P, R]]:
     """Declare a hook. `when` tests its first arguments: is the construct in use?
 
     If not, the body of the declaration runs, and nothing is imported. It also runs in place of an
     `optional` extension that is missing; for any other, the spec is refused.
     """
-    return lambda default: Hook(extension, default, when, optional)
+    return lambda default: ExtensionHook(extension, default, when, optional)

@@ -11,7 +11,7 @@ ASSERTIONS = "assertions"
 
 
 @dataclass(frozen=True)
-class Span:
+class SourceSpan:
     """A piece of a source file. Lines and columns count from 1; `end_column` is past it."""
 
     file: str
@@ -103,7 +103,7 @@ class TrapKind(Enum):
 
 
 @dataclass(frozen=True)
-class Sort:
+class NodeSort:
     """A set of nodes, fixed for an instance. `ordered` ones may be compared, and not permuted."""
 
     name: str

@@ -4,17 +4,19 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from .kinds import Span
+from .kinds import SourceSpan
 
-_MAPS: dict[str, tuple[Mapping[Span, Span], Mapping[int, Span]]] = {}
+_MAPS: dict[str, tuple[Mapping[SourceSpan, SourceSpan], Mapping[int, SourceSpan]]] = {}
 
 
-def register(path: str, pieces: Mapping[Span, Span], lines: Mapping[int, Span]) -> None:
+def register(
+    path: str, pieces: Mapping[SourceSpan, SourceSpan], lines: Mapping[int, SourceSpan]
+) -> None:
     """Note the origins of a generated text: of its pieces and, for all others, of its lines."""
     _MAPS[path] = pieces, lines
 
 
-def original(span: Span) -> Span:
+def original_span(span: SourceSpan) -> SourceSpan:
     """The place that the author knows. It is empty for code that the author has not written."""
     pieces, lines = _MAPS.get(span.file, ({}, {}))
     return pieces.get(span) or lines.get(span.line, span)
@@ -22,5 +24,5 @@ def original(span: Span) -> Span:
 
 def original_line(path: str, line: int) -> tuple[str, int]:
     """The file and the line that the author knows."""
-    found = original(Span(path, line, 0, line, 0))
+    found = original_span(SourceSpan(path, line, 0, line, 0))
     return found.file, found.line

@@ -8,7 +8,7 @@ over its syntax, a round, builds its IR; `PASSES` then finish that. The retries,
 3. If one still grows, one round follows the values instead (`widening.py`), and 2 runs again.
 4. A step that was refused is translated once more from 1, with the extension `addresses`.
 5. `instance.py` translates the whole spec again when a handler asks for more capacity, or learns a
-   fact about the spec (`OutOfRoom`). `ir/capacity.py` has the limits.
+   fact about the spec (`OutOfCapacity`). `ir/capacity.py` has the limits.
 """
 
 from __future__ import annotations
@@ -19,122 +19,122 @@ import dataclasses
 from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple, TypeVar
 
-from ..base.diagnostics import Code, Diagnostic, Diagnostics
+from ..base.diagnostics import Code, Diagnostic, DiagnosticSink
 from ..base.hooks import MissingExtension, load
-from ..schema.shape import Shape
-from ..schema.tables import Feature
+from ..schema.shape import SpecSchema
+from ..schema.tables import SpecFeature
 from ..spec import Spec
-from ..syntax.source import Sources
+from ..syntax.source import SourceCache
 from ..syntax.wrappers import is_helper
-from .analysis.ordering import Orders
-from .build.visitor import Declared
+from .analysis.ordering import OrderTracker
+from .build.visitor import DeclarationBuilder
 from .checks import class_uses, identity
-from .checks.class_uses import Uses
+from .checks.class_uses import CollectionUses
 from .core.builder import Builder
-from .core.context import Doubts, Restart, Skip, TooLarge, Unit
+from .core.context import CompileUnit, InliningOverflow, Retranslate, SkipStatement, SuspectLoops
 from .dispatch import hooks
 from .passes import dict_encoding, early_stops, set_loops
 from .values import key_orders
 
 R = TypeVar("R")
-Build = Callable[[Unit, Diagnostics], R]
+Build = Callable[[CompileUnit, DiagnosticSink], R]
 
 RESTARTS = 1000
 ROUNDS = 8
 
 
 @dataclasses.dataclass
-class Work:
+class UnitInProgress:
     """A unit on its way through the passes: its IR as `translated`, and the `result` so far."""
 
     body: Builder
-    needs: key_orders.Needs
+    needs: key_orders.DictOrderNeeds
     translated: Any
     result: Any
-    doubts: Doubts = dataclasses.field(default_factory=Doubts)
+    doubts: SuspectLoops = dataclasses.field(default_factory=SuspectLoops)
     encoded: bool = False
 
 
-def _encode_ordered_dicts(work: Work) -> None:
+def _encode_ordered_dicts(work: UnitInProgress) -> None:
     if dict_encoding.changes_ordered_dict(work.body, work.result):
         work.result = dict_encoding.encoded(work.body, work.result, remember=False)
         work.encoded = True
 
 
-def _judge_set_loops(work: Work) -> None:
-    if work.body.unit[Orders].loose_loops:
+def _judge_set_loops(work: UnitInProgress) -> None:
+    if work.body.unit[OrderTracker].loose_loops:
         work.result = set_loops.judged(work.body, work.result, work.doubts)
 
 
-def _note_key_orders(work: Work) -> None:
-    doubted = bool(work.doubts.orders or work.body.unit[Orders].drained)
+def _note_key_orders(work: UnitInProgress) -> None:
+    doubted = bool(work.doubts.orders or work.body.unit[OrderTracker].drained)
     work.needs.note(work.body, work.translated, work.result, doubted=doubted)
 
 
-def _judge_classes(work: Work) -> None:
-    if work.body.unit[Uses].checks and work.translated is not None:
+def _judge_classes(work: UnitInProgress) -> None:
+    if work.body.unit[CollectionUses].checks and work.translated is not None:
         class_uses.judge(work.body.unit, work.translated)
 
 
-def _check_early_stops(work: Work) -> None:
-    orders = work.body.unit[Orders]
+def _check_early_stops(work: UnitInProgress) -> None:
+    orders = work.body.unit[OrderTracker]
     if orders.loose_binders or orders.ahead:
         work.result = early_stops.checked(work.body.unit, work.result)
 
 
-def _encode_dicts(work: Work) -> None:
-    if Feature.DICTS in work.body.shape.resolver.features and not work.encoded:
+def _encode_dicts(work: UnitInProgress) -> None:
+    if SpecFeature.DICTS in work.body.shape.resolver.features and not work.encoded:
         work.result = dict_encoding.encoded(work.body, work.result)
 
 
-def _try_orders(work: Work) -> None:
-    if work.doubts.orders or work.doubts.guards or work.body.unit[Orders].picks:
+def _try_orders(work: UnitInProgress) -> None:
+    if work.doubts.orders or work.doubts.guards or work.body.unit[OrderTracker].picks:
         work.result = hooks.try_orders(work.body, work.result, work.doubts)
 
 
-class Pass(NamedTuple):
+class CompilerPass(NamedTuple):
     """A pass, and whether it also runs on a unit that has errors."""
 
-    run: Callable[[Work], None]
+    run: Callable[[UnitInProgress], None]
     despite_errors: bool = False
 
 
 PASSES = (
-    Pass(_encode_ordered_dicts),
-    Pass(_judge_set_loops),
-    Pass(_note_key_orders, despite_errors=True),
-    Pass(_judge_classes, despite_errors=True),
-    Pass(_check_early_stops),
-    Pass(_encode_dicts),
-    Pass(_try_orders),
+    CompilerPass(_encode_ordered_dicts),
+    CompilerPass(_judge_set_loops),
+    CompilerPass(_note_key_orders, despite_errors=True),
+    CompilerPass(_judge_classes, despite_errors=True),
+    CompilerPass(_check_early_stops),
+    CompilerPass(_encode_dicts),
+    CompilerPass(_try_orders),
 )
 
 
-class Driver:
+class PassManager:
     """Runs the units of one shaped spec through the retries and the passes."""
 
     def __init__(
-        self, shape: Shape, sources: Sources, sink: Diagnostics, followed: bool = False
+        self, shape: SpecSchema, sources: SourceCache, sink: DiagnosticSink, followed: bool = False
     ) -> None:
         self.followed = followed
         self.shape = shape
         self.sources = sources
         self.sink = sink
-        self.ledger = identity.Ledger(shape)
-        self.needs = key_orders.Needs(shape)
+        self.ledger = identity.AliasingReport(shape)
+        self.needs = key_orders.DictOrderNeeds(shape)
         plain = sorted({*dir(shape.spec)} - {*dir(Spec), *(one.name for one in shape.methods)})
         self.helpers = tuple(name for name in plain if is_helper(getattr(shape.spec, name, None)))
-        self.ruled_out: frozenset[ast.stmt] = frozenset()  # as in `Unit`
+        self.ruled_out: frozenset[ast.stmt] = frozenset()  # as in `CompileUnit`
 
     def attempt(self, build: Build[R]) -> R | None:
         """Translate a unit; None where there was an error."""
         numbers = (name for name, one in self.shape.parameters.items() if isinstance(one, int))
         self.sources.variables = (*self.shape.variables, *numbers)
         self.sources.helpers, self.sources.spec = self.helpers, self.shape.spec
-        unit = Unit(self.ruled_out)
+        unit = CompileUnit(self.ruled_out)
         result, sink = self._built(unit, build)
         if unit.is_step and sink.all() and not unit.too_large and load("addresses"):
-            again = Unit(self.ruled_out)
+            again = CompileUnit(self.ruled_out)
             again.lost = {error.span for error in sink.all()}
             other, left = self._built(again, build)
             if _is_further(again, set(left.all()), set(sink.all())):
@@ -142,11 +142,11 @@ class Driver:
         self.sink.extend(sink)
         if sink.all():
             return None
-        self.ledger.note(Declared(self.shape, self.sources, sink, unit, unit.place))
+        self.ledger.note(DeclarationBuilder(self.shape, self.sources, sink, unit, unit.place))
         self.ruled_out = frozenset(unit.ruled_out)
         return result
 
-    def _built(self, unit: Unit, build: Build[R]) -> tuple[R | None, Diagnostics]:
+    def _built(self, unit: CompileUnit, build: Build[R]) -> tuple[R | None, DiagnosticSink]:
         result, sink = _settled(unit, build)
         if unit.grown or any(error.code is Code.RANGE for error in sink.all()):
             unit.follow()
@@ -154,8 +154,8 @@ class Driver:
             if not sink.all():
                 unit.settle()
                 result, sink = _settled(unit, build)
-        work = Work(
-            Declared(self.shape, self.sources, sink, unit, unit.place),
+        work = UnitInProgress(
+            DeclarationBuilder(self.shape, self.sources, sink, unit, unit.place),
             self.needs,
             result,
             result,
@@ -167,7 +167,7 @@ class Driver:
         return work.result, sink
 
 
-def _is_further(unit: Unit, errors: set[Diagnostic], before: set[Diagnostic]) -> bool:
+def _is_further(unit: CompileUnit, errors: set[Diagnostic], before: set[Diagnostic]) -> bool:
     """True if the errors of a translation with addresses are the better ones to report.
 
     New errors about types, sharing or the compiler's own syntax may be due to the addresses.
@@ -180,7 +180,7 @@ def _is_further(unit: Unit, errors: set[Diagnostic], before: set[Diagnostic]) ->
     )
 
 
-def _settled(unit: Unit, build: Build[R]) -> tuple[R | None, Diagnostics]:
+def _settled(unit: CompileUnit, build: Build[R]) -> tuple[R | None, DiagnosticSink]:
     """Build until no type of a local grows, or there is an error, or it has been tried enough."""
     for _ in range(ROUNDS):
         result, sink = _round(unit, build)
@@ -189,31 +189,31 @@ def _settled(unit: Unit, build: Build[R]) -> tuple[R | None, Diagnostics]:
     return result, sink
 
 
-def _round(unit: Unit, build: Build[R]) -> tuple[R | None, Diagnostics]:
+def _round(unit: CompileUnit, build: Build[R]) -> tuple[R | None, DiagnosticSink]:
     """Walk a unit to its end. What was built, and the errors."""
     for _ in range(RESTARTS):
         unit.begin()
-        result, sink = None, Diagnostics()
+        result, sink = None, DiagnosticSink()
         try:
             with _refusing(unit, sink):
                 result = build(unit, sink)
-        except Restart:
+        except Retranslate:
             unit.types, unit.hints, unit.followed = {}, {}, {}
         else:
             return result, sink
-    sink = Diagnostics()
+    sink = DiagnosticSink()
     sink.error(Code.SIZE, "the types of this do not settle", unit.place, "annotate its locals")
     return None, sink
 
 
 @contextlib.contextmanager
-def _refusing(unit: Unit, sink: Diagnostics) -> Iterator[None]:
+def _refusing(unit: CompileUnit, sink: DiagnosticSink) -> Iterator[None]:
     """Turn the reasons for giving up on a unit into errors."""
     try:
         yield
-    except Skip:
+    except SkipStatement:
         pass  # Its error is in the sink.
-    except TooLarge as error:
+    except InliningOverflow as error:
         message, span = error.args
         sink.error(Code.SIZE, message, span, "call a helper in one place, in a loop if need be")
         unit.too_large, unit.grown = True, []  # no further round

@@ -9,29 +9,29 @@ import dataclasses
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from ..base.diagnostics import Code, Diagnostics
+from ..base.diagnostics import Code, DiagnosticSink
 from ..declare.declarations import property_mark
-from ..declare.members import DeclarationError, DeclarationErrors, Method
+from ..declare.members import DeclarationError, DeclarationErrors, DeclaredMethod
 from ..declare.parts import members_of
 from ..declare.temporal import fairness_of, progress_of
 from ..ir.nodes import Op, Property, Refinement, SpecIR
-from ..ir.types import Sort
-from ..schema.shape import Shape, shape_of
+from ..ir.types import NodeSort
+from ..schema.shape import SpecSchema, shape_of
 from ..spec import Spec
-from ..syntax.source import Sources
+from ..syntax.source import SourceCache
 from .core import construct
-from .core.context import Unit
+from .core.context import CompileUnit
 from .declarations import fairness, units
 from .declarations.methods import check_methods
-from .declarations.properties import Stated
+from .declarations.properties import DeclaredProperty
 from .declarations.refinement import refinement_mapping, with_abstract_claims
 
 
 def build_ir(
-    shape: Shape,
+    shape: SpecSchema,
     properties: Mapping[str, tuple[Callable[..., Any], type | None]],
-    sources: Sources,
-    sink: Diagnostics,
+    sources: SourceCache,
+    sink: DiagnosticSink,
     *,
     followed: bool = False,
 ) -> SpecIR:
@@ -39,18 +39,18 @@ def build_ir(
 
     `followed`: steps will be supplied, so no engine has to enumerate the parameters of actions.
     """
-    builder = units.Units(shape, sources, sink, followed)
+    builder = units.UnitTranslator(shape, sources, sink, followed)
     sources.parts |= members_of(shape.spec)
     for owner in shape.spec.__mro__:
         if issubclass(owner, Spec) and owner is not Spec:
             check_methods(owner, sources, sink)
-    by_role: dict[str, list[Method]] = {}
+    by_role: dict[str, list[DeclaredMethod]] = {}
     for method in shape.methods:
         by_role.setdefault(method.mark.role, []).append(method)
     actions = [builder.action(method) for method in by_role.get("action", [])]
     enabled = [a for a in actions if a is not None and not units.never_enabled(a)]
     found = [
-        Stated(builder, name, function, owner, property_mark(function)).translated()
+        DeclaredProperty(builder, name, function, owner, property_mark(function)).translated()
         for name, (function, owner) in properties.items()
     ]
     names = {action.name for action in enabled}
@@ -86,18 +86,18 @@ def _restricted(found: Property, actions: set[str]) -> Property:
     return dataclasses.replace(found, by=by)
 
 
-def _sorts(shape: Shape) -> tuple[Sort, ...]:
+def _sorts(shape: SpecSchema) -> tuple[NodeSort, ...]:
     return tuple(shape.resolver.sorts.values())
 
 
-def _refinement(builder: units.Units, method: Method) -> Refinement | None:
+def _refinement(builder: units.UnitTranslator, method: DeclaredMethod) -> Refinement | None:
     abstract_class = method.mark.abstract
 
-    def build(unit: Unit, sink: Diagnostics) -> Refinement:
+    def build(unit: CompileUnit, sink: DiagnosticSink) -> Refinement:
         body = builder.body(unit, sink, method.function, method.owner)
         arguments, mapping = refinement_mapping(body, abstract_class)
         try:
-            abstract_shape = shape_of(abstract_class, arguments, builder.shape.resolver.rooms)
+            abstract_shape = shape_of(abstract_class, arguments, builder.shape.resolver.capacities)
         except (DeclarationError, DeclarationErrors, ValueError) as error:
             body.fail(Code.DECLARATION, f"{abstract_class.__name__}: {error}", body.node)
         claims = progress_of(abstract_class) if fairness_of(builder.shape.spec) else {}

@@ -8,17 +8,17 @@ from __future__ import annotations
 
 from ..values.core import State
 from ..values.labels import Trap
-from .machine import Machine
+from .machine import SpecMachine
 from .snapshots import Snapshot
 
 Image = frozenset[Snapshot]
 """The abstract states that a run may have led to. There are none if it does not refine the spec."""
 
 
-class Abstraction:
+class RefinementTracker:
     """One refinement of a machine, which has to be entered. Its methods raise `Trapped`."""
 
-    def __init__(self, machine: Machine, name: str) -> None:
+    def __init__(self, machine: SpecMachine, name: str) -> None:
         self._machine, self._name = machine, name
         self._next: dict[Snapshot | None, dict[State, set[Snapshot]]] = {}
         self._images: dict[tuple[Image | None, Snapshot], Image] = {}
@@ -41,7 +41,9 @@ class Abstraction:
         """An image to go on from, after a step that the abstract spec could not follow."""
         return frozenset([self._machine.abstract(self._name, state)[1]])
 
-    def _successors(self, abstract: Machine, state: Snapshot | None) -> dict[State, set[Snapshot]]:
+    def _successors(
+        self, abstract: SpecMachine, state: Snapshot | None
+    ) -> dict[State, set[Snapshot]]:
         """The next states by their values or, without a state, the initial ones."""
         if state not in self._next:
             with abstract.entered():

@@ -12,12 +12,20 @@ from typing import Any, NamedTuple
 
 from ..declare.computed import parts_of
 from ..declare.members import DeclarationError
-from .declared_types import ANYTHING, Declared, Ints, Many, OneOf, Record, Strings
-from .guards import GuardError, changing, guarded_values
-from .objects import Objects
-from .probes import Needed, Probe, Split
-from .rules import Rule
-from .snapshots import Frozen, Snapshot, Thawing
+from .declared_types import (
+    ANYTHING,
+    DeclaredCollection,
+    DeclaredInt,
+    DeclaredRecord,
+    DeclaredStr,
+    DeclaredType,
+    DeclaredUnion,
+)
+from .guards import GuardError, guarded_values, mutating_names
+from .objects import StateRestorer
+from .probes import ParameterProbe, ProbeRangeSplit, ProbeValueNeeded
+from .rules import ActionRule
+from .snapshots import FrozenObject, Snapshot, SnapshotReader
 
 FEW = 24
 """Values of a parameter, at most, that are tried without a look at the guards."""
@@ -26,10 +34,10 @@ MOST = 100_000
 
 _INTS = 5000  # values of an int, at most, that are tried in place of reading a guard
 
-Binding = tuple[Frozen, ...]
+Binding = tuple[FrozenObject, ...]
 
 
-class Probed(Enum):
+class ProbeOutcome(Enum):
     """The end of a step for all values of its parameters that it does not name."""
 
     DISABLED = auto()
@@ -37,14 +45,14 @@ class Probed(Enum):
     OPEN = auto()
 
 
-Attempt = Callable[[Rule, Snapshot, Callable[[Thawing], list[Any]]], Probed]
+Attempt = Callable[[ActionRule, Snapshot, Callable[[SnapshotReader], list[Any]]], ProbeOutcome]
 """Runs a step on the arguments that a function makes."""
 
 
-class _Open(NamedTuple):
+class _Unbound(NamedTuple):
     """A parameter without a value yet. If it may be an int, `span` is its range."""
 
-    kind: Declared
+    kind: DeclaredType
     span: tuple[float, float] | None
 
     @property
@@ -54,7 +62,7 @@ class _Open(NamedTuple):
 
     def admitted(self, value: Any) -> Iterator[Any]:
         """The value of the parameter that is equal to a given one, if there is one."""
-        if isinstance(self.kind, Ints) and isinstance(value, int | float) and value % 1 == 0:
+        if isinstance(self.kind, DeclaredInt) and isinstance(value, int | float) and value % 1 == 0:
             value = int(value)
         inside = (
             self.span is None or type(value) is not int or self.span[0] <= value <= self.span[1]
@@ -63,41 +71,43 @@ class _Open(NamedTuple):
             yield value
 
 
-Partial = tuple[Frozen | _Open, ...]
-Options = list[tuple[int, Iterable[Frozen | _Open]]]
+Partial = tuple[FrozenObject | _Unbound, ...]
+Options = list[tuple[int, Iterable[FrozenObject | _Unbound]]]
 """Ways to bind an open parameter, or to narrow it, that together miss no binding."""
 
 
-class Arguments:
+class ArgumentEnumerator:
     """The bindings of one action. They include all for which it is enabled, or fails."""
 
-    def __init__(self, rule: Rule, objects: Objects, attempt: Attempt) -> None:
+    def __init__(self, rule: ActionRule, objects: StateRestorer, attempt: Attempt) -> None:
         self._rule, self._objects, self._attempt = rule, objects, attempt
         self._names = list(rule.parameters)
-        self._all: dict[Declared, list[Frozen]] = {}
+        self._all: dict[DeclaredType, list[FrozenObject]] = {}
         self.guessed: set[str] = set()
         """The parameters that have taken the strings which the spec names."""
         self.narrowed: set[str] = set()
         """The parameters that a step uses ahead of the guard which has given their values."""
         self._partial: list[Any] = list(product(*map(self._first, rule.parameters.values())))
-        self.vary = any(isinstance(one, _Open) for row in self._partial for one in row)
+        self.vary = any(isinstance(one, _Unbound) for row in self._partial for one in row)
         """True if the bindings depend on the state."""
 
-    def _first(self, kind: Declared) -> list[Frozen | _Open]:
+    def _first(self, kind: DeclaredType) -> list[FrozenObject | _Unbound]:
         """The values of the small variants of a type, its ints, and the rest."""
-        found: list[Frozen | _Open] = []
+        found: list[FrozenObject | _Unbound] = []
         large = []
         for one in _variants(kind):
-            if one.count <= FEW and not (isinstance(one, Record) and one.is_mutable):
+            if one.count <= FEW and not (isinstance(one, DeclaredRecord) and one.is_mutable):
                 found += self._every(one)
-            elif isinstance(one, Ints):
-                found.append(_Open(one, (one.low, one.high)))
+            elif isinstance(one, DeclaredInt):
+                found.append(_Unbound(one, (one.low, one.high)))
             elif one is ANYTHING:
-                found.append(_Open(one, (-math.inf, math.inf)))
+                found.append(_Unbound(one, (-math.inf, math.inf)))
             else:
                 large.append(one)
         return (
-            [*found, _Open(large[0] if len(large) == 1 else OneOf(large), None)] if large else found
+            [*found, _Unbound(large[0] if len(large) == 1 else DeclaredUnion(large), None)]
+            if large
+            else found
         )
 
     def bindings(self, snapshot: Snapshot) -> list[Binding]:
@@ -116,62 +126,66 @@ class Arguments:
         )
         return [tuple(self._frozen(one, None) for one in values)] if fit else []
 
-    def _every(self, kind: Declared) -> list[Frozen]:
+    def _every(self, kind: DeclaredType) -> list[FrozenObject]:
         if kind not in self._all:
             self._all[kind] = [self._frozen(one, None) for one in kind.values()]
         return self._all[kind]
 
-    def _frozen(self, value: object, thawing: Thawing | None) -> Frozen:
+    def _frozen(self, value: object, thawing: SnapshotReader | None) -> FrozenObject:
         """An argument. An object of the state stays that object."""
         store = self._objects.store
         store.begin(thawing.live if thawing else self, thawing.places() if thawing else None)
         return store.variable(-1, value)
 
     def _completed(self, partial: Partial, snapshot: Snapshot) -> Iterator[Binding]:
-        left = {at: one for at, one in enumerate(partial) if isinstance(one, _Open)}
+        left = {at: one for at, one in enumerate(partial) if isinstance(one, _Unbound)}
         if not left:
             yield partial  # type: ignore[misc]
             return
         short = [at for at, one in left.items() if one.span and one.size <= FEW]
-        ways = self._exhausted(short[0], left[short[0]], snapshot) if short else None
-        ways = ways or self._probed(partial, left, snapshot) or self._read(partial, left, snapshot)
+        branches = self._exhausted(short[0], left[short[0]], snapshot) if short else None
+        branches = (
+            branches or self._probed(partial, left, snapshot) or self._read(partial, left, snapshot)
+        )
         at = min(left, key=lambda at: left[at].size)
-        for place, options in ways or self._exhausted(at, left[at], snapshot):
+        for place, options in branches or self._exhausted(at, left[at], snapshot):
             for one in options:
                 yield from self._completed((*partial[:place], one, *partial[place + 1 :]), snapshot)
 
-    def _probed(self, partial: Any, left: dict[int, _Open], snapshot: Snapshot) -> Options:
+    def _probed(self, partial: Any, left: dict[int, _Unbound], snapshot: Snapshot) -> Options:
         """The values that the step compares its probes with; none if it does more with them."""
-        met: dict[int, list[tuple[Thawing, list[Any]]]] = {at: [] for at in left}
+        met: dict[int, list[tuple[SnapshotReader, list[Any]]]] = {at: [] for at in left}
         probes: dict[int, int] = {}
 
-        def made(thawing: Thawing) -> list[Any]:
+        def made(thawing: SnapshotReader) -> list[Any]:
             found = [None if at in left else thawing.one(one) for at, one in enumerate(partial)]
             for at in left:
                 met[at].append((thawing, []))
-                found[at] = Probe(met[at][-1][1], left[at].span)
+                found[at] = ParameterProbe(met[at][-1][1], left[at].span)
                 probes[id(found[at])] = at
             return found
 
         try:
             known = self._objects.trials.has_copy(self._rule.function)
-            end = self._attempt(self._rule, snapshot, made) if known else Probed.OPEN
-            if end is not Probed.OPEN:
+            end = self._attempt(self._rule, snapshot, made) if known else ProbeOutcome.OPEN
+            if end is not ProbeOutcome.OPEN:
                 found = {at: self._fitting(left[at], met[at]) for at in left}
-                more = end is Probed.FAILS
+                more = end is ProbeOutcome.FAILS
                 return [
                     (at, own + (self._others(at, left[at], own) if more else []))
                     for at, own in found.items()
                 ]
-        except Split as split:
+        except ProbeRangeSplit as split:
             kind, span = left[at := probes[id(split.probe)]]
             assert span is not None
-            return [(at, [_Open(kind, (span[0], split.at - 1)), _Open(kind, (split.at, span[1]))])]
-        except Needed:
+            return [
+                (at, [_Unbound(kind, (span[0], split.at - 1)), _Unbound(kind, (split.at, span[1]))])
+            ]
+        except ProbeValueNeeded:
             pass
         return []
 
-    def _read(self, partial: Any, left: dict[int, _Open], snapshot: Snapshot) -> Options:
+    def _read(self, partial: Any, left: dict[int, _Unbound], snapshot: Snapshot) -> Options:
         """The values that the text of a guard gives a parameter; none if there is no such guard."""
         live, thawing = self._objects.live(snapshot)
         known = {next(iter(inspect.signature(self._rule.function).parameters)): live}
@@ -191,11 +205,11 @@ class Arguments:
 
     @cached_property
     def _changing(self) -> frozenset[str]:
-        return changing(self._objects.reach.functions)
+        return mutating_names(self._objects.reach.functions)
 
-    def _others(self, at: int, open_: _Open, named: list[Frozen]) -> list[Frozen]:
+    def _others(self, at: int, open_: _Unbound, named: list[FrozenObject]) -> list[FrozenObject]:
         """One value besides the named ones, to stand for all on which the step fails."""
-        kind = Ints(*open_.span) if open_.span else open_.kind
+        kind = DeclaredInt(*open_.span) if open_.span else open_.kind
         some = (self._frozen(one, None) for one in islice(_samples(kind), len(named) + 1))
         found = [one for one in some if one not in named][:1]
         if not found and open_.size > len(named):
@@ -207,19 +221,21 @@ class Arguments:
         advice = f"begin with `require({name} in ...)`, or give it a small type"
         return DeclarationError(message, self._rule.owner, self._rule.name, advice)
 
-    def _fitting(self, open_: _Open, met: list[tuple[Thawing, list[Any]]]) -> list[Frozen]:
+    def _fitting(
+        self, open_: _Unbound, met: list[tuple[SnapshotReader, list[Any]]]
+    ) -> list[FrozenObject]:
         pairs = (
             (one, thawing) for thawing, values in met for v in values for one in open_.admitted(v)
         )
         return list(dict.fromkeys(self._frozen(one, thawing) for one, thawing in pairs))
 
-    def _exhausted(self, at: int, open_: _Open, snapshot: Snapshot) -> Options:
+    def _exhausted(self, at: int, open_: _Unbound, snapshot: Snapshot) -> Options:
         """All values of a parameter."""
         name = self._names[at]
         if open_.size > MOST:
             raise self._too_many(name)
         if open_.span:
-            return [(at, [self._frozen(one, None) for one in Ints(*open_.span).values()])]
+            return [(at, [self._frozen(one, None) for one in DeclaredInt(*open_.span).values()])]
         found = self._every(open_.kind)
         if open_.kind.count > MOST:  # Some strings were built, and are in the state.
             self.guessed.add(name)
@@ -229,38 +245,40 @@ class Arguments:
         return [(at, found)]
 
 
-def _variants(kind: Declared) -> list[Declared]:
+def _variants(kind: DeclaredType) -> list[DeclaredType]:
     return (
-        [v for one in kind.variants for v in _variants(one)] if isinstance(kind, OneOf) else [kind]
+        [v for one in kind.variants for v in _variants(one)]
+        if isinstance(kind, DeclaredUnion)
+        else [kind]
     )
 
 
-def _samples(kind: Declared) -> Iterator[Any]:
+def _samples(kind: DeclaredType) -> Iterator[Any]:
     """Values of a type that may have endlessly many; none of a class that cannot be made."""
     match kind:
-        case Ints(low, high):
+        case DeclaredInt(low, high):
             first = int(max(low, min(high, 0)))
             steps = (first + sign * n for n in count() for sign in ((1, -1) if n else (1,)))
             yield from islice(filter(kind.has, steps), int(min(kind.count, MOST)))
-        case Strings():
+        case DeclaredStr():
             yield from chain(kind.values(), map(str, count()))
-        case OneOf(variants):
+        case DeclaredUnion(variants):
             yield from chain.from_iterable(map(_samples, variants))
-        case Record() if kind.is_flat:
+        case DeclaredRecord() if kind.is_flat:
             rows = product(*(list(islice(_samples(one), FEW)) for one in kind.fields.values()))
             yield from map(kind.made, rows)
-        case Many():
+        case DeclaredCollection():
             yield kind.cls()
         case _:
             yield from kind.values()
 
 
-def _size(kind: Declared) -> float:
+def _size(kind: DeclaredType) -> float:
     match kind:
-        case Strings():
+        case DeclaredStr():
             return len(list(kind.values()))
-        case OneOf(variants):
+        case DeclaredUnion(variants):
             return sum(map(_size, variants))
-        case Record() if kind.count > MOST and kind.is_flat:
+        case DeclaredRecord() if kind.count > MOST and kind.is_flat:
             return math.prod(map(_size, kind.fields.values()))
     return kind.count

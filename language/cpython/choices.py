@@ -5,19 +5,19 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from ..base.failures import Disabled
-from ..declare.declarations import Run
+from ..base.failures import ActionDisabled
+from ..declare.declarations import StepContext
 from ..runtime.collections import Seq
 from ..runtime.frozen import FrozenSeq
 from ..values.core import Value
-from .objects import Objects
-from .probes import Probe, probing
+from .objects import StateRestorer
+from .probes import ParameterProbe, probing
 
 
-class Script(Run):
+class ChoiceScript(StepContext):
     """Follows a script of choices, then takes first options, and knows the next script."""
 
-    def __init__(self, objects: Objects) -> None:
+    def __init__(self, objects: StateRestorer) -> None:
         super().__init__(self._next)
         self._objects = objects
         self.script: list[int] = []
@@ -38,15 +38,15 @@ class Script(Run):
             apart = {self._objects.identity(one): one for one in found}
             found = sorted(apart.values(), key=self._objects.rank)
         if not found:
-            self.stopped = Disabled
-            raise Disabled
+            self.stopped = ActionDisabled
+            raise ActionDisabled
         chosen = self._next(found)
         self.chosen.append(None if probing.either else self._objects.view(chosen))
         return chosen
 
     def complete(self, record: Any, names: Sequence[str]) -> None:
         """Freeze the fields of a new `@record`, unless one of them is a probe."""
-        if probing.either is None or Probe not in map(type, vars(record).values()):
+        if probing.either is None or ParameterProbe not in map(type, vars(record).values()):
             self._objects.program.hints.record(type(record)).complete(record)
 
     def rewind(self) -> None:

@@ -15,7 +15,7 @@ from types import FrameType
 from typing import Any
 
 from ..values.tuples import assembled, field_names
-from .declared_types import Declared, Way
+from .declared_types import DeclaredType, StoreMode
 from .library import LIBRARY, is_frozen
 from .object_structure import attributes_of, is_written_in_python
 
@@ -27,14 +27,14 @@ _STORING = {
 _SCALARS = {int, bool, str, float, type(None)}
 
 
-class Copies:
+class CollectionCopies:
     """The values in the variables of one live spec, whose attributes are `own`.
 
     `restored` has the objects of the variables that are read only later.
     """
 
     def __init__(
-        self, own: dict[str, Any], declared: Mapping[str, Declared], restored: Mapping[int, Any]
+        self, own: dict[str, Any], declared: Mapping[str, DeclaredType], restored: Mapping[int, Any]
     ) -> None:
         self._own, self._declared, self._restored = own, declared, restored
         self._places: dict[tuple[int, int], tuple[object, ...]] = {}
@@ -80,7 +80,7 @@ class Copies:
                 self._own[name] = self._item(self._own, name, value, declared, name, stays=True)
 
     def _item(
-        self, holder: Any, key: Any, item: Any, kind: Declared, subject: str, *, stays: bool
+        self, holder: Any, key: Any, item: Any, kind: DeclaredType, subject: str, *, stays: bool
     ) -> Any:
         """The object to keep in a place. `stays` is False if a twin has the older claim to it."""
         if type(item) in _SCALARS or item is holder:
@@ -88,7 +88,7 @@ class Copies:
         kind = kind.variant(item)
         known = not self._copying or (stays and (id(holder), id(item)) in self._before)
         if isinstance(item, LIBRARY) or kind.is_library:
-            item = item if known else kind.stored(item, subject, Way.SHARED)
+            item = item if known else kind.stored(item, subject, StoreMode.SHARED)
         elif isinstance(item, tuple) or is_frozen(type(item)):
             item = self._immutable(item, kind, subject, known=known)
         elif id(item) not in self._seen:
@@ -97,7 +97,7 @@ class Copies:
         self._places[id(holder), id(item)] = key, holder, item
         return item
 
-    def _mutable(self, holder: Any, kind: Declared, subject: str) -> None:
+    def _mutable(self, holder: Any, kind: DeclaredType, subject: str) -> None:
         items, put = _items(holder)
         there = {id(item): key for key, item in reversed(items.items())}
         for key, item in items.items():
@@ -109,7 +109,7 @@ class Copies:
             if found is not item:
                 put(holder, key, found)
 
-    def _immutable(self, holder: Any, kind: Declared, subject: str, *, known: bool) -> Any:
+    def _immutable(self, holder: Any, kind: DeclaredType, subject: str, *, known: bool) -> Any:
         if hasattr(type(holder), "__quorate_record__"):
             return holder
         if isinstance(holder, tuple):

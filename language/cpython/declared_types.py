@@ -17,12 +17,12 @@ from itertools import combinations, product
 from typing import Any
 
 from ..runtime.collections import Bag, Map, Seq, Set
-from ..runtime.frozen import Each, Empty, FrozenSeq, FrozenSet, freeze, out_of_bound
+from ..runtime.frozen import EmptyCollection, FrozenSeq, FrozenSet, UniformMap, freeze, out_of_bound
 from ..values.core import FrozenBag, FrozenMap, Node
 from ..values.tuples import assembled, is_row
 from .library import (
     LIBRARY,
-    Home,
+    CollectionOwner,
     StateBag,
     StateMap,
     StateSeq,
@@ -37,7 +37,7 @@ _SETS = Set, set, frozenset
 _COLLECTIONS = *LIBRARY, list, tuple, set, frozenset, deque, range
 
 
-class Way(Enum):
+class StoreMode(Enum):
     """The way in which a value enters a place."""
 
     SHARED = "as the object that it is"
@@ -45,7 +45,7 @@ class Way(Enum):
     FROZEN = "into a record, or as an element of a set of the library"
 
 
-class Declared:
+class DeclaredType:
     """An annotation that says nothing, and the base of the others."""
 
     count: float = math.inf
@@ -53,15 +53,15 @@ class Declared:
     is_library = False
     """True for a `Set`, `Seq`, `Map` or `Bag`."""
 
-    def parts(self) -> Iterable[Declared]:
+    def parts(self) -> Iterable[DeclaredType]:
         """Its variants, and the types of the places in it that can change."""
         return ()
 
-    def variant(self, value: Any) -> Declared:
+    def variant(self, value: Any) -> DeclaredType:
         """The variant that a value belongs to."""
         return self
 
-    def inner(self, key: Any) -> Declared:
+    def inner(self, key: Any) -> DeclaredType:
         """The type of the place with a key, index or name."""
         return next(iter(self.parts()), ANYTHING)
 
@@ -73,26 +73,26 @@ class Declared:
         """True if a value is of this type."""
         return True
 
-    def stored(self, value: Any, subject: str, way: Way) -> Any:
+    def stored(self, value: Any, subject: str, mode: StoreMode) -> Any:
         """The object that a place of this type holds for a value. Raises `Trapped` for a bound."""
         if isinstance(value, _SCALARS):
             return value
-        if way is Way.FROZEN:
+        if mode is StoreMode.FROZEN:
             return freeze(value)
         if isinstance(value, Set | FrozenSet):
             return Set(value)
         if isinstance(value, Seq | FrozenSeq):
             return Seq(value)
-        if isinstance(value, Map | FrozenMap) or way is Way.COPIED:
+        if isinstance(value, Map | FrozenMap) or mode is StoreMode.COPIED:
             return copy.deepcopy(value.copy() if isinstance(value, FrozenMap) else value)
         return value
 
 
-ANYTHING = Declared()
+ANYTHING = DeclaredType()
 
 
 @dataclasses.dataclass(eq=False)
-class Listed(Declared):
+class DeclaredEnum(DeclaredType):
     """Bools, members, nodes, None or the values of a `Literal`, which is `strict`: a bound."""
 
     members: Sequence[Any]
@@ -110,7 +110,7 @@ class Listed(Declared):
         same = isinstance(value, bool)
         return any(one == value and isinstance(one, bool) is same for one in self.members)
 
-    def stored(self, value: Any, subject: str, way: Way) -> Any:
+    def stored(self, value: Any, subject: str, mode: StoreMode) -> Any:
         """The value itself."""
         if self.strict and value is not None and value not in self.members:
             out_of_bound(subject, value, f"one of {', '.join(map(repr, self.members))}")
@@ -118,7 +118,7 @@ class Listed(Declared):
 
 
 @dataclasses.dataclass(eq=False)
-class Strings(Declared):
+class DeclaredStr(DeclaredType):
     """`str`. Where all values are needed, they are the strings that the spec names."""
 
     named: Callable[[], Iterable[str]]
@@ -133,7 +133,7 @@ class Strings(Declared):
 
 
 @dataclasses.dataclass(eq=False)
-class Ints(Declared):
+class DeclaredInt(DeclaredType):
     """An int, with infinite bounds if none are declared."""
 
     low: float = -math.inf
@@ -150,7 +150,7 @@ class Ints(Declared):
         """True for an int within the bounds."""
         return type(value) is int and self.low <= value <= self.high
 
-    def stored(self, value: Any, subject: str, way: Way) -> Any:
+    def stored(self, value: Any, subject: str, mode: StoreMode) -> Any:
         """The value itself."""
         if isinstance(value, int | float) and not self.low <= value <= self.high:
             out_of_bound(subject, value, f"{self.low} .. {self.high}")
@@ -158,10 +158,10 @@ class Ints(Declared):
 
 
 @dataclasses.dataclass(eq=False)
-class OneOf(Declared):
+class DeclaredUnion(DeclaredType):
     """A union."""
 
-    variants: Sequence[Declared]
+    variants: Sequence[DeclaredType]
 
     @cached_property
     def count(self) -> float:  # type: ignore[override]
@@ -176,33 +176,35 @@ class OneOf(Declared):
         """True for a value of some variant."""
         return any(one.has(value) for one in self.variants)
 
-    def parts(self) -> Iterable[Declared]:
+    def parts(self) -> Iterable[DeclaredType]:
         """The variants."""
         return self.variants
 
-    def variant(self, value: Any) -> Declared:
+    def variant(self, value: Any) -> DeclaredType:
         """The only variant besides None, or that of the value's class."""
         others = self._others
         found = others[0] if len(others) == 1 else self._classes.get(type(value), ANYTHING)
         return found.variant(value)
 
-    def stored(self, value: Any, subject: str, way: Way) -> Any:
+    def stored(self, value: Any, subject: str, mode: StoreMode) -> Any:
         """The value as its variant stores it."""
-        return None if value is None else self.variant(value).stored(value, subject, way)
+        return None if value is None else self.variant(value).stored(value, subject, mode)
 
     @cached_property
-    def _others(self) -> list[Declared]:
+    def _others(self) -> list[DeclaredType]:
         return [one for one in self.variants if getattr(one, "members", None) != (None,)]
 
     @cached_property
-    def _classes(self) -> dict[type, Declared]:
-        return {one.cls: one for one in self.variants if isinstance(one, Record)}
+    def _classes(self) -> dict[type, DeclaredType]:
+        return {one.cls: one for one in self.variants if isinstance(one, DeclaredRecord)}
 
 
-class Record(Declared):
+class DeclaredRecord(DeclaredType):
     """A class with annotated fields, a `TypedDict`, or a tuple of fixed length."""
 
-    def __init__(self, cls: Any, fields: Callable[[], dict[Any, Declared]], *, made: bool) -> None:
+    def __init__(
+        self, cls: Any, fields: Callable[[], dict[Any, DeclaredType]], *, made: bool
+    ) -> None:
         self.cls = cls
         self._fields = fields
         self._made = made  # Its constructor takes its fields.
@@ -210,7 +212,7 @@ class Record(Declared):
         self._open: set[int] = set()
 
     @cached_property
-    def fields(self) -> dict[Any, Declared]:
+    def fields(self) -> dict[Any, DeclaredType]:
         """The declarations by name or position. They are read late, since a class may recur."""
         return self._fields()
 
@@ -222,11 +224,11 @@ class Record(Declared):
         self._counting = True
         return math.prod(one.count for one in self.fields.values())
 
-    def parts(self) -> Iterable[Declared]:
+    def parts(self) -> Iterable[DeclaredType]:
         """The fields, unless they are frozen."""
         return () if hasattr(self.cls, "__quorate_record__") else self.fields.values()
 
-    def inner(self, key: Any) -> Declared:
+    def inner(self, key: Any) -> DeclaredType:
         """The type of a field."""
         return self.fields.get(key, ANYTHING)
 
@@ -238,7 +240,7 @@ class Record(Declared):
     @property
     def is_flat(self) -> bool:
         """True if its constructor takes its fields, and none of them is a record or a union."""
-        inner = (isinstance(one, Record | OneOf) for one in self.fields.values())
+        inner = (isinstance(one, DeclaredRecord | DeclaredUnion) for one in self.fields.values())
         return self._made and not any(inner)
 
     def values(self) -> Iterator[Any]:
@@ -273,42 +275,44 @@ class Record(Declared):
         """Freeze the fields of a new `@record`."""
         own = vars(record)
         for name, one, subject in self._named:
-            own[name] = one.stored(own[name], subject, Way.FROZEN)
+            own[name] = one.stored(own[name], subject, StoreMode.FROZEN)
 
     @cached_property
-    def _named(self) -> list[tuple[str, Declared, str]]:
+    def _named(self) -> list[tuple[str, DeclaredType, str]]:
         return [(name, one, f"{self.cls.__name__}.{name}") for name, one in self.fields.items()]
 
-    def stored(self, value: Any, subject: str, way: Way) -> Any:
+    def stored(self, value: Any, subject: str, mode: StoreMode) -> Any:
         """The value, with each field as its declaration stores it."""
         if id(value) in self._open or hasattr(type(value), "__quorate_record__"):
             return value
         if (items := self._items(value)) is None:
-            return super().stored(value, subject, way)
+            return super().stored(value, subject, mode)
         self._open.add(id(value))
         try:
             found = {
                 name: self.fields.get(name, ANYTHING).stored(
-                    item, subject if self.cls is tuple else f"{self.cls.__name__}.{name}", way
+                    item, subject if self.cls is tuple else f"{self.cls.__name__}.{name}", mode
                 )
                 for name, item in items.items()
             }
         finally:
             self._open.remove(id(value))
         changed = {name: item for name, item in found.items() if item is not items[name]}
-        if way is Way.SHARED and not changed and not isinstance(value, LIBRARY):
+        if mode is StoreMode.SHARED and not changed and not isinstance(value, LIBRARY):
             return value
-        return self._with(value, found, changed, way)
+        return self._with(value, found, changed, mode)
 
-    def _with(self, value: Any, found: dict[Any, Any], changed: dict[Any, Any], way: Way) -> Any:
+    def _with(
+        self, value: Any, found: dict[Any, Any], changed: dict[Any, Any], mode: StoreMode
+    ) -> Any:
         if self.cls is tuple or is_row(value):
             return assembled(self.cls, found.values())
         if isinstance(value, Mapping):
-            if way is Way.SHARED and isinstance(value, dict):
+            if mode is StoreMode.SHARED and isinstance(value, dict):
                 value.update(changed)
                 return value
-            return FrozenMap(found) if way is Way.FROZEN else found
-        if way is not Way.SHARED and (changed or not is_frozen(type(value))):
+            return FrozenMap(found) if mode is StoreMode.FROZEN else found
+        if mode is not StoreMode.SHARED and (changed or not is_frozen(type(value))):
             value = copy.deepcopy(value, {id(item): item for item in found.values()})
         elif is_frozen(type(value)) and changed:
             value = copy.copy(value)
@@ -318,18 +322,18 @@ class Record(Declared):
 
 
 @dataclasses.dataclass(eq=False)
-class Many(Declared):
+class DeclaredCollection(DeclaredType):
     """A set, sequence or bag of some class, with at `most` so many distinct elements."""
 
     cls: Any
-    element: Declared
+    element: DeclaredType
     most: int | None = None
     copies: int = 1
 
     def __post_init__(self) -> None:
         self.is_library = self.cls in (Set, Seq, Bag)
 
-    def parts(self) -> Iterable[Declared]:
+    def parts(self) -> Iterable[DeclaredType]:
         """The elements, unless they are frozen."""
         return () if self.cls is Bag or self.cls in _SETS else [self.element]
 
@@ -353,14 +357,14 @@ class Many(Declared):
 
     def has(self, value: Any) -> bool:
         """True for a collection of such elements."""
-        if not isinstance(value, _COLLECTIONS) or isinstance(value, Each):
+        if not isinstance(value, _COLLECTIONS) or isinstance(value, UniformMap):
             return False
         return len(value) <= (self.most or len(value)) and all(map(self.element.has, value))  # type: ignore[arg-type]
 
     def admitted(self, item: Any, subject: str) -> Any:
         """A copy of an element."""
         hashed = self.cls is Bag or self.cls in _SETS
-        return self.element.stored(item, subject, Way.FROZEN if hashed else Way.COPIED)
+        return self.element.stored(item, subject, StoreMode.FROZEN if hashed else StoreMode.COPIED)
 
     def require_size(self, size: int, subject: str, copies: int = 1) -> None:
         """Raise `Trapped` for too many elements, or copies of one."""
@@ -369,20 +373,22 @@ class Many(Declared):
         if copies > self.copies:
             out_of_bound(subject, f"{copies} copies", f"at most {self.copies} copies")
 
-    def stored(self, value: Any, subject: str, way: Way) -> Any:
+    def stored(self, value: Any, subject: str, mode: StoreMode) -> Any:
         """Python's collection itself in a place for Python's; otherwise a copy."""
-        if way is Way.SHARED and not self.is_library and not isinstance(value, LIBRARY):
+        if mode is StoreMode.SHARED and not self.is_library and not isinstance(value, LIBRARY):
             return self._shared(value, subject)
         if not isinstance(value, Iterable) or isinstance(value, str):
             return value
         if self.cls is Bag:
-            return self._bag(value, subject, way)
-        if way is Way.FROZEN:
-            frozen = (self.element.stored(item, subject, way) for item in value)
+            return self._bag(value, subject, mode)
+        if mode is StoreMode.FROZEN:
+            frozen = (self.element.stored(item, subject, mode) for item in value)
             made: Any = FrozenSet(frozen) if self.cls in _SETS else FrozenSeq(frozen)
         elif self.is_library:
             items = (set if self.cls is Set else list)(self.admitted(x, subject) for x in value)
-            made = held(StateSet if self.cls is Set else StateSeq, Home(self, subject), items)
+            made = held(
+                StateSet if self.cls is Set else StateSeq, CollectionOwner(self, subject), items
+            )
         else:
             made = self.cls(self.admitted(item, subject) for item in value)
             made = deque(made, value.maxlen) if type(made) is type(value) is deque else made
@@ -393,12 +399,12 @@ class Many(Declared):
         if isinstance(value, list | deque | tuple | set | frozenset):
             self.require_size(len(value), subject)
             for at, item in enumerate(list(value)):
-                found = self.element.stored(item, subject, Way.SHARED)
+                found = self.element.stored(item, subject, StoreMode.SHARED)
                 if found is not item and isinstance(value, list | deque):
                     value[at] = found
         return value
 
-    def _bag(self, value: Any, subject: str, way: Way) -> Any:
+    def _bag(self, value: Any, subject: str, mode: StoreMode) -> Any:
         value = value.frozen() if isinstance(value, Bag) else value
         counts: Counter[Any] = Counter()
         for item, copies in (
@@ -406,18 +412,18 @@ class Many(Declared):
         ):
             counts[self.admitted(item, subject)] += copies
         self.require_size(len(counts), subject, max(counts.values(), default=0))
-        if way is Way.FROZEN:
+        if mode is StoreMode.FROZEN:
             return FrozenBag({key: counts[key] for key in in_order(counts)})
-        return held(StateBag, Home(self, subject), dict(counts))
+        return held(StateBag, CollectionOwner(self, subject), dict(counts))
 
 
 @dataclasses.dataclass(eq=False)
-class Keyed(Declared):
+class DeclaredMap(DeclaredType):
     """A `Map`, or a dict of some class."""
 
     cls: Any
-    key: Declared
-    value: Declared
+    key: DeclaredType
+    value: DeclaredType
     most: int | None = None
     copied: Callable[[Any], Any] = copy.deepcopy
     """Makes the object of a key from the argument of `each`."""
@@ -425,7 +431,7 @@ class Keyed(Declared):
     def __post_init__(self) -> None:
         self.is_library = self.cls is Map
 
-    def parts(self) -> Iterable[Declared]:
+    def parts(self) -> Iterable[DeclaredType]:
         """The values."""
         return [self.value]
 
@@ -450,46 +456,48 @@ class Keyed(Declared):
     @cached_property
     def keys(self) -> list[Any]:
         """Every key, in the canonical order. Raises TypeError if they are too many."""
-        if self.key.count > 2**16 and not isinstance(self.key, Strings):
+        if self.key.count > 2**16 and not isinstance(self.key, DeclaredStr):
             raise TypeError("it needs every key of its type, and they are too many")
-        return in_order(self.key.stored(one, "a key", Way.FROZEN) for one in self.key.values())
+        return in_order(
+            self.key.stored(one, "a key", StoreMode.FROZEN) for one in self.key.values()
+        )
 
     def admitted(self, item: Any, subject: str) -> Any:
         """A copy of a value."""
-        return self.value.stored(item, f"{subject}[]", Way.COPIED)
+        return self.value.stored(item, f"{subject}[]", StoreMode.COPIED)
 
     def require_size(self, size: int, subject: str, copies: int = 1) -> None:
         """Raise `Trapped` for too many keys."""
         if self.most is not None and size > self.most:
             out_of_bound(subject, f"{size} keys", f"at most {self.most} keys")
 
-    def stored(self, value: Any, subject: str, way: Way) -> Any:
+    def stored(self, value: Any, subject: str, mode: StoreMode) -> Any:
         """Python's dict itself in a place for Python's; otherwise a copy."""
         inner = f"{subject}[]"
-        if way is Way.SHARED and self.cls is not Map and isinstance(value, dict):
+        if mode is StoreMode.SHARED and self.cls is not Map and isinstance(value, dict):
             self.require_size(len(value), subject)
             for key, item in list(value.items()):
-                self.key.stored(key, f"a key of {subject}", way)
-                if (found := self.value.stored(item, inner, way)) is not item:
+                self.key.stored(key, f"a key of {subject}", mode)
+                if (found := self.value.stored(item, inner, mode)) is not item:
                     value[key] = found
             return value
-        if isinstance(value, Each):
+        if isinstance(value, UniformMap):
             # Each key gets an object of its own, which is otherwise as it was written.
             value = {key: self.copied(value.value) for key in self.keys}
-            if way is Way.SHARED and self.cls is not Map:
-                return self.stored(self._dict(value, None), subject, way)
-        if not isinstance(value, Mapping | Map | Empty):
+            if mode is StoreMode.SHARED and self.cls is not Map:
+                return self.stored(self._dict(value, None), subject, mode)
+        if not isinstance(value, Mapping | Map | EmptyCollection):
             return value
         keys = self.keys if self.cls is Map else list(value)
         if self.cls is Map and (len(value) != len(keys) or not all(key in value for key in keys)):
             raise TypeError(f"{subject}: a map needs a value for each of {keys!r}")
         self.require_size(len(keys), subject)
-        way = Way.FROZEN if way is Way.FROZEN else Way.COPIED
-        items = {key: self.value.stored(value[key], inner, way) for key in keys}  # type: ignore[index]
-        if way is Way.FROZEN:
+        mode = StoreMode.FROZEN if mode is StoreMode.FROZEN else StoreMode.COPIED
+        items = {key: self.value.stored(value[key], inner, mode) for key in keys}  # type: ignore[index]
+        if mode is StoreMode.FROZEN:
             return freeze(OrderedDict(items)) if self.cls is OrderedDict else FrozenMap(items)
         if self.cls is Map:
-            return held(StateMap, Home(self, subject), items)
+            return held(StateMap, CollectionOwner(self, subject), items)
         return self._dict(items, value)
 
     def _dict(self, items: dict[Any, Any], like: object) -> dict[Any, Any]:
@@ -502,16 +510,16 @@ class Keyed(Declared):
     @cached_property
     def _zero(self) -> Callable[[], Any]:
         match self.value:
-            case Ints():
+            case DeclaredInt():
                 return int
-            case Listed(members):
+            case DeclaredEnum(members):
                 return bool if members == (False, True) else type(None)
-            case Many(cls) | Keyed(cls) if cls is not Map:
+            case DeclaredCollection(cls) | DeclaredMap(cls) if cls is not Map:
                 return cls  # type: ignore[no-any-return]
         return type(None)
 
 
-def holds_library(whole: Declared) -> bool:
+def holds_library(whole: DeclaredType) -> bool:
     """True if one of Python's own collections or objects has a place for one of the library's."""
     todo, seen = [(whole, False)], set()
     while todo:
@@ -520,5 +528,5 @@ def holds_library(whole: Declared) -> bool:
             return True
         if not one.is_library and (one, inside) not in seen:
             seen.add((one, inside))
-            todo += [(part, inside or not isinstance(one, OneOf)) for part in one.parts()]
+            todo += [(part, inside or not isinstance(one, DeclaredUnion)) for part in one.parts()]
     return False

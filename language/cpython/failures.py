@@ -30,7 +30,7 @@ _KINDS: dict[type[BaseException], TrapKind] = {
 _RAISING = {dis.opmap["RAISE_VARARGS"]}
 
 
-class Endless(BaseException):
+class NonTerminatingStep(BaseException):
     """Raised inside a step that has taken too long."""
 
 
@@ -42,7 +42,7 @@ def trap_of(error: BaseException, files: Collection[str]) -> Trap:
     own = [one for one in every if one.tb_frame.f_code.co_filename in files]
     line = original_line(own[-1].tb_frame.f_code.co_filename, own[-1].tb_lineno)[1] if own else None
     where = f" in line {line}" if own else ""
-    if isinstance(error, Endless):
+    if isinstance(error, NonTerminatingStep):
         message = f"the code{where} is still running after {PATIENCE:g} seconds"
         return Trap(TrapKind.LIMIT, "a loop", f"{message}: a step or property has to end", line)
     try:
@@ -82,7 +82,7 @@ def _claim(at: TracebackType, error: BaseException) -> str:
 
 @contextlib.contextmanager
 def watching(under_way: Callable[[], int | None]) -> Iterator[None]:
-    """Within it, `Endless` is raised if the number of the run that is under way stays the same.
+    """Within it, `NonTerminatingStep` is raised if the number of the current run stays the same.
 
     Only the main thread can be watched, since it alone gets signals.
     """
@@ -91,14 +91,14 @@ def watching(under_way: Callable[[], int | None]) -> Iterator[None]:
         return
     last, ticks = None, 0
 
-    def look(*_: object) -> None:
+    def check_stuck(*_: object) -> None:
         nonlocal last, ticks
         now = under_way()
         last, ticks = now, ticks + 1 if now is not None and now == last else 0
         if ticks * _TICK >= PATIENCE:
-            raise Endless
+            raise NonTerminatingStep
 
-    handler = signal.signal(signal.SIGVTALRM, look)
+    handler = signal.signal(signal.SIGVTALRM, check_stuck)
     timer = signal.setitimer(signal.ITIMER_VIRTUAL, _TICK, _TICK)
     try:
         yield

@@ -15,18 +15,18 @@ from functools import cached_property
 from types import CellType
 from typing import Any
 
-from ..runtime.frozen import Live
+from ..runtime.frozen import MutableCollection
 from .object_structure import LOCKS, attributes_of, is_written_in_python
-from .reachable_code import Reach, has_identity
+from .reachable_code import ReachableCode, has_identity
 
 _ABSENT = object()
 _MOST = 100_000  # results of one cache that are remembered
 
 
-class Outside:
+class GlobalStateWatch:
     """The objects outside the state, as they were when it was made."""
 
-    def __init__(self, reach: Reach, spec: type) -> None:
+    def __init__(self, reach: ReachableCode, spec: type) -> None:
         self._watched: list[tuple[Callable[[Any], Any], Any, Any, str]] = []
         for value, name in reach.objects.values():
             read = _reader(value)
@@ -36,7 +36,7 @@ class Outside:
             self._watched.append((read, scope, read(scope), name))
         if {"getcontext", "setcontext"} & reach.names:
             self._watched.append((_decimals, None, _decimals(None), "the context of `decimal`"))
-        self._caches = [_Cache(one) for one in reach.caches]
+        self._caches = [_CachedFunction(one) for one in reach.caches]
         classes = (cls for cls in (spec, *reach.classes) if not issubclass(cls, Enum))
         self._classes = [(vars(cls), dict(vars(cls)), cls) for cls in classes]
 
@@ -59,7 +59,7 @@ class Outside:
         return next((one.name for one in self._caches if one.would_show()), None)
 
 
-class _Cache:
+class _CachedFunction:
     """A cached function. An object that it keeps is outside the spec, unless it cannot change."""
 
     def __init__(self, function: Any) -> None:
@@ -97,7 +97,7 @@ def _is_mutable(value: object) -> bool:
         hash(value)
     except TypeError:
         return True
-    return isinstance(value, Live | Iterator) or (
+    return isinstance(value, MutableCollection | Iterator) or (
         has_identity(value) and not isinstance(value, Enum)
     )
 

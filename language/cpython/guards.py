@@ -35,7 +35,7 @@ _MUTATORS = {
 }
 
 
-class _UnknownError(Exception):
+class _UnboundNameError(Exception):
     """An expression reads a local, or a parameter that has no value yet."""
 
 
@@ -43,7 +43,7 @@ class GuardError(Exception):
     """The values of a guard cannot be evaluated: an earlier guard is false, or the step fails."""
 
 
-def changing(functions: Iterable[FunctionType]) -> frozenset[str]:
+def mutating_names(functions: Iterable[FunctionType]) -> frozenset[str]:
     """The names of the methods and functions that may change an object, Python's and these."""
     codes = [(one.__name__, list(nested(one.__code__))) for one in functions]
     found = _MUTATORS | {
@@ -107,13 +107,13 @@ def _of_block(
             found = _of_call(function, call, name, known, changes, depth)
             if found is not None:
                 return found
-        ways = [
+        branches = [
             _of_block(function, one, name, dict(known), changes, depth)
             for one in _branches(statement)
         ]
         test: Any = getattr(statement, "test", None) or getattr(statement, "subject", statement)
-        if ways and None not in ways and not _may_change(test, changes):
-            return [value for one in ways for value in one or ()]
+        if branches and None not in branches and not _may_change(test, changes):
+            return [value for one in branches for value in one or ()]
         if _may_change(statement, changes):
             return None
         for node in ast.walk(statement):
@@ -137,7 +137,7 @@ def _of_call(
         names = {one.id for one in ast.walk(node) if isinstance(one, ast.Name)}
         own = function.__code__
         if names & {*own.co_varnames, *own.co_cellvars, *own.co_freevars} - known.keys():
-            raise _UnknownError
+            raise _UnboundNameError
         return eval(code, {**function.__globals__, **known})
 
     given = [getattr(one, "id", None) for one in call.args]
@@ -151,7 +151,7 @@ def _of_call(
         for many, node in _sources(call.args[0], name):
             try:
                 found = value(node)
-            except _UnknownError:
+            except _UnboundNameError:
                 continue
             except Exception as error:
                 raise GuardError from error

@@ -1,4 +1,4 @@
-"""Reads annotations into `Declared`, for one instance of a spec."""
+"""Reads annotations into `DeclaredType`, for one instance of a spec."""
 
 from __future__ import annotations
 
@@ -14,14 +14,24 @@ from enum import Enum
 from typing import Any
 
 from ..declare.binding import integers_of
-from ..declare.declarations import AtMost, Between
+from ..declare.declarations import IntBounds, SizeBound
 from ..declare.members import evaluated, member_class, type_variables
 from ..declare.strings import named_strings
 from ..runtime.collections import Bag, Map, Nodes, Seq, Set
 from ..values.core import Node
 from ..values.enums import members_of
 from ..values.tuples import as_dataclass, field_names, is_record_class
-from .declared_types import ANYTHING, Declared, Ints, Keyed, Listed, Many, OneOf, Record, Strings
+from .declared_types import (
+    ANYTHING,
+    DeclaredCollection,
+    DeclaredEnum,
+    DeclaredInt,
+    DeclaredMap,
+    DeclaredRecord,
+    DeclaredStr,
+    DeclaredType,
+    DeclaredUnion,
+)
 
 _MANY: dict[Any, type] = {
     **{cls: cls for cls in (Set, Seq, Bag, set, frozenset, list, deque, tuple)},
@@ -44,7 +54,7 @@ Variables = Mapping[Any, Any]
 """The arguments of type variables."""
 
 
-class Hints:
+class AnnotationReader:
     """The annotations of a spec whose parameters have values. `copied` copies an initial value."""
 
     def __init__(
@@ -53,16 +63,16 @@ class Hints:
         self._copied = copied
         self._parameters = parameters
         self._variables = type_variables(spec)
-        self._records: dict[Any, Record] = {}
-        self._strings = Strings(lambda: named_strings(spec))
+        self._records: dict[Any, DeclaredRecord] = {}
+        self._strings = DeclaredStr(lambda: named_strings(spec))
         every = (node for one in parameters.values() if isinstance(one, Nodes) for node in one)
         self.nodes: list[Node] = list(dict.fromkeys(every))
 
-    def read(self, annotation: Any, owner: type | None = None) -> Declared:
+    def read(self, annotation: Any, owner: type | None = None) -> DeclaredType:
         """The meaning of an annotation in the body of a class. Raises ValueError for a bound."""
         return self._read(annotation, self._variables.get(owner or object, {}))
 
-    def _read(self, hint: Any, known: Variables) -> Declared:
+    def _read(self, hint: Any, known: Variables) -> DeclaredType:
         origin, arguments = typing.get_origin(hint) or hint, typing.get_args(hint)
         if isinstance(hint, typing.TypeVar):
             return self._read(known.get(hint, hint.__bound__ or Any), {})
@@ -71,46 +81,46 @@ class Hints:
         if origin is typing.Annotated:
             return self._bounded(self._read(arguments[0], known), arguments[1:])
         if origin in (typing.Union, types.UnionType):
-            return OneOf([self._read(one, known) for one in arguments])
+            return DeclaredUnion([self._read(one, known) for one in arguments])
         if origin is typing.Literal:
-            return Listed(arguments, strict=True)
+            return DeclaredEnum(arguments, strict=True)
         if origin is tuple and arguments and ... not in arguments:
             items = {at: self._read(one, known) for at, one in enumerate(arguments)}
-            return Record(tuple, lambda: items, made=True)
+            return DeclaredRecord(tuple, lambda: items, made=True)
         if hint is None or hint is type(None):
-            return Listed((None,))
+            return DeclaredEnum((None,))
         if not isinstance(origin, type):
             return ANYTHING
         inner = [*(self._read(one, known) for one in arguments[:2]), ANYTHING, ANYTHING]
         if origin in _MANY:
-            return Many(_MANY[origin], inner[0])
+            return DeclaredCollection(_MANY[origin], inner[0])
         if origin in _KEYED:
-            return Keyed(_KEYED[origin], inner[0], inner[1], copied=self._copied)
+            return DeclaredMap(_KEYED[origin], inner[0], inner[1], copied=self._copied)
         if issubclass(origin, Nodes):
-            return Many(Set, self._read(member_class(hint), {}))
+            return DeclaredCollection(Set, self._read(member_class(hint), {}))
         given = [
             known.get(one, one) if isinstance(one, typing.TypeVar) else one for one in arguments
         ]
         return self._of_class(origin, tuple(given))
 
-    def _of_class(self, cls: type, arguments: tuple[Any, ...]) -> Declared:
+    def _of_class(self, cls: type, arguments: tuple[Any, ...]) -> DeclaredType:
         if cls is bool:
-            return Listed((False, True))
+            return DeclaredEnum((False, True))
         if cls is int:
-            return Ints()
+            return DeclaredInt()
         if cls is str:
             return self._strings
         if issubclass(cls, Enum):
-            return Listed(tuple(members_of(cls).values()))
+            return DeclaredEnum(tuple(members_of(cls).values()))
         if issubclass(cls, Node):
             exact = [node for node in self.nodes if type(node) is cls]
-            return Listed(exact or [node for node in self.nodes if isinstance(node, cls)])
+            return DeclaredEnum(exact or [node for node in self.nodes if isinstance(node, cls)])
         if cls.__module__.partition(".")[0] in sys.stdlib_module_names:
             return ANYTHING
         family = [self.record(one, arguments) for one in _family(cls)]
-        return family[0] if len(family) == 1 else OneOf(family)
+        return family[0] if len(family) == 1 else DeclaredUnion(family)
 
-    def record(self, cls: Any, arguments: tuple[Any, ...] = ()) -> Record:
+    def record(self, cls: Any, arguments: tuple[Any, ...] = ()) -> DeclaredRecord:
         """The fields of a class."""
         key = (cls, repr(arguments)) if arguments else cls
         if key not in self._records:
@@ -118,10 +128,10 @@ class Hints:
             made = is_record_class(cls) and getattr(
                 getattr(as_dataclass(cls), "__dataclass_params__", 0), "init", True
             )
-            self._records[key] = Record(cls, lambda: self._fields(cls, known), made=made)
+            self._records[key] = DeclaredRecord(cls, lambda: self._fields(cls, known), made=made)
         return self._records[key]
 
-    def _fields(self, cls: Any, known: Variables) -> dict[Any, Declared]:
+    def _fields(self, cls: Any, known: Variables) -> dict[Any, DeclaredType]:
         written = {
             name: _evaluated(hint, owner)
             for owner in reversed(cls.__mro__)
@@ -132,19 +142,19 @@ class Hints:
             names = field_names(cls)
         return {name: self._read(written.get(name, Any), known) for name in names}
 
-    def _bounded(self, base: Declared, extras: tuple[Any, ...]) -> Declared:
+    def _bounded(self, base: DeclaredType, extras: tuple[Any, ...]) -> DeclaredType:
         for one in extras:
-            if isinstance(one, Between) and isinstance(base, Ints):
-                base = Ints(self._integer(one.low), self._integer(one.high))
+            if isinstance(one, IntBounds) and isinstance(base, DeclaredInt):
+                base = DeclaredInt(self._integer(one.low), self._integer(one.high))
                 if not base.count:
                     raise ValueError(f"between({base.low}, {base.high}) is empty")
-            elif isinstance(one, AtMost) and isinstance(base, Many | Keyed):
+            elif isinstance(one, SizeBound) and isinstance(base, DeclaredCollection | DeclaredMap):
                 most = None if one.count is None else self._integer(one.count)
                 base = dataclasses.replace(base, most=most)
-                if isinstance(base, Many):
+                if isinstance(base, DeclaredCollection):
                     base.copies = self._integer(one.copies)
-            elif isinstance(one, Between | AtMost):
-                word = "between" if isinstance(one, Between) else "at_most"
+            elif isinstance(one, IntBounds | SizeBound):
+                word = "between" if isinstance(one, IntBounds) else "at_most"
                 raise ValueError(f"{word}(...) does not apply to this type")
         return base
 

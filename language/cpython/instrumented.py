@@ -1,7 +1,8 @@
 """A second copy of the author's code, for the two questions that the code itself cannot answer.
 
 Does a step depend on the order of a set? In the copy, sets have the order that a trial gives them.
-And which values can a parameter have? In the copy, `in` and `is` let a `Probe` see the other side.
+And which values can a parameter have? In the copy, `in` and `is` let a `ParameterProbe` see the
+other side.
 """
 
 from __future__ import annotations
@@ -23,7 +24,7 @@ from typing import Any
 from ..base.diagnostics import read_source
 from ..base.source_maps import original_line
 from .probes import caught, contains, getter, is_same, seen
-from .reachable_code import Reach, nested
+from .reachable_code import ReachableCode, nested
 
 _SELF = "the trials of this spec"  # a constant in the copy, until it is replaced by the object
 _MAKERS = {"set", "frozenset"}
@@ -37,14 +38,14 @@ _READERS |= {"Counter", "dict", "OrderedDict", "permutations", "product", "cycle
 _METHODS = {"union", "intersection", "difference", "symmetric_difference", "copy"}
 
 
-class Trials:
+class SetOrderTrials:
     """Runs code with its sets in a given order. `rank` is the canonical order of elements."""
 
     contains, is_same, getter = staticmethod(contains), staticmethod(is_same), staticmethod(getter)
 
     seen, caught = staticmethod(seen), staticmethod(caught)
 
-    def __init__(self, reach: Reach, rank: Callable[[Any], Any]) -> None:
+    def __init__(self, reach: ReachableCode, rank: Callable[[Any], Any]) -> None:
         self._reach = reach
         self._rank = rank
         self._turn = 0
@@ -203,7 +204,9 @@ def _key(code: CodeType) -> tuple[object, ...]:
 def _compiled(path: str, sets: set[str]) -> dict[tuple[object, ...], CodeType]:
     try:
         with warnings.catch_warnings(action="ignore"):  # The import has shown them.
-            tree = ast.fix_missing_locations(_Copier(sets).visit(ast.parse(read_source(path))))
+            tree = ast.fix_missing_locations(
+                _CodeInstrumenter(sets).visit(ast.parse(read_source(path)))
+            )
             codes = list(nested(compile(tree, path, "exec", dont_inherit=True)))
     except (OSError, SyntaxError, ValueError, RecursionError):
         return {}
@@ -220,7 +223,7 @@ def _hook(name: str, *arguments: ast.expr) -> ast.expr:
     return _call(name, arguments[0], *arguments)
 
 
-class _Copier(ast.NodeTransformer):
+class _CodeInstrumenter(ast.NodeTransformer):
     def __init__(self, sets: set[str]) -> None:
         self._sets = sets
 

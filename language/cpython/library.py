@@ -7,14 +7,22 @@ from functools import lru_cache
 from typing import Any, NamedTuple, Protocol
 
 from ..runtime.collections import Bag, Map, Seq, Set
-from ..runtime.frozen import Each, Empty, FrozenSeq, FrozenSet, Live, freeze, out_of_bound
+from ..runtime.frozen import (
+    EmptyCollection,
+    FrozenSeq,
+    FrozenSet,
+    MutableCollection,
+    UniformMap,
+    freeze,
+    out_of_bound,
+)
 from ..values.core import FrozenMap, order_key
 
-LIBRARY = Live, FrozenSet, FrozenSeq, FrozenMap, Empty, Each
+LIBRARY = MutableCollection, FrozenSet, FrozenSeq, FrozenMap, EmptyCollection, UniformMap
 """The classes of the language's own collections, which are values."""
 
 
-class Contents(Protocol):
+class CollectionType(Protocol):
     """The declaration of a collection, as the collection needs it."""
 
     def admitted(self, item: Any, subject: str) -> Any:
@@ -24,10 +32,10 @@ class Contents(Protocol):
         """Raise `Trapped` for too many elements, or copies of one."""
 
 
-class Home(NamedTuple):
+class CollectionOwner(NamedTuple):
     """The declaration of a collection, and its name in messages."""
 
-    contents: Contents
+    contents: CollectionType
     subject: str
 
 
@@ -52,7 +60,7 @@ def _listed(items: frozenset[Any], identities: frozenset[int]) -> list[Any]:
     return in_order(items)
 
 
-def held(cls: type, home: Home | None, items: Any) -> Any:
+def held(cls: type, home: CollectionOwner | None, items: Any) -> Any:
     """A collection of the library around a set, list or dict, which it takes over."""
     made: Any = object.__new__(cls)
     made._items = items
@@ -65,7 +73,7 @@ class StateSet(Set[Any]):
     """A variable's `Set`."""
 
     __slots__ = ("home",)
-    home: Home
+    home: CollectionOwner
     _changes_in_place = False
 
     def add(self, item: Any) -> None:
@@ -105,7 +113,7 @@ class StateSeq(DerivedSeq):
     """A variable's `Seq`."""
 
     __slots__ = ("home",)
-    home: Home
+    home: CollectionOwner
     _changes_in_place = False
 
     def append(self, item: Any) -> None:
@@ -139,7 +147,7 @@ class StateMap(Map[Any, Any]):
     """A variable's `Map`. Its keys never change."""
 
     __slots__ = ("home",)
-    home: Home
+    home: CollectionOwner
 
     def __getitem__(self, key: Any) -> Any:
         try:
@@ -161,7 +169,7 @@ class StateBag(Bag[Any]):
     """A variable's `Bag`."""
 
     __slots__ = ("home",)
-    home: Home
+    home: CollectionOwner
 
     def add(self, item: Any) -> None:
         """Add one copy."""

@@ -8,30 +8,30 @@ from collections import deque
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
-from ..base.failures import Disabled, LeftOut
+from ..base.failures import ActionDisabled, BeyondBound
 from ..base.kinds import TrapKind
 from ..declare.members import DeclarationError
 from ..values.core import Value
 from ..values.labels import Label, Trap, Trapped
-from .arguments import Arguments, Binding, Probed
+from .arguments import ArgumentEnumerator, Binding, ProbeOutcome
 from .failures import trap_of
 from .object_structure import attributes_of, is_written_in_python
-from .objects import Objects
+from .objects import StateRestorer
 from .probes import probing
-from .program import Program
-from .properties import Judge
-from .rules import Function, Rule
-from .snapshots import Frozen, Snapshot, Thawing, UnstorableError
+from .program import SpecProgram
+from .properties import PropertyEvaluator
+from .rules import ActionRule, Function
+from .snapshots import FrozenObject, Snapshot, SnapshotReader, UnstorableError
 
 
-class Step(NamedTuple):
+class MachineStep(NamedTuple):
     """A step with its next state or trap."""
 
     label: Label
     target: Snapshot | Trap
 
 
-class Cut(NamedTuple):
+class PrunedStep(NamedTuple):
     """A step that ends at a `within`, the words of that bound, and the choices before it."""
 
     label: Label
@@ -39,19 +39,21 @@ class Cut(NamedTuple):
     choices: tuple[Value, ...] = ()
 
 
-class Machine(Judge):
+class SpecMachine(PropertyEvaluator):
     """A program as a transition system over snapshots."""
 
-    def __init__(self, program: Program, added: Mapping[str, Function], *, ordering: bool = True):
+    def __init__(
+        self, program: SpecProgram, added: Mapping[str, Function], *, ordering: bool = True
+    ):
         super().__init__(program, added, ordering=ordering)
-        self.on_end: Callable[[Step], object] | None = None
+        self.on_end: Callable[[MachineStep], object] | None = None
         """Is told of each step, while `output` is still that of the step."""
         self.by_identity: set[tuple[str, str]] = set()
         """Actions with a parameter that has been an object which its fields do not identify."""
-        self._arguments: dict[Rule, Arguments] = {}
-        self._labels: dict[tuple[Rule, Binding], Label] = {}
+        self._arguments: dict[ActionRule, ArgumentEnumerator] = {}
+        self._labels: dict[tuple[ActionRule, Binding], Label] = {}
 
-    def initial_states(self, cuts: list[Cut] | None = None) -> list[Snapshot | Trap]:
+    def initial_states(self, cuts: list[PrunedStep] | None = None) -> list[Snapshot | Trap]:
         """The states after `@start`. Raises DeclarationError if a variable has no value there."""
         try:
             found: list[Snapshot | Trap] = [self.objects.declared()]
@@ -74,12 +76,12 @@ class Machine(Judge):
     def steps(
         self,
         state: Snapshot,
-        rules: Iterable[Rule] | None = None,
-        cuts: list[Cut] | None = None,
+        rules: Iterable[ActionRule] | None = None,
+        cuts: list[PrunedStep] | None = None,
         lifted: Container[str] = (),
-    ) -> list[Step]:
+    ) -> list[MachineStep]:
         """The enabled steps out of a state. In the `lifted` actions, `within` does nothing."""
-        found: list[Step] = []
+        found: list[MachineStep] = []
         runs, cuts = self._runs, [] if cuts is None else cuts
         afresh = lifted or not self._remembers([state])
         for rule in self.rules.actions.values() if rules is None else rules:
@@ -103,7 +105,9 @@ class Machine(Judge):
         finally:
             self._run.lifted = False
 
-    def _recall(self, rule: Rule, state: Snapshot, found: list[Step], cuts: list[Cut]) -> None:
+    def _recall(
+        self, rule: ActionRule, state: Snapshot, found: list[MachineStep], cuts: list[PrunedStep]
+    ) -> None:
         """Add the steps of an action. It runs only where it reads values that are new to it."""
         memo, objects, arguments = self._memo, self.objects, self.arguments(rule)
         bindings = memo.get(rule, state) if arguments.vary else arguments.bindings(state)
@@ -114,7 +118,7 @@ class Machine(Judge):
         for binding in bindings:
             known = memo.get((rule, binding), state)
             if known is None:
-                objects.read, own = set(), list[Cut]()
+                objects.read, own = set(), list[PrunedStep]()
                 steps = self.taken(rule, state, binding, own)
                 known = own, [(one, _changes(state, one.target)) for one in steps]
                 memo.put((rule, binding), state, objects.read, known)
@@ -124,16 +128,16 @@ class Machine(Judge):
                     target = list(state)
                     for at, value in changes:
                         target[at] = value
-                    step = Step(step.label, tuple(target))
+                    step = MachineStep(step.label, tuple(target))
                 found.append(step)
 
-    def arguments(self, rule: Rule) -> Arguments:
+    def arguments(self, rule: ActionRule) -> ArgumentEnumerator:
         """The values of the parameters of an action."""
         if rule not in self._arguments:
-            self._arguments[rule] = Arguments(rule, self.objects, self._attempt)
+            self._arguments[rule] = ArgumentEnumerator(rule, self.objects, self._attempt)
         return self._arguments[rule]
 
-    def labelled(self, state: Snapshot, label: Label) -> list[Step]:
+    def labelled(self, state: Snapshot, label: Label) -> list[MachineStep]:
         """The steps with the action and the arguments of a label."""
         rule = self.rules.actions.get(label.action)
         if rule is None:
@@ -147,8 +151,12 @@ class Machine(Judge):
         return [step for one in found for step in self.taken(rule, state, one)]
 
     def taken(
-        self, rule: Rule, state: Snapshot, binding: Binding, cuts: list[Cut] | None = None
-    ) -> list[Step]:
+        self,
+        rule: ActionRule,
+        state: Snapshot,
+        binding: Binding,
+        cuts: list[PrunedStep] | None = None,
+    ) -> list[MachineStep]:
         """The steps of an action with some arguments."""
         found, unordered = self._outcomes(rule, state, binding, cuts)
         if not unordered:
@@ -165,16 +173,16 @@ class Machine(Judge):
         ):
             # The order of the set lives on in that of a dict, where a later step may see it.
             return list(dict.fromkeys(step for one in (*tried, found) for step in one))
-        return [Step(self._label(rule, state, binding), self._order_trap())]
+        return [MachineStep(self._label(rule, state, binding), self._order_trap())]
 
     def _outcomes(
         self,
-        rule: Rule,
+        rule: ActionRule,
         state: Snapshot,
         binding: Binding,
-        cuts: list[Cut] | None,
+        cuts: list[PrunedStep] | None,
         sets: Mapping[type, type] | None = None,
-    ) -> tuple[list[Step], bool]:
+    ) -> tuple[list[MachineStep], bool]:
         """The steps, and True if the order of a set may have played a part."""
         run, objects, found, unordered = self._run, self.objects, [], False
         while True:
@@ -200,17 +208,17 @@ class Machine(Judge):
                 label = self._label(rule, state, binding)
                 if run.chosen:
                     label = Label(label.action, label.kind, label.parameters, tuple(run.chosen))
-                found.append(Step(label, target))
+                found.append(MachineStep(label, target))
                 if self.on_end is not None:
                     self.on_end(found[-1])
-            elif cuts is not None and isinstance(run.stopped, LeftOut):
+            elif cuts is not None and isinstance(run.stopped, BeyondBound):
                 label = self._label(rule, state, binding)
-                cuts.append(Cut(label, str(run.stopped), tuple(run.chosen)))
+                cuts.append(PrunedStep(label, str(run.stopped), tuple(run.chosen)))
             unordered = unordered or (self.ordering and self._has_sets(thawing, binding))
             if not (run.sizes and run.advance()):
                 return found, unordered
 
-    def _thawed(self, argument: Any, thawing: Thawing) -> Any:
+    def _thawed(self, argument: Any, thawing: SnapshotReader) -> Any:
         if argument.linked:
             self.objects.complete(thawing.live)
         thawing.made = thawing.objects[-1] = []
@@ -231,7 +239,7 @@ class Machine(Judge):
                 if self.objects.store.has_weak and not run.stopped:
                     self.objects.require_alive(live)
             return None if run.stopped else self.objects.snapshot(live)
-        except Disabled:
+        except ActionDisabled:
             return None
         except MemoryError:
             raise
@@ -242,7 +250,7 @@ class Machine(Judge):
         finally:
             self._runs += 1
 
-    def _label(self, rule: Rule, state: Snapshot, binding: Binding) -> Label:
+    def _label(self, rule: ActionRule, state: Snapshot, binding: Binding) -> Label:
         label = self._labels.get((rule, binding))
         if label is None:
             values = (self.objects.value(one, state) for one in binding)
@@ -251,7 +259,9 @@ class Machine(Judge):
                 self._labels[rule, binding] = label
         return label
 
-    def _attempt(self, rule: Rule, state: Snapshot, made: Callable[[Thawing], list[Any]]) -> Probed:
+    def _attempt(
+        self, rule: ActionRule, state: Snapshot, made: Callable[[SnapshotReader], list[Any]]
+    ) -> ProbeOutcome:
         """Run an action on probes, with all its choices. Raises what they raise."""
         run = self._run
         probing.either, probing.raised = run.choose, None
@@ -260,34 +270,38 @@ class Machine(Judge):
             with self.objects.trials.trying():
                 while True:
                     live, thawing = self.objects.live(state)
-                    run.stopped, found = None, Probed.OPEN
+                    run.stopped, found = None, ProbeOutcome.OPEN
                     try:
                         rule.function(live, *made(thawing))
-                    except Disabled as guard:
+                    except ActionDisabled as guard:
                         run.stopped = run.stopped or guard
                     except self._failures as error:
-                        found = Probed.OPEN if isinstance(error, TypeError) else Probed.FAILS
+                        found = (
+                            ProbeOutcome.OPEN
+                            if isinstance(error, TypeError)
+                            else ProbeOutcome.FAILS
+                        )
                     if probing.raised is not None:
                         raise probing.raised
                     if run.stopped is None:
                         return found
-                    if isinstance(run.stopped, LeftOut):
-                        return Probed.OPEN
+                    if isinstance(run.stopped, BeyondBound):
+                        return ProbeOutcome.OPEN
                     if not run.advance():
-                        return Probed.DISABLED
+                        return ProbeOutcome.DISABLED
         finally:
             self._runs += 1
             probing.either = probing.raised = None
             run.rewind()
 
 
-def _changes(state: Snapshot, target: Snapshot | Trap) -> list[tuple[int, Frozen]] | None:
+def _changes(state: Snapshot, target: Snapshot | Trap) -> list[tuple[int, FrozenObject]] | None:
     if isinstance(target, Trap):
         return None
     return [(at, value) for at, value in enumerate(target) if value is not state[at]]
 
 
-def _ends(steps: list[Step], objects: Objects | None) -> set[object]:
+def _ends(steps: list[MachineStep], objects: StateRestorer | None) -> set[object]:
     """The ends of some steps: exactly or, with `objects`, as traces show them."""
     return {
         end.kind if isinstance(end := one.target, Trap) else objects.state(end) if objects else end

@@ -16,14 +16,14 @@ from functools import cached_property, lru_cache
 from typing import Any
 
 from ..runtime.collections import Bag, Map, Nodes, Seq, Set
-from ..runtime.frozen import Empty, FrozenSeq, FrozenSet
+from ..runtime.frozen import EmptyCollection, FrozenSeq, FrozenSet
 from ..values.core import FrozenMap, Node, Text
 from .library import is_frozen
 
 ATOMS = (
-    int, str, bytes, type(None), Enum, Node, Nodes, range, type, types.ModuleType, Empty, FrozenSet,
-    FrozenSeq, FrozenMap, re.Pattern, logging.Logger, logging.LoggerAdapter, pathlib.PurePath,
-    uuid.UUID, fractions.Fraction, types.GenericAlias, types.MethodDescriptorType,
+    int, str, bytes, type(None), Enum, Node, Nodes, range, type, types.ModuleType, EmptyCollection,
+    FrozenSet, FrozenSeq, FrozenMap, re.Pattern, logging.Logger, logging.LoggerAdapter,
+    pathlib.PurePath, uuid.UUID, fractions.Fraction, types.GenericAlias, types.MethodDescriptorType,
 )  # fmt: skip
 """Classes whose objects are the same if they are equal."""
 BY_TEXT = float, complex, decimal.Decimal, datetime.date, datetime.time, datetime.timedelta

@@ -10,20 +10,27 @@ from typing import Any, NamedTuple
 
 from ..declare.members import MISSING
 from ..values.core import State, Value, order_key
-from .copies import Copies
-from .instrumented import Trials
+from .copies import CollectionCopies
+from .instrumented import SetOrderTrials
 from .object_structure import can_change, is_written_in_python
 from .probes import probing
-from .program import Program
-from .reachable_code import Reach
-from .snapshots import Frozen, Snapshot, Store, Thawing, UnstorableError, first_places
-from .views import Viewer
+from .program import SpecProgram
+from .reachable_code import ReachableCode
+from .snapshots import (
+    FrozenObject,
+    Snapshot,
+    SnapshotReader,
+    SnapshotStore,
+    UnstorableError,
+    first_places,
+)
+from .views import ViewFactory
 
 THAWING = " thawing"
-"""The key of an object's `Thawing` among its attributes. It is no name, so no code can use it."""
+"""The key of an object's `SnapshotReader` among its attributes. No code can name it."""
 
 
-class _Later(NamedTuple):
+class _LazyVariable(NamedTuple):
     """A variable that is restored when a method first reads it."""
 
     name: str
@@ -46,38 +53,38 @@ class _Later(NamedTuple):
         return value
 
 
-class Objects:
+class StateRestorer:
     """Restores the states of one program, and takes snapshots of them.
 
     The objects are of a subclass that only adds the parameters, and restores a variable when it is
     read: most steps end at their first guard.
     """
 
-    def __init__(self, program: Program, reach: Reach) -> None:
+    def __init__(self, program: SpecProgram, reach: ReachableCode) -> None:
         self.program, self.reach = program, reach
         self._names = list(program.variables)
         self._declared = {*self._names, *program.parameters, THAWING, "_Spec__shape"}
         self._shown = [self._names.index(name) for name in program.names]
-        self.view = Viewer(reach.by_name())
-        self.trials = Trials(reach, self.rank)
+        self.view = ViewFactory(reach.by_name())
+        self.trials = SetOrderTrials(reach, self.rank)
         outside = (one for one, _ in reach.objects.values())
         constants = MISSING, *reach.functions, *reach.classes, *outside
-        self.store = Store(constants, self.trials.same, forced=reach.forces)
+        self.store = SnapshotStore(constants, self.trials.same, forced=reach.forces)
         self.store.holds_library = program.holds_library
         self._unset = self.store.variable(0, MISSING)
-        self._settled: list[set[Frozen]] = [{self._unset} for _ in self._names]
+        self._settled: list[set[FrozenObject]] = [{self._unset} for _ in self._names]
         # The attributes as they are, since `vars()` restores all of them first.
         self._attributes = next(
             vars(c)["__dict__"] for c in program.spec.__mro__ if "__dict__" in vars(c)
         ).__get__
         self.cls = self._subclass()
-        self._thawing = Thawing((), None, None)  # of the latest object
+        self._thawing = SnapshotReader((), None, None)  # of the latest object
         self.read: set[int] = set()
 
     def _subclass(self) -> Any:
         spec = self.program.spec
         body = {
-            one.name: _Later(one.name, at, one.lazy, spec, self._attributes)
+            one.name: _LazyVariable(one.name, at, one.lazy, spec, self._attributes)
             for at, one in enumerate(self.program.variables.values())
         }
         same = {name: getattr(spec, name) for name in ("__module__", "__qualname__", "__doc__")}
@@ -115,21 +122,23 @@ class Objects:
 
     def live(
         self, snapshot: Snapshot, sets: Mapping[type, type] | None = None, offset: int = 0
-    ) -> tuple[Any, Thawing]:
+    ) -> tuple[Any, SnapshotReader]:
         """A new object in a state. `sets` are the classes of a trial.
 
         The positions of the variables that it uses are added to `read`, behind an `offset`.
         """
         live = object.__new__(self.cls)
-        self._attributes(live)[THAWING] = thawing = self._thawing = Thawing(snapshot, live, sets)
+        self._attributes(live)[THAWING] = thawing = self._thawing = SnapshotReader(
+            snapshot, live, sets
+        )
         thawing.read = (lambda at: self.read.add(at + offset)) if offset else self.read.add
         if self.is_linked(snapshot):  # A change through one variable may show in another.
             self.complete(live)
         return live, thawing
 
-    def copies(self, live: Any, thawing: Thawing) -> Copies:
+    def copies(self, live: Any, thawing: SnapshotReader) -> CollectionCopies:
         """The collections of the library that Python's objects hold in a live spec."""
-        return Copies(self._attributes(live), self.program.declared, thawing.values)
+        return CollectionCopies(self._attributes(live), self.program.declared, thawing.values)
 
     def is_linked(self, snapshot: Snapshot) -> bool:
         """True if a state has one mutable object in several places."""
@@ -207,7 +216,7 @@ class Objects:
         """The values of the variables that traces show."""
         return tuple([self.value(snapshot[at], snapshot, at) for at in self._shown])
 
-    def value(self, frozen: Frozen, snapshot: Snapshot, index: int | None = None) -> Value:
+    def value(self, frozen: FrozenObject, snapshot: Snapshot, index: int | None = None) -> Value:
         """The view of a variable or, without `index`, of an argument."""
         if frozen.linked:
             outer = self._thawing
@@ -216,7 +225,7 @@ class Objects:
             return self.view(thawing.one(frozen) if index is None else thawing.variable(index))
         if not hasattr(frozen, "view"):
             unset = frozen is self._unset
-            frozen.view = None if unset else self.view(Thawing((), None, None).one(frozen))
+            frozen.view = None if unset else self.view(SnapshotReader((), None, None).one(frozen))
         return frozen.view
 
     def identity(self, value: object) -> object:

@@ -1,7 +1,8 @@
 """Finds the values of a parameter that has too many to try, by watching the guards of its step.
 
-A `Probe` stands for every value that the step does not name. It can be compared, and nothing else.
-If the step is disabled for it, only the values that it was compared with can enable the step.
+A `ParameterProbe` stands for every value that the step does not name. It can be compared, and
+nothing else. If the step is disabled for it, only the values that it was compared with can enable
+the step.
 """
 
 from __future__ import annotations
@@ -23,26 +24,26 @@ _LISTS += [type({}.items()), Set, StateSet, FrozenSet, Seq, Map, Bag, FrozenMap]
 _SEARCHES = [cls.__contains__ for cls in _LISTS]
 
 
-class Split(BaseException):
+class ProbeRangeSplit(BaseException):
     """A probe was compared with a number: ints below `at` and the others take separate ways."""
 
-    def __init__(self, probe: Probe, at: float) -> None:
+    def __init__(self, probe: ParameterProbe, at: float) -> None:
         self.probe, self.at = probe, at
 
 
-class Needed(BaseException):
+class ProbeValueNeeded(BaseException):
     """A step needs the value of a probe itself."""
 
 
-class _Probing(threading.local):
+class _ProbeContext(threading.local):
     """While a step runs on probes: a function that tries each of some options in turn."""
 
     either: Callable[[list[Any]], Any] | None = None
     raised: BaseException | None = None
-    """The `Split` or `Needed` of this run. A step's `except` cannot take it back."""
+    """The exception that a probe has raised in this run. A step's `except` cannot take it back."""
 
 
-probing = _Probing()
+probing = _ProbeContext()
 
 
 def _raise(error: BaseException) -> NoReturn:
@@ -51,7 +52,7 @@ def _raise(error: BaseException) -> NoReturn:
 
 
 def _needed(*_: object, **__: object) -> NoReturn:
-    _raise(Needed())
+    _raise(ProbeValueNeeded())
 
 
 def caught() -> None:
@@ -60,7 +61,7 @@ def caught() -> None:
         _needed()
 
 
-class Probe:
+class ParameterProbe:
     """Any value of a parameter but those in `met`. If it may be an int, `span` is its range."""
 
     __slots__ = ("_met", "_span")
@@ -75,7 +76,7 @@ class Probe:
     __class__ = property(_needed)
 
     def __eq__(self, other: object) -> bool:
-        if type(other) is Probe:
+        if type(other) is ParameterProbe:
             _needed()
         self._met.append(other)
         return False
@@ -95,18 +96,24 @@ class Probe:
         return not _is_below(self, other, 0)
 
 
-def _is_below(probe: Probe, other: Any, more: int) -> bool:
+def _is_below(probe: ParameterProbe, other: Any, more: int) -> bool:
     """`probe < other + more`. The ranges are split until the answer is the same for all of them."""
-    theirs = other._span if type(other) is Probe else (other, other) if type(other) is int else None
+    theirs = (
+        other._span
+        if type(other) is ParameterProbe
+        else (other, other)
+        if type(other) is int
+        else None
+    )
     if probe._span is None or theirs is None:
         _needed()
     (low, high), (least, most) = probe._span, (theirs[0] + more, theirs[1] + more)
     if high < least or low >= most:
         return bool(high < least)
     if high >= most and math.isfinite(most):
-        _raise(Split(probe, most))
+        _raise(ProbeRangeSplit(probe, most))
     if least <= low and math.isfinite(low):
-        _raise(Split(other, low + 1 - more))
+        _raise(ProbeRangeSplit(other, low + 1 - more))
     assert probing.either is not None
     return bool(probing.either([False, True]))
 
@@ -133,12 +140,12 @@ def getter(items: Any) -> Any:
 
 def is_same(one: Any, other: Any) -> bool:
     """`one is other`."""
-    if type(one) is Probe or type(other) is Probe:
-        return bool(one == other if type(one) is Probe else other == one)
+    if type(one) is ParameterProbe or type(other) is ParameterProbe:
+        return bool(one == other if type(one) is ParameterProbe else other == one)
     return one is other
 
 
 def seen(value: Any) -> Any:
     """The subject of `match` or `type`, which look at an object without calling it."""
     parts = value if type(value) in (tuple, list) else [value]
-    return _needed() if any(type(one) is Probe for one in parts) else value
+    return _needed() if any(type(one) is ParameterProbe for one in parts) else value

@@ -12,17 +12,17 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property, lru_cache, wraps
 from typing import Any
 
-from ..base.kinds import Durability, Span
+from ..base.kinds import Durability, SourceSpan
 from ..declare.assumptions import AssumptionError, require_assumptions
 from ..declare.binding import bind, node_sets
-from ..declare.computed import CachedProperty, Computed, parts_of
+from ..declare.computed import CachedProperty, ComputedDefault, parts_of
 from ..declare.declarations import FlawDeclaration, InitialValue, ParameterDeclaration
 from ..declare.flaws import needs_flaws, with_flaws
 from ..declare.members import (
     MISSING,
-    Attribute,
     DeclarationError,
     DeclarationErrors,
+    DeclaredAttribute,
     annotated_attributes,
     assigned,
     assumptions_among,
@@ -33,27 +33,27 @@ from ..declare.members import (
     value_of,
 )
 from ..declare.temporal import FairnessDeclaration
-from ..runtime.frozen import Each, Empty
+from ..runtime.frozen import EmptyCollection, UniformMap
 from ..values.core import Node, State
 from ..values.labels import Trapped
-from .copies import Copies
-from .declared_types import ANYTHING, Declared, Keyed, Way, holds_library
-from .hints import Hints
-from .reachable_code import Reach, nested, span_in
-from .snapshots import Store, Thawing
-from .views import Viewer
+from .copies import CollectionCopies
+from .declared_types import ANYTHING, DeclaredMap, DeclaredType, StoreMode, holds_library
+from .hints import AnnotationReader
+from .reachable_code import ReachableCode, nested, span_in
+from .snapshots import SnapshotReader, SnapshotStore
+from .views import ViewFactory
 
 Inferred = Callable[[Any, str], Any]
 """Gives the annotation of a variable whose `each(...)` or `empty()` has none, or None."""
 
 
 @dataclasses.dataclass(frozen=True)
-class Variable:
+class SpecVariable:
     """An attribute with a value of its own in each state. A constant is one that is not `shown`."""
 
     name: str
     owner: type
-    declared: Declared
+    declared: DeclaredType
     initial: Any
     durability: Durability = Durability.PLAIN
     shown: bool = True
@@ -61,7 +61,7 @@ class Variable:
     optional: bool = False  # It may lack a value at the start.
 
 
-class Program:
+class SpecProgram:
     """The declarations of one instance. Raises UsageError, DeclarationError, DeclarationErrors."""
 
     def __init__(self, spec: Any, given: Mapping[str, Any], inferred: Inferred) -> None:
@@ -70,12 +70,12 @@ class Program:
         values = bind(spec, declared, given)
         self.spec: Any = with_flaws(spec) if needs_flaws(spec, values) else spec
         self.sorts, self.parameters = node_sets(declared, values, lambda _: False)
-        self.hints = Hints(with_flaws(spec), self.parameters, self._copied)
+        self.hints = AnnotationReader(with_flaws(spec), self.parameters, self._copied)
         self.inferred = inferred
         self._computed: dict[int, Any] = {}
         errors = list(overridden(self.spec))
         self.methods = tuple(methods_of(self.spec, errors))
-        self.variables: dict[str, Variable] = {}
+        self.variables: dict[str, SpecVariable] = {}
         for one in attributes:
             try:
                 if not is_parameter(one):
@@ -88,26 +88,26 @@ class Program:
         for owner in spec_classes(self.spec):
             for name, value in vars(owner).items():
                 if isinstance(value, CachedProperty) and value is value_of(self.spec, name):
-                    self.variables[name] = Variable(
+                    self.variables[name] = SpecVariable(
                         name, owner, ANYTHING, MISSING, shown=False, lazy=value, optional=True
                     )
         for name, owner in self._started():
             if name not in self.parameters and not hasattr(self.spec, name):
-                self.variables.setdefault(name, Variable(name, owner, ANYTHING, MISSING))
+                self.variables.setdefault(name, SpecVariable(name, owner, ANYTHING, MISSING))
         for name, owner in self._asked_for():
             if name not in self.parameters and not hasattr(self.spec, name):
                 self.variables.setdefault(
-                    name, Variable(name, owner, ANYTHING, MISSING, optional=True)
+                    name, SpecVariable(name, owner, ANYTHING, MISSING, optional=True)
                 )
 
-    def _require_assumptions(self, attributes: Sequence[Attribute]) -> None:
+    def _require_assumptions(self, attributes: Sequence[DeclaredAttribute]) -> None:
         state = [a.name for a in attributes if not is_parameter(a) and a.annotation is not MISSING]
         try:
             require_assumptions(self.spec, assumptions_among(self.methods), self.parameters, state)
         except AssumptionError as error:
             raise DeclarationError(str(error), error.found.owner, error.found.name) from None
 
-    def _variable(self, one: Attribute) -> Variable:
+    def _variable(self, one: DeclaredAttribute) -> SpecVariable:
         durability, hint = Durability.PLAIN, one.annotation
         with _blaming(one.owner, one.name):
             value = self._evaluated(one.value)
@@ -116,19 +116,19 @@ class Program:
             if hint is not MISSING and inspect.isroutine(value) and not callable(hint):
                 raise TypeError("it is declared as a variable and as a method")
             if any(
-                isinstance(part, Each | Empty) for part in parts_of(value)
+                isinstance(part, UniformMap | EmptyCollection) for part in parts_of(value)
             ) and not typing.get_args(hint):
                 hint = self.inferred(self.spec, one.name) or hint
             declared = self.hints.read(hint, one.owner)
-            if isinstance(value, Each) and not isinstance(declared, Keyed):
+            if isinstance(value, UniformMap) and not isinstance(declared, DeclaredMap):
                 raise TypeError("`each` takes its keys from an annotation such as dict[Node, int]")
         lasting = isinstance(value, int | str | tuple | frozenset | float) or one.name.isupper()
         shown = one.annotation is not MISSING or not lasting or one.name in self._assigned
-        return Variable(one.name, one.owner, declared, value, durability, shown)
+        return SpecVariable(one.name, one.owner, declared, value, durability, shown)
 
     def _evaluated(self, value: Any) -> Any:
         """A value of the class body. One that reads parameters is computed once."""
-        if not isinstance(value, Computed):
+        if not isinstance(value, ComputedDefault):
             return value
         if id(value) not in self._computed:
             own = {
@@ -163,7 +163,7 @@ class Program:
             for function, owner in methods:
                 yield from ((name, owner) for name, _ in _own_attributes(function) if name in names)
 
-    def undeclared(self) -> Iterator[tuple[str, Span]]:
+    def undeclared(self) -> Iterator[tuple[str, SourceSpan]]:
         """The attributes that a step assigns, though neither the class nor its start has them."""
         for one in (one for one in self.methods if one.mark.role == "action"):
             found = _own_attributes(one.function)
@@ -172,9 +172,9 @@ class Program:
             )
 
     @cached_property
-    def reach(self) -> Reach:
+    def reach(self) -> ReachableCode:
         """The code and the objects that the class can reach."""
-        return Reach(self.spec, ())
+        return ReachableCode(self.spec, ())
 
     @cached_property
     def _constants(self) -> list[Any]:
@@ -185,9 +185,9 @@ class Program:
         return [*plain, *self.reach.classes, *self.reach.named.values()]
 
     def _copied(self, value: Any) -> Any:
-        store = Store(self._constants, {}, forced=self.reach.forces)
+        store = SnapshotStore(self._constants, {}, forced=self.reach.forces)
         store.begin(self)
-        return Thawing((store.variable(0, value),), None, None).variable(0)
+        return SnapshotReader((store.variable(0, value),), None, None).variable(0)
 
     def initial(self, names: Iterable[str]) -> dict[str, Any]:
         """New objects for some variables. They share what the class body has them share."""
@@ -199,19 +199,19 @@ class Program:
                 value = value.default if made is dataclasses.MISSING else made()
             if value is not MISSING and value is not dataclasses.MISSING:
                 given[one.name] = value
-        store, frozen, found = Store(self._constants, {}, forced=self.reach.forces), [], {}
+        store, frozen, found = SnapshotStore(self._constants, {}, forced=self.reach.forces), [], {}
         store.begin(self)
         for at, (name, value) in enumerate(given.items()):
             with _blaming(self.variables[name].owner, name):
                 frozen.append(store.variable(at, value))
-        thawing = Thawing(tuple(frozen), None, None)
+        thawing = SnapshotReader(tuple(frozen), None, None)
         for at, name in enumerate(given):
             with _blaming(self.variables[name].owner, name):
                 found[name] = self.stored(name, thawing.variable(at))
         return found
 
     @cached_property
-    def declared(self) -> dict[str, Declared]:
+    def declared(self) -> dict[str, DeclaredType]:
         """The types of the variables."""
         return {name: one.declared for name, one in self.variables.items()}
 
@@ -235,7 +235,7 @@ class Program:
     def _copying(self, step: Callable[..., Any]) -> Callable[..., Any]:
         @wraps(step)
         def stepped(live: Any, /, *arguments: Any, **named: Any) -> Any:
-            copies = Copies(vars(live), self.declared, {})
+            copies = CollectionCopies(vars(live), self.declared, {})
             # Under a debugger, which needs the trace function, the copies are made at the end.
             with contextlib.nullcontext() if sys.gettrace() else copies.made(self.reach.files):
                 found = step(live, *arguments, **named)
@@ -246,7 +246,7 @@ class Program:
 
     def stored(self, name: str, value: Any) -> Any:
         """The object that a variable holds after an assignment. Raises `Trapped` for a bound."""
-        return self.variables[name].declared.stored(value, name, Way.SHARED)
+        return self.variables[name].declared.stored(value, name, StoreMode.SHARED)
 
     def lose_volatile(self, live: Any, node: Node | None) -> None:
         """See `Spec.lose_volatile`."""
@@ -279,25 +279,25 @@ class Program:
 
     def state_of(self, live: Any) -> State:
         """The values of the shown variables of an object."""
-        view = Viewer(self.reach.by_name())
+        view = ViewFactory(self.reach.by_name())
         return tuple(view(vars(live).get(name)) for name in self.names)
 
 
-def program_of(spec: Any, given: Mapping[str, Any], inferred: Inferred) -> Program:
-    """The `Program` of an instance, made once."""
+def program_of(spec: Any, given: Mapping[str, Any], inferred: Inferred) -> SpecProgram:
+    """The `SpecProgram` of an instance, made once."""
     try:
         return _known(spec, tuple((n, type(v), v) for n, v in given.items()), inferred)
-    except TypeError:  # A value without a hash is no parameter: `Program` says so.
-        return Program(spec, given, inferred)
+    except TypeError:  # A value without a hash is no parameter: `SpecProgram` says so.
+        return SpecProgram(spec, given, inferred)
 
 
 @lru_cache(maxsize=256)
-def _known(spec: Any, given: tuple[tuple[str, type, Any], ...], inferred: Inferred) -> Program:
-    return Program(spec, {name: value for name, _, value in given}, inferred)
+def _known(spec: Any, given: tuple[tuple[str, type, Any], ...], inferred: Inferred) -> SpecProgram:
+    return SpecProgram(spec, {name: value for name, _, value in given}, inferred)
 
 
 @lru_cache(maxsize=512)
-def attributes_of(spec: Any) -> tuple[Attribute, ...]:
+def attributes_of(spec: Any) -> tuple[DeclaredAttribute, ...]:
     """The parameters, and every attribute with data. Python does not tell constants apart."""
     whole: Any = with_flaws(spec)
     found = {one.name: one for one in annotated_attributes(whole)}
@@ -309,13 +309,13 @@ def attributes_of(spec: Any) -> tuple[Attribute, ...]:
                 continue
             if _is_declared(value):
                 default = getattr(value, "default", False)
-                found[name] = Attribute(
+                found[name] = DeclaredAttribute(
                     name, owner, int if default is None else type(default), value
                 )
-            elif isinstance(value, Computed) or not (
+            elif isinstance(value, ComputedDefault) or not (
                 callable(value) or hasattr(type(value), "__get__")
             ):
-                found[name] = Attribute(name, owner, MISSING, value)
+                found[name] = DeclaredAttribute(name, owner, MISSING, value)
     return tuple(one for one in found.values() if not isinstance(one.value, FairnessDeclaration))
 
 
@@ -329,7 +329,7 @@ def _is_declared(value: object) -> bool:
     return isinstance(value, ParameterDeclaration | FlawDeclaration)
 
 
-def _own_attributes(function: Any) -> Iterator[tuple[str, Span]]:
+def _own_attributes(function: Any) -> Iterator[tuple[str, SourceSpan]]:
     """The names in `self.name = ...`, with their places."""
     own, before = function.__code__.co_varnames[:1], None
     for step in dis.get_instructions(function):

@@ -9,18 +9,18 @@ from typing import Any, Self, TypeVar
 from ..base.kinds import TrapKind
 from ..values.labels import Trap, Trapped
 from .failures import trap_of
-from .program import Program
+from .program import SpecProgram
 from .rules import Function, only_asserts
-from .runner import Runner
+from .runner import SpecCodeRunner
 from .snapshots import (
     Snapshot,
-    Thawing,
+    SnapshotReader,
 )
 
 R = TypeVar("R")
 
 
-class Judge(Runner):
+class PropertyEvaluator(SpecCodeRunner):
     """The values of a program's properties in snapshots."""
 
     def allowed(self, state: Snapshot) -> bool:
@@ -49,7 +49,7 @@ class Judge(Runner):
         return {one.function for one in self.rules.claims.values() if only_asserts(one.function)}
 
     @cached_property
-    def _abstract(self) -> dict[Program, Self]:
+    def _abstract(self) -> dict[SpecProgram, Self]:
         return {}
 
     def abstract(self, name: str, state: Snapshot) -> tuple[Self, Snapshot]:
@@ -58,7 +58,7 @@ class Judge(Runner):
 
     def _image(self, function: Function, live: Any) -> tuple[Self, Snapshot]:
         program = getattr(live, "_Spec__shape", None)
-        if not isinstance(program, Program):
+        if not isinstance(program, SpecProgram):
             raise TypeError(f"a refinement returns a spec, not {live!r}")
         if program not in self._abstract:
             self._abstract[program] = type(self)(program, {}, ordering=self.ordering)
@@ -111,7 +111,7 @@ class Judge(Runner):
         arguments: Sequence[Any],
         finish: Callable[[Function, Any], R],
         sets: Mapping[type, type] | None,
-    ) -> tuple[R | Trap, Sequence[Thawing]]:
+    ) -> tuple[R | Trap, Sequence[SnapshotReader]]:
         run = self._run
         lives, thawings = zip(
             *[self.objects.live(one, sets, at * len(one)) for at, one in enumerate(states)],

@@ -16,9 +16,9 @@ from enum import Enum
 from types import CodeType, FunctionType, ModuleType, SimpleNamespace
 from typing import Any, NamedTuple
 
-from ..base.kinds import Span
-from ..base.source_maps import original
-from ..declare.computed import Computed
+from ..base.kinds import SourceSpan
+from ..base.source_maps import original_span
+from ..declare.computed import ComputedDefault
 from ..declare.declarations import mark_of
 from .object_structure import LANGUAGE, attributes_of, can_change, is_written_in_python
 
@@ -45,15 +45,15 @@ _CACHED = type(functools.cache(len))
 _OF_IDENTITY = "__hash__", "__eq__", "__repr__", "__deepcopy__"
 
 
-class Refusal(NamedTuple):
+class ForbiddenUse(NamedTuple):
     """A use of something that has no meaning in a spec: in code, or in a class's attribute."""
 
     message: str
-    place: Span | tuple[type, str]
+    place: SourceSpan | tuple[type, str]
     advice: str
 
 
-class Reach:
+class ReachableCode:
     """The code and the objects outside the state that some classes and functions may use.
 
     A method or a member of a module counts once reached code mentions its name. `objects` are the
@@ -71,7 +71,7 @@ class Reach:
         """The functions with `functools.cache` or `lru_cache`."""
         self.has_sets = False
         self.names: set[str] = set()
-        self.refusals: list[Refusal] = []
+        self.refusals: list[ForbiddenUse] = []
         self.modules: dict[str, None] = {}
         self._homes = {owner.__module__.partition(".")[0] for owner in spec.__mro__} - {"builtins"}
         self._waiting: dict[str, list[object]] = defaultdict(list)
@@ -144,7 +144,7 @@ class Reach:
                 self.caches.append(value)
             known = "__wrapped__", "__func__", "__self__", "func", "value", "default_factory"
             inner = [getattr(value, one, None) for one in known]
-            inner += value.outer.values() if isinstance(value, Computed) else []
+            inner += value.outer.values() if isinstance(value, ComputedDefault) else []
         self._todo.extend((one, name) for one in inner if one is not None)
 
     def _scope(self, scope: Any) -> Iterator[object]:
@@ -166,7 +166,7 @@ class Reach:
                 self._judge(getattr(value, "__func__", value), (scope, name))
             if is_class and hasattr(value, "cache_info"):
                 message = f"the cache of {name}() is outside the spec, and would outlast a step"
-                self.refusals.append(Refusal(message, (scope, name), "remove the decorator"))
+                self.refusals.append(ForbiddenUse(message, (scope, name), "remove the decorator"))
             if special or mark or data or name in self.names or "getattr" in self.names:
                 if not name.startswith("__") or special:
                     self._todo.append((value, f"{scope.__name__}.{name}"))
@@ -240,11 +240,11 @@ class Reach:
             if not (harmless or isinstance(found, ModuleType)):
                 self._judge(found, span_in(code, step.positions))
 
-    def _judge(self, value: object, span: Span | tuple[type, str]) -> None:
+    def _judge(self, value: object, span: SourceSpan | tuple[type, str]) -> None:
         if found := _forbidden(value):
             name, (what, advice) = found
             message = f"{name} would bring {what} into the spec, so no step could be repeated"
-            self.refusals.append(Refusal(message, span, advice))
+            self.refusals.append(ForbiddenUse(message, span, advice))
 
 
 _STORE_DEREF = dis.opmap["STORE_DEREF"]
@@ -305,9 +305,11 @@ def nested(code: CodeType) -> Iterator[CodeType]:
             yield from nested(one)
 
 
-def span_in(code: CodeType, at: dis.Positions | None = None) -> Span:
+def span_in(code: CodeType, at: dis.Positions | None = None) -> SourceSpan:
     """The place of an instruction, or the first line of the code."""
     if at is None or at.lineno is None or at.col_offset is None:
-        return original(Span(code.co_filename, code.co_firstlineno, 1, code.co_firstlineno + 1, 1))
+        return original_span(
+            SourceSpan(code.co_filename, code.co_firstlineno, 1, code.co_firstlineno + 1, 1)
+        )
     end = at.end_lineno or at.lineno, (at.end_col_offset or 0) + 1
-    return original(Span(code.co_filename, at.lineno, at.col_offset + 1, *end))
+    return original_span(SourceSpan(code.co_filename, at.lineno, at.col_offset + 1, *end))

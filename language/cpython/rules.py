@@ -12,19 +12,19 @@ from typing import Any
 
 from ..base.kinds import Kind, PropertyKind
 from ..declare.claims import (
-    MistakeError,
-    Signature,
+    ActionSignature,
+    BadReferenceError,
     allowed_by,
     assumed_by,
     condition_for,
     covered_by,
     separate_for,
 )
-from ..declare.declarations import Condition, Mark, mark_of
+from ..declare.declarations import Condition, MethodRole, mark_of
 from ..declare.members import DeclarationError, DeclarationErrors, evaluated
 from ..declare.temporal import fairness_of
-from .declared_types import ANYTHING, Declared
-from .program import Program
+from .declared_types import ANYTHING, DeclaredType
+from .program import SpecProgram
 
 Function = Callable[..., Any]
 
@@ -33,18 +33,18 @@ MOST_CASES = 4096
 
 
 @dataclasses.dataclass(frozen=True, eq=False)
-class Rule:
+class ActionRule:
     """An action or a `@start` method, with the declarations of its parameters."""
 
     name: str
     kind: Kind
     function: Function
-    parameters: Mapping[str, Declared]
+    parameters: Mapping[str, DeclaredType]
     owner: type
 
 
 @dataclasses.dataclass(frozen=True, eq=False)
-class Claim:
+class PropertyRule:
     """A property. The fields are those of its decorator, with the names resolved.
 
     `cases` are the values of the parameters of a claim of progress; `()` alone for other claims.
@@ -62,7 +62,7 @@ class Claim:
 
 
 @dataclasses.dataclass(frozen=True)
-class Fair:
+class FairnessRule:
     """A fairness of some actions, for each value of `per`; with None, for each single step."""
 
     name: str
@@ -71,10 +71,10 @@ class Fair:
     per: tuple[str, ...] | None
 
 
-class Rules:
+class SpecRules:
     """The methods of a program by role, and `added` properties. Raises DeclarationErrors."""
 
-    def __init__(self, program: Program, added: Mapping[str, Function]) -> None:
+    def __init__(self, program: SpecProgram, added: Mapping[str, Function]) -> None:
         self._program = program
         self._errors: list[DeclarationError] = []
         roles: dict[str, dict[str, tuple[Function, Any]]] = {}
@@ -97,27 +97,27 @@ class Rules:
         for name, (value, owner) in found.items():
             try:
                 made[name] = make(name, value, owner)
-            except MistakeError as mistake:
+            except BadReferenceError as mistake:
                 message, advice = mistake.args
                 owner, place = owner or self._program.spec, name if owner else None
                 self._errors.append(DeclarationError(f"{name}: {message}", owner, place, advice))
         return made
 
-    def _rule(self, name: str, function: Function, owner: type) -> Rule:
+    def _rule(self, name: str, function: Function, owner: type) -> ActionRule:
         kind = getattr(mark_of(function), "kind", None) or Kind.INTERNAL
-        return Rule(name, kind, function, self._parameters(function, owner), owner)
+        return ActionRule(name, kind, function, self._parameters(function, owner), owner)
 
-    def _parameters(self, function: Any, owner: type | None) -> dict[str, Declared]:
+    def _parameters(self, function: Any, owner: type | None) -> dict[str, DeclaredType]:
         """The declarations of the parameters after the spec."""
         written = inspect.unwrap(function)
         tests = inspect.isgeneratorfunction, inspect.iscoroutinefunction, inspect.isasyncgenfunction
         if any(test(one) for test in tests for one in (function, written)):
             advice = "a step is atomic: write an action for each part, without `yield` and `async`"
-            raise MistakeError("calling it would not run its body", advice)
+            raise BadReferenceError("calling it would not run its body", advice)
         given = list(inspect.signature(function).parameters.values())
         if not given or any(one.kind > one.POSITIONAL_OR_KEYWORD for one in given):
             advice = "write `self` first, and then plain names with types"
-            raise MistakeError("this kind of parameter has no values to try", advice)
+            raise BadReferenceError("this kind of parameter has no values to try", advice)
         found = {}
         for one in given[1:]:
             try:
@@ -125,33 +125,35 @@ class Rules:
                 bare = one.annotation is one.empty
                 found[one.name] = ANYTHING if bare else self._program.hints.read(hint, owner)
             except Exception as error:  # noqa: BLE001 - whatever the annotation raises
-                raise MistakeError(f"the annotation of {one.name} is wrong: {error}", "") from None
+                raise BadReferenceError(
+                    f"the annotation of {one.name} is wrong: {error}", ""
+                ) from None
         return found
 
     def _of_state(self, name: str, function: Function, owner: type | None) -> Function:
         if self._parameters(function, owner):
-            raise MistakeError("it takes the spec alone", "")
+            raise BadReferenceError("it takes the spec alone", "")
         return function
 
-    def _claim(self, name: str, function: Function, owner: type | None) -> Claim:
+    def _claim(self, name: str, function: Function, owner: type | None) -> PropertyRule:
         mark, spec = mark_of(function), self._program.spec
         assert mark is not None
         assert isinstance(mark.kind, PropertyKind)
         if not mark.kind.of_runs:
             if len(inspect.signature(function).parameters) != 1 + mark.kind.of_steps:
                 what = "the spec before and after" if mark.kind.of_steps else "the spec alone"
-                raise MistakeError(f"it takes {what}", "")
+                raise BadReferenceError(f"it takes {what}", "")
             kinds = {one.name: one.kind for one in self.actions.values()}
             by = allowed_by(spec, mark, kinds) if mark.kind is PropertyKind.ALWAYS_POSSIBLE else ()
             self._require_value(function, mark)
-            return Claim(
+            return PropertyRule(
                 name, mark.kind, function, by=by, when=self._condition("when", mark.when, [])
             )
         parameters = self._parameters(function, owner)
         if not 0 < math.prod(one.count for one in parameters.values()) <= MOST_CASES:
             advice = "use nodes, enumerations, bools or bounded ints"
-            raise MistakeError(f"its parameters need 1 to {MOST_CASES:,} values", advice)
-        return Claim(
+            raise BadReferenceError(f"its parameters need 1 to {MOST_CASES:,} values", advice)
+        return PropertyRule(
             name,
             mark.kind,
             function,
@@ -162,10 +164,10 @@ class Rules:
             faults_stop=mark.faults_stop,
         )
 
-    def _require_value(self, function: Any, mark: Mark) -> None:
+    def _require_value(self, function: Any, mark: MethodRole) -> None:
         """Refuse a generator, which is always true."""
         if function.__code__.co_flags & (inspect.CO_GENERATOR | inspect.CO_COROUTINE):
-            raise MistakeError("calling it would not run its body", "return a bool")
+            raise BadReferenceError("calling it would not run its body", "return a bool")
 
     def _condition(self, option: str, given: Condition | None, names: list[str]) -> Function | None:
         """A function of the spec and all arguments of a claim. The condition takes some."""
@@ -175,7 +177,7 @@ class Rules:
         wanted = list(inspect.signature(function).parameters)[1:]
         if not set(wanted) <= set(names):
             may = f", and may take {', '.join(names)}" if names else " alone"
-            raise MistakeError(f"{function.__name__}() takes the spec{may}", "")
+            raise BadReferenceError(f"{function.__name__}() takes the spec{may}", "")
         places = [names.index(name) for name in wanted]
 
         def condition(spec: object, *arguments: object) -> object:
@@ -184,14 +186,14 @@ class Rules:
         condition.__name__ = function.__name__
         return condition
 
-    def _fair(self, name: str, declared: Any, owner: type) -> Fair:
+    def _fair(self, name: str, declared: Any, owner: type) -> FairnessRule:
         signatures = [
-            Signature(one.name, one.kind, dict.fromkeys(one.parameters))
+            ActionSignature(one.name, one.kind, dict.fromkeys(one.parameters))
             for one in self.actions.values()
         ]
         covered = covered_by(declared, signatures)
         per = separate_for(declared, covered)
-        return Fair(name, declared.strong, tuple(one.name for one in covered), per)
+        return FairnessRule(name, declared.strong, tuple(one.name for one in covered), per)
 
 
 def only_asserts(function: Any) -> bool:

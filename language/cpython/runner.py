@@ -16,17 +16,17 @@ from ..declare.declarations import running
 from ..declare.members import DeclarationError
 from ..values.labels import Trap, Trapped
 from .arguments import Binding
-from .choices import Script
-from .failures import Endless, watching
-from .global_state import Outside
-from .memo import Memo
-from .objects import Objects
-from .program import Program
-from .reachable_code import Reach
-from .rules import Function, Rule, Rules
+from .choices import ChoiceScript
+from .failures import NonTerminatingStep, watching
+from .global_state import GlobalStateWatch
+from .memo import ReadSetCache
+from .objects import StateRestorer
+from .program import SpecProgram
+from .reachable_code import ReachableCode
+from .rules import ActionRule, Function, SpecRules
 from .snapshots import (
     Snapshot,
-    Thawing,
+    SnapshotReader,
 )
 
 R = TypeVar("R")
@@ -35,37 +35,39 @@ ORDER = "the order of a set"
 """The subject of the trap of code whose result depends on it."""
 
 _FRAMES = 5000  # A snapshot takes a few for each object of a chain.
-_FAILURES = Exception, Endless, SystemExit, GeneratorExit, BaseExceptionGroup
+_FAILURES = Exception, NonTerminatingStep, SystemExit, GeneratorExit, BaseExceptionGroup
 
 
-class OutsideError(DeclarationError):
+class GlobalMutationError(DeclarationError):
     """A step has changed an object that is not part of the state."""
 
 
-class Runner:
+class SpecCodeRunner:
     """The code of a program, and of the `added` properties. Its methods work while it is `entered`.
 
     With `ordering`, code that has seen the order of a set is tried in other orders, too.
     """
 
-    def __init__(self, program: Program, added: Mapping[str, Function], *, ordering: bool = True):
+    def __init__(
+        self, program: SpecProgram, added: Mapping[str, Function], *, ordering: bool = True
+    ):
         if sys.flags.optimize:
             raise UsageError("`python -O` removes the assertions of a spec: run without it")
         self.program, self.ordering = program, ordering
-        self.rules = Rules(program, added)
-        self.reach = Reach(program.spec, added.values()) if added else program.reach
-        self.objects = Objects(program, self.reach)
+        self.rules = SpecRules(program, added)
+        self.reach = ReachableCode(program.spec, added.values()) if added else program.reach
+        self.objects = StateRestorer(program, self.reach)
         self.output: io.StringIO | None = None
         """Takes what the last run printed, if it is set."""
         self.remembering = True
         """False if every call has to run the author's code."""
-        self._memo = Memo()
+        self._memo = ReadSetCache()
         own = (one for one in self.reach.classes if issubclass(one, BaseException))
         cancelled = getattr(sys.modules.get("asyncio"), "CancelledError", Exception)
         self._failures: tuple[type[BaseException], ...] = (*_FAILURES, *own, cancelled)
         self.files = self.reach.files
-        self._run = Script(self.objects)
-        self._outside: Outside | None = None
+        self._run = ChoiceScript(self.objects)
+        self._outside: GlobalStateWatch | None = None
         self._stack = contextlib.ExitStack()
         self._runs = 0  # odd while the author's code runs
 
@@ -84,7 +86,7 @@ class Runner:
         stack = self._stack
         stack.enter_context(watching(lambda: self._runs if self._runs % 2 else None))
         stack.enter_context(running(self._run))
-        stack.enter_context(contextlib.redirect_stdout(self.output or _Silence()))
+        stack.enter_context(contextlib.redirect_stdout(self.output or _NullOutput()))
         stack.callback(logging.disable, logging.root.manager.disable)
         logging.disable()
         if self.output is not None:
@@ -93,7 +95,7 @@ class Runner:
         stack.callback(sys.setrecursionlimit, sys.getrecursionlimit())
         sys.setrecursionlimit(max(sys.getrecursionlimit(), _FRAMES))
         stack.callback(setattr, self, "_outside", None)
-        self._outside = Outside(self.reach, self.objects.cls)
+        self._outside = GlobalStateWatch(self.reach, self.objects.cls)
 
     def _remembers(self, states: Sequence[Snapshot]) -> bool:
         """True if results in these states may come from the memo, and go into it."""
@@ -103,16 +105,16 @@ class Runner:
             and not any(map(self.objects.is_linked, states))
         )
 
-    def _require_no_change(self, rule: Rule | None) -> None:
+    def _require_no_change(self, rule: ActionRule | None) -> None:
         assert self._outside is not None
         if name := self._outside.changed():
             who = "a step or property" if rule is None else rule.name
             message = f"{who} changes {name}, which is outside the spec and in no state"
             advice = "make it a variable of the spec; where a variable gets it, store a copy"
             owner = rule.owner if rule else self.program.spec
-            raise OutsideError(message, owner, rule.name if rule else None, advice)
+            raise GlobalMutationError(message, owner, rule.name if rule else None, advice)
 
-    def _has_sets(self, thawing: Thawing, binding: Binding = ()) -> bool:
+    def _has_sets(self, thawing: SnapshotReader, binding: Binding = ()) -> bool:
         if self.objects.trials.builds_sets:
             return True
         read = (thawing.snapshot[at] for at in thawing.values)
@@ -149,6 +151,6 @@ class Runner:
         )
 
 
-class _Silence(io.TextIOBase):
+class _NullOutput(io.TextIOBase):
     def write(self, text: str) -> int:
         return len(text)

@@ -11,19 +11,19 @@ from typing import Any
 from ..base.kinds import TrapKind
 from ..values.core import State, Value
 from ..values.labels import Label, Transition, Trap, Trapped
-from .abstraction import Abstraction, Image
-from .machine import Cut, Machine, Step
+from .abstraction import Image, RefinementTracker
+from .machine import MachineStep, PrunedStep, SpecMachine
 from .snapshots import Snapshot
 
 
 class ExactState(tuple[Value, ...]):
     """A state that knows what its values do not show: sharing, classes and the order of dicts."""
 
-    machine: Machine
+    machine: SpecMachine
     snapshot: Snapshot
 
     @classmethod
-    def of(cls, machine: Machine, snapshot: Snapshot) -> ExactState:
+    def of(cls, machine: SpecMachine, snapshot: Snapshot) -> ExactState:
         """The state of a snapshot."""
         made = cls(machine.objects.state(snapshot))
         made.machine, made.snapshot = machine, snapshot
@@ -43,7 +43,7 @@ class ExactState(tuple[Value, ...]):
         return tuple, (tuple(self),)
 
 
-class CPython:
+class CPythonSemantics:
     """See `Semantics`. A state that no run has reached has no steps: `restored` finds the run.
 
     Each call runs inside `guard`. In the `lifted` actions, `within` does nothing.
@@ -51,7 +51,7 @@ class CPython:
 
     def __init__(
         self,
-        machine: Machine,
+        machine: SpecMachine,
         guard: Callable[[], AbstractContextManager[None]] = contextlib.nullcontext,
         lifted: Container[str] = (),
     ) -> None:
@@ -74,7 +74,7 @@ class CPython:
     def _outcome(self, end: Snapshot | Trap) -> State | Trap:
         return end if isinstance(end, Trap) else ExactState.of(self.machine, end)
 
-    def _transitions(self, steps: list[Step]) -> list[Transition]:
+    def _transitions(self, steps: list[MachineStep]) -> list[Transition]:
         return [Transition(one.label, self._outcome(one.target)) for one in steps]
 
     def initial_states(self) -> list[State | Trap]:
@@ -113,8 +113,8 @@ class CPython:
         every = ((one.label, one.choices) for one in self._cuts(state))
         return [Label(one.action, one.kind, one.parameters, made) for one, made in every]
 
-    def _cuts(self, state: State) -> list[Cut]:
-        cuts: list[Cut] = []
+    def _cuts(self, state: State) -> list[PrunedStep]:
+        cuts: list[PrunedStep] = []
         with self._entered():
             self.machine.steps(self._snapshot(state), cuts=cuts)
         return cuts
@@ -158,7 +158,7 @@ class CPython:
 
     def refines(self, refinement_name: str, states: Sequence[State]) -> list[bool | Trap]:
         """For each state of a run, True if the abstract spec can follow the step to it."""
-        abstraction, found = Abstraction(self.machine, refinement_name), list[bool | Trap]()
+        abstraction, found = RefinementTracker(self.machine, refinement_name), list[bool | Trap]()
         image: Image | None = None
         with self._entered():
             for state in states:
@@ -173,7 +173,7 @@ class CPython:
     def printed(self, state: State, label: Label | None) -> str:
         """The output of `print` in a step from a state or, without a label, in the start."""
         heard = self.machine.output = io.StringIO()
-        said: dict[Step, str] = {}
+        said: dict[MachineStep, str] = {}
         try:
             with self._entered():
                 self.machine.on_end = lambda step: said.setdefault(step, heard.getvalue())

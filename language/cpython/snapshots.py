@@ -49,8 +49,8 @@ class NestingError(MemoryError):
     """A chain of objects is longer than the stack has room for."""
 
 
-class Frozen:
-    """An object as it was. There is one `Frozen` for each content.
+class FrozenObject:
+    """An object as it was. There is one `FrozenObject` for each content.
 
     A `fixed` one is immutable throughout, and `value` is the object. Otherwise `thaw` makes it
     anew. `linked`: it has an object that an earlier place has, too. `unordered`: it has one of
@@ -62,8 +62,8 @@ class Frozen:
     )  # fmt: skip
     cls: Any
     head: Any
-    parts: tuple[Frozen, ...]
-    thaw: Callable[[Frozen, Thawing], Any]
+    parts: tuple[FrozenObject, ...]
+    thaw: Callable[[FrozenObject, SnapshotReader], Any]
     value: Any
     view: Any
     number: int
@@ -72,14 +72,14 @@ class Frozen:
     unordered: bool
 
 
-Snapshot = tuple[Frozen, ...]
-"""A state: a `Frozen` for each variable."""
+Snapshot = tuple[FrozenObject, ...]
+"""A state: a `FrozenObject` for each variable."""
 
 Places = dict[int, tuple[Any, int, int]]
 """The mutable objects met so far by `id`: each with its variable, and its position in that."""
 
 
-class Thawing:
+class SnapshotReader:
     """The objects of one snapshot, made as they are asked for."""
 
     __slots__ = ("later", "live", "made", "objects", "read", "sets", "snapshot", "values")
@@ -106,13 +106,13 @@ class Thawing:
                 _fill(*self.later.pop(0))
         return self.values.get(index)
 
-    def one(self, frozen: Frozen) -> Any:
-        """The object of a `Frozen`."""
+    def one(self, frozen: FrozenObject) -> Any:
+        """The object of a `FrozenObject`."""
         if frozen.fixed and not (self.sets and frozen.unordered):
             return frozen.value
         return frozen.thaw(frozen, self)
 
-    def all(self, frozen: Frozen) -> Sequence[Any]:
+    def all(self, frozen: FrozenObject) -> Sequence[Any]:
         """The objects of its parts."""
         if frozen.value is not None and not (frozen.fixed or (self.sets and frozen.unordered)):
             return frozen.value  # type: ignore[no-any-return]
@@ -127,7 +127,7 @@ class Thawing:
         }
 
 
-class Store:
+class SnapshotStore:
     """Takes snapshots. `same` maps classes and code that stand in for others to those.
 
     With `forced`, code may change a frozen dataclass all the same.
@@ -137,8 +137,8 @@ class Store:
         self, constants: Iterable[object], same: Mapping[Any, Any], *, forced: bool
     ) -> None:
         self._forced = forced
-        self._table: dict[Any, Frozen] = {}
-        self._by_id: dict[int, Frozen] = {}
+        self._table: dict[Any, FrozenObject] = {}
+        self._by_id: dict[int, FrozenObject] = {}
         self._same = same
         self._places: Places | None = None  # None inside a collection of the library
         self._index = self._count = 0
@@ -147,7 +147,7 @@ class Store:
         self._whole: object = None  # the value of the variable
         self.apart = False
         """True if each place is to get an object of its own."""
-        self.linked: set[Frozen] = set()
+        self.linked: set[FrozenObject] = set()
         self.has_weak = False
         """True once there has been a weak reference."""
         self.holds_library = False
@@ -159,7 +159,7 @@ class Store:
         """Start on the objects of a spec."""
         self._live, self._places, self._scopes = live, places or {}, set()
 
-    def variable(self, index: int, value: object) -> Frozen:
+    def variable(self, index: int, value: object) -> FrozenObject:
         """Freeze a variable, after those that come before it."""
         self._places = None if self.apart else self._places
         self._index, self._count, self._whole = index, 0, value
@@ -168,11 +168,11 @@ class Store:
         except RecursionError:
             raise NestingError from None
 
-    def _all(self, values: Iterable[Any]) -> tuple[Frozen, ...]:
+    def _all(self, values: Iterable[Any]) -> tuple[FrozenObject, ...]:
         known = self._by_id.get
         return tuple([known(id(one)) or self._frozen(one) for one in values])
 
-    def _frozen(self, value: Any) -> Frozen:
+    def _frozen(self, value: Any) -> FrozenObject:
         cls = self._same.get(type(value), type(value))
         value = self._same.get(value, value) if cls is type else value
         if cls is Text:
@@ -218,7 +218,7 @@ class Store:
             return self._made(_cell, None, None, ())
         return self._of_python(kind, tuple if cls is Row else cls, value, identity=identity)
 
-    def _of_library(self, cls: type, value: Any) -> Frozen:
+    def _of_library(self, cls: type, value: Any) -> FrozenObject:
         self.holds_library |= value is not self._whole and self._places is not None
         home, items = getattr(value, "home", None), value._items
         places, self._places = self._places, None
@@ -234,7 +234,7 @@ class Store:
             return self._made(_bag, cls, (home, *map(copies.get, ordered)), ordered)
         return self._made(_set, cls, home, ordered)
 
-    def _of_function(self, value: types.FunctionType) -> Frozen:
+    def _of_function(self, value: types.FunctionType) -> FrozenObject:
         """A closure. Its cells come before their contents, which may lead back to it."""
         cells, code = value.__closure__ or (), self._same.get(value.__code__, value.__code__)
         scope = self._atom(id(value.__globals__), value.__globals__)
@@ -243,7 +243,7 @@ class Store:
         rest = self._all([value.__defaults__, value.__kwdefaults__, vars(value) or None, *own])
         return self._made(_function, code, scope, marks + rest)
 
-    def _of_python(self, kind: Any, cls: type, value: Any, *, identity: bool) -> Frozen:
+    def _of_python(self, kind: Any, cls: type, value: Any, *, identity: bool) -> FrozenObject:
         extra: object = None
         if kind in (list, tuple, deque):
             items, extra = [*kind.__iter__(value)], getattr(value, "maxlen", None)
@@ -269,7 +269,7 @@ class Store:
         made.unordered |= kind is defaultdict and parts[0].value in (set, frozenset)
         immutable = not (identity or open_base(cls))
         if immutable and not made.fixed and all(part.fixed for part in parts):
-            made.fixed, made.value = True, _python(made, Thawing((), None, None))
+            made.fixed, made.value = True, _python(made, SnapshotReader((), None, None))
             self._by_id[id(made.value)] = made
         return made
 
@@ -331,7 +331,7 @@ class Store:
             raise _unstorable(type(value).__name__)
         return _reduced, maker, arguments, state
 
-    def _atom(self, key: object, value: object) -> Frozen:
+    def _atom(self, key: object, value: object) -> FrozenObject:
         found = self._table.get(key)
         if found is None:
             found = self._table[key] = self._new(_python, None, None, ())
@@ -340,21 +340,29 @@ class Store:
         return found
 
     def _made(
-        self, thaw: Callable[[Frozen, Thawing], Any], cls: Any, head: Any, parts: tuple[Frozen, ...]
-    ) -> Frozen:
+        self,
+        thaw: Callable[[FrozenObject, SnapshotReader], Any],
+        cls: Any,
+        head: Any,
+        parts: tuple[FrozenObject, ...],
+    ) -> FrozenObject:
         key = thaw, cls, head, parts
         return self._table.get(key) or self._table.setdefault(key, self._new(*key))
 
     def _new(
-        self, thaw: Callable[[Frozen, Thawing], Any], cls: Any, head: Any, parts: tuple[Frozen, ...]
-    ) -> Frozen:
-        made = Frozen()
+        self,
+        thaw: Callable[[FrozenObject, SnapshotReader], Any],
+        cls: Any,
+        head: Any,
+        parts: tuple[FrozenObject, ...],
+    ) -> FrozenObject:
+        made = FrozenObject()
         made.thaw, made.cls, made.head, made.parts = thaw, cls, head, parts
         made.fixed, made.number = False, len(self._table)
         made.linked = thaw in (_shared, _the_spec) or any(part.linked for part in parts)
         self.linked.update([made] * made.linked)
         made.unordered = any(part.unordered for part in parts)
-        # The parts themselves, if they are immutable: see `Thawing.all`.
+        # The parts themselves, if they are immutable: see `SnapshotReader.all`.
         made.value = [part.value for part in parts] if all(part.fixed for part in parts) else None
         return made
 
@@ -367,7 +375,7 @@ def _require_hashes(kind: Any, value: Any) -> None:
             raise UnstorableError(f"a {name} has changed its hash as a key or an element of a set")
 
 
-def _python(frozen: Frozen, thawing: Thawing) -> Any:
+def _python(frozen: FrozenObject, thawing: SnapshotReader) -> Any:
     (kind, extra, identity, *names), cls = frozen.head, frozen.cls
     cls = thawing.sets.get(cls, cls) if thawing.sets else cls
     if kind in (tuple, frozenset):
@@ -403,7 +411,7 @@ def _fill(kind: Any, made: Any, items: Sequence[Any], extra: Any) -> None:
             kind.__setitem__(made, key, item)
 
 
-def _called(frozen: Frozen, thawing: Thawing) -> Any:
+def _called(frozen: FrozenObject, thawing: SnapshotReader) -> Any:
     made, at = thawing.made, len(thawing.made)
     if mutable := frozen.head:
         made.append(None)
@@ -418,7 +426,7 @@ def _itself(value: object) -> object:
     return value
 
 
-def _cell(frozen: Frozen, thawing: Thawing) -> Any:
+def _cell(frozen: FrozenObject, thawing: SnapshotReader) -> Any:
     thawing.made.append(types.CellType())
     return thawing.made[-1]
 
@@ -430,7 +438,7 @@ def _content(cell: types.CellType) -> tuple[object, ...]:
         return ()
 
 
-def _function(frozen: Frozen, thawing: Thawing) -> Any:
+def _function(frozen: FrozenObject, thawing: SnapshotReader) -> Any:
     count, objects, at = len(frozen.cls.co_freevars), thawing.made, len(thawing.made)
     objects.append(None)
     cells = tuple(map(thawing.one, frozen.parts[:count]))
@@ -488,24 +496,24 @@ def _reduced(maker: Callable[..., Any], arguments: tuple[Any, ...], state: Any) 
     return made
 
 
-def _shared(frozen: Frozen, thawing: Thawing) -> Any:
+def _shared(frozen: FrozenObject, thawing: SnapshotReader) -> Any:
     index, at = frozen.head
     thawing.variable(index)
     return thawing.objects[index][at]
 
 
-def first_places(frozen: Frozen) -> list[int]:
+def first_places(frozen: FrozenObject) -> list[int]:
     """The variables that have, before this value, the objects which it shares."""
     if frozen.thaw is _shared:
         return [frozen.head[0]]
     return [at for part in frozen.parts if part.linked for at in first_places(part)]
 
 
-def _the_spec(frozen: Frozen, thawing: Thawing) -> Any:
+def _the_spec(frozen: FrozenObject, thawing: SnapshotReader) -> Any:
     return thawing.live
 
 
-def _inside(frozen: Frozen, thawing: Thawing) -> Sequence[Any]:
+def _inside(frozen: FrozenObject, thawing: SnapshotReader) -> Sequence[Any]:
     """The parts of a collection of the library. They have no position, as nothing shares them."""
     outer, thawing.made = thawing.made, []
     parts = thawing.all(frozen)
@@ -513,19 +521,19 @@ def _inside(frozen: Frozen, thawing: Thawing) -> Sequence[Any]:
     return parts
 
 
-def _set(frozen: Frozen, thawing: Thawing) -> Any:
+def _set(frozen: FrozenObject, thawing: SnapshotReader) -> Any:
     return held(frozen.cls, frozen.head, set(_inside(frozen, thawing)))
 
 
-def _bag(frozen: Frozen, thawing: Thawing) -> Any:
+def _bag(frozen: FrozenObject, thawing: SnapshotReader) -> Any:
     home, *copies = frozen.head
     return held(frozen.cls, home, dict(zip(_inside(frozen, thawing), copies, strict=True)))
 
 
-def _seq(frozen: Frozen, thawing: Thawing) -> Any:
+def _seq(frozen: FrozenObject, thawing: SnapshotReader) -> Any:
     return held(frozen.cls, frozen.head, list(_inside(frozen, thawing)))
 
 
-def _map(frozen: Frozen, thawing: Thawing) -> Any:
+def _map(frozen: FrozenObject, thawing: SnapshotReader) -> Any:
     keys = frozen.head.contents.keys
     return held(frozen.cls, frozen.head, dict(zip(keys, _inside(frozen, thawing), strict=True)))

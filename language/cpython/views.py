@@ -18,7 +18,7 @@ from typing import Any
 from uuid import UUID
 
 from ..runtime.collections import Bag, Map, Seq, Set
-from ..runtime.frozen import Empty, FrozenSeq, FrozenSet
+from ..runtime.frozen import EmptyCollection, FrozenSeq, FrozenSet
 from ..values.core import FrozenBag, FrozenMap, Node, PlusInfinity, Text, Value
 from ..values.frozen_dicts import OrderedItems
 from ..values.tuples import Row, assembled, field_names, has_fields, is_row
@@ -29,7 +29,7 @@ _DEEPEST = 100
 _OPAQUE = bytes, complex, Decimal, Fraction, UUID, PurePath, date, time, timedelta
 
 
-class _Circle(Exception):
+class _ReferenceCycle(Exception):
     """An object is inside itself."""
 
 
@@ -57,7 +57,7 @@ def _view_class(name: str, fields: tuple[str, ...]) -> type:
     return dataclasses.make_dataclass(name, fields, bases=(ObjectView,), frozen=True, eq=False)
 
 
-class Viewer:
+class ViewFactory:
     """Makes views. Members and immutable records keep their class if `classes` has it by name."""
 
     def __init__(self, classes: Mapping[str, type]) -> None:
@@ -73,7 +73,7 @@ class Viewer:
         """
         try:
             return self._view(value)
-        except _Circle:
+        except _ReferenceCycle:
             self._depths = _depths(value)
             return self._view(value)
         finally:
@@ -91,7 +91,7 @@ class Viewer:
         if hasattr(type(value), "lose_volatile"):
             return Text(f"<{type(value).__name__}>")
         if self._depths is None and id(value) in self._open:
-            raise _Circle
+            raise _ReferenceCycle
         nearest = (self._depths or {}).get(id(value), _DEEPEST)
         further = is_written_in_python(value) and len(self._open) > nearest
         if further or id(value) in self._open or len(self._open) > _DEEPEST:
@@ -133,7 +133,7 @@ class Viewer:
                 return FrozenSet(map(self._view, frozenset(value)))
             case Seq():
                 return FrozenSeq(map(self._view, value._items))
-            case list() | deque() | FrozenSeq() | range() | Empty():
+            case list() | deque() | FrozenSeq() | range() | EmptyCollection():
                 return FrozenSeq(map(self._view, value))
             case tuple() if type(value) is Row or not is_row(value):
                 return Row(*map(self._view, value))

@@ -8,16 +8,18 @@ from enum import Enum
 from typing import Any
 
 from ...support.errors import UsageError
-from ..base.kinds import Sort
+from ..base.kinds import NodeSort
 from ..runtime.collections import Nodes, OrderedNodes
 from ..values.core import Node
 from .declarations import FlawDeclaration, ParameterDeclaration
-from .members import Attribute, DeclarationError, node_class_of
+from .members import DeclarationError, DeclaredAttribute, node_class_of
 
 MAX_NODES = 64
 
 
-def bind(spec: type, declared: Iterable[Attribute], given: Mapping[str, Any]) -> dict[str, Any]:
+def bind(
+    spec: type, declared: Iterable[DeclaredAttribute], given: Mapping[str, Any]
+) -> dict[str, Any]:
     """The value of each parameter, given or by default. Raises UsageError."""
     known = {a.name: a for a in declared}
     for name in given:
@@ -33,13 +35,13 @@ def bind(spec: type, declared: Iterable[Attribute], given: Mapping[str, Any]) ->
     return values
 
 
-def _default(attribute: Attribute) -> Any:
+def _default(attribute: DeclaredAttribute) -> Any:
     if isinstance(attribute.value, ParameterDeclaration):
         return attribute.value.default
     return False if isinstance(attribute.value, FlawDeclaration) else None
 
 
-def _checked(attribute: Attribute, value: Any) -> Any:
+def _checked(attribute: DeclaredAttribute, value: Any) -> Any:
     name, annotation = attribute.name, attribute.annotation
     if node_class_of(annotation) is not None:
         if isinstance(value, Nodes):
@@ -71,7 +73,7 @@ def _checked(attribute: Attribute, value: Any) -> Any:
     )
 
 
-def _in_range(attribute: Attribute, value: int, low: int | None, high: int | None) -> int:
+def _in_range(attribute: DeclaredAttribute, value: int, low: int | None, high: int | None) -> int:
     if isinstance(attribute.value, ParameterDeclaration):
         low = attribute.value.at_least if attribute.value.at_least is not None else low
         high = attribute.value.at_most if attribute.value.at_most is not None else high
@@ -85,10 +87,12 @@ def _in_range(attribute: Attribute, value: int, low: int | None, high: int | Non
 
 
 def node_sets(
-    declared: Iterable[Attribute], values: Mapping[str, Any], is_ordered: Callable[[str], bool]
-) -> tuple[dict[type[Node], Sort], dict[str, Any]]:
+    declared: Iterable[DeclaredAttribute],
+    values: Mapping[str, Any],
+    is_ordered: Callable[[str], bool],
+) -> tuple[dict[type[Node], NodeSort], dict[str, Any]]:
     """The sorts by class of node, and the parameters with node sets in place of their sizes."""
-    classes: dict[type[Node], list[Attribute]] = {}
+    classes: dict[type[Node], list[DeclaredAttribute]] = {}
     for attribute in declared:
         if node_class := node_class_of(attribute.annotation):
             classes.setdefault(node_class, []).append(attribute)
@@ -103,13 +107,13 @@ def node_sets(
     return sorts, parameters
 
 
-def _class_of(attribute: Attribute) -> Any:
+def _class_of(attribute: DeclaredAttribute) -> Any:
     return typing.get_origin(attribute.annotation) or attribute.annotation
 
 
 def _sort(
-    sets: list[Attribute], values: Mapping[str, Any], is_ordered: Callable[[str], bool]
-) -> Sort:
+    sets: list[DeclaredAttribute], values: Mapping[str, Any], is_ordered: Callable[[str], bool]
+) -> NodeSort:
     """The sort of the node sets with members of one class. Their order tells several apart."""
     last, given = sets[-1], [values[one.name] for one in sets]
     advice = "give each set its own class: `class Acceptor(Node): ...`, `Nodes[Acceptor]`"
@@ -122,9 +126,9 @@ def _sort(
         return sort
     if len(sets) == 1:
         ordered = issubclass(_class_of(last), OrderedNodes) or is_ordered(last.name)
-        return Sort(last.name, given[0], ordered)
+        return NodeSort(last.name, given[0], ordered)
     groups = {one.name: values[one.name] for one in sets}
-    sort = Sort("_and_".join(groups), sum(given), True, tuple(groups.items()))
+    sort = NodeSort("_and_".join(groups), sum(given), True, tuple(groups.items()))
     if sort.size > MAX_NODES:
         message = f"{' and '.join(groups)} have more than {MAX_NODES} nodes together"
         raise DeclarationError(message, last.owner, last.name, advice)

@@ -7,7 +7,7 @@ from types import FunctionType
 from typing import NamedTuple
 
 from ..base.kinds import Kind
-from .declarations import Condition, Mark, condition_of, mark_given_by, mark_of
+from .declarations import Condition, MethodRole, condition_of, mark_given_by, mark_of
 from .processes import with_actions
 from .temporal import FairnessDeclaration, Steps, fairness_of
 
@@ -15,7 +15,7 @@ FAULTS = frozenset(kind for kind in Kind if kind.is_fault)
 REPAIRS = frozenset({Kind.RESTART, Kind.HEAL})
 
 
-class Signature(NamedTuple):
+class ActionSignature(NamedTuple):
     """An action with the types of its parameters."""
 
     name: str
@@ -23,26 +23,28 @@ class Signature(NamedTuple):
     parameters: Mapping[str, Hashable]
 
 
-class MistakeError(Exception):
+class BadReferenceError(Exception):
     """A declaration names something wrong. The arguments are the message and the advice."""
 
 
-def covered_by(declared: FairnessDeclaration, actions: Sequence[Signature]) -> list[Signature]:
+def covered_by(
+    declared: FairnessDeclaration, actions: Sequence[ActionSignature]
+) -> list[ActionSignature]:
     """The actions of a fairness."""
     names = ", ".join(f'"{one.name}"' for one in actions)
     kinds = ", ".join(dict.fromkeys(decorator_of(one.kind) for one in actions))
     advice = f"name actions ({names}) or kinds of step ({kinds})"
     if not declared.steps:
-        raise MistakeError("this fairness names no action", advice)
-    wanted = [meant(step) for step in declared.steps]
+        raise BadReferenceError("this fairness names no action", advice)
+    wanted = [actions_named(step) for step in declared.steps]
     for one in wanted:
         if not any(one in (action.name, action.kind) for action in actions):
             what = f"of the kind @{decorator_of(one)}" if isinstance(one, Kind) else repr(one)
-            raise MistakeError(f"the spec has no action {what}", advice)
+            raise BadReferenceError(f"the spec has no action {what}", advice)
     return [one for one in actions if one.name in wanted or one.kind in wanted]
 
 
-def meant(step: Steps) -> object:
+def actions_named(step: Steps) -> object:
     """The kind or the name of the actions that an argument stands for."""
     mark = None if mark_of(step) else mark_given_by(step)
     return mark.kind if mark and mark.role == "action" else getattr(step, "__name__", step)
@@ -54,22 +56,22 @@ def decorator_of(kind: Kind) -> str:
 
 
 def separate_for(
-    declared: FairnessDeclaration, actions: Sequence[Signature]
+    declared: FairnessDeclaration, actions: Sequence[ActionSignature]
 ) -> tuple[str, ...] | None:
     """The parameters for each value of which a fairness holds; None for each single step."""
     if type(declared.each) is not bool:
-        raise MistakeError("each is True or False", f"write per={declared.each!r}")
+        raise BadReferenceError("each is True or False", f"write per={declared.each!r}")
     if declared.each and declared.per:
-        raise MistakeError("each=True already covers all parameters", "leave out per or each")
+        raise BadReferenceError("each=True already covers all parameters", "leave out per or each")
     apart = "write each=True, or a fairness for each action"
     for name in declared.per:
         for action in actions:
             known = list(action.parameters)
             if name not in known:
                 advice = f"name one of {', '.join(known)}, or {apart}" if known else apart
-                raise MistakeError(f"{action.name} has no parameter {name!r}", advice)
+                raise BadReferenceError(f"{action.name} has no parameter {name!r}", advice)
         if len({action.parameters[name] for action in actions}) > 1:
-            raise MistakeError(f"{name} has different types in these actions", apart)
+            raise BadReferenceError(f"{name} has different types in these actions", apart)
     return None if declared.each else tuple(dict.fromkeys(declared.per))
 
 
@@ -80,10 +82,10 @@ def condition_for(spec: type, option: str, given: Condition) -> tuple[FunctionTy
     shown = getattr(given, "__name__", given)
     message = f"`{option}` names {shown!r}, which is not a method of {spec.__name__}"
     value = "a set, a bool or an int" if option == "ranking" else "a bool"
-    raise MistakeError(message, f"give the name of a method that returns {value}")
+    raise BadReferenceError(message, f"give the name of a method that returns {value}")
 
 
-def assumed_by(spec: type, owner: type | None, mark: Mark) -> tuple[str, ...]:
+def assumed_by(spec: type, owner: type | None, mark: MethodRole) -> tuple[str, ...]:
     """The names of the fairness that a claim of progress assumes. `owner` is the claim's class."""
     known = tuple(fairness_of(spec))
     if mark.assuming is None:
@@ -95,7 +97,7 @@ def assumed_by(spec: type, owner: type | None, mark: Mark) -> tuple[str, ...]:
             advice = f"name one of {', '.join(known)}" if known else advice
             foreign = isinstance(name, FairnessDeclaration)
             shown = "an item of `assuming`" if foreign else repr(getattr(name, "__name__", name))
-            raise MistakeError(f"{shown} is not a fairness of {spec.__name__}", advice)
+            raise BadReferenceError(f"{shown} is not a fairness of {spec.__name__}", advice)
     return tuple(name for name in known if name in names)
 
 
@@ -107,7 +109,7 @@ def _name_of(given: object, spec: type, owner: type | None) -> object:
     return next((n for one in owners for n, v in vars(one).items() if v is given), given)
 
 
-def allowed_by(spec: type, mark: Mark, kinds: Mapping[str, object]) -> tuple[str, ...]:
+def allowed_by(spec: type, mark: MethodRole, kinds: Mapping[str, object]) -> tuple[str, ...]:
     """The actions that may lead to the goal of `always_possible`, given the kinds of all."""
     if mark.by is None:
         excluded = FAULTS if mark.repairs else FAULTS | REPAIRS
@@ -116,5 +118,5 @@ def allowed_by(spec: type, mark: Mark, kinds: Mapping[str, object]) -> tuple[str
     for action in named:
         if action not in kinds:
             message = f"{action!r} is not an action of {spec.__name__}"
-            raise MistakeError(message, f"actions: {', '.join(sorted(kinds))}")
+            raise BadReferenceError(message, f"actions: {', '.join(sorted(kinds))}")
     return named

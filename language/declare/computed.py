@@ -22,7 +22,7 @@ from ...support.errors import UsageError
 from ..base.diagnostics import read_source
 from ..ir.types import DictType, MapType, NodeType, OptionType, SetType, Type
 from ..runtime.collections import Nodes
-from ..runtime.frozen import Each
+from ..runtime.frozen import UniformMap
 from ..values.core import Node
 from ..values.tuples import field_names, has_fields
 from .declarations import FlawDeclaration, ParameterDeclaration
@@ -32,7 +32,7 @@ _DECLARED = ParameterDeclaration, FlawDeclaration
 
 
 @dataclasses.dataclass(frozen=True)
-class Computed:
+class ComputedDefault:
     """The source of an initial value, and the values of the names in it."""
 
     text: str
@@ -46,7 +46,7 @@ class Computed:
 
     def _parameters(self) -> Iterator[str]:
         for name, one in self.own.items():
-            if isinstance(one, Computed):
+            if isinstance(one, ComputedDefault):
                 yield from one._parameters()
             elif isinstance(one, _DECLARED):
                 yield name
@@ -55,7 +55,7 @@ class Computed:
         """Evaluate it as the class body would with these parameters."""
         own = dict(self.own)
         for name, one in self.own.items():
-            if isinstance(one, Computed):
+            if isinstance(one, ComputedDefault):
                 own[name] = one.value(parameters)
             elif isinstance(one, _DECLARED):
                 if name not in parameters:
@@ -73,7 +73,7 @@ class Computed:
                 node = value
             case ast.Call(ast.Name("set" | "frozenset"), [ast.Name()]):
                 node = ast.Constant(None)
-        earlier = (one for one in self.own.values() if isinstance(one, Computed))
+        earlier = (one for one in self.own.values() if isinstance(one, ComputedDefault))
         return names_read(node, self.own).union(*(one.sizes() | set(one.own) for one in earlier))
 
     def advice(self, name: str) -> str:
@@ -172,7 +172,7 @@ def _stored(node: ast.stmt) -> list[str]:
     return []
 
 
-def _sets_aside(node: ast.stmt) -> bool:
+def _has_walrus(node: ast.stmt) -> bool:
     """True if the value of an assignment sets another name with `:=`."""
     value = getattr(node, "value", None)
     return value is not None and any(isinstance(one, ast.NamedExpr) for one in ast.walk(value))
@@ -192,18 +192,20 @@ def deferred(
     values: Mapping[str, Any],
     outer: dict[str, Any],
     given: Collection[str] = (),
-) -> dict[str, Computed]:
+) -> dict[str, ComputedDefault]:
     """The sources of the values in a class body that read parameters, except the `given` names."""
     own: dict[str, Any] = {}
-    made: dict[str, Computed] = {}
+    made: dict[str, ComputedDefault] = {}
     for node in found.body:
         place = f"{path}:{node.lineno}"
         plain = _stored(node) or isinstance(node, ast.AnnAssign | ast.Pass)
         plain = plain or (isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant))
-        if not plain or own.keys() & _stored(node) or _sets_aside(node):
+        if not plain or own.keys() & _stored(node) or _has_walrus(node):
             message = "a class body that computes with parameters must set each name once"
             raise UsageError(f"{place}: {message}: move this statement into a `@start` method")
-        varying = [name for name, one in own.items() if isinstance(one, (Computed, *_DECLARED))]
+        varying = [
+            name for name, one in own.items() if isinstance(one, (ComputedDefault, *_DECLARED))
+        ]
         replaced = _stored(node) and all(name in given for name in _stored(node))
         if not replaced and (read := names_read(node, varying)):
             if advice := _misuse(values, node, read):
@@ -214,7 +216,7 @@ def deferred(
             scopes = (
                 {n: one[n] for n in sorted(names_read(node.value, one))} for one in (outer, own)
             )
-            made[_stored(node)[0]] = Computed(ast.unparse(node.value), *scopes)
+            made[_stored(node)[0]] = ComputedDefault(ast.unparse(node.value), *scopes)
         own |= {name: made.get(name, values.get(name)) for name in _stored(node)}
     return made
 
@@ -253,7 +255,7 @@ def strings_in(values: list[Any], parameters: Mapping[str, Any]) -> frozenset[st
     """The strings in those of some initial values that are computed."""
     found: set[str] = set()
     for value in values:
-        if isinstance(value, Computed):
+        if isinstance(value, ComputedDefault):
             with contextlib.suppress(Exception):  # It is reported with its variable.
                 found.update(one for one in parts_of(value.value(parameters)) if type(one) is str)
     return frozenset(found)
@@ -268,12 +270,12 @@ def uniform(value: Any, kind: Type) -> Any:
         case OptionType(SetType() as inner):
             return uniform(value, inner)
         case DictType(key=NodeType(sort)) | MapType(key=NodeType(sort)):
-            if isinstance(value, Each):
-                return Each(uniform(value.value, kind.value))
+            if isinstance(value, UniformMap):
+                return UniformMap(uniform(value.value, kind.value))
             if type(value) is dict and value and set(value) == set(Nodes.of(sort)):
                 first, *others = value.values()
                 if all(are_alike(one, first) for one in others):
-                    return Each(uniform(first, kind.value))
+                    return UniformMap(uniform(first, kind.value))
         case SetType(NodeType(sort)) if isinstance(value, Collection):
             if set(value) == set(Nodes.of(sort)):
                 return set(value)
@@ -316,7 +318,7 @@ def parts_of(value: Any) -> Iterator[Any]:
     """A value and all that it holds, at any depth."""
     yield value
     inner: Collection[Any] = ()
-    if isinstance(value, Each):
+    if isinstance(value, UniformMap):
         inner = [value.value]
     elif has_fields(value) and not isinstance(value, Node):
         inner = [getattr(value, name) for name in field_names(value)]

@@ -14,11 +14,11 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from typing import Any, TypeVar, dataclass_transform
 
 from ...support.errors import UsageError
-from ..base.failures import Disabled, LeftOut
+from ..base.failures import ActionDisabled, BeyondBound
 from ..base.kinds import Durability, Kind, PropertyKind
-from ..runtime.frozen import Each, Empty, FrozenSeq, Live, freeze
+from ..runtime.frozen import EmptyCollection, FrozenSeq, MutableCollection, UniformMap, freeze
 from ..values.core import order_key
-from .parameter_arithmetic import StandIn
+from .parameter_arithmetic import DefaultProxy
 
 F = TypeVar("F", bound=Callable[..., Any])
 T = TypeVar("T")
@@ -28,7 +28,7 @@ Condition = str | Callable[..., Any]
 
 
 @dataclasses.dataclass(frozen=True)
-class ParameterDeclaration(StandIn):
+class ParameterDeclaration(DefaultProxy):
     """A parameter of the spec; `default` is None where it must be given."""
 
     default: Any
@@ -52,7 +52,7 @@ class InitialValue:
 
 
 @dataclasses.dataclass(frozen=True)
-class Between:
+class IntBounds:
     """Bounds of an integer, both included."""
 
     low: int | str
@@ -60,7 +60,7 @@ class Between:
 
 
 @dataclasses.dataclass(frozen=True)
-class AtMost:
+class SizeBound:
     """Bounds of a collection."""
 
     count: int | str | None
@@ -68,7 +68,7 @@ class AtMost:
 
 
 @dataclasses.dataclass(frozen=True)
-class Mark:
+class MethodRole:
     """The role that a decorator gives to a method or to a property function."""
 
     role: str  # "action", "property", "refinement", "constraint", "assumption" or "start"
@@ -98,28 +98,28 @@ def flaw(text: str) -> Any:
     return FlawDeclaration(text)
 
 
-def between(low: int | str, high: int | str) -> Between:
+def between(low: int | str, high: int | str) -> IntBounds:
     """Bound an int, both ends included.
 
     As in `Annotated[int, between(0, "ballots - 1")]`: a string is an expression over the int
     parameters, `len(...)` of the node sets, and `.value` of enumerations whose values are ints.
     """
-    return Between(low, high)
+    return IntBounds(low, high)
 
 
-def at_most(count: int | str | None = None, *, copies: int | str = 1) -> AtMost:
+def at_most(count: int | str | None = None, *, copies: int | str = 1) -> SizeBound:
     """The bounds of a collection: its elements; of a bag the distinct ones, and the copies."""
-    return AtMost(count, copies)
+    return SizeBound(count, copies)
 
 
 def each(value: Any) -> Any:
     """A map with the same value at every key."""
-    return Each(value)
+    return UniformMap(value)
 
 
 def empty() -> Any:
     """The empty set, sequence or bag."""
-    return Empty()
+    return EmptyCollection()
 
 
 def durable(value: T) -> T:
@@ -132,7 +132,7 @@ def volatile(value: T) -> T:
     return InitialValue(value, Durability.VOLATILE)  # type: ignore[return-value]
 
 
-def marker(mark: Mark, text: str = "") -> Callable[[F], F]:
+def marker(mark: MethodRole, text: str = "") -> Callable[[F], F]:
     """A decorator that leaves a mark; `text` is its documentation."""
 
     def decorate(function: F | None = None, **options: object) -> F:
@@ -151,49 +151,51 @@ def marker(mark: Mark, text: str = "") -> Callable[[F], F]:
 
 
 action = marker(
-    Mark("action", Kind.INTERNAL),
+    MethodRole("action", Kind.INTERNAL),
     "A step that a node takes by itself. Its parameters take all values of their types.",
 )
 request = marker(
-    Mark("action", Kind.REQUEST), "A step that a client, or whoever runs the system, asks for."
+    MethodRole("action", Kind.REQUEST),
+    "A step that a client, or whoever runs the system, asks for.",
 )
-deliver = marker(Mark("action", Kind.DELIVER), "A step in which a message arrives.")
-drop = marker(Mark("action", Kind.DROP), "The network loses a message.")
-duplicate = marker(Mark("action", Kind.DUPLICATE), "The network makes a copy of a message.")
+deliver = marker(MethodRole("action", Kind.DELIVER), "A step in which a message arrives.")
+drop = marker(MethodRole("action", Kind.DROP), "The network loses a message.")
+duplicate = marker(MethodRole("action", Kind.DUPLICATE), "The network makes a copy of a message.")
 timeout = marker(
-    Mark("action", Kind.TIMEOUT),
+    MethodRole("action", Kind.TIMEOUT),
     "A timer runs out. It may at any moment, unless a guard says otherwise.",
 )
-crash = marker(Mark("action", Kind.CRASH), "A node crashes: see `volatile`.")
-restart = marker(Mark("action", Kind.RESTART), "A node starts again, from what is durable.")
-partition = marker(Mark("action", Kind.PARTITION), "Nodes are cut off from others.")
-heal = marker(Mark("action", Kind.HEAL), "Nodes that were cut off are back.")
+crash = marker(MethodRole("action", Kind.CRASH), "A node crashes: see `volatile`.")
+restart = marker(MethodRole("action", Kind.RESTART), "A node starts again, from what is durable.")
+partition = marker(MethodRole("action", Kind.PARTITION), "Nodes are cut off from others.")
+heal = marker(MethodRole("action", Kind.HEAL), "Nodes that were cut off are back.")
 
 invariant = marker(
-    Mark("property", PropertyKind.ALWAYS), "A method that has to be true in every reachable state."
+    MethodRole("property", PropertyKind.ALWAYS),
+    "A method that has to be true in every reachable state.",
 )
 witness = marker(
-    Mark("property", PropertyKind.SOMETIMES),
+    MethodRole("property", PropertyKind.SOMETIMES),
     "A method that has to be true in some reachable state: something worth seeing.",
 )
 step_property = marker(
-    Mark("property", PropertyKind.STEP),
+    MethodRole("property", PropertyKind.STEP),
     "A method `(self, after)` that has to be true of every step, from `self` to `after`.",
 )
 step_witness = marker(
-    Mark("property", PropertyKind.SOMETIMES_STEP),
+    MethodRole("property", PropertyKind.SOMETIMES_STEP),
     "A method `(self, after)` that has to be true of some step.",
 )
 constraint = marker(
-    Mark("constraint"),
+    MethodRole("constraint"),
     "A method that bounds the search: from a state in which it is false, nobody goes on.",
 )
 start = marker(
-    Mark("start"),
+    MethodRole("start"),
     "A method that runs on the initial values; with `choose`, there are several initial states.",
 )
 assume = marker(
-    Mark("assumption"),
+    MethodRole("assumption"),
     "A method that says which parameters go together, in its docstring too. It reads no state.",
 )
 
@@ -212,7 +214,7 @@ def always_possible(
         raise UsageError('write @always_possible(), or @always_possible(by=("deliver", ...))')
     names = None if by is None else tuple(by)
     kind = PropertyKind.ALWAYS_POSSIBLE
-    return marker(Mark("property", kind, names, repairs=repairs, when=when))
+    return marker(MethodRole("property", kind, names, repairs=repairs, when=when))
 
 
 def is_spec(cls: object) -> bool:
@@ -229,7 +231,7 @@ def refines(abstract: type) -> Callable[[F], F]:
     """The method maps this spec's state to a state of `abstract`; each step must be one of its."""
     if not is_spec(abstract):
         raise UsageError("write @refines(AbstractSpec)")
-    return marker(Mark("refinement", abstract=abstract))
+    return marker(MethodRole("refinement", abstract=abstract))
 
 
 def named(name: str) -> Callable[[F], F]:
@@ -251,16 +253,16 @@ def given_name(function: object) -> str | None:
     return getattr(function, "__quorate_name__", None)
 
 
-def mark_of(function: object) -> Mark | None:
+def mark_of(function: object) -> MethodRole | None:
     """The mark of a decorated function, or None."""
     mark = getattr(function, "__quorate__", None)
-    return mark if isinstance(mark, Mark) else None
+    return mark if isinstance(mark, MethodRole) else None
 
 
-def mark_given_by(decorator: object) -> Mark | None:
+def mark_given_by(decorator: object) -> MethodRole | None:
     """The mark that a decorator such as `deliver` leaves, or None."""
     mark = getattr(decorator, "mark", None)
-    return mark if isinstance(mark, Mark) else None
+    return mark if isinstance(mark, MethodRole) else None
 
 
 def condition_of(spec: type, given: Condition) -> tuple[types.FunctionType, type | None] | None:
@@ -272,7 +274,7 @@ def condition_of(spec: type, given: Condition) -> tuple[types.FunctionType, type
     return defined[0] if defined and isinstance(defined[0][0], types.FunctionType) else None
 
 
-class Run:
+class StepContext:
     """The context of a method while an engine runs it, or a person steps it by hand."""
 
     lifted = False
@@ -286,11 +288,11 @@ class Run:
     def pick(self, options: Iterable[Any]) -> Any:
         """The element that `choose` returns."""
         choices = list(options)
-        if not isinstance(options, Live | list | tuple):
+        if not isinstance(options, MutableCollection | list | tuple):
             with contextlib.suppress(TypeError):  # Python's other objects have no order.
                 choices = sorted(choices, key=lambda x: order_key(freeze(x)))
         if not choices:
-            raise Disabled
+            raise ActionDisabled
         return self.choose(choices)
 
     def complete(self, made: Any, names: Sequence[str]) -> None:
@@ -303,21 +305,21 @@ class Run:
             object.__setattr__(made, name, value)
 
 
-BY_HAND = Run(lambda choices: choices[0])
+BY_HAND = StepContext(lambda choices: choices[0])
 """The run of a spec that no engine runs."""
 
 
-class _Thread(threading.local):
+class _CurrentStep(threading.local):
     """The run of each thread. Code under test may use the spec's records in other threads."""
 
-    run: Run = BY_HAND
+    run: StepContext = BY_HAND
 
 
-_thread = _Thread()
+_thread = _CurrentStep()
 
 
 @contextlib.contextmanager
-def running(run: Run) -> Iterator[None]:
+def running(run: StepContext) -> Iterator[None]:
     """Within it, `require`, `choose` and the bounds of records belong to this run."""
     outer, _thread.run = _thread.run, run
     try:
@@ -329,8 +331,8 @@ def running(run: Run) -> Iterator[None]:
 def require(condition: object, reason: str = "") -> None:
     """A guard: the action is not enabled unless the condition holds. `reason` is for readers."""
     if not condition:
-        _thread.run.stopped = Disabled
-        raise Disabled
+        _thread.run.stopped = ActionDisabled
+        raise ActionDisabled
 
 
 def within(condition: object, beyond: str = "") -> None:
@@ -340,8 +342,8 @@ def within(condition: object, beyond: str = "") -> None:
     the protocol's guards, so that only enabled steps are counted.
     """
     if not condition and not _thread.run.lifted:
-        _thread.run.stopped = LeftOut(beyond)
-        raise LeftOut
+        _thread.run.stopped = BeyondBound(beyond)
+        raise BeyondBound
 
 
 def choose(options: Iterable[T]) -> T:
@@ -367,7 +369,7 @@ def choosing(*values: Any) -> Iterator[None]:
             raise UsageError(f"choosing {given}, where there is {options}")
         return options[options.index(left.pop(0))]
 
-    with running(Run(next_value)):
+    with running(StepContext(next_value)):
         yield
 
 
@@ -416,7 +418,7 @@ def is_record(cls: type) -> bool:
     return "__quorate_record__" in cls.__dict__
 
 
-def property_mark(function: Callable[..., Any]) -> Mark:
+def property_mark(function: Callable[..., Any]) -> MethodRole:
     """The mark of a property function; TypeError for any other function."""
     mark = mark_of(function)
     if mark is None or mark.role != "property":

@@ -8,7 +8,7 @@ from typing import Any
 from ..ir.dicts import ORDERED
 from .computed import are_alike
 from .members import AnnotationError
-from .plain_classes import admitted
+from .plain_classes import admit_as_record
 from .records import compares_fields
 
 
@@ -24,7 +24,7 @@ def family_of(value: object) -> tuple[str, Any]:
         default, again = value.default_factory(), value.default_factory()
     except Exception as error:  # noqa: BLE001 - whatever the factory raises
         raise AnnotationError(f"the default cannot be made: {error}") from None
-    admitted(type(default))
+    admit_as_record(type(default))
     if not are_alike(default, again):
         message = "the default of this defaultdict differs from call to call"
         raise AnnotationError(message, "write `d.setdefault(key, value)` on a dict")

@@ -21,7 +21,7 @@ from ..values.core import Node
 from .assumptions import Assumption, sentence
 from .declarations import (
     FlawDeclaration,
-    Mark,
+    MethodRole,
     ParameterDeclaration,
     is_spec,
     is_spec_itself,
@@ -50,7 +50,7 @@ class DeclarationErrors(Exception):
 
 
 @dataclasses.dataclass(frozen=True)
-class Attribute:
+class DeclaredAttribute:
     """A parameter or variable in the body of a spec class or of one of its bases."""
 
     name: str
@@ -64,13 +64,13 @@ MISSING: Any = object()
 
 
 @dataclasses.dataclass(frozen=True)
-class Method:
+class DeclaredMethod:
     """A method with a role, where it was defined, and what its decorator said."""
 
     name: str
     owner: type
     function: Callable[..., Any]
-    mark: Mark
+    mark: MethodRole
 
 
 CONSTRUCTOR = "_init_"
@@ -91,14 +91,14 @@ def spec_classes(spec: type) -> list[type]:
     return list(filter(_is_spec, reversed(spec.__mro__)))
 
 
-def annotated_attributes(spec: type) -> list[Attribute]:
+def annotated_attributes(spec: type) -> list[DeclaredAttribute]:
     """The parameters and variables that have an annotation."""
-    found: dict[str, Attribute] = {}
+    found: dict[str, DeclaredAttribute] = {}
     for owner in spec_classes(spec):
         hints = _own_hints(owner)
         for name in inspect.get_annotations(owner):
             if (typing.get_origin(hints[name]) or hints[name]) not in _CONSTANTS:
-                found[name] = Attribute(name, owner, hints[name], value_of(spec, name))
+                found[name] = DeclaredAttribute(name, owner, hints[name], value_of(spec, name))
     return list(found.values())
 
 
@@ -155,7 +155,7 @@ def _of_base(owner: type, argument: Any) -> Any:
         raise DeclarationError(message, owner, None) from None
 
 
-def is_parameter(attribute: Attribute) -> bool:
+def is_parameter(attribute: DeclaredAttribute) -> bool:
     """True for a parameter, a flaw or a node set."""
     declared = isinstance(attribute.value, ParameterDeclaration | FlawDeclaration)
     return declared or node_class_of(attribute.annotation) is not None
@@ -176,7 +176,7 @@ def _own_init(owner: type) -> bool:
     return "__init__" in vars(owner) and own_method(owner, "__init__") is not None
 
 
-def methods_of(spec: type[Any], errors: list[DeclarationError]) -> Iterable[Method]:
+def methods_of(spec: type[Any], errors: list[DeclarationError]) -> Iterable[DeclaredMethod]:
     """Methods with a role, bases first, in order of definition; overriding keeps the place.
 
     `__init__` comes first: an object is made before any other method runs on it.
@@ -207,12 +207,12 @@ def methods_of(spec: type[Any], errors: list[DeclarationError]) -> Iterable[Meth
                 errors.append(DeclarationError(message, owner, name, advice))
                 break
         if name == "init" and unmarked_start(spec):
-            mark = Mark("start")
+            mark = MethodRole("start")
         if mark is not None:
-            yield Method(name, owner, owner.__dict__[name], mark)
+            yield DeclaredMethod(name, owner, owner.__dict__[name], mark)
 
 
-def assumptions_among(methods: Iterable[Method]) -> tuple[Assumption, ...]:
+def assumptions_among(methods: Iterable[DeclaredMethod]) -> tuple[Assumption, ...]:
     """The assumptions among some methods."""
     return tuple(
         Assumption(one.name, sentence(one.function), one.owner, one.function)

@@ -14,7 +14,7 @@ from contextlib import suppress
 from typing import Any
 
 from ...support.errors import UsageError
-from .declarations import AtMost, Between
+from .declarations import IntBounds, SizeBound
 
 
 def require_own_bounds(mixin: ast.ClassDef, scope: dict[str, Any], members: frozenset[str]) -> None:
@@ -51,7 +51,7 @@ def _in_bounds(value: Any, scope: dict[str, Any], seen: dict[int, Any]) -> Itera
         return
     seen[id(value)] = value
     inner = [typing.get_origin(value), *typing.get_args(value)]
-    if isinstance(value, Between | AtMost):
+    if isinstance(value, IntBounds | SizeBound):
         yield from re.findall(r"(?<![.\w])\w+", " ".join(map(str, vars(value).values())))
     elif isinstance(value, typing.NewType):
         inner = [value.__supertype__]

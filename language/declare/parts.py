@@ -36,14 +36,14 @@ def part(mixin: type[S]) -> S:
     After `control = part(UnorderedNetwork[Command])`, steps call `self.control.send(...)`.
     Elsewhere the name is a prefix of parameters, variables, steps and hooks: `control_lossy`.
     """
-    return typing.cast(S, Part(mixin))
+    return typing.cast(S, NamedMixin(mixin))
 
 
 class _TooEarlyError(UsageError, AttributeError):
     """A part has its members only once the class of the spec exists."""
 
 
-class Part:
+class NamedMixin:
     """A part in the body of a spec class. `members` are the names that its mixin declares."""
 
     def __init__(self, given: Any) -> None:
@@ -63,10 +63,10 @@ class Part:
         raise _TooEarlyError(f'a class body names a member of a part in quotes: write "{full}"')
 
     def __get__(self, spec: object, owner: type) -> Any:
-        return self if spec is None else _View(spec, self.prefix)
+        return self if spec is None else _PartProxy(spec, self.prefix)
 
 
-class _View:
+class _PartProxy:
     """A part of a live spec."""
 
     def __init__(self, spec: object, prefix: str) -> None:
@@ -82,14 +82,16 @@ class _View:
 def members_of(spec: type) -> set[tuple[str, str]]:
     """The pairs of part and member that a spec class has. A process counts as a part."""
     found = (one for owner in spec.__mro__ for one in vars(owner).items())
-    parts = {(name, own) for name, one in found if isinstance(one, Part) for own in one.members}
+    parts = {
+        (name, own) for name, one in found if isinstance(one, NamedMixin) for own in one.members
+    }
     return parts | expansion_of(spec).members
 
 
 def mix_in(spec: Any) -> None:
     """Give a new spec class a base for each of its parts."""
     for name, one in list(vars(spec).items()):
-        if not isinstance(one, Part):
+        if not isinstance(one, NamedMixin):
             continue
         if one.prefix or name in inspect.get_annotations(spec):
             raise UsageError(f"write `{name} = part(...)`, without an annotation")
@@ -103,7 +105,7 @@ def mix_in(spec: Any) -> None:
         spec.__bases__ = (base, *spec.__bases__)
 
 
-def _copy(one: Part) -> Any:
+def _copy(one: NamedMixin) -> Any:
     """Compile a mixin under its prefix. The lines of the copy keep their numbers."""
     module, name = sys.modules[one.mixin.__module__], one.mixin.__qualname__
     try:
@@ -129,7 +131,7 @@ def written_in(path: str) -> str:
     return re.sub(r" \([\w.]+ as \w+\)$", "", path)
 
 
-def _require_renamed(copy: type, one: Part, path: str) -> None:
+def _require_renamed(copy: type, one: NamedMixin, path: str) -> None:
     """Refuse functions and names from outside the class: they would mean members of the spec."""
     for name, member in vars(copy).items():
         used: list[object] = [] if name in expansion_of(copy).generated else [member]
@@ -153,7 +155,7 @@ def _defining(name: str, text: str) -> list[ast.ClassDef]:
     return [n for n in ast.parse(text).body if isinstance(n, ast.ClassDef) and n.name == name]
 
 
-def _uses(node: Any, one: Part, lines: list[bytes]) -> Iterator[tuple[int, int]]:
+def _uses(node: Any, one: NamedMixin, lines: list[bytes]) -> Iterator[tuple[int, int]]:
     """The lines and byte columns at which a class names its own members."""
     names, scope = one.members, vars(sys.modules[one.mixin.__module__])
     seen: set[str] = set()
@@ -177,7 +179,7 @@ def _uses(node: Any, one: Part, lines: list[bytes]) -> Iterator[tuple[int, int]]
 
 
 def _through_self(
-    method: ast.FunctionDef | ast.AsyncFunctionDef, one: Part
+    method: ast.FunctionDef | ast.AsyncFunctionDef, one: NamedMixin
 ) -> Iterator[tuple[int, int]]:
     member = vars(one.mixin).get(method.name)
     if isinstance(member, staticmethod):

@@ -26,7 +26,7 @@ _DISPLAYS: dict[type, type] = {
 _MAKERS = int, bool, list, set, frozenset, tuple, dict, deque, Counter, OrderedDict, defaultdict
 
 
-def admitted(cls: Any) -> bool:
+def admit_as_record(cls: Any) -> bool:
     """Take a plain class for a record class, without changing it. True if it is one now."""
     if _is_plain(cls) and (hints := _fields(cls)):
         made = dataclasses.make_dataclass(cls.__name__, hints, eq=False, init=False)

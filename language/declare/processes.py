@@ -22,7 +22,7 @@ EXPANSIONS = "__quorate_processes__"
 
 
 @dataclass(frozen=True)
-class Place:
+class ProgramPoint:
     """A value of a program counter: the name that `at` takes, and the line of the `await`.
 
     `action` goes on from here; it is empty for `ended`. `locals` are those that are kept here.
@@ -46,7 +46,7 @@ class ProcessTable:
     name: str
     parameters: tuple[str, ...]
     initial: str
-    places: Mapping[str, Place]
+    places: Mapping[str, ProgramPoint]
     locals: tuple[str, ...]
 
     def variable(self, local: str = "pc") -> str:
@@ -73,13 +73,13 @@ class ProcessTable:
         return next((value for one, value in pairs if one == key), None)
 
 
-class Move(NamedTuple):
+class ProcessStep(NamedTuple):
     """A step of one instance of a process. `reached` is None if the next state is not known."""
 
     process: ProcessTable
     arguments: tuple[Any, ...]
-    left: Place
-    reached: Place | None
+    left: ProgramPoint
+    reached: ProgramPoint | None
     locals: Mapping[str, Any]
 
     @property
@@ -90,7 +90,7 @@ class Move(NamedTuple):
 
 def move_of(
     tables: Iterable[ProcessTable], label: Label, after: Mapping[str, Any] | None = None
-) -> Move | None:
+) -> ProcessStep | None:
     """The move that a label stands for, given the next state; None for any other action."""
     arguments = tuple(value for _, value in label.parameters)
     for table in tables:
@@ -99,12 +99,12 @@ def move_of(
             reached = table.places.get(counter) if isinstance(counter, str) else None
             kept = reached.locals if reached else ()
             values = {name: table.read(after or {}, arguments, name) for name in kept}
-            return Move(table, arguments, left, reached, values)
+            return ProcessStep(table, arguments, left, reached, values)
     return None
 
 
 @dataclass
-class Expansion:
+class ProcessExpansion:
     """The result of the pass for one class. It holds for that class, and not for its subclasses."""
 
     tables: dict[str, ProcessTable] = field(default_factory=dict)
@@ -117,9 +117,9 @@ class Expansion:
     errors: list[Diagnostic] = field(default_factory=list)
 
 
-def expansion_of(spec: type) -> Expansion:
+def expansion_of(spec: type) -> ProcessExpansion:
     """The processes of a class; an empty expansion if it has none."""
-    return vars(spec).get(EXPANSIONS) or Expansion()
+    return vars(spec).get(EXPANSIONS) or ProcessExpansion()
 
 
 def variables_of(spec: type) -> frozenset[str]:

@@ -17,7 +17,7 @@ from ..values.tuples import as_dataclass, field_names
 from .declarations import is_record
 from .members import own_code as own_code
 from .members import own_method as own_method
-from .plain_classes import admitted
+from .plain_classes import admit_as_record
 
 ORDERS = "__lt__", "__le__", "__gt__", "__ge__"
 _FIXED = (
@@ -64,7 +64,7 @@ def spelling(cls: Any) -> str:
     return "dataclass" if options_of(cls).frozen else "mutable"
 
 
-def objection(cls: Any) -> tuple[str, str] | None:
+def why_not_record(cls: Any) -> tuple[str, str] | None:
     """The reason why a class cannot be a record, with advice; None if it can."""
     name = cls.__name__
     if is_record(cls):
@@ -143,9 +143,9 @@ def positional(cls: Any) -> tuple[str, ...]:
 
 def family(cls: type) -> list[type]:
     """The record classes whose instances are instances of a class."""
-    if mutable_records.original(cls) is not cls:
+    if mutable_records.original_class(cls) is not cls:
         return []
-    found = [cls] if admitted(cls) else []
+    found = [cls] if admit_as_record(cls) else []
     if cls.__module__.partition(".")[0] in sys.stdlib_module_names and not found:
         return []
     below: list[type] = [] if is_record(cls) else type.__subclasses__(cls)

@@ -18,7 +18,7 @@ from weakref import WeakKeyDictionary
 from ..base.diagnostics import read_source, syntax_tree
 from ..base.loggers import LEVELS, LOGGERS
 from ..base.origin import LANGUAGE_FOLDER
-from ..runtime.frozen import Each
+from ..runtime.frozen import UniformMap
 from ..values.tuples import field_names, has_fields
 from .declarations import InitialValue
 from .records import field_default
@@ -164,7 +164,7 @@ def _held(values: list[Any], module: str, names: bool) -> Iterator[str]:
                 values += [*value.keys(), *value.values()]
             case list() | tuple() | set() | frozenset() | deque():
                 values += value
-            case Each() | InitialValue():
+            case UniformMap() | InitialValue():
                 values.append(value.value)
             case dataclasses.Field():
                 values.append(field_default(value))

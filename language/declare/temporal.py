@@ -10,7 +10,7 @@ from typing import Any, TypedDict, Unpack, overload
 
 from ...support.errors import UsageError
 from ..base.kinds import PropertyKind
-from .declarations import Condition, F, Mark, condition_of, mark_of, marker
+from .declarations import Condition, F, MethodRole, condition_of, mark_of, marker
 from .processes import with_actions
 
 Steps = str | Callable[..., Any]
@@ -71,7 +71,7 @@ def _several(given: Any) -> tuple[Any, ...]:
     return tuple(given) if isinstance(given, Iterable) and not isinstance(given, str) else (given,)
 
 
-class Runs(TypedDict, total=False):
+class LivenessOptions(TypedDict, total=False):
     """The runs that a claim is about.
 
     `assuming` names the fairness that they satisfy; by default, all of the spec. With
@@ -87,9 +87,11 @@ class Runs(TypedDict, total=False):
     ranking: Condition | Iterable[Condition]
 
 
-def _claim(kind: PropertyKind, runs: Runs, when: Condition | None = None) -> Callable[[F], F]:
+def _claim(
+    kind: PropertyKind, runs: LivenessOptions, when: Condition | None = None
+) -> Callable[[F], F]:
     for option in runs:
-        if option not in Runs.__annotations__:
+        if option not in LivenessOptions.__annotations__:
             advice = "its options are assuming, faults_stop, once and ranking"
             advice = "write @leads_to(when=...)" if option == "when" else advice
             raise UsageError(f"@{kind.value} has no option {option!r}: {advice}")
@@ -98,12 +100,14 @@ def _claim(kind: PropertyKind, runs: Runs, when: Condition | None = None) -> Cal
         raise UsageError('faults_stop is True or False: for a condition, write once="method"')
     assuming = _several(runs["assuming"]) if "assuming" in runs else None
     once = runs.get("once")
-    mark = Mark("property", kind, when=when, once=once, assuming=assuming, faults_stop=faults_stop)
+    mark = MethodRole(
+        "property", kind, when=when, once=once, assuming=assuming, faults_stop=faults_stop
+    )
     return marker(dataclasses.replace(mark, ranking=_several(runs.get("ranking", ()))))
 
 
 class ClaimDecorator:
-    """A decorator that stands alone, or takes the options of `Runs`."""
+    """A decorator that stands alone, or takes the options of `LivenessOptions`."""
 
     def __init__(self, kind: PropertyKind, text: str) -> None:
         self._kind = kind
@@ -112,8 +116,8 @@ class ClaimDecorator:
     @overload
     def __call__(self, function: F, /) -> F: ...
     @overload
-    def __call__(self, /, **runs: Unpack[Runs]) -> Callable[[F], F]: ...
-    def __call__(self, function: Any = None, /, **runs: Unpack[Runs]) -> Any:
+    def __call__(self, /, **runs: Unpack[LivenessOptions]) -> Callable[[F], F]: ...
+    def __call__(self, function: Any = None, /, **runs: Unpack[LivenessOptions]) -> Any:
         """Mark a method, or return the decorator that does."""
         if function is not None and not isinstance(function, FunctionType):
             name = self._kind.value
@@ -135,7 +139,9 @@ eventually_always = ClaimDecorator(
 )
 
 
-def leads_to(*unnamed: Any, when: Condition = "", **runs: Unpack[Runs]) -> Callable[[F], F]:
+def leads_to(
+    *unnamed: Any, when: Condition = "", **runs: Unpack[LivenessOptions]
+) -> Callable[[F], F]:
     """`P ~> Q`: whenever the method `when` is true, the decorated one is true then or later.
 
     `when` may take parameters of the claim, by their names.

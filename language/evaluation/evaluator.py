@@ -14,9 +14,9 @@ from dataclasses import dataclass
 from itertools import islice
 from typing import assert_never
 
-from ..ir.analysis.guard_values import supply
+from ..ir.analysis.guard_values import candidates_of
 from ..ir.analysis.guarded_parameters import drawn_from
-from ..ir.capacity import MOST_STEPPED, RANGE, OutOfRoom, Room, exceeds, is_open
+from ..ir.capacity import MOST_STEPPED, RANGE, Capacity, OutOfCapacity, exceeds, is_open
 from ..ir.nodes import (
     Action,
     Apply,
@@ -41,13 +41,13 @@ from ..values.core import FrozenMap, State, Value, order_key
 from ..values.domains import is_value, values_of
 from ..values.labels import Label, Transition, Trap, Trapped
 from ..values.universe import Universe
-from .expressions import Expressions, Frame
+from .expressions import EvaluationFrame, ExpressionEvaluator
 from .traps import place_name, trap_at
-from .updates import ChangeRefusedError, changed
+from .updates import ChangeRefusedError, apply_change
 
 
 @dataclass(frozen=True)
-class Outcome:
+class PathOutcome:
     """One path through a body: its choices, and the resulting variables or a trap."""
 
     choices: tuple[Value, ...]
@@ -55,17 +55,17 @@ class Outcome:
 
 
 @dataclass
-class _Branch:
+class _ChoiceBranch:
     """A run of a body that has made these choices so far."""
 
-    frame: Frame
+    frame: EvaluationFrame
     choices: tuple[Value, ...]
 
 
-_Then = Callable[[_Branch], Iterator[Outcome]]
+_Then = Callable[[_ChoiceBranch], Iterator[PathOutcome]]
 
 
-class Evaluator:
+class IREvaluator:
     """The transition system of a spec; the meaning of each method is said in `Semantics`.
 
     `left_out` counts the steps that ended at a bound of the model, by what lies beyond it.
@@ -77,7 +77,7 @@ class Evaluator:
         self._names = tuple(variable.name for variable in spec.variables)
         self._properties = {item.name: item for item in spec.properties}
         self._refinements = {item.name: item for item in spec.refinements}
-        self._expressions = Expressions(self.universe)
+        self._expressions = ExpressionEvaluator(self.universe)
         self._value = self._expressions.value
         self.left_out: Counter[str] = Counter()
         self._cut_after: list[tuple[Value, ...]] | None = None  # the choices before each bound
@@ -89,7 +89,7 @@ class Evaluator:
         variables: dict[str, Value] = {}
         try:
             for variable in self.spec.variables:
-                frame = Frame({}, None, {})
+                frame = EvaluationFrame({}, None, {})
                 variables[variable.name] = self._value(variable.initial, frame)
         except Trapped as trapped:
             return [trapped.trap]
@@ -155,7 +155,7 @@ class Evaluator:
         """The predicate of a property; raises `Trapped`."""
         item = self._properties[property_name]
         later = None if after is None else self._variables(after)
-        frame = Frame(self._variables(state), later, _named(item, arguments))
+        frame = EvaluationFrame(self._variables(state), later, _named(item, arguments))
         return bool(self._value(item.predicate, frame))
 
     def demands(
@@ -163,30 +163,34 @@ class Evaluator:
     ) -> bool:
         """The `when` of a property; raises `Trapped`."""
         item = self._properties[property_name]
-        frame = Frame(self._variables(state), None, _named(item, arguments))
+        frame = EvaluationFrame(self._variables(state), None, _named(item, arguments))
         return item.when is None or bool(self._value(item.when, frame))
 
     def settled(self, property_name: str, state: State) -> bool:
         """The `once` of a claim of progress; raises `Trapped`."""
         once = self._properties[property_name].once
-        return once is None or bool(self._value(once, Frame(self._variables(state), None, {})))
+        return once is None or bool(
+            self._value(once, EvaluationFrame(self._variables(state), None, {}))
+        )
 
     def allowed(self, state: State) -> bool:
         """The state constraint; True without one; raises `Trapped`."""
         if self.spec.constraint is None:
             return True
-        return bool(self._value(self.spec.constraint, Frame(self._variables(state), None, {})))
+        return bool(
+            self._value(self.spec.constraint, EvaluationFrame(self._variables(state), None, {}))
+        )
 
     def abstract(self, refinement_name: str, state: State) -> State:
         """The abstract state that a refinement maps a state to; raises `Trapped`."""
-        frame = Frame(self._variables(state), None, {})
+        frame = EvaluationFrame(self._variables(state), None, {})
         mapping = self._refinements[refinement_name].mapping
         return tuple(self._value(expr, frame) for expr in mapping)
 
     def _variables(self, state: State) -> dict[str, Value]:
         return dict(zip(self._names, state, strict=True))
 
-    def _target(self, outcome: Outcome) -> State | Trap:
+    def _target(self, outcome: PathOutcome) -> State | Trap:
         if isinstance(outcome.end, Trap):
             return outcome.end
         return tuple(outcome.end[name] for name in self._names)
@@ -212,7 +216,7 @@ class Evaluator:
             yield bound
             return
         parameter = action.parameters[depth]
-        for value in self.candidates(action, depth, Frame(variables, None, bound)):
+        for value in self.candidates(action, depth, EvaluationFrame(variables, None, bound)):
             inner = {**bound, parameter.name: value}
             yield from self._bindings(action, depth + 1, inner, variables)
 
@@ -223,7 +227,7 @@ class Evaluator:
             self._sources[place] = drawn_from(action, depth)
         return self._sources[place]
 
-    def candidates(self, action: Action, depth: int, frame: Frame) -> Iterator[Value]:
+    def candidates(self, action: Action, depth: int, frame: EvaluationFrame) -> Iterator[Value]:
         """The values of a parameter for which the action may be enabled.
 
         All values of its type, in principle. Where a guard asks for an element of a set, or for one
@@ -236,10 +240,10 @@ class Evaluator:
         try:
             if isinstance(source, Apply) and source.op is Op.RANGE:
                 first, last = (self._value(end, frame) for end in source.args)
-                exceeds(last - first, Room(MOST_STEPPED, RANGE), f"{RANGE} of {parameter.name}")
+                exceeds(last - first, Capacity(MOST_STEPPED, RANGE), f"{RANGE} of {parameter.name}")
             elements = self._value(source, frame)
         except Trapped:
-            supplied = supply(action, depth) if is_open(parameter.type) else None
+            supplied = candidates_of(action, depth) if is_open(parameter.type) else None
             with suppress(Trapped):
                 if supplied and supplied.probe:
                     return iter([self._value(supplied.probe, frame)])
@@ -256,8 +260,8 @@ class Evaluator:
 
     def _outcomes(
         self, body: tuple[Stmt, ...], variables: dict[str, Value], names: dict[str, Value]
-    ) -> Iterator[Outcome]:
-        start = _Branch(Frame(dict(variables), None, dict(names)), ())
+    ) -> Iterator[PathOutcome]:
+        start = _ChoiceBranch(EvaluationFrame(dict(variables), None, dict(names)), ())
         try:  # most runs end at a guard before any choice, and need no generators
             for position, stmt in enumerate(body):
                 if self._chooses(stmt):
@@ -265,17 +269,21 @@ class Evaluator:
                 if not self._done(stmt, start):
                     return iter(())
         except Trapped as trapped:
-            return iter([Outcome((), trapped.trap)])
+            return iter([PathOutcome((), trapped.trap)])
         return _ended(start)
 
-    def _guarded(self, body: tuple[Stmt, ...], branch: _Branch, then: _Then) -> Iterator[Outcome]:
+    def _guarded(
+        self, body: tuple[Stmt, ...], branch: _ChoiceBranch, then: _Then
+    ) -> Iterator[PathOutcome]:
         """`_run`, with a trap in this branch turned into its outcome."""
         try:
             yield from self._run(body, branch, then)
         except Trapped as trapped:
-            yield Outcome(branch.choices, trapped.trap)
+            yield PathOutcome(branch.choices, trapped.trap)
 
-    def _run(self, body: tuple[Stmt, ...], branch: _Branch, then: _Then) -> Iterator[Outcome]:
+    def _run(
+        self, body: tuple[Stmt, ...], branch: _ChoiceBranch, then: _Then
+    ) -> Iterator[PathOutcome]:
         """Run the statements, then `then`: once for each way through the choices."""
         for position, stmt in enumerate(body):
             if self._chooses(stmt):
@@ -285,12 +293,12 @@ class Evaluator:
                 return
         yield from then(branch)
 
-    def _meet(self, stmt: Stmt, branch: _Branch) -> None:
+    def _meet(self, stmt: Stmt, branch: _ChoiceBranch) -> None:
         """Called before each statement runs, for subclasses that watch."""
 
     def _choice(
-        self, stmt: Stmt, rest: tuple[Stmt, ...], branch: _Branch, then: _Then
-    ) -> Iterator[Outcome]:
+        self, stmt: Stmt, rest: tuple[Stmt, ...], branch: _ChoiceBranch, then: _Then
+    ) -> Iterator[PathOutcome]:
         """Run a statement with a choice in it, then the rest, for each way through."""
         self._meet(stmt, branch)
         frame = branch.frame
@@ -304,8 +312,8 @@ class Evaluator:
             case Choose(binder):
                 for element in self._expressions.bound(binder, frame):
                     names = {**frame.locals, binder.name: element}
-                    inner = Frame(dict(frame.variables), frame.after, names)
-                    made = _Branch(inner, (*branch.choices, element))
+                    inner = EvaluationFrame(dict(frame.variables), frame.after, names)
+                    made = _ChoiceBranch(inner, (*branch.choices, element))
                     yield from self._guarded(rest, made, then)
 
     def _chooses(self, stmt: Stmt) -> bool:
@@ -314,7 +322,7 @@ class Evaluator:
             self._choosing[id(stmt)] = has_choice((stmt,))
         return self._choosing[id(stmt)]
 
-    def _done(self, stmt: Stmt, branch: _Branch) -> bool:
+    def _done(self, stmt: Stmt, branch: _ChoiceBranch) -> bool:
         """Run a statement without a choice; False where the action is not enabled."""
         self._meet(stmt, branch)
         frame = branch.frame
@@ -348,8 +356,8 @@ class Evaluator:
         return True
 
     def _rounds(
-        self, loop: For, elements: tuple[Value, ...], branch: _Branch, then: _Then
-    ) -> Iterator[Outcome]:
+        self, loop: For, elements: tuple[Value, ...], branch: _ChoiceBranch, then: _Then
+    ) -> Iterator[PathOutcome]:
         """The body of a loop for each of the elements left, then `then`."""
         names = branch.frame.locals
         if not elements:
@@ -362,7 +370,7 @@ class Evaluator:
         body = loop.body if runs else ()
         yield from self._run(body, branch, lambda b: self._rounds(loop, elements[1:], b, then))
 
-    def _store(self, stmt: Assign | Mutate, frame: Frame) -> None:
+    def _store(self, stmt: Assign | Mutate, frame: EvaluationFrame) -> None:
         """Change a place: the assigned value first, then the place, then arguments, as Python."""
         place = stmt.place
         new = self._value(stmt.value, frame) if isinstance(stmt, Assign) else None
@@ -378,9 +386,9 @@ class Evaluator:
         if isinstance(stmt, Mutate):
             args = [self._value(arg, frame) for arg in stmt.args]
             try:
-                new = changed(stmt.change, place.type, current, args)
-            except OutOfRoom as short:
-                raise OutOfRoom(short.room, short.needed, place_name(place)) from None
+                new = apply_change(stmt.change, place.type, current, args)
+            except OutOfCapacity as short:
+                raise OutOfCapacity(short.capacity, short.needed, place_name(place)) from None
             except ChangeRefusedError as refused:
                 raise Trapped(trap_at(refused.kind, stmt)) from None
         for holder, where in reversed(holders):
@@ -392,8 +400,8 @@ def _named(item: Property, arguments: tuple[Value, ...]) -> dict[str, Value]:
     return {one.name: value for one, value in zip(item.parameters, arguments, strict=True)}
 
 
-def _ended(branch: _Branch) -> Iterator[Outcome]:
-    yield Outcome(branch.choices, branch.frame.variables)
+def _ended(branch: _ChoiceBranch) -> Iterator[PathOutcome]:
+    yield PathOutcome(branch.choices, branch.frame.variables)
 
 
 def _replaced(holder: Value, where: Value, new: Value) -> Value:

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import assert_never
 
-from ..ir.capacity import OutOfRoom, admits, exceeds
+from ..ir.capacity import OutOfCapacity, admits, exceeds
 from ..ir.nodes import (
     Apply,
     Bind,
@@ -52,26 +52,26 @@ from .traps import trap_at
 
 
 @dataclass(slots=True)
-class Frame:
+class EvaluationFrame:
     """The environment of a running body. `variables` is shared with inner frames."""
 
     variables: dict[str, Value]
     after: dict[str, Value] | None
     locals: dict[str, Value]
 
-    def inner(self) -> Frame:
+    def inner(self) -> EvaluationFrame:
         """A nested scope, whose bindings are not visible outside."""
-        return Frame(self.variables, self.after, dict(self.locals))
+        return EvaluationFrame(self.variables, self.after, dict(self.locals))
 
 
-_Closure = Callable[[Frame], Value]
+_Closure = Callable[[EvaluationFrame], Value]
 
 
 class OutOfBoundError(Exception):
     """A value does not fit a type; turned into a trap where the node is known."""
 
 
-class Expressions:
+class ExpressionEvaluator:
     """Evaluates expressions; raises `Trapped` where one has no value."""
 
     def __init__(self, universe: Universe) -> None:
@@ -79,7 +79,7 @@ class Expressions:
         self._closures: dict[int, _Closure] = {}
         self._kept: list[Expr] = []  # so that no other expression gets their id
 
-    def value(self, expr: Expr, frame: Frame) -> Value:
+    def value(self, expr: Expr, frame: EvaluationFrame) -> Value:
         """The value of an expression."""
         if isinstance(expr, Apply):  # the two usual cases come first: class patterns are slow
             closure = self._closures.get(id(expr))
@@ -109,7 +109,7 @@ class Expressions:
                 return self.value(expr.result, inner)
         assert_never(expr)
 
-    def elements(self, source: Expr, frame: Frame) -> Iterator[Value]:
+    def elements(self, source: Expr, frame: EvaluationFrame) -> Iterator[Value]:
         """The elements of a collection in the order of iteration.
 
         Sets and bags: the distinct elements in canonical order. Sequences: every position, first
@@ -123,7 +123,7 @@ class Expressions:
             return iter(collection)
         return iter(sorted(collection, key=order_key))
 
-    def bound(self, binder: Binder, frame: Frame) -> Iterator[Value]:
+    def bound(self, binder: Binder, frame: EvaluationFrame) -> Iterator[Value]:
         """The values a binder takes: those elements of its source that its condition admits.
 
         The source is evaluated once, the condition when its turn comes.
@@ -136,7 +136,7 @@ class Expressions:
                     continue
             yield element
 
-    def _run(self, body: Iterable[Stmt], frame: Frame) -> None:
+    def _run(self, body: Iterable[Stmt], frame: EvaluationFrame) -> None:
         """The pure statements of a `Do`."""
         for stmt in body:
             match stmt:
@@ -162,7 +162,7 @@ class Expressions:
             case Var(name=name, after=False):
                 return lambda frame: frame.variables[name]
             case Const():
-                constant = self.value(expr, Frame({}, None, {}))
+                constant = self.value(expr, EvaluationFrame({}, None, {}))
                 return lambda _: constant
         return partial(self.value, expr)
 
@@ -184,7 +184,7 @@ class Expressions:
             case Op.AND | Op.OR:
                 decisive = expr.op is Op.OR
 
-                def shortcut(frame: Frame) -> bool:
+                def shortcut(frame: EvaluationFrame) -> bool:
                     for arg in args:
                         if bool(arg(frame)) is decisive:
                             return decisive
@@ -226,9 +226,9 @@ class Expressions:
             case Op.COERCE:
                 try:
                     return self.coerced(args[0], expr.args[0].type, expr.type)
-                except OutOfRoom as short:
+                except OutOfCapacity as short:
                     subject = trap_at(TrapKind.BOUND, expr).subject
-                    raise OutOfRoom(short.room, short.needed, subject) from None
+                    raise OutOfCapacity(short.capacity, short.needed, subject) from None
                 except OutOfBoundError:
                     raise Trapped(trap_at(TrapKind.BOUND, expr)) from None
             case Op.RECORD:
@@ -279,7 +279,7 @@ class Expressions:
                 return _fitting(bag, few and (capacity is None or len(bag) <= capacity))
         return value  # equal types
 
-    def _comprehension(self, expr: Comprehension, frame: Frame) -> Value:
+    def _comprehension(self, expr: Comprehension, frame: EvaluationFrame) -> Value:
         bodies = self._bodies(expr, 0, frame)
         match expr.fold:
             case Fold.ANY:
@@ -302,7 +302,7 @@ class Expressions:
                 return FrozenMap(zip(self.elements(binder.source, frame), bodies, strict=True))
         assert_never(expr.fold)
 
-    def _bodies(self, expr: Comprehension, depth: int, frame: Frame) -> Iterator[Value]:
+    def _bodies(self, expr: Comprehension, depth: int, frame: EvaluationFrame) -> Iterator[Value]:
         """The body for each binding of the binders from `depth` on, one by one."""
         binder, inner = expr.binders[depth], frame.inner()
         for element in self.elements(binder.source, frame):

@@ -16,7 +16,7 @@ class ChangeRefusedError(Exception):
         self.kind = kind
 
 
-def changed(change: Change, kind: Type, old: Value, args: list[Value]) -> Value:
+def apply_change(change: Change, kind: Type, old: Value, args: list[Value]) -> Value:
     """A collection of type `kind` after a change; raises ChangeRefusedError."""
     if change is Change.CLEAR:
         return type(old)()

@@ -19,8 +19,8 @@ from . import library
 from .hints import has_gap, hint_of
 from .values import (
     NONE,
-    Box,
-    Known,
+    AbstractBox,
+    KnownObject,
     Values,
     box,
     boxes,
@@ -39,14 +39,14 @@ _TUPLES = (product, permutations, combinations, combinations_with_replacement)
 
 
 @dataclasses.dataclass(frozen=True)
-class Self:
+class AbstractSelf:
     """The spec. For `super()`, methods are looked up `behind` a class."""
 
     behind: type | None = None
 
 
 @dataclasses.dataclass(frozen=True)
-class Bound:
+class BoundMethod:
     """A function of the author's, or a built-in method by name, with its first argument."""
 
     function: FunctionType | str
@@ -55,14 +55,14 @@ class Bound:
 
 
 @dataclasses.dataclass(frozen=True)
-class Closure:
+class AbstractClosure:
     """A function's syntax, and the scope in which it is defined."""
 
     node: ast.FunctionDef | ast.Lambda
-    scope: Scope
+    scope: InferenceScope
 
 
-class Whole(Protocol):
+class InferenceContext(Protocol):
     """The program around a function: see `program.Program`."""
 
     def read(self, name: str, behind: type | None = None) -> Values:
@@ -74,16 +74,16 @@ class Whole(Protocol):
     def write(self, name: str, values: Values, owner: type | None) -> None:
         """Assign to an attribute of the spec."""
 
-    def annotate(self, name: str, scope: Scope, annotation: ast.expr) -> None:
+    def annotate(self, name: str, scope: InferenceScope, annotation: ast.expr) -> None:
         """Note `self.name: annotation = ...`."""
 
-    def kept(self, scope: Scope, node: ast.Assign) -> bool:
+    def kept(self, scope: InferenceScope, node: ast.Assign) -> bool:
         """Run an assignment if it loads, saves or forgets a local of a process, and say so."""
 
     def last_block(self) -> AbstractContextManager[None]:
         """Within it runs a block that ends with `return`."""
 
-    def hinted(self, scope: Scope, annotation: ast.expr | None, values: Values) -> Values:
+    def hinted(self, scope: InferenceScope, annotation: ast.expr | None, values: Values) -> Values:
         """The values of a local or result, completed by its annotation."""
 
     def call(
@@ -93,10 +93,10 @@ class Whole(Protocol):
 
 
 @dataclasses.dataclass(eq=False)
-class Scope:
+class InferenceScope:
     """The names at one point of a function. `names` also has narrowed paths, by their text."""
 
-    program: Whole
+    program: InferenceContext
     outer: dict[str, Any]
     owner: type | None
     names: dict[str, Values]
@@ -105,9 +105,11 @@ class Scope:
         default_factory=dict
     )
 
-    def fork(self) -> Scope:
+    def fork(self) -> InferenceScope:
         """A copy for a branch."""
-        return Scope(self.program, self.outer, self.owner, dict(self.names), dict(self.unpacked))
+        return InferenceScope(
+            self.program, self.outer, self.owner, dict(self.names), dict(self.unpacked)
+        )
 
     def value(self, node: ast.expr | None) -> Values:
         """Evaluate an expression, with its effects."""
@@ -126,7 +128,9 @@ class Scope:
                 return self.attribute(self.value(inner), name)
             case ast.Subscript(inner, ast.Slice()):
                 whole = present(self.value(inner))
-                return union(*(library.copy(o, []) if isinstance(o, Box) else [o] for o in whole))
+                return union(
+                    *(library.copy(o, []) if isinstance(o, AbstractBox) else [o] for o in whole)
+                )
             case ast.Subscript(inner, key):
                 return library.subscript(self.value(inner), self.value(key), _literal(key))
             case ast.Call():
@@ -137,7 +141,7 @@ class Scope:
                 self.store(target, self.value(inner))
                 return self.names[target.id]
             case ast.Lambda():
-                return [Closure(node, self)]
+                return [AbstractClosure(node, self)]
             case ast.JoinedStr():
                 return [str]
         return self._operation(node)
@@ -199,26 +203,26 @@ class Scope:
         return union(*(self._attribute(one, name) for one in present(values)))
 
     def _attribute(self, one: Any, name: str) -> Values:
-        if isinstance(one, Self):
+        if isinstance(one, AbstractSelf):
             return self.program.read(name, one.behind)
-        if isinstance(one, Known):
+        if isinstance(one, KnownObject):
             known = one.value
             if isinstance(getattr(type(known), name, None), cached_property):
                 known = copy.copy(known)  # It would fill the cache of an initial value.
             return of_value(getattr(known, name, dataclasses.MISSING))
-        cls = one.cls if isinstance(one, Box) else one
-        if is_record_class(cls) and isinstance(one, Box) and name in field_names(cls):
+        cls = one.cls if isinstance(one, AbstractBox) else one
+        if is_record_class(cls) and isinstance(one, AbstractBox) and name in field_names(cls):
             return one.field(name)
         if isinstance(cls, type) and issubclass(cls, Enum) and name in ("name", "value"):
             return union(*(of_value(getattr(member, name)) for member in cls))
         if isinstance(cls, type) and issubclass(cls, Node):
             return [str if name == "name" else int]
-        return self.program.member(getattr(cls, name, None), one, None) or [Bound(name, one)]
+        return self.program.member(getattr(cls, name, None), one, None) or [BoundMethod(name, one)]
 
     def _call(self, node: ast.Call) -> Values:
         match node:
             case ast.Call(ast.Name("super")):
-                return [Self(self.owner)]
+                return [AbstractSelf(self.owner)]
             case ast.Call(ast.Name("getattr"), [inner, ast.Constant(str(name)), *default]):
                 return union(self.attribute(self.value(inner), name), *map(self.value, default))
             case ast.Call(ast.Attribute(inner, "get"), [ast.Constant(str(name)), *default]):
@@ -241,7 +245,7 @@ class Scope:
             self.assume(node.args[0], True)
         return self.program.call(called, args, named)
 
-    def assume(self, test: ast.expr, holds: bool) -> Scope:
+    def assume(self, test: ast.expr, holds: bool) -> InferenceScope:
         """Drop the alternatives that the outcome of a test rules out."""
         match test:
             case ast.UnaryOp(ast.Not(), inner):
@@ -295,7 +299,9 @@ class Scope:
     def instances(self, values: Values, classes: ast.expr, holds: bool = True) -> Values:
         """The alternatives for which `isinstance` has this outcome."""
         named = (n for n in ast.walk(classes) if isinstance(n, ast.Name | ast.Attribute))
-        known = [one.value for one in union(*map(self.value, named)) if isinstance(one, Known)]
+        known = [
+            one.value for one in union(*map(self.value, named)) if isinstance(one, KnownObject)
+        ]
         if not known or not all(isinstance(one, type) for one in known):
             return values
 
@@ -323,9 +329,9 @@ class Scope:
                     self.unpacked[names[0]] = target, values
             case ast.Attribute(inner, name):
                 for whole in self.value(inner):
-                    if isinstance(whole, Self):
+                    if isinstance(whole, AbstractSelf):
                         self.program.write(name, values, self.owner)
-                    elif isinstance(whole, Box):
+                    elif isinstance(whole, AbstractBox):
                         whole.change()
                         whole.set_fields([(name, values)])
             case ast.Subscript(inner, key):

@@ -9,13 +9,13 @@ from functools import lru_cache
 from types import GenericAlias
 from typing import Annotated, Any
 
-from ..runtime.frozen import Each
+from ..runtime.frozen import UniformMap
 from ..values.core import Node
 from .values import (
     DEEPEST,
     NONE,
     UNIONS,
-    Box,
+    AbstractBox,
     Values,
     boxes,
     collection_class,
@@ -28,13 +28,13 @@ from .values import (
 )
 
 
-class Gap:
+class UninferredType:
     """A part of an annotation that could not be inferred."""
 
 
 def has_gap(hint: Any) -> bool:
     """True if an inferred annotation is incomplete."""
-    return hint is Gap or any(map(has_gap, typing.get_args(hint)))
+    return hint is UninferredType or any(map(has_gap, typing.get_args(hint)))
 
 
 def admitting(hint: Any, value: Any) -> Any:
@@ -44,7 +44,7 @@ def admitting(hint: Any, value: Any) -> Any:
         return hint if hint is Any or not isinstance(origin or hint, type) else _optional(hint)
     if origin in (list, dict) and args:
         inner = value.values() if type(value) is dict else value if type(value) is list else ()
-        for one in [value.value] if isinstance(value, Each) else inner:
+        for one in [value.value] if isinstance(value, UniformMap) else inner:
             if (last := admitting(args[-1], one)) != args[-1]:
                 return GenericAlias(origin, (*args[:-1], last))
     return hint
@@ -84,21 +84,23 @@ def hint_of(values: Values, depth: int = 0, *, hashed: bool = False) -> Any:
         ):
             return Any
         plain.remove(Any)
-    groups: dict[object, list[Box]] = {}
+    groups: dict[object, list[AbstractBox]] = {}
     for one in boxes(values) if depth < DEEPEST else ():
         if one.slots or one.row:
             groups.setdefault((one.is_dict, one.cls in (set, frozenset)), []).append(one)
         else:
             plain.append(one.cls)
     found = union(plain, [_collection(group, depth + 1, hashed) for group in groups.values()])
-    return _either((sorted(present(found), key=written) or [Gap]) + [NONE] * (NONE in found))
+    return _either(
+        (sorted(present(found), key=written) or [UninferredType]) + [NONE] * (NONE in found)
+    )
 
 
 def _either(hints: list[Any]) -> Any:
     return typing.Union[tuple(hints)]  # noqa: UP007 - there are any number
 
 
-def _collection(group: list[Box], depth: int, hashed: bool) -> Any:
+def _collection(group: list[AbstractBox], depth: int, hashed: bool) -> Any:
     cls = group[0].cls
     if group[0].is_dict:
         if record := _record(group, depth):
@@ -108,7 +110,7 @@ def _collection(group: list[Box], depth: int, hashed: bool) -> Any:
         key = hint_of(keys, depth, hashed=True)
         if any(one.total for one in group):  # Here the type decides which keys there are.
             key = hint_of(present(keys), depth, hashed=True)
-            key = key if _is_finite(key) else Gap
+            key = key if _is_finite(key) else UninferredType
         return GenericAlias(cls, (key,) if cls is Counter else (key, hint_of(values, depth)))
     if cls in (set, frozenset):
         inner = hint_of(elements(group), depth, hashed=True)
@@ -122,7 +124,7 @@ def _collection(group: list[Box], depth: int, hashed: bool) -> Any:
     return GenericAlias(tuple, (inner, ...)) if hashed or cls is tuple else GenericAlias(cls, inner)
 
 
-def _record(dicts: list[Box], depth: int) -> Any:
+def _record(dicts: list[AbstractBox], depth: int) -> Any:
     """A `TypedDict` for dicts with the same literal keys, whose values fit into no union."""
     dicts = [one for one in dicts if one.at()]
     if len({one.names for one in dicts}) != 1 or any(one.slots[1].held for one in dicts):
@@ -141,7 +143,7 @@ def _typed_dict(fields: tuple[tuple[str, Any], ...]) -> Any:
     return typing.cast(Any, typing.TypedDict)(name, dict(fields))
 
 
-def _row(rows: list[Box], depth: int, hashed: bool) -> Any:
+def _row(rows: list[AbstractBox], depth: int, hashed: bool) -> Any:
     columns = zip(*([slot.held for slot in one.slots] for one in rows), strict=True)
     return GenericAlias(tuple, tuple(hint_of(union(*one), depth, hashed=hashed) for one in columns))
 
@@ -159,6 +161,6 @@ def written(hint: Any, gap: str = "...") -> str:
         return " | ".join(inner)
     if origin:
         return inner[0] if origin is Annotated else f"{origin.__name__}[{', '.join(inner)}]"
-    if hint is Gap or hint is ...:
-        return gap if hint is Gap else "..."
+    if hint is UninferredType or hint is ...:
+        return gap if hint is UninferredType else "..."
     return "None" if hint is NONE else str(getattr(hint, "__name__", repr(hint)))

@@ -12,8 +12,8 @@ from typing import Any
 from ..values.tuples import field_names, is_record_class
 from .values import (
     NONE,
-    Box,
-    Slot,
+    AbstractBox,
+    TypeSlot,
     Values,
     box,
     boxes,
@@ -53,7 +53,7 @@ def _scalar(name: str) -> Values:
     return [_RESULTS[name]] if name in _RESULTS else [bool] if name.startswith("is") else []
 
 
-def copy(one: Box, more: Values) -> Values:
+def copy(one: AbstractBox, more: Values) -> Values:
     """A collection of the same class and any length, with the contents of others too."""
     if one.names:
         return merged([one, *more])
@@ -77,14 +77,14 @@ def binary(operator: ast.operator, left: Values, right: Values) -> Values:
     return [float] if float in both else [int] if left and right else []
 
 
-def extend(one: Box, more: Values) -> None:
+def extend(one: AbstractBox, more: Values) -> None:
     """Put the contents of collections into another."""
     one.change(*(entries(more) if one.is_dict and one.cls is not Counter else [elements(more)]))
 
 
 def method(receiver: Any, name: str, args: list[Values], named: Named) -> Values:
     """Call a method of a collection, string or int."""
-    if not isinstance(receiver, Box):
+    if not isinstance(receiver, AbstractBox):
         if receiver is str and not _scalar(name):
             return box(list, [str]) if "split" in name or "partition" in name else [str]
         return _scalar(name)
@@ -113,7 +113,7 @@ def _keywords(named: Named) -> Values:
     return keyed(named) if named else []
 
 
-def _of_dict(one: Box, name: str, args: list[Values]) -> Values | None:
+def _of_dict(one: AbstractBox, name: str, args: list[Values]) -> Values | None:
     keys, values = entries([one])
     live = not one.library and one.usage is not None and one.usage.is_changed()
     if name in ("pop", "popitem"):
@@ -141,7 +141,7 @@ def function(called: Any, args: list[Values], named: Named, apply: Apply) -> Val
     name = getattr(called, "__name__", "")
     first, second, *_ = [*args, Values(), Values()]
     if is_record_class(called):
-        return Box(called, []).set_fields(
+        return AbstractBox(called, []).set_fields(
             [*zip(field_names(called), args, strict=False), *named.items()]
         )
     if cls := collection_class(called):
@@ -156,7 +156,9 @@ def function(called: Any, args: list[Values], named: Named, apply: Apply) -> Val
         case "sum":
             return binary(ast.Add(), second or named.get("start", [int]), elements(first) or [int])
         case "replace":
-            return union(*(Box(one.cls, []).set_fields(named.items()) for one in boxes(first)))
+            return union(
+                *(AbstractBox(one.cls, []).set_fields(named.items()) for one in boxes(first))
+            )
         case "copy" | "deepcopy":
             return copied(first, 4 if name == "deepcopy" else 1)
         case "abs" | "durable" | "volatile":
@@ -201,10 +203,10 @@ def merged(parts: Values) -> Values:
 
 def copied(values: Values, depth: int) -> Values:
     """Copies of the collections and records, to some depth."""
-    found = [one for one in values if not (depth and isinstance(one, Box))]
+    found = [one for one in values if not (depth and isinstance(one, AbstractBox))]
     for one in boxes(values) if depth else ():
         inner = [copied(slot.held, depth - 1) for slot in one.slots]
-        found += [replace(one, slots=list(map(Slot, inner)), usage=None)]
+        found += [replace(one, slots=list(map(TypeSlot, inner)), usage=None)]
     return found
 
 
@@ -239,10 +241,10 @@ def subscript(whole: Values, key: Values, literal: object) -> Values:
     """Index a collection. `literal` is the key, if the source spells it out."""
     found = []
     for one in whole:
-        if isinstance(one, Box) and one.is_dict:
+        if isinstance(one, AbstractBox) and one.is_dict:
             (one.slots[0].add if one.cls is defaultdict else one.slots[0].seek)(present(key))
             found.append(one.at(literal))
-        elif isinstance(one, Box) and isinstance(literal, str):
+        elif isinstance(one, AbstractBox) and isinstance(literal, str):
             found.append(one.field(literal))
         else:
             found.append(item([one], literal))

@@ -9,22 +9,22 @@ import inspect
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from ..declare.computed import Computed
+from ..declare.computed import ComputedDefault
 from ..declare.declarations import mark_of
-from ..declare.members import MISSING, Attribute, evaluated, type_variables, unmarked_start
+from ..declare.members import MISSING, DeclaredAttribute, evaluated, type_variables, unmarked_start
 from ..declare.parts import members_of
-from ..syntax.source import SourceError, Sources
+from ..syntax.source import SourceCache, SourceError
 from ..syntax.wrappers import is_helper
 from . import library
-from .expressions import Bound, Closure, Scope, Self
+from .expressions import AbstractClosure, AbstractSelf, BoundMethod, InferenceScope
 from .hints import has_gap, hint_of
-from .saved_locals import Kept
-from .statements import Run
+from .saved_locals import SavedLocals
+from .statements import AbstractCall
 from .values import (
     NONE,
-    Known,
-    Slot,
-    Usage,
+    AttributeUsage,
+    KnownObject,
+    TypeSlot,
     Values,
     bare_fields,
     keyed,
@@ -39,43 +39,47 @@ MOST_CALLS = 20_000
 """Calls of helpers that are followed from one step, at most."""
 
 
-class Program:
+class TypeInference:
     """The values of a spec's attributes, and the results of its helpers."""
 
-    def __init__(self, spec: type, attributes: Iterable[Attribute]) -> None:
-        self.spec, self.sources = spec, Sources()
+    def __init__(self, spec: type, attributes: Iterable[DeclaredAttribute]) -> None:
+        self.spec, self.sources = spec, SourceCache()
         self.sources.parts = frozenset(members_of(spec))
         self.sources.helpers = tuple(n for n in dir(spec) if is_helper(getattr(spec, n, None)))
-        self.slots: dict[str, Slot] = {}
-        self.usages: dict[str, Usage] = {}
-        self.started: dict[str, Attribute] = {}  # the attributes that only `@start` declares
+        self.slots: dict[str, TypeSlot] = {}
+        self.usages: dict[str, AttributeUsage] = {}
+        self.started: dict[
+            str, DeclaredAttribute
+        ] = {}  # the attributes that only `@start` declares
         self.used: set[str] = set()  # names that occur other than as a target in `@start`
         self.results: dict[tuple[str, int], Values] = {}  # by module and line
-        self.fields: dict[tuple[type, str], Slot] = {}
+        self.fields: dict[tuple[type, str], TypeSlot] = {}
         self._context = contextvars.Context()
         self._context.run(bare_fields.set, self.fields)
-        self.locals = Kept(spec)
+        self.locals = SavedLocals(spec)
         self._context.run(stored_boxes.set, self.locals.stored if self.locals.slots else None)
         self._bound = type_variables(spec)
         self._active: list[ast.AST] = []
         self._calls, self._starting = 0, False
         self._hints: dict[ast.expr, Any] = {}
-        for one in sorted(attributes, key=lambda one: isinstance(one.value, Computed)):
+        for one in sorted(attributes, key=lambda one: isinstance(one.value, ComputedDefault)):
             self._context.run(self._declare, one)
 
-    def _declare(self, one: Attribute) -> None:
+    def _declare(self, one: DeclaredAttribute) -> None:
         if one.name in self.locals:
             self.locals.declare(one)
             return
-        usage = self.usages[one.name] = Usage()
-        slot = self.slots[one.name] = Slot([], usage)
+        usage = self.usages[one.name] = AttributeUsage()
+        slot = self.slots[one.name] = TypeSlot([], usage)
         slot.add(of_hint(one.annotation, self._bound.get(one.owner, {})), declared=True)
         slot.add(self._initial(one.value))
 
     def _initial(self, value: Any) -> Values:
-        if not isinstance(value, Computed):
+        if not isinstance(value, ComputedDefault):
             return [] if value is MISSING else of_value(value)
-        scope = Scope(self, value.outer, None, {name: self.read(name) for name in value.own})
+        scope = InferenceScope(
+            self, value.outer, None, {name: self.read(name) for name in value.own}
+        )
         return scope.value(ast.parse(value.text, mode="eval").body)
 
     def settle(self) -> None:
@@ -114,17 +118,17 @@ class Program:
         for owner in classes[classes.index(behind) + 1 if behind else 0 :]:
             if name in vars(owner):
                 found = vars(owner)[name]
-                return self.member(found, Self(), owner) or self._initial(found)
+                return self.member(found, AbstractSelf(), owner) or self._initial(found)
         return []
 
     def member(self, found: Any, receiver: Any, owner: type | None) -> Values:
         """A method of the author's, or the value of a property."""
         if isinstance(found, staticmethod):
-            return [Known(found.__func__)]
+            return [KnownObject(found.__func__)]
         if isinstance(found, property):
             return self.call(self.member(found.fget, receiver, owner), [])
         found = getattr(found, "__wrapped__", found)
-        return [Bound(found, receiver, owner)] if is_helper(found) else []
+        return [BoundMethod(found, receiver, owner)] if is_helper(found) else []
 
     def write(self, name: str, values: Values, owner: type | None) -> None:
         """Assign to an attribute of the spec."""
@@ -135,7 +139,7 @@ class Program:
             self.usages[name].changed = True
             self.slots[name].add(values)
 
-    def kept(self, scope: Scope, node: ast.Assign) -> bool:
+    def kept(self, scope: InferenceScope, node: ast.Assign) -> bool:
         """Run an assignment if it loads, saves or forgets a local of a process, and say so."""
         return bool(self.locals.slots) and self.locals.assign(scope, node)
 
@@ -147,23 +151,23 @@ class Program:
         if len(self._active) == 1:
             del self.locals.stored[before:]
 
-    def annotate(self, name: str, scope: Scope, annotation: ast.expr) -> None:
+    def annotate(self, name: str, scope: InferenceScope, annotation: ast.expr) -> None:
         """Note `self.name: annotation = ...`."""
         self._start(name, scope.owner, self._hint(scope, annotation))
 
     def _start(self, name: str, owner: type | None, hint: Any) -> None:
         if self._starting and name not in self.slots and not hasattr(self.spec, name):
-            self.started[name] = Attribute(name, owner or self.spec, hint, MISSING)
+            self.started[name] = DeclaredAttribute(name, owner or self.spec, hint, MISSING)
             self._declare(self.started[name])
 
-    def _hint(self, scope: Scope, annotation: ast.expr) -> Any:
+    def _hint(self, scope: InferenceScope, annotation: ast.expr) -> Any:
         if annotation not in self._hints:
             self._hints[annotation] = MISSING
             with contextlib.suppress(Exception):  # The front end reports it.
                 self._hints[annotation] = evaluated(ast.unparse(annotation), scope.outer, {})
         return self._hints[annotation]
 
-    def hinted(self, scope: Scope, annotation: ast.expr | None, values: Values) -> Values:
+    def hinted(self, scope: InferenceScope, annotation: ast.expr | None, values: Values) -> Values:
         """The values of a local or result, with those of its annotation if they are incomplete."""
         if annotation is None or not has_gap(hint_of(values)):
             return values
@@ -180,15 +184,15 @@ class Program:
 
     def _call(self, called: Any, args: list[Values], named: library.Named) -> Values:
         match called:
-            case Closure():
+            case AbstractClosure():
                 return self._run(called, args, named)
-            case Bound(str(name), receiver):
+            case BoundMethod(str(name), receiver):
                 return library.method(receiver, name, args, named)
-            case Bound(function, receiver, owner):
+            case BoundMethod(function, receiver, owner):
                 return self.call(self._opened(function, owner), [[receiver], *args], named)
-            case Known(value) if is_helper(inner := getattr(value, "__wrapped__", value)):
+            case KnownObject(value) if is_helper(inner := getattr(value, "__wrapped__", value)):
                 return self.call(self._opened(inner, None), args, named)
-            case Known(value):
+            case KnownObject(value):
                 return library.function(value, args, named, self.call)
         return []
 
@@ -199,9 +203,9 @@ class Program:
         except (SourceError, ValueError):
             return []
         names = {name: of_value(value) for name, value in enclosed.items()}
-        return [Closure(node, Scope(self, function.__globals__, owner, names))]
+        return [AbstractClosure(node, InferenceScope(self, function.__globals__, owner, names))]
 
-    def _run(self, called: Closure, args: list[Values], named: library.Named) -> Values:
+    def _run(self, called: AbstractClosure, args: list[Values], named: library.Named) -> Values:
         node, scope = called.node, called.scope.fork()
         self._calls += 1
         if self._active.count(node) > 1 or self._calls > MOST_CALLS:
@@ -211,7 +215,7 @@ class Program:
         if isinstance(node, ast.Lambda):
             found = scope.value(node.body)
         else:
-            run = Run()
+            run = AbstractCall()
             # A `match` at the end usually covers all variants.
             ends = run.block(scope, node.body) and not isinstance(node.body[-1], ast.Match)
             found = run.yielded or union(run.returned, [NONE] * ends)
@@ -222,7 +226,7 @@ class Program:
         return found
 
     def _bind(
-        self, scope: Scope, taken: ast.arguments, args: list[Values], named: library.Named
+        self, scope: InferenceScope, taken: ast.arguments, args: list[Values], named: library.Named
     ) -> None:
         places = [*taken.posonlyargs, *taken.args]
         given = dict(zip((one.arg for one in places), args, strict=False)) | named

@@ -9,19 +9,31 @@ from types import GenericAlias
 from typing import Any
 
 from ..base.diagnostics import Code, Diagnostic
-from ..base.kinds import Span
-from ..base.source_maps import original
-from ..declare.members import Attribute
+from ..base.kinds import SourceSpan
+from ..base.source_maps import original_span
+from ..declare.members import DeclaredAttribute
 from ..declare.processes import expansion_of
 from ..process.loop_sources import sources
 from ..runtime.collections import Map
-from .expressions import Scope, text_of
+from .expressions import InferenceScope, text_of
 from .hints import hint_of
 from .library import copied
-from .values import DEEPEST, NONE, Box, Slot, Usage, Values, box, boxes, of_hint, present, union
+from .values import (
+    DEEPEST,
+    NONE,
+    AbstractBox,
+    AttributeUsage,
+    TypeSlot,
+    Values,
+    box,
+    boxes,
+    of_hint,
+    present,
+    union,
+)
 
 
-class Kept:
+class SavedLocals:
     """Follows the statements with which generated steps load, save and forget locals.
 
     None stands for a dead local in the state, but the process itself never reads that None.
@@ -32,18 +44,18 @@ class Kept:
         tables = self._expansion.tables.values()
         self._locals = {one.variable(name): name for one in tables for name in one.locals}
         self._keys = {one.variable(name): one.parameters for one in tables for name in one.locals}
-        self._slots = {name: Slot([], Usage()) for name in self._locals}
+        self._slots = {name: TypeSlot([], AttributeUsage()) for name in self._locals}
         self._loops = {self._locals.get(name) for name in self._expansion.loops}
-        self.stored: list[Box] = []
+        self.stored: list[AbstractBox] = []
         """The objects that the step has put into the state so far."""
         self._file = ""
-        self.errors: dict[Span, Diagnostic] = {}
+        self.errors: dict[SourceSpan, Diagnostic] = {}
 
     def __contains__(self, variable: str) -> bool:
         return variable in self._slots
 
     @property
-    def slots(self) -> list[Slot]:
+    def slots(self) -> list[TypeSlot]:
         """The values of all locals."""
         return list(self._slots.values())
 
@@ -52,7 +64,7 @@ class Kept:
         self._file = step.__code__.co_filename
         self.stored.clear()
 
-    def declare(self, one: Attribute) -> None:
+    def declare(self, one: DeclaredAttribute) -> None:
         """Note the annotation of a local."""
         if one.name not in self._expansion.untyped:
             hint = typing.get_args(one.annotation)[1] if self._keys[one.name] else one.annotation
@@ -63,14 +75,14 @@ class Kept:
         held = union(self._slots[variable].held, [NONE])
         return box(dict, [], held) if self._keys[variable] else held
 
-    def hint(self, one: Attribute) -> Any:
+    def hint(self, one: DeclaredAttribute) -> Any:
         """The annotation of a local's variable: a `Map`, since compiled code copies anyway."""
         held = present(self._slots[one.name].held)
         found = hint_of([*held, NONE]) if held or not self._slots[one.name].held else bool | None
         key = typing.get_args(one.annotation)[:1]
         return GenericAlias(Map, (*key, found)) if key else found
 
-    def assign(self, scope: Scope, node: ast.Assign) -> bool:
+    def assign(self, scope: InferenceScope, node: ast.Assign) -> bool:
         """Run an assignment if it is one of those statements, and say so."""
         target, value = node.targets[0], node.value
         if (variable := self._variable(value)) and text_of(target) == self._locals[variable]:
@@ -87,7 +99,7 @@ class Kept:
                 self._require_snapshot(scope, iterated, node)
         return False
 
-    def _require_snapshot(self, scope: Scope, iterated: ast.expr, node: ast.stmt) -> None:
+    def _require_snapshot(self, scope: InferenceScope, iterated: ast.expr, node: ast.stmt) -> None:
         advice = f"loop over a copy, such as `list({ast.unparse(iterated)})`, or write a `while`"
         for source in sources(iterated):
             found, is_view = boxes(scope.value(source)), source is not iterated
@@ -115,24 +127,24 @@ class Kept:
             self._refuse(node, message, "keep its elements, as in `list(...)`")
         self._slots[variable].add(values)
 
-    def _place(self, node: ast.stmt) -> Span:
-        return original(Span(self._file, node.lineno, 1, node.lineno, 2))
+    def _place(self, node: ast.stmt) -> SourceSpan:
+        return original_span(SourceSpan(self._file, node.lineno, 1, node.lineno, 2))
 
     def _refuse(self, node: ast.stmt, message: str, advice: str) -> None:
         span = self._place(node)
         self.errors.setdefault(span, Diagnostic(Code.ALIAS, message, span, advice))
 
 
-def _is_state(one: Box) -> bool:
+def _is_state(one: AbstractBox) -> bool:
     return _can_change(one) and one.usage is not None and one.usage.is_changed()
 
 
-def _can_change(one: Box) -> bool:
+def _can_change(one: AbstractBox) -> bool:
     frozen = getattr(getattr(one.cls, "__dataclass_params__", None), "frozen", False)
     return not (frozen or issubclass(one.cls, tuple | frozenset))
 
 
-def _mutable(values: Values, depth: int = 0) -> Iterator[Box]:
+def _mutable(values: Values, depth: int = 0) -> Iterator[AbstractBox]:
     for one in boxes(values) if depth < DEEPEST else ():
         if _can_change(one):
             yield one

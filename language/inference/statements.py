@@ -7,25 +7,25 @@ from collections.abc import Sequence
 from contextlib import nullcontext
 
 from . import library
-from .expressions import Closure, Scope, Self, unpacked
+from .expressions import AbstractClosure, AbstractSelf, InferenceScope, unpacked
 from .values import Values, boxes, elements, entries, item, iterator, tagged, union
 
 
-class Run:
+class AbstractCall:
     """One call of a function. Every branch is taken, and the body of a loop twice."""
 
     def __init__(self) -> None:
         self.returned: Values = []
         self.yielded: Values = []
-        self._jumps: list[Scope] = []
+        self._jumps: list[InferenceScope] = []
 
-    def block(self, scope: Scope, nodes: Sequence[ast.stmt]) -> bool:
+    def block(self, scope: InferenceScope, nodes: Sequence[ast.stmt]) -> bool:
         """Run statements. True if their end may be reached."""
         returns = nodes and isinstance(nodes[-1], ast.Return)
         with scope.program.last_block() if returns else nullcontext():
             return all(self._statement(scope, node) for node in nodes)
 
-    def _statement(self, scope: Scope, node: ast.stmt) -> bool:
+    def _statement(self, scope: InferenceScope, node: ast.stmt) -> bool:
         match node:
             case ast.Return(value):
                 self.returned = union(self.returned, scope.value(value))
@@ -56,7 +56,7 @@ class Run:
                 return True
         return False
 
-    def _simple(self, scope: Scope, node: ast.stmt) -> None:
+    def _simple(self, scope: InferenceScope, node: ast.stmt) -> None:
         match node:
             case ast.Expr(ast.Yield(value)):
                 self.yielded += iterator(scope.value(value))
@@ -72,7 +72,9 @@ class Run:
                 for target in targets:
                     scope.store(target, values)
             case ast.AnnAssign(target, annotation, ast.expr() as value):
-                if isinstance(target, ast.Attribute) and scope.value(target.value) == [Self()]:
+                if isinstance(target, ast.Attribute) and scope.value(target.value) == [
+                    AbstractSelf()
+                ]:
                     scope.program.annotate(target.attr, scope, annotation)
                 scope.store(target, scope.program.hinted(scope, annotation, scope.value(value)))
             case ast.AugAssign(target, operator, value):
@@ -86,12 +88,14 @@ class Run:
                 for target in targets:
                     scope.store(target, [])
             case ast.FunctionDef(name):
-                scope.names[name] = [Closure(node, scope)]
+                scope.names[name] = [AbstractClosure(node, scope)]
 
-    def _branches(self, scope: Scope, arms: Sequence[tuple[Scope, list[ast.stmt]]]) -> bool:
+    def _branches(
+        self, scope: InferenceScope, arms: Sequence[tuple[InferenceScope, list[ast.stmt]]]
+    ) -> bool:
         return _merge(scope, [inner for inner, nodes in arms if self.block(inner, nodes)])
 
-    def _loop(self, scope: Scope, node: ast.For | ast.While) -> bool:
+    def _loop(self, scope: InferenceScope, node: ast.For | ast.While) -> bool:
         outer, self._jumps = self._jumps, []
         for _ in range(2):
             if isinstance(node, ast.For):
@@ -107,7 +111,7 @@ class Run:
         ends = not endless and self.block(scope, node.orelse)
         return _merge(scope, [scope] * ends + jumps)
 
-    def _match(self, scope: Scope, node: ast.Match) -> bool:
+    def _match(self, scope: InferenceScope, node: ast.Match) -> bool:
         subject, arms = scope.value(node.subject), []
         for case in node.cases:
             inner = scope.fork()
@@ -124,7 +128,7 @@ class Run:
         return self._branches(scope, arms)
 
 
-def _merge(scope: Scope, ends: list[Scope]) -> bool:
+def _merge(scope: InferenceScope, ends: list[InferenceScope]) -> bool:
     """Continue after any of some branches. A path stays narrowed if it is so in all."""
     if ends:
         scope.unpacked = {
@@ -140,7 +144,7 @@ def _merge(scope: Scope, ends: list[Scope]) -> bool:
     return bool(ends)
 
 
-def _bind(scope: Scope, pattern: ast.pattern, values: Values) -> Values:
+def _bind(scope: InferenceScope, pattern: ast.pattern, values: Values) -> Values:
     """Bind the names of a pattern. Returns the alternatives that may match it."""
     match pattern:
         case ast.MatchAs(name=name) | ast.MatchStar(name):

@@ -1,7 +1,7 @@
 """Abstract values: all that an expression may evaluate to, as a list of alternatives.
 
-An alternative is the class of a plain value, a `Box`, or a `Known` object. The empty list means
-that nothing is known.
+An alternative is the class of a plain value, an `AbstractBox`, or a `KnownObject`. The empty
+list means that nothing is known.
 """
 
 from __future__ import annotations
@@ -21,9 +21,9 @@ from ..declare import records
 from ..declare.declarations import InitialValue
 from ..declare.dict_families import family_of
 from ..declare.members import AnnotationError, node_class_of
-from ..declare.plain_classes import admitted
+from ..declare.plain_classes import admit_as_record
 from ..runtime.collections import Bag, Map, Seq, Set
-from ..runtime.frozen import Each, Empty
+from ..runtime.frozen import EmptyCollection, UniformMap
 from ..values.core import Node
 from ..values.tuples import field_hints, field_names, is_record_class
 
@@ -40,19 +40,21 @@ _CLASSES: dict[Any, type] = {
 
 
 @dataclasses.dataclass(eq=False)
-class Known:
+class KnownObject:
     """A function, class or module."""
 
     value: Any
 
 
 @dataclasses.dataclass(eq=False)
-class Usage:
+class AttributeUsage:
     """The effects of the methods on one attribute of the spec."""
 
     changed: bool = False
     gains: int = 0  # alternatives that it has got, at any depth
-    fields: set[Usage] = dataclasses.field(default_factory=set)  # bare ones, read through it
+    fields: set[AttributeUsage] = dataclasses.field(
+        default_factory=set
+    )  # bare ones, read through it
 
     def is_changed(self) -> bool:
         """True if a method may change the attribute."""
@@ -60,11 +62,11 @@ class Usage:
 
 
 @dataclasses.dataclass(eq=False)
-class Slot:
+class TypeSlot:
     """An attribute, or the elements, keys or values of a collection."""
 
     held: Values = dataclasses.field(default_factory=list)
-    usage: Usage | None = None  # of the attribute that it is part of
+    usage: AttributeUsage | None = None  # of the attribute that it is part of
     depth: int = 0
     declared: bool = False
     sought: Values = dataclasses.field(default_factory=list)  # the first thing looked up in it
@@ -77,19 +79,21 @@ class Slot:
         if (noted := stored_boxes.get()) is not None:
             noted += boxes(values)
         for given in values if self.depth < DEEPEST else ():
-            for record in boxes(self.held) if isinstance(given, Box) and given.names else ():
+            for record in (
+                boxes(self.held) if isinstance(given, AbstractBox) and given.names else ()
+            ):
                 record.set_fields((name, given.at(name)) for name in given.names)
-            fixed = isinstance(given, Box) and given.names and self._has_typed_values()
+            fixed = isinstance(given, AbstractBox) and given.names and self._has_typed_values()
             one = box(given.cls, *entries([given]))[0] if fixed else given
             own = next((held for held in self.held if self._takes(held, one)), None)
             if own is None and (not self.declared or self._is_bare_for(one)):
                 own = one
-                if isinstance(one, Box):
-                    slots = [Slot([], self.usage, self.depth + 1) for _ in one.slots]
+                if isinstance(one, AbstractBox):
+                    slots = [TypeSlot([], self.usage, self.depth + 1) for _ in one.slots]
                     own = dataclasses.replace(one, slots=slots, usage=self.usage)
                 self.held = [*self.held, own]
-                self.usage.gains += isinstance(one, Box | type)
-            if isinstance(own, Box):
+                self.usage.gains += isinstance(one, AbstractBox | type)
+            if isinstance(own, AbstractBox):
                 own.total |= one.total
                 for slot, inner in zip(own.slots, one.slots, strict=True):
                     slot.add(inner.held, declared=declared)
@@ -99,11 +103,11 @@ class Slot:
         return any(one.is_dict and one.slots[1].declared for one in boxes(self.held))
 
     def _is_bare_for(self, new: Any) -> bool:
-        named = isinstance(new, Box) and bool(new.names)
+        named = isinstance(new, AbstractBox) and bool(new.names)
         return named and any(one.is_dict for one in boxes(self.held))
 
     def _takes(self, held: Any, new: Any) -> bool:
-        if not (isinstance(held, Box) and isinstance(new, Box)):
+        if not (isinstance(held, AbstractBox) and isinstance(new, AbstractBox)):
             return held is new
         if held.tag != new.tag and not self.declared:
             return False
@@ -122,17 +126,17 @@ class Slot:
 
 
 @dataclasses.dataclass(eq=False)
-class Box:
+class AbstractBox:
     """A collection, or a record, which has no slots because its class declares the fields."""
 
     cls: Any
-    slots: list[Slot]
+    slots: list[TypeSlot]
     row: bool = False  # a tuple with a slot for each item
     tag: object = None  # the first item of such a tuple, if that is a known constant
     total: bool = False  # made by `each`
     library: bool = False  # declared as a `Set`, `Seq`, `Bag` or `Map`: loops run over a snapshot
     names: tuple[str, ...] = ()  # a dict's literal keys; their slots follow the first two
-    usage: Usage | None = None
+    usage: AttributeUsage | None = None
     lazy: bool = False  # an iterator or a view: it reads its source only when it is used
 
     @property
@@ -162,7 +166,7 @@ class Box:
             if self.usage and shared.usage:
                 self.usage.fields.add(shared.usage)
             return shared.held
-        slot, gains = Slot([], self.usage), self.usage.gains if self.usage else 0
+        slot, gains = TypeSlot([], self.usage), self.usage.gains if self.usage else 0
         slot.add(of_hint(hint, {}), declared=True)
         if self.usage:
             self.usage.gains = gains
@@ -175,12 +179,12 @@ class Box:
                 shared.add(values)
         return [self]
 
-    def _bare_field(self, name: str) -> Slot | None:
+    def _bare_field(self, name: str) -> TypeSlot | None:
         hint, known = _field_hints(self.cls).get(name), bare_fields.get()
         if known is None or not is_bare(hint):
             return None
         if (self.cls, name) not in known:
-            slot = known[self.cls, name] = Slot([], Usage())
+            slot = known[self.cls, name] = TypeSlot([], AttributeUsage())
             slot.add(of_hint(hint, {}), declared=True)
             slot.add(of_value(records.default_of(self.cls, name)))
         return known[self.cls, name]
@@ -192,10 +196,12 @@ class Box:
         return None if self.slots else [self.field(name) for name in field_names(self.cls)]
 
 
-bare_fields: ContextVar[dict[tuple[type, str], Slot] | None] = ContextVar("fields", default=None)
+bare_fields: ContextVar[dict[tuple[type, str], TypeSlot] | None] = ContextVar(
+    "fields", default=None
+)
 """The fields without element types, in the spec at hand. All records of a class share them."""
 
-stored_boxes: ContextVar[list[Box] | None] = ContextVar("stored", default=None)
+stored_boxes: ContextVar[list[AbstractBox] | None] = ContextVar("stored", default=None)
 """The collections and records that the step at hand has put into the state, if that is asked."""
 
 
@@ -232,41 +238,49 @@ def tagged(values: Values, tag: object, holds: bool = True) -> Values:
     return [one for one in values if tag is None or one not in others]
 
 
-def boxes(values: Values) -> list[Box]:
+def boxes(values: Values) -> list[AbstractBox]:
     """The alternatives that are collections or records."""
-    return [one for one in values if isinstance(one, Box)]
+    return [one for one in values if isinstance(one, AbstractBox)]
 
 
 def box(cls: Any, *contents: Values) -> Values:
     """A new collection or record."""
-    return [Box(cls, [Slot(one) for one in contents])]
+    return [AbstractBox(cls, [TypeSlot(one) for one in contents])]
 
 
 def iterator(items: Values, cls: type = list, *, lazy: bool = True) -> Values:
     """A new iterator or view."""
-    return [Box(cls, [Slot(items)], lazy=lazy)]
+    return [AbstractBox(cls, [TypeSlot(items)], lazy=lazy)]
 
 
 def row(*items: Values, tag: object = None) -> Values:
     """A tuple of fixed length."""
-    return [Box(tuple, [Slot(one) for one in items], row=True, tag=tag)]
+    return [AbstractBox(tuple, [TypeSlot(one) for one in items], row=True, tag=tag)]
 
 
 def keyed(fields: Mapping[str, Values]) -> Values:
     """A dict with literal keys."""
     names = tuple(sorted(fields))
-    return [Box(dict, [Slot([str]), Slot(), *(Slot(fields[name]) for name in names)], names=names)]
+    return [
+        AbstractBox(
+            dict,
+            [TypeSlot([str]), TypeSlot(), *(TypeSlot(fields[name]) for name in names)],
+            names=names,
+        )
+    ]
 
 
 def total(values: Values) -> Values:
     """The result of `each`."""
-    return [Box(dict, [Slot(), Slot(values)], total=True)]
+    return [AbstractBox(dict, [TypeSlot(), TypeSlot(values)], total=True)]
 
 
 def elements(values: Values) -> Values:
     """The values that a loop gets."""
     found: list[Values] = [[str]] if str in values else []
-    found += [[o.value] for o in values if isinstance(o, Known) and isinstance(o.value, EnumMeta)]
+    found += [
+        [o.value] for o in values if isinstance(o, KnownObject) and isinstance(o.value, EnumMeta)
+    ]
     for one in boxes(values):
         items = one.items()
         found += [one.slots[0].held or one.slots[0].sought] if items is None else items
@@ -277,7 +291,7 @@ def item(values: Values, at: object, length: int | None = None) -> Values:
     """An item of a sequence that has this length, at a position if that is an int."""
     found = []
     for one in values:
-        items = one.items() if isinstance(one, Box) else None
+        items = one.items() if isinstance(one, AbstractBox) else None
         if items is None or not isinstance(at, int):
             found.append(elements([one]))
         elif length in (None, len(items)) and -len(items) <= at < len(items):
@@ -327,8 +341,8 @@ def of_hint(hint: Any, bound: Mapping[Any, Any]) -> Values:
         if cls is tuple and ... not in args:
             return row(*inner) if origin else box(tuple, [Any])
         inner = [*(inner or [[]]), [int] if cls is Counter else []]
-        slots = list(map(Slot, inner[: 1 + issubclass(cls, dict)]))
-        return [Box(cls, slots, library=(origin or hint) in (Set, Seq, Bag, Map))]
+        slots = list(map(TypeSlot, inner[: 1 + issubclass(cls, dict)]))
+        return [AbstractBox(cls, slots, library=(origin or hint) in (Set, Seq, Bag, Map))]
     if not isinstance(hint, type):
         return [NONE] if hint is None else []
     if hint is Any or issubclass(hint, _PLAIN):
@@ -344,18 +358,18 @@ def of_value(value: Any, depth: int = 0) -> Values:
 
     if isinstance(value, _PLAIN):
         return [type(value)]
-    if isinstance(value, Empty) or value is dataclasses.MISSING or depth > DEEPEST:
+    if isinstance(value, EmptyCollection) or value is dataclasses.MISSING or depth > DEEPEST:
         return []
     match value:
         case InitialValue():
             return inner(value.value)
         case dataclasses.Field():
             return inner(records.field_default(value))
-        case Each():
+        case UniformMap():
             return total(inner(value.value))
-        case _ if is_record_class(type(value)) or (depth and admitted(type(value))):
+        case _ if is_record_class(type(value)) or (depth and admit_as_record(type(value))):
             fields = ((name, inner(getattr(value, name))) for name in field_names(value))
-            return Box(type(value), []).set_fields(fields)
+            return AbstractBox(type(value), []).set_fields(fields)
         case dict() if type(value) is dict and set(map(type, value)) == {str}:
             return keyed({name: inner(one) for name, one in value.items()})
         case dict():
@@ -364,7 +378,7 @@ def of_value(value: Any, depth: int = 0) -> Values:
             tag = value[0] if value and isinstance(value[0], str | Enum) else None
             return row(*map(inner, value), tag=tag)
     cls = collection_class(type(value))
-    return box(cls, inner(*islice(value, SAMPLED))) if cls else [Known(value)]
+    return box(cls, inner(*islice(value, SAMPLED))) if cls else [KnownObject(value)]
 
 
 def _defaults(value: dict[Any, Any]) -> Iterable[Any]:

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 from ...support.suggestions import suggestion
 from ..base.diagnostics import Diagnostic
-from ..declare.computed import Computed, parts_of
+from ..declare.computed import ComputedDefault, parts_of
 from ..declare.declarations import (
     FlawDeclaration,
     InitialValue,
@@ -25,8 +25,8 @@ from ..declare.declarations import (
 from ..declare.members import (
     MISSING,
     AnnotationError,
-    Attribute,
     DeclarationError,
+    DeclaredAttribute,
     annotated_attributes,
     assigned,
     instructions,
@@ -36,18 +36,18 @@ from ..declare.members import (
 )
 from ..declare.processes import expansion_of
 from ..declare.records import has_identity
-from ..runtime.frozen import Each
+from ..runtime.frozen import UniformMap
 from .hints import admitting, completed, has_gap, hint_of, written
-from .values import Known, Values, boxes, defaults_to_none, elements, is_bare, of_value, union
+from .values import KnownObject, Values, boxes, defaults_to_none, elements, is_bare, of_value, union
 
 if TYPE_CHECKING:
-    from .program import Program
+    from .program import TypeInference
 
 _KEYS = "for ints or strings, write `{k: ... for k in range(3)}` in its place"
 
 
 @lru_cache(maxsize=512)
-def declarations(spec: type) -> tuple[Attribute, ...]:
+def declarations(spec: type) -> tuple[DeclaredAttribute, ...]:
     """The parameters and variables of a spec class. Inferred annotations may have gaps."""
     given = written_attributes(spec)
     open_ = any(_is_open(one) or _is_local(one) for one in given)
@@ -80,7 +80,7 @@ def shared_locals(spec: type) -> list[Diagnostic]:
         return []
 
 
-def _is_local(one: Attribute) -> bool:
+def _is_local(one: DeclaredAttribute) -> bool:
     return one.name in expansion_of(one.owner).untyped
 
 
@@ -89,7 +89,7 @@ def is_changed(spec: type, name: str) -> bool:
     return _program(spec).usages[name].is_changed()
 
 
-def refusal(spec: type, one: Attribute, error: AnnotationError) -> DeclarationError:
+def refusal(spec: type, one: DeclaredAttribute, error: AnnotationError) -> DeclarationError:
     """The error for an inferred annotation that is not a type of the language."""
     if has_gap(one.annotation):
         if typo := next(_misspelled(spec), None):
@@ -130,7 +130,7 @@ def result_hint(spec: type, function: Callable[..., Any], line: int) -> Any:
     """The annotation for the result of the helper that is defined in a line; None if unknown."""
     program, key = _program(spec), (function.__globals__.get("__name__", ""), line)
     if key not in program.results:  # Only a property outside the class calls it.
-        program.enter(program.read(function.__name__) or [Known(function)])
+        program.enter(program.read(function.__name__) or [KnownObject(function)])
     hint = hint_of(union(program.results.get(key, [])))
     return None if has_gap(hint) else hint
 
@@ -146,21 +146,21 @@ def field_hint(spec: type, record: type, name: str, hint: Any) -> Any:
 
 
 @lru_cache(maxsize=16)
-def _program(spec: type) -> Program:
-    from .program import Program
+def _program(spec: type) -> TypeInference:
+    from .program import TypeInference
 
-    program = Program(spec, written_attributes(spec))
+    program = TypeInference(spec, written_attributes(spec))
     program.settle()
     return program
 
 
-def _is_open(one: Attribute) -> bool:
+def _is_open(one: DeclaredAttribute) -> bool:
     return one.annotation is MISSING or is_bare(one.annotation)
 
 
 def _is_state(value: Any, held: Values, used: bool) -> bool:
     """True for an initial value that a constant cannot have."""
-    if isinstance(value, Computed):
+    if isinstance(value, ComputedDefault):
         return any(
             one is made for one in value.outer.values() for made in (each, durable, volatile)
         )
@@ -170,10 +170,10 @@ def _is_state(value: Any, held: Values, used: bool) -> bool:
         return used  # Another place may share these objects: see `compiler/checks/identity.py`.
     if type(value) in (list, set) and not value:  # As a constant, it has no type of elements.
         return any(one is not int for one in elements(held))
-    return isinstance(value, Each | InitialValue | dataclasses.Field)
+    return isinstance(value, UniformMap | InitialValue | dataclasses.Field)
 
 
-def written_attributes(spec: type) -> tuple[Attribute, ...]:
+def written_attributes(spec: type) -> tuple[DeclaredAttribute, ...]:
     """The annotated attributes and those with a plain value, in the order of the class bodies."""
     found = annotated_attributes(spec)
     classes = spec_classes(spec)
@@ -186,10 +186,10 @@ def written_attributes(spec: type) -> tuple[Attribute, ...]:
                 below, later = names[names.index(name) :], classes[at + 1 :]
                 after = [a.owner in later or (a.owner is owner and a.name in below) for a in found]
                 found.insert([*after, True].index(True), one)
-    return tuple(_as_meant(spec, one) for one in found)
+    return tuple(_as_intended(spec, one) for one in found)
 
 
-def _as_meant(spec: type, one: Attribute) -> Attribute:
+def _as_intended(spec: type, one: DeclaredAttribute) -> DeclaredAttribute:
     """An attribute whose type admits its initial None."""
     value = one.value.value if isinstance(one.value, InitialValue) else one.value
     if one.annotation is not MISSING and not node_class_of(one.annotation):
@@ -197,19 +197,21 @@ def _as_meant(spec: type, one: Attribute) -> Attribute:
     return one
 
 
-def _unannotated(name: str, owner: type, value: Any) -> Attribute | None:
+def _unannotated(name: str, owner: type, value: Any) -> DeclaredAttribute | None:
     if isinstance(value, FlawDeclaration):
-        return Attribute(name, owner, bool, value)
+        return DeclaredAttribute(name, owner, bool, value)
     if isinstance(value, ParameterDeclaration):
-        return Attribute(name, owner, int if value.default is None else type(value.default), value)
+        return DeclaredAttribute(
+            name, owner, int if value.default is None else type(value.default), value
+        )
     if callable(value) or name in ("while_limit", "recursion_limit"):
         return None
     own = type(value).__module__.startswith(__name__.rsplit(".", 2)[0])
     if own and dataclasses.is_dataclass(value):  # Fairness is no value.
-        plain = isinstance(value, Each | InitialValue | Computed)
+        plain = isinstance(value, UniformMap | InitialValue | ComputedDefault)
     else:
-        plain = not any(isinstance(one, Known) for one in of_value(value))
-    return Attribute(name, owner, MISSING, value) if plain else None
+        plain = not any(isinstance(one, KnownObject) for one in of_value(value))
+    return DeclaredAttribute(name, owner, MISSING, value) if plain else None
 
 
 def _may_start_more(spec: type, declared: set[str]) -> bool:

@@ -25,7 +25,7 @@ from .nodes import (
     Op,
     Path,
     Require,
-    Span,
+    SourceSpan,
     Stmt,
     Var,
 )
@@ -45,12 +45,12 @@ Scope = dict[str, Type]
 
 
 @dataclass(frozen=True)
-class Problem:
+class IRProblem:
     """A broken rule: where in the spec, and in the source where that is known."""
 
     where: str
     message: str
-    span: Span | None = None
+    span: SourceSpan | None = None
 
     def __str__(self) -> str:
         place = "" if self.span is None else f" ({self.span.file}:{self.span.line})"
@@ -61,16 +61,16 @@ class Problem:
 class ProblemSink:
     """Collects the verifier's problems, and names the item being checked."""
 
-    problems: list[Problem]
+    problems: list[IRProblem]
     where: str
 
-    def __call__(self, message: str, span: Span | None = None) -> None:
+    def __call__(self, message: str, span: SourceSpan | None = None) -> None:
         """Note a problem."""
-        self.problems.append(Problem(self.where, message, span))
+        self.problems.append(IRProblem(self.where, message, span))
 
 
 @dataclass
-class BodyRules:
+class BodyVerifier:
     """Checks one body or expression. `variables` are the ones it may read."""
 
     variables: dict[str, Type]
@@ -110,7 +110,7 @@ class BodyRules:
             case Apply():
                 for arg in expr.args:
                     self.expression(arg, scope)
-                with _Rule(self.report, expr.span):
+                with _TypeRuleGuard(self.report, expr.span):
                     kinds = [arg.type for arg in expr.args]
                     check_apply(expr.op, kinds, expr.name, expr.type)
             case Comprehension():
@@ -148,7 +148,7 @@ class BodyRules:
         if expr.default is not None:
             self.expression(expr.default, scope)
         default = None if expr.default is None else expr.default.type
-        with _Rule(self.report, expr.span):
+        with _TypeRuleGuard(self.report, expr.span):
             sources = [binder.source.type for binder in expr.binders]
             check_fold(expr.fold, sources, expr.body.type, default, expr.type)
         if not expr.binders:
@@ -158,7 +158,7 @@ class BodyRules:
 
     def _binder(self, binder: Binder, scope: Scope) -> None:
         self.expression(binder.source, scope)
-        with _Rule(self.report, binder.source.span):
+        with _TypeRuleGuard(self.report, binder.source.span):
             if element_type(binder.source.type) != binder.type:
                 self.report(f"{binder.name!r} has not the type of an element", binder.source.span)
         if binder.name in scope:
@@ -197,7 +197,7 @@ class BodyRules:
                 self._place(place, scope)
                 for arg in args:
                     self.expression(arg, scope)
-                with _Rule(self.report, stmt.span):
+                with _TypeRuleGuard(self.report, stmt.span):
                     check_change(change, place.type, [arg.type for arg in args])
             case Bind(name, kind, value):
                 self.value(value, kind, scope)
@@ -234,7 +234,7 @@ class BodyRules:
                 scope.update((name, first[name]) for name in first.keys() & second.keys())
         return any(ends)
 
-    def _assigns(self, name: str, kind: Type, scope: Scope, span: Span | None) -> None:
+    def _assigns(self, name: str, kind: Type, scope: Scope, span: SourceSpan | None) -> None:
         if name in self.fixed:
             self.report(f"{name!r} is bound already and cannot be changed", span)
         if self.assigned.setdefault(name, kind) != kind:
@@ -266,10 +266,10 @@ class BodyRules:
             self.report(f"the place is of {shown(kind)}, not {shown(place.type)}", place.span)
 
 
-class _Rule:
+class _TypeRuleGuard:
     """Turns a broken type rule into a problem."""
 
-    def __init__(self, report: ProblemSink, span: Span | None) -> None:
+    def __init__(self, report: ProblemSink, span: SourceSpan | None) -> None:
         self.report = report
         self.span = span
 

@@ -21,7 +21,7 @@ def bounds_of(body: tuple[Stmt, ...]) -> Iterator[str]:
     )
 
 
-def lifted(spec: SpecIR, chosen: Callable[[Action], bool] = lambda _: True) -> SpecIR:
+def without_bounds(spec: SpecIR, chosen: Callable[[Action], bool] = lambda _: True) -> SpecIR:
     """The steps of a spec, without its claims, if the chosen actions had no bounds."""
     actions = tuple(
         rewritten(one, Require, lambda guard: () if guard.beyond else guard) if chosen(one) else one

@@ -1,9 +1,9 @@
-"""Provisional room: the capacity of a collection that was declared without one.
+"""Provisional capacities, for collections that were declared without a bound.
 
 The IR is finite, so `list[Job]` is translated with room for a few jobs. Outgrowing it says nothing
-about the spec. The reference and the evaluator therefore raise `OutOfRoom` where a declared bound
-would trap. Compiled code and solvers cannot tell the two apart, but each trap that they find is
-confirmed by the reference. `language/retries.py` then translates again with more room.
+about the spec. The reference and the evaluator therefore raise `OutOfCapacity` where a declared
+bound would trap. Compiled code and solvers cannot tell the two apart, but each trap that they find
+is confirmed by the reference. `language/retries.py` then translates again with a larger capacity.
 """
 
 from __future__ import annotations
@@ -42,13 +42,13 @@ MOST_STEPPED = 2**20
 """The same for what is never laid out in memory: ranges, and collections in a log's validation."""
 
 MOST_CELLS = 2**14
-"""Scalars in a variable with provisional room, at most. Compiled code has copies on its stack."""
+"""Scalars in a variable whose capacity can grow, at most. Compiled code has copies on its stack."""
 
 LONGEST_CHAIN = 32
 """Levels of a record that contains itself, at most."""
 
 RANGE = "the range"
-"""The key of the room of ranges."""
+"""The key of the capacity of ranges."""
 
 MOST_STRINGS = 256
 """Strings that a spec may store without naming them, at most."""
@@ -58,33 +58,33 @@ T = TypeVar("T")
 
 
 @dataclass(frozen=True)
-class About(Generic[T]):
+class FactKey(Generic[T]):
     """A key with a subject. Its class says what a translation has learnt about that."""
 
     subject: T
 
 
-class Chain(About[str]):
+class Chain(FactKey[str]):
     """The depth of a record that contains itself."""
 
 
-class NodeOrder(About[str]):
+class NodeOrder(FactKey[str]):
     """The spec compares the nodes of a sort."""
 
 
-class KeyOrder(About[str]):
+class KeyOrder(FactKey[str]):
     """The spec needs the order of the keys of a dict."""
 
 
-class Stored(About[str]):
+class Stored(FactKey[str]):
     """The spec stores a string that it does not name."""
 
 
-class Payloads(About[frozenset[tuple[str, ...]]]):
+class UnionPayloads(FactKey[frozenset[tuple[str, ...]]]):
     """Mixed values hold these collections: see `schema/payloads.py`."""
 
 
-class Strings(Enum):
+class StringFact(Enum):
     """The keys of facts about all strings of a spec."""
 
     BUILT = auto()  # the spec builds strings
@@ -92,11 +92,11 @@ class Strings(Enum):
     SURVEYED = auto()  # a survey has used up its steps, so another would find no more
 
 
-Key = str | About[Any] | Strings
+Key = str | FactKey[Any] | StringFact
 """The name of some collections that grow together, or a fact. A known fact has the size 1."""
 
 
-class Room(int):
+class Capacity(int):
     """A provisional capacity, or the provisional upper end of an `IntType`.
 
     It is equal to the plain number, so a cache must not hand out one type for an equal one.
@@ -106,35 +106,35 @@ class Room(int):
     key: Key
 
     def __new__(cls, size: int, key: Key) -> Self:
-        """Room for `size` elements."""
-        room = super().__new__(cls, size)
-        room.key = key
-        return room
+        """A capacity of `size` elements."""
+        capacity = super().__new__(cls, size)
+        capacity.key = key
+        return capacity
 
     def __reduce__(self) -> tuple[Any, ...]:
-        return Room, (int(self), self.key)
+        return Capacity, (int(self), self.key)
 
 
-class OutOfRoom(BaseException):
-    """`subject` needs more than its provisional room.
+class OutOfCapacity(BaseException):
+    """`subject` needs more than its provisional capacity.
 
     Not an `Exception`: it passes through the handlers that blame a failure on a spec or an adapter.
     """
 
     so_far: object = None
-    """An engine's inconclusive result, in case there is no more room."""
+    """An engine's inconclusive result, in case the capacity cannot grow."""
 
-    def __init__(self, room: Room, needed: int, subject: str = "") -> None:
-        super().__init__(room, needed, subject)
-        self.room = room
+    def __init__(self, capacity: Capacity, needed: int, subject: str = "") -> None:
+        super().__init__(capacity, needed, subject)
+        self.capacity = capacity
         self.needed = needed
         self.subject = subject
 
     def __str__(self) -> str:
-        if isinstance(self.room.key, Stored):
-            text = self.room.key.subject
+        if isinstance(self.capacity.key, Stored):
+            text = self.capacity.key.subject
             return f"the spec builds a further string, {text[:40]!r}{'...' * (len(text) > 40)}"
-        if self.room.key is Strings.JOINED:
+        if self.capacity.key is StringFact.JOINED:
             return "a `+` gives a new string that is not stored, which needs a table of all sums"
         return f"{self.subject or 'a collection'} grows to {self.needed:,} elements"
 
@@ -142,7 +142,7 @@ class OutOfRoom(BaseException):
 class RoomLimitError(LimitReached):
     """More room is needed than can be given: the answer is inconclusive."""
 
-    def __init__(self, short: OutOfRoom, why: str = "") -> None:
+    def __init__(self, short: OutOfCapacity, why: str = "") -> None:
         super().__init__(limit=Limit.CAPACITY)
         self.args, self.so_far = (short, why), short.so_far
 
@@ -152,8 +152,8 @@ class RoomLimitError(LimitReached):
 
 
 @dataclass(frozen=True)
-class Rooms:
-    """The room of one translation, by key; `least` is that of all other keys."""
+class CapacityTable:
+    """The capacities of one translation, by key; `least` is that of all other keys."""
 
     sizes: Mapping[Key, int] = field(default_factory=dict)
     least: int = FIRST
@@ -167,36 +167,38 @@ class Rooms:
         return {key.subject for key in self.sizes if isinstance(key, Stored)}
 
     def learn(self, fact: Key) -> None:
-        """Raise OutOfRoom unless a fact is known."""
+        """Raise OutOfCapacity unless a fact is known."""
         if fact not in self.sizes:
-            raise OutOfRoom(Room(0, fact), 1)
+            raise OutOfCapacity(Capacity(0, fact), 1)
 
-    def of(self, key: Key) -> Room:
-        """The room for a key."""
+    def of(self, key: Key) -> Capacity:
+        """The capacity for a key."""
         self.used.add(key)
-        return Room(max(self.least, self.sizes.get(key, 0)), key)
+        return Capacity(max(self.least, self.sizes.get(key, 0)), key)
 
-    def grown(self, short: OutOfRoom, *, followed: bool = False) -> Rooms:
-        """More room for the key that ran out of it. Raises RoomLimitError."""
-        key = short.room.key
+    def grown(self, short: OutOfCapacity, *, followed: bool = False) -> CapacityTable:
+        """The table with more for the key that ran out. Raises RoomLimitError."""
+        key = short.capacity.key
         if isinstance(key, Stored):
             text = key.subject
             if len(self.stored) >= MOST_STRINGS or len(text) > MOST or key in self.sizes:
                 raise RoomLimitError(short)
             texts = {text}.union(*(group for group in self.related if text in group))
-            return Rooms({**self.sizes, **{Stored(one): 1 for one in sorted(texts)}}, self.least)
+            return CapacityTable(
+                {**self.sizes, **{Stored(one): 1 for one in sorted(texts)}}, self.least
+            )
         now = self.of(key)
         most = MOST_STEPPED if followed or key == RANGE else MOST
         most = LONGEST_CHAIN if isinstance(key, Chain) else most
         if now >= most or short.needed > most:
             raise RoomLimitError(short)
-        # Spare room costs memory in every state, and each attempt costs a compilation.
+        # Spare capacity costs memory in every state, and each attempt costs a compilation.
         size = max(short.needed, now * (2 if now < 64 else 4))
-        return Rooms({**self.sizes, key: min(most, size)}, self.least)
+        return CapacityTable({**self.sizes, key: min(most, size)}, self.least)
 
 
-UNLIMITED = Rooms(least=INT_MAX)
-"""The room of a spec that only CPython runs."""
+UNLIMITED = CapacityTable(least=INT_MAX)
+"""The capacities of a spec that only CPython runs."""
 
 
 class KnownStrings(tuple[str, ...]):
@@ -216,12 +218,12 @@ surveyed: ContextVar[set[str] | None] = ContextVar("surveyed", default=None)
 
 
 def admits(members: tuple[str, ...], text: str) -> bool:
-    """True if a string is of a type. Raises OutOfRoom if the type must grow for it."""
+    """True if a string is of a type. Raises OutOfCapacity if the type must grow for it."""
     if isinstance(members, KnownStrings) and text not in members:
         if (found := surveyed.get()) is not None:
             found.add(str(text))
             return True
-        raise OutOfRoom(Room(0, Stored(text)), 1)
+        raise OutOfCapacity(Capacity(0, Stored(text)), 1)
     return text in members or isinstance(members, AnyStrings)
 
 
@@ -231,11 +233,11 @@ def has_built_strings(kind: Type) -> bool:
 
 
 def exceeds(size: int, capacity: int | None, subject: str = "") -> bool:
-    """True if a size is beyond a declared capacity. Raises OutOfRoom beyond a provisional one."""
+    """True if a size exceeds a declared capacity. Raises OutOfCapacity beyond a provisional one."""
     if capacity is None or size <= capacity:
         return False
-    if isinstance(capacity, Room):
-        raise OutOfRoom(capacity, size, subject)
+    if isinstance(capacity, Capacity):
+        raise OutOfCapacity(capacity, size, subject)
     return True
 
 
@@ -260,15 +262,17 @@ def _below(kind: Type) -> Iterator[Type]:
                 yield from parts(variant)
 
 
-def room_of(kind: Type) -> Room | None:
-    """The provisional room of the type itself, if it has one."""
+def capacity_of(kind: Type) -> Capacity | None:
+    """The provisional capacity of the type itself, if it has one."""
     limit = kind.high if isinstance(kind, IntType) else getattr(kind, "capacity", None)
-    return limit if isinstance(limit, Room) else None
+    return limit if isinstance(limit, Capacity) else None
 
 
 def is_open(kind: Type) -> bool:
     """True if a type has a part without declared bounds. Its values must never be enumerated."""
-    return any(part == INT or room_of(part) is not None or _is_loose(part) for part in parts(kind))
+    return any(
+        part == INT or capacity_of(part) is not None or _is_loose(part) for part in parts(kind)
+    )
 
 
 def _is_loose(kind: Type) -> bool:
@@ -276,9 +280,9 @@ def _is_loose(kind: Type) -> bool:
     return isinstance(kind, DictType) and kind.capacity is not None
 
 
-def has_room(kind: Type) -> bool:
-    """True if any part of a type has provisional room."""
-    return any(room_of(part) is not None for part in parts(kind))
+def is_growable(kind: Type) -> bool:
+    """True if any part of a type has provisional capacity."""
+    return any(capacity_of(part) is not None for part in parts(kind))
 
 
 def is_wide(kind: Type) -> bool:

@@ -10,7 +10,7 @@ from __future__ import annotations
 from typing import Any, TypeVar
 
 from .capacity import is_open
-from .nodes import UNTESTED, Apply, Expr, Op, Span
+from .nodes import UNTESTED, Apply, Expr, Op, SourceSpan
 from .types import (
     BOOL,
     DictType,
@@ -86,12 +86,12 @@ def type_of(whole: Expr) -> DictType:
     return whole.type
 
 
-def empty(kind: DictType, span: Span | None = None) -> Expr:
+def empty(kind: DictType, span: SourceSpan | None = None) -> Expr:
     """`{}`. With constant keys and values in turn as operands, it is a literal."""
     return Apply(kind, Op.RECORD, span=span)
 
 
-def item(whole: Expr, key: Expr, label: str, span: Span | None) -> Expr:
+def item(whole: Expr, key: Expr, label: str, span: SourceSpan | None) -> Expr:
     """`whole[key]`. Here and below, the key need not be within the bounds of the key type."""
     return Apply(type_of(whole).value, Op.GET, (whole, key), label=label, span=span)
 
@@ -106,7 +106,7 @@ def slot(whole: Expr, key: Expr) -> Expr:
     return Apply(OptionType(BOOL), Op.GET, (whole, key), name=SLOT, span=key.span)
 
 
-def has(whole: Expr, key: Expr, span: Span | None = None) -> Expr:
+def has(whole: Expr, key: Expr, span: SourceSpan | None = None) -> Expr:
     """`key in whole`."""
     return Apply(BOOL, Op.NOT, (Apply(BOOL, Op.IS_NONE, (slot(whole, key),)),), span=span)
 
@@ -120,7 +120,7 @@ def keys(whole: Expr) -> Expr:
     return Apply(found, Op.FIELD, (whole,), name=KEYS, span=whole.span)
 
 
-def size(whole: Expr, span: Span | None = None) -> Expr:
+def size(whole: Expr, span: SourceSpan | None = None) -> Expr:
     """`len(whole)`."""
     return Apply(IntType(0, int(most_keys(type_of(whole)))), Op.SIZE, (whole,), span=span)
 
@@ -130,7 +130,7 @@ def copy(whole: Expr) -> Expr:
     return Apply(whole.type, Op.FIELD, (whole,), name=COPY, span=whole.span)
 
 
-def stored(whole: Expr, key: Expr, value: Expr, span: Span | None = None) -> Expr:
+def stored(whole: Expr, key: Expr, value: Expr, span: SourceSpan | None = None) -> Expr:
     """The dict with one key set."""
     return Apply(whole.type, Op.WITH, (whole, key, value), span=span)
 

@@ -16,9 +16,9 @@ from enum import Enum
 from ..base.kinds import Durability as Durability
 from ..base.kinds import Kind as Kind
 from ..base.kinds import PropertyKind as PropertyKind
-from ..base.kinds import Span as Span
+from ..base.kinds import SourceSpan as SourceSpan
 from ..base.kinds import TrapKind as TrapKind
-from .types import Sort, Type
+from .types import NodeSort, Type
 
 UNTESTED = "untested: "
 """Starts the label of a NARROW that follows no test. The message of its trap comes next."""
@@ -95,7 +95,7 @@ class Const:
 
     type: Type
     value: bool | int | str | None
-    span: Span | None = field(default=None, compare=False)
+    span: SourceSpan | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True)
@@ -104,7 +104,7 @@ class Local:
 
     type: Type
     name: str
-    span: Span | None = field(default=None, compare=False)
+    span: SourceSpan | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True)
@@ -114,7 +114,7 @@ class Var:
     type: Type
     name: str
     after: bool = False
-    span: Span | None = field(default=None, compare=False)
+    span: SourceSpan | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True)
@@ -129,7 +129,7 @@ class Apply:
     args: tuple[Expr, ...] = ()
     name: str = ""
     label: str = ""
-    span: Span | None = field(default=None, compare=False)
+    span: SourceSpan | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True)
@@ -155,7 +155,7 @@ class Comprehension:
     binders: tuple[Binder, ...]
     body: Expr
     default: Expr | None = None
-    span: Span | None = field(default=None, compare=False)
+    span: SourceSpan | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True)
@@ -167,7 +167,7 @@ class Do:
     type: Type
     body: tuple[Stmt, ...]
     result: Expr
-    span: Span | None = field(default=None, compare=False)
+    span: SourceSpan | None = field(default=None, compare=False)
 
 
 Expr = Const | Local | Var | Apply | Comprehension | Do
@@ -196,7 +196,7 @@ class Path:
     var: str
     steps: tuple[Key | Index, ...]
     type: Type
-    span: Span | None = field(default=None, compare=False)
+    span: SourceSpan | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True)
@@ -205,7 +205,7 @@ class Assign:
 
     place: Path
     value: Expr
-    span: Span | None = field(default=None, compare=False)
+    span: SourceSpan | None = field(default=None, compare=False)
 
 
 class Change(Enum):
@@ -228,7 +228,7 @@ class Mutate:
     change: Change
     place: Path
     args: tuple[Expr, ...]
-    span: Span | None = field(default=None, compare=False)
+    span: SourceSpan | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True)
@@ -238,7 +238,7 @@ class Bind:
     name: str
     type: Type
     value: Expr
-    span: Span | None = field(default=None, compare=False)
+    span: SourceSpan | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True)
@@ -249,7 +249,7 @@ class Require:
     """
 
     condition: Expr
-    span: Span | None = field(default=None, compare=False)
+    span: SourceSpan | None = field(default=None, compare=False)
     beyond: str = ""
 
 
@@ -260,7 +260,7 @@ class If:
     condition: Expr
     then: tuple[Stmt, ...]
     orelse: tuple[Stmt, ...] = ()
-    span: Span | None = field(default=None, compare=False)
+    span: SourceSpan | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True)
@@ -269,7 +269,7 @@ class For:
 
     binder: Binder
     body: tuple[Stmt, ...]
-    span: Span | None = field(default=None, compare=False)
+    span: SourceSpan | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True)
@@ -277,7 +277,7 @@ class Choose:
     """Set a local to any element of a collection: one successor for each. None: not enabled."""
 
     binder: Binder
-    span: Span | None = field(default=None, compare=False)
+    span: SourceSpan | None = field(default=None, compare=False)
 
 
 Stmt = Assign | Mutate | Bind | Require | If | For | Choose
@@ -291,7 +291,7 @@ class Variable:
     type: Type
     initial: Expr
     durability: Durability = Durability.PLAIN
-    span: Span | None = field(default=None, compare=False)
+    span: SourceSpan | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True)
@@ -310,7 +310,7 @@ class Action:
     kind: Kind
     parameters: tuple[Parameter, ...]
     body: tuple[Stmt, ...]
-    span: Span | None = field(default=None, compare=False)
+    span: SourceSpan | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True)
@@ -330,7 +330,7 @@ class Property:
     kind: PropertyKind
     predicate: Expr
     by: tuple[str, ...] = ()
-    span: Span | None = field(default=None, compare=False)
+    span: SourceSpan | None = field(default=None, compare=False)
     when: Expr | None = None
     parameters: tuple[Parameter, ...] = ()
     fairness: tuple[str, ...] = ()
@@ -352,7 +352,7 @@ class Fairness:
     strong: bool
     actions: tuple[str, ...]
     per: tuple[str, ...] | None = ()
-    span: Span | None = field(default=None, compare=False)
+    span: SourceSpan | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True)
@@ -365,7 +365,7 @@ class Refinement:
     name: str
     abstract: SpecIR
     mapping: tuple[Expr, ...]
-    span: Span | None = field(default=None, compare=False)
+    span: SourceSpan | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True)
@@ -378,7 +378,7 @@ class SpecIR:
     """
 
     name: str
-    sorts: tuple[Sort, ...]
+    sorts: tuple[NodeSort, ...]
     variables: tuple[Variable, ...]
     actions: tuple[Action, ...]
     start: tuple[Stmt, ...] = ()

@@ -36,7 +36,7 @@ class IRSyntaxError(Exception):
 
 
 @dataclass(frozen=True)
-class Atom:
+class SexprAtom:
     """A word, with its position."""
 
     text: str
@@ -45,7 +45,7 @@ class Atom:
 
 
 @dataclass(frozen=True)
-class Form:
+class SexprList:
     """A parenthesised list, with the position of its opening parenthesis."""
 
     items: tuple[Node, ...]
@@ -53,12 +53,12 @@ class Form:
     column: int = 0
 
 
-Node = Atom | Form
+Node = SexprAtom | SexprList
 
 
-def form(*items: Node | str) -> Form:
+def form(*items: Node | str) -> SexprList:
     """A list of nodes, and of words."""
-    return Form(tuple(Atom(item) if isinstance(item, str) else item for item in items))
+    return SexprList(tuple(SexprAtom(item) if isinstance(item, str) else item for item in items))
 
 
 def error(message: str, node: Node) -> IRSyntaxError:
@@ -86,7 +86,7 @@ def read(text: str) -> Node:
     tokens = list(_tokens(text))
     if not tokens:
         raise IRSyntaxError("there is nothing here", 1, 1)
-    stack: list[tuple[list[Node], Atom]] = []
+    stack: list[tuple[list[Node], SexprAtom]] = []
     finished: Node | None = None
     for token in tokens:
         if finished is not None:
@@ -99,7 +99,7 @@ def read(text: str) -> Node:
             if not stack:
                 raise error("a closing parenthesis too many", token)
             items, opening = stack.pop()
-            node = Form(tuple(items), opening.line, opening.column)
+            node = SexprList(tuple(items), opening.line, opening.column)
         if stack:
             stack[-1][0].append(node)
         else:
@@ -109,14 +109,14 @@ def read(text: str) -> Node:
     return finished
 
 
-def _tokens(text: str) -> Iterator[Atom]:
+def _tokens(text: str) -> Iterator[SexprAtom]:
     position, line, start = 0, 1, 0
     while position < len(text):
         match = _TOKEN.match(text, position)
         if match is None:
             raise IRSyntaxError("a quote is not closed", line, position - start + 1)
         if match.lastgroup is not None:
-            yield Atom(match.group(), line, position - start + 1)
+            yield SexprAtom(match.group(), line, position - start + 1)
         newlines = match.group().count("\n")
         if newlines:
             line += newlines
@@ -130,7 +130,7 @@ def write(node: Node) -> str:
 
 
 def _flat(node: Node) -> str:
-    if isinstance(node, Atom):
+    if isinstance(node, SexprAtom):
         return node.text
     return f"({_joined(node.items)})"
 
@@ -144,10 +144,10 @@ def _joined(items: Sequence[Node]) -> str:
     return text
 
 
-def _on_first_line(node: Form, indent: int) -> int:
+def _on_first_line(node: SexprList, indent: int) -> int:
     """The number of items on the opening line of a form that is broken over lines."""
     count = 0
-    while count < len(node.items) and isinstance(node.items[count], Atom):
+    while count < len(node.items) and isinstance(node.items[count], SexprAtom):
         count += 1
     first = _flat(node.items[0])
     if first in _HEADED or first.startswith("fold.") or _joined(node.items[:count]).endswith(":"):
@@ -161,8 +161,8 @@ def _lines(node: Node, indent: int, closing: int) -> list[str]:
     """The lines of a node. `closing` parentheses will follow it on its last line."""
     pad = " " * indent
     flat = _flat(node)
-    whole = isinstance(node, Form) and node.items[:1] == (Atom("spec"),)
-    if isinstance(node, Atom) or (indent + len(flat) + closing <= WIDTH and not whole):
+    whole = isinstance(node, SexprList) and node.items[:1] == (SexprAtom("spec"),)
+    if isinstance(node, SexprAtom) or (indent + len(flat) + closing <= WIDTH and not whole):
         return [pad + flat]
     count = _on_first_line(node, indent)
     rest = node.items[count:]

@@ -6,7 +6,7 @@ import re
 from typing import assert_never
 from urllib.parse import quote
 
-from .sexpr import Atom, Node, form, quoted, write
+from .sexpr import Node, SexprAtom, form, quoted, write
 from .types import (
     BagType,
     BoolType,
@@ -56,7 +56,7 @@ def type_node(kind: Type) -> Node:
     """The S-expression of a type."""
     match kind:
         case BoolType():
-            return Atom("bool")
+            return SexprAtom("bool")
         case IntType(low, high):
             return form("int", str(low), str(high))
         case DictType(key=key, value=value, capacity=capacity):
@@ -70,7 +70,7 @@ def type_node(kind: Type) -> Node:
         case RecordType("bool"):  # NOTE(mixed)
             return form("variant", "bool")
         case EnumType(name) | RecordType(name):
-            return Atom(quoted(name))
+            return SexprAtom(quoted(name))
         case NodeType(sort):
             return form("node", quoted(sort.name))
         case OptionType(inner):

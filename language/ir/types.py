@@ -16,7 +16,7 @@ from functools import lru_cache, wraps
 from math import comb
 from typing import TypeVar
 
-from ..base.kinds import Sort as Sort
+from ..base.kinds import NodeSort as NodeSort
 
 INT_MIN = -(2**31)
 INT_MAX = 2**31 - 1
@@ -47,7 +47,7 @@ class EnumType:
 class NodeType:
     """A node of a sort."""
 
-    sort: Sort
+    sort: NodeSort
 
 
 @dataclass(frozen=True)

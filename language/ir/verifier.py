@@ -18,7 +18,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from .body_rules import BodyRules, Problem, ProblemSink
+from .body_rules import BodyVerifier, IRProblem, ProblemSink
 from .nodes import Action, Fairness, Property, PropertyKind, Refinement, SpecIR
 from .signatures import INTERMEDIATE_MAX, fits
 from .types import (
@@ -29,24 +29,24 @@ from .types import (
     EnumType,
     IntType,
     MapType,
+    NodeSort,
     NodeType,
     OptionType,
     RecordType,
     SeqType,
     SetType,
-    Sort,
     Type,
     UnionType,
 )
 from .unions import BOOLS
 from .walk import types_of
 
-__all__ = ["Problem", "verify"]
+__all__ = ["IRProblem", "verify"]
 
 
-def verify(spec: SpecIR) -> list[Problem]:
+def verify(spec: SpecIR) -> list[IRProblem]:
     """Everything that is wrong with a spec's IR; empty where nothing is."""
-    problems: list[Problem] = []
+    problems: list[IRProblem] = []
     _unique_names(spec, ProblemSink(problems, f"spec {spec.name}"))
     _type_definitions(spec, ProblemSink(problems, f"types of {spec.name}"))
     if problems:
@@ -54,12 +54,12 @@ def verify(spec: SpecIR) -> list[Problem]:
     variables = {variable.name: variable.type for variable in spec.variables}
     for variable in spec.variables:
         report = ProblemSink(problems, f"variable {variable.name}")
-        BodyRules({}, report).value(variable.initial, variable.type)
-    BodyRules(variables, ProblemSink(problems, "start")).statements(spec.start, {})
+        BodyVerifier({}, report).value(variable.initial, variable.type)
+    BodyVerifier(variables, ProblemSink(problems, "start")).statements(spec.start, {})
     for action in spec.actions:
         _action(action, variables, problems)
     if spec.constraint is not None:
-        BodyRules(variables, ProblemSink(problems, "constraint")).value(spec.constraint, BOOL)
+        BodyVerifier(variables, ProblemSink(problems, "constraint")).value(spec.constraint, BOOL)
     for item in spec.properties:
         _property(item, spec, variables, problems)
     for fairness in spec.fairness:
@@ -69,33 +69,33 @@ def verify(spec: SpecIR) -> list[Problem]:
     return problems
 
 
-def _action(action: Action, variables: dict[str, Type], problems: list[Problem]) -> None:
+def _action(action: Action, variables: dict[str, Type], problems: list[IRProblem]) -> None:
     report = ProblemSink(problems, f"action {action.name}")
     names = [parameter.name for parameter in action.parameters]
     _unique(names, "parameters", report)
-    rules = BodyRules(variables, report)
+    rules = BodyVerifier(variables, report)
     parameters = {parameter.name: parameter.type for parameter in action.parameters}
     rules.fixed.update(names)
     rules.statements(action.body, parameters)
 
 
 def _property(
-    item: Property, spec: SpecIR, variables: dict[str, Type], problems: list[Problem]
+    item: Property, spec: SpecIR, variables: dict[str, Type], problems: list[IRProblem]
 ) -> None:
     report = ProblemSink(problems, f"property {item.name}")
-    rules = BodyRules(variables, report, after=item.kind.of_steps)
+    rules = BodyVerifier(variables, report, after=item.kind.of_steps)
     scope = {parameter.name: parameter.type for parameter in item.parameters}
     rules.value(item.predicate, BOOL, dict(scope))
     if item.when is not None:
-        BodyRules(variables, report).value(item.when, BOOL, dict(scope))
+        BodyVerifier(variables, report).value(item.when, BOOL, dict(scope))
         if item.kind not in (PropertyKind.ALWAYS_POSSIBLE, PropertyKind.LEADS_TO):
             report("`when` belongs to always_possible properties and to leads_to", item.span)
     elif item.kind is PropertyKind.LEADS_TO:
         report("leads_to needs `when`", item.span)
     if item.once is not None:
-        BodyRules(variables, report).value(item.once, BOOL)
+        BodyVerifier(variables, report).value(item.once, BOOL)
     for part in item.ranking:
-        BodyRules(variables, report).value(part, part.type, dict(scope))
+        BodyVerifier(variables, report).value(part, part.type, dict(scope))
         if not (item.kind.of_runs and isinstance(part.type, BoolType | IntType | SetType)):
             report("a ranking is made of sets, bools and ints, in a claim of progress", item.span)
     if not item.kind.of_runs and (scope or item.fairness or item.faults_stop or item.once):
@@ -113,7 +113,7 @@ def _property(
         report("`by` belongs to always_possible properties, which need it", item.span)
 
 
-def _fairness(item: Fairness, spec: SpecIR, problems: list[Problem]) -> None:
+def _fairness(item: Fairness, spec: SpecIR, problems: list[IRProblem]) -> None:
     report = ProblemSink(problems, f"fairness {item.name}")
     known = {action.name: {one.name for one in action.parameters} for action in spec.actions}
     for name in item.actions:
@@ -124,7 +124,7 @@ def _fairness(item: Fairness, spec: SpecIR, problems: list[Problem]) -> None:
 
 
 def _refinement(
-    item: Refinement, spec: SpecIR, variables: dict[str, Type], problems: list[Problem]
+    item: Refinement, spec: SpecIR, variables: dict[str, Type], problems: list[IRProblem]
 ) -> None:
     report = ProblemSink(problems, f"refinement {item.name}")
     for problem in verify(item.abstract):
@@ -137,7 +137,7 @@ def _refinement(
         report(f"{len(item.mapping)} values for {len(wanted)} abstract variables", item.span)
         return
     for variable, expr in zip(wanted, item.mapping, strict=True):
-        BodyRules(variables, report).value(expr, variable.type)
+        BodyVerifier(variables, report).value(expr, variable.type)
         if not fits(expr.type, variable.type):
             report(f"the value of {variable.name!r} has another type than it", item.span)
 
@@ -183,7 +183,7 @@ def _type_definitions(spec: SpecIR, report: ProblemSink) -> None:
             report(f"the sort {sort.name!r} has no nodes")
 
 
-def _malformed(kind: Type, sorts: tuple[Sort, ...]) -> Iterator[str]:
+def _malformed(kind: Type, sorts: tuple[NodeSort, ...]) -> Iterator[str]:
     match kind:
         case BoolType() | MapType():
             return

@@ -217,12 +217,14 @@ def types_of(root: object, *, inner_first: bool = False) -> list[Any]:
     return list(found)
 
 
-def with_sorts(spec: nodes.SpecIR, change: Callable[[types.Sort], types.Sort]) -> nodes.SpecIR:
+def with_sorts(
+    spec: nodes.SpecIR, change: Callable[[types.NodeSort], types.NodeSort]
+) -> nodes.SpecIR:
     """Apply `change` to every sort of a spec, including those inside types."""
 
     @cache
     def retyped(item: Any) -> Any:
-        if isinstance(item, types.Sort):
+        if isinstance(item, types.NodeSort):
             return change(item)
         if isinstance(item, tuple):
             return tuple(map(retyped, item))

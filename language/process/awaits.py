@@ -8,8 +8,8 @@ from typing import Any
 
 from .source import (
     COMPREHENSIONS,
-    Names,
-    RefusedError,
+    ProcessScope,
+    Untranslatable,
     bound_in,
     code,
     expression,
@@ -38,13 +38,13 @@ def assignment(name: str, value: ast.expr) -> ast.stmt:
     return code(f"{name} = VALUE", VALUE=value)[0]
 
 
-class Awaits:
+class AwaitHoister:
     """Rewrites statements until an `await` is a whole statement, or all that a name is assigned.
 
     `is_stable` is true of expressions that give the same object before and after any point.
     """
 
-    def __init__(self, names: Names, is_stable: Callable[[ast.expr], bool]) -> None:
+    def __init__(self, names: ProcessScope, is_stable: Callable[[ast.expr], bool]) -> None:
         self._names, self._is_stable = names, is_stable
         self._assigned: set[str] = set()
 
@@ -72,9 +72,9 @@ class Awaits:
                 field = {ast.Assert: "test", ast.Raise: "exc"}.get(type(node), "value")
                 setattr(node, field, self._value(getattr(node, field), out))
                 if waits(node):
-                    raise RefusedError(node, "`await` cannot stand in this part", _APART)
+                    raise Untranslatable(node, "`await` cannot stand in this part", _APART)
             case _:
-                raise RefusedError(node, "`await` cannot stand in this statement", _APART)
+                raise Untranslatable(node, "`await` cannot stand in this statement", _APART)
         return [*out, node]
 
     def test(self, node: ast.expr) -> tuple[list[ast.stmt], ast.expr]:
@@ -114,7 +114,7 @@ class Awaits:
             late = node.comparators[1:] if isinstance(node, ast.Compare) else ()
             if isinstance(node, (*COMPREHENSIONS, ast.JoinedStr)) or waits(*late):
                 advice = "write a `for` loop" if isinstance(node, COMPREHENSIONS) else _APART
-                raise RefusedError(node, "`await` cannot stand in this expression", advice)
+                raise Untranslatable(node, "`await` cannot stand in this expression", advice)
             self._operands(node, out)
             return node
         name = self._temporary(node, "value")

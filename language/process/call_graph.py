@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator
 from types import CodeType, FunctionType, ModuleType
 
 from ..syntax.wrappers import is_helper
-from .declaration import Process
+from .declaration import ProcessMethod
 
 
 def names_in(code: CodeType) -> set[str]:
@@ -28,7 +28,7 @@ def reached(first: Iterable[object], spec: type) -> list[FunctionType]:
                 named.append(cell.cell_contents)
         holders = [*spec.__mro__, *(one for one in named if isinstance(one, ModuleType))]
         named += [vars(one).get(name) for one in holders for name in names]
-        others = (one for one in named if not isinstance(one, Process))  # It runs by itself.
+        others = (one for one in named if not isinstance(one, ProcessMethod))  # It runs by itself.
         todo += dict.fromkeys(f for one in others for f in _functions(one) if f not in todo)
     return todo
 
@@ -38,7 +38,9 @@ def _functions(value: object) -> Iterator[FunctionType]:
     is_plain_class = inspect.isclass(value) and not any(map(_is_of_language, value.__mro__))
     for one in vars(value).values() if is_plain_class else [value]:
         match one:
-            case Process(function=inner) | property(fget=inner) | staticmethod(__func__=inner):
+            case (
+                ProcessMethod(function=inner) | property(fget=inner) | staticmethod(__func__=inner)
+            ):
                 yield from _functions(inner)
             case FunctionType() if is_helper(one):
                 yield one

@@ -9,21 +9,21 @@ from collections.abc import Mapping
 
 from ..declare.members import spec_classes
 from ..declare.processes import expansion_of
-from .declaration import Process, point
-from .source import Function, RefusedError, UnreadableError, name_of
+from .declaration import ProcessMethod, point
+from .source import MissingSourceError, ParsedFunction, Untranslatable, name_of
 
 
 def require_right_calls(spec: type, points: Mapping[str, set[str]]) -> None:
     """Read every method of a class, given the names of the points of each process."""
     for owner in spec_classes(spec):
         for name, member in vars(owner).items():
-            method = member.function if isinstance(member, Process) else member
+            method = member.function if isinstance(member, ProcessMethod) else member
             if inspect.isfunction(method) and name not in expansion_of(owner).generated:
-                with contextlib.suppress(UnreadableError):
-                    _check(spec, Function.read(method, owner), points)
+                with contextlib.suppress(MissingSourceError):
+                    _check(spec, ParsedFunction.read(method, owner), points)
 
 
-def _check(spec: type, function: Function, points: Mapping[str, set[str]]) -> None:
+def _check(spec: type, function: ParsedFunction, points: Mapping[str, set[str]]) -> None:
     nodes = list(ast.walk(function.node))
     awaited = {one.value for one in nodes if isinstance(one, ast.Await)}
     own = [one.arg for one in function.node.args.args[:1]]
@@ -33,11 +33,15 @@ def _check(spec: type, function: Function, points: Mapping[str, set[str]]) -> No
             case ast.Attribute(ast.Attribute(_, name), "at"), [ast.Constant(given), *_]:
                 if name in points and given not in points[name]:
                     advice = f"it has {', '.join(sorted(points[name]))}"
-                    raise RefusedError(call, f"the process {name} has no point {given!r}", advice)
+                    raise Untranslatable(call, f"the process {name} has no point {given!r}", advice)
             case ast.Attribute(inner, name), _ if name_of(inner) in own:
                 called = inspect.getattr_static(spec, name, None)
             case ast.Name(name), _ if name not in function.locals:
                 called = function.outer(name)
-        if called is point or isinstance(called, Process) or inspect.iscoroutinefunction(called):
+        if (
+            called is point
+            or isinstance(called, ProcessMethod)
+            or inspect.iscoroutinefunction(called)
+        ):
             message = f"without `await`, `{ast.unparse(call)}` does nothing"
-            raise RefusedError(call, message, "await it in a process; an action is atomic")
+            raise Untranslatable(call, message, "await it in a process; an action is atomic")

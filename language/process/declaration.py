@@ -17,25 +17,25 @@ OnCrash = Literal["restart", "end"]
 
 
 @dataclass(frozen=True)
-class Point:
+class YieldPoint:
     """The object that a real coroutine yields at a point, if somebody steps it by hand."""
 
     name: str
     until: Callable[[], object] | None
 
-    def __await__(self) -> Generator[Point, None, None]:
+    def __await__(self) -> Generator[YieldPoint, None, None]:
         yield self
 
 
 def point(
     name: str = "", *, until: Callable[[], object] | None = None, kind: object = action
-) -> Point:
+) -> YieldPoint:
     """A place at which others may run: a process awaits it, and that ends its step.
 
     Properties and traces know the point by its `name`. With `until=lambda: ...`, the process goes
     on only in a state in which that is true. `kind`, such as `timeout`, is that of the next step.
     """
-    return Point(name, until)
+    return YieldPoint(name, until)
 
 
 def kind_of(decorator: object) -> Kind | None:
@@ -44,13 +44,13 @@ def kind_of(decorator: object) -> Kind | None:
     return mark.kind if mark and isinstance(mark.kind, Kind) else None
 
 
-class Instances(Generic[P]):
+class ProcessInstances(Generic[P]):
     """`self.worker`: the instances of a process, each named by its arguments.
 
     `self.worker.pc` and `self.worker.LOCAL` are their program counters and locals.
     """
 
-    def __init__(self, spec: object, declared: Process[P]) -> None:
+    def __init__(self, spec: object, declared: ProcessMethod[P]) -> None:
         self._spec, self._process = spec, declared
 
     def __getattr__(self, name: str) -> Any:
@@ -81,7 +81,7 @@ class Instances(Generic[P]):
         self.__getattr__("reset")(*args, **kwargs)
 
 
-class Process(Generic[P]):
+class ProcessMethod(Generic[P]):
     """A method with `@process`."""
 
     def __init__(
@@ -96,9 +96,9 @@ class Process(Generic[P]):
     @overload
     def __get__(self, spec: None, owner: type) -> Self: ...
     @overload
-    def __get__(self, spec: object, owner: type) -> Instances[P]: ...
-    def __get__(self, spec: object, owner: type) -> Self | Instances[P]:
-        return self if spec is None else Instances(spec, self)
+    def __get__(self, spec: object, owner: type) -> ProcessInstances[P]: ...
+    def __get__(self, spec: object, owner: type) -> Self | ProcessInstances[P]:
+        return self if spec is None else ProcessInstances(spec, self)
 
     def __call__(self, spec: Any, *args: P.args, **kwargs: P.kwargs) -> Coroutine[Any, Any, Any]:
         """The real coroutine."""
@@ -106,11 +106,13 @@ class Process(Generic[P]):
 
 
 @overload
-def process(function: Callable[Concatenate[Any, P], Coroutine[Any, Any, Any]], /) -> Process[P]: ...
+def process(
+    function: Callable[Concatenate[Any, P], Coroutine[Any, Any, Any]], /
+) -> ProcessMethod[P]: ...
 @overload
 def process(
     *, kind: object = action, on_crash: OnCrash = "restart"
-) -> Callable[[Callable[Concatenate[Any, P], Coroutine[Any, Any, Any]]], Process[P]]: ...
+) -> Callable[[Callable[Concatenate[Any, P], Coroutine[Any, Any, Any]]], ProcessMethod[P]]: ...
 def process(
     function: Any = None, /, *, kind: object = action, on_crash: OnCrash = "restart"
 ) -> Any:
@@ -125,9 +127,9 @@ def process(
     if on_crash not in ("restart", "end"):
         raise UsageError(f'on_crash is "restart" or "end"; got {on_crash!r}')
 
-    def decorate(function: Any) -> Process[Any]:
+    def decorate(function: Any) -> ProcessMethod[Any]:
         if not inspect.iscoroutinefunction(function) or mark_of(function):
             raise UsageError("@process stands alone, right above an `async def`")
-        return Process(function, first, on_crash)
+        return ProcessMethod(function, first, on_crash)
 
     return decorate if function is None else decorate(function)

@@ -18,18 +18,26 @@ from typing import Any
 
 from ..base.diagnostics import read_source, syntax_tree
 from ..base.kinds import Kind
-from ..declare.declarations import InitialValue, Mark, marker
+from ..declare.declarations import InitialValue, MethodRole, marker
 from ..declare.flaws import GENERATED
 from ..declare.members import spec_classes, type_variables, value_of
-from ..declare.processes import ALL_ENDED, ENDED, EXPANSIONS, Expansion, expansion_of
+from ..declare.processes import ALL_ENDED, ENDED, EXPANSIONS, ProcessExpansion, expansion_of
 from ..values.core import Node
 from .call_graph import names_in, reached
 from .calls import require_right_calls
-from .declaration import Process
+from .declaration import ProcessMethod
 from .generated_source import compiled
-from .graph import Graph
-from .source import MEMBERS, Function, RefusedError, UnreadableError, code, expression, name_of
-from .translation import Translation
+from .graph import ControlFlowGraph
+from .source import (
+    MEMBERS,
+    MissingSourceError,
+    ParsedFunction,
+    Untranslatable,
+    code,
+    expression,
+    name_of,
+)
+from .translation import ProcessTranslator
 
 HOOK = "crash_processes"
 """The method that `CrashRestart` calls in a crash. In a named part, it has the part's prefix."""
@@ -37,17 +45,17 @@ HOOK = "crash_processes"
 
 def expand(spec: type) -> None:
     """Translate the processes of a class."""
-    made = _Class(spec)
+    made = _ClassExpander(spec)
     setattr(spec, EXPANSIONS, made.expansion)
     try:
         made.install()
-    except RefusedError as error:
+    except Untranslatable as error:
         made.expansion.errors.append(error.diagnostic)
 
 
-class _Class:
+class _ClassExpander:
     def __init__(self, spec: type) -> None:
-        self.spec, self.expansion = spec, Expansion()
+        self.spec, self.expansion = spec, ProcessExpansion()
         self.classes = spec_classes(spec)
         self.inherited = [expansion_of(one) for one in self.classes[:-1]]
         self._points: dict[str, set[str]] = {}
@@ -64,11 +72,11 @@ class _Class:
         members = (member for one in self.classes for member in vars(one).values())
         for function in reached(members, self.spec):
             if function.__module__ not in modules:
-                with contextlib.suppress(UnreadableError):
-                    found += ast.walk(Function.read(function, None).node)
+                with contextlib.suppress(MissingSourceError):
+                    found += ast.walk(ParsedFunction.read(function, None).node)
         return found
 
-    def _moves_itself(self, name: str, declared: Process[Any]) -> bool:
+    def _moves_itself(self, name: str, declared: ProcessMethod[Any]) -> bool:
         """True if a step of a process may stop or reset its own instance."""
         names = {n for one in reached([declared], self.spec) for n in names_in(one.__code__)}
         direct = any(one.endswith((HOOK, f"{name}_stop", f"{name}_reset")) for one in names)
@@ -94,33 +102,37 @@ class _Class:
     @cached_property
     def processes(self) -> dict[str, type]:
         """The processes, each with the last class that defines its name."""
-        names = (n for one in self.classes for n, v in vars(one).items() if isinstance(v, Process))
+        names = (
+            n for one in self.classes for n, v in vars(one).items() if isinstance(v, ProcessMethod)
+        )
         return {n: next(one for one in self.spec.__mro__ if n in vars(one)) for n in names}
 
     def install(self) -> None:
         """Add all members."""
         for owner in (one for one in self.spec.__mro__ if one not in self.classes):
-            for lost in (one for one in vars(owner).values() if isinstance(one, Process)):
+            for lost in (one for one in vars(owner).values() if isinstance(one, ProcessMethod)):
                 message = f"{lost.__name__} would be ignored: {owner.__name__} is not a Spec"
-                node = Function.read(lost.function, owner).node
-                raise RefusedError(node, message, f"write {owner.__name__}(Spec)")
-        made: list[Translation] = []
+                node = ParsedFunction.read(lost.function, owner).node
+                raise Untranslatable(node, message, f"write {owner.__name__}(Spec)")
+        made: list[ProcessTranslator] = []
         for name, owner in self.processes.items():
             declared = vars(owner)[name]
             if inspect.isfunction(declared):
                 place = (
-                    Function.read(declared, owner).node
+                    ParsedFunction.read(declared, owner).node
                     if inspect.iscoroutinefunction(declared)
                     else None
                 )
                 message = f"{owner.__name__}.{name} overrides a process"
-                raise RefusedError(place, message, "write `@process` above it")
-            if not isinstance(declared, Process):
-                raise RefusedError(
+                raise Untranslatable(place, message, "write `@process` above it")
+            if not isinstance(declared, ProcessMethod):
+                raise Untranslatable(
                     None, f"{owner.__name__}.{name} hides a process", "use another name"
                 )
-            graph = Graph(self.spec, Function.read(declared.function, owner), self.is_rebound)
-            made.append(Translation(name, graph, self._watched(name), self._initial(name)))
+            graph = ControlFlowGraph(
+                self.spec, ParsedFunction.read(declared.function, owner), self.is_rebound
+            )
+            made.append(ProcessTranslator(name, graph, self._watched(name), self._initial(name)))
             made[-1].moves_itself = self._moves_itself(name, declared)
             self.expansion.owners[name] = owner
         for one in made:
@@ -152,7 +164,7 @@ class _Class:
         )
         return table.initial if table else ""
 
-    def _add_process(self, one: Translation) -> None:
+    def _add_process(self, one: ProcessTranslator) -> None:
         expansion, table = self.expansion, one.table
         expansion.tables[one.name] = table
         expansion.members |= {(one.name, member) for member in (*MEMBERS, *one.watched)}
@@ -178,22 +190,24 @@ class _Class:
             {n.name: kind for n, kind in actions},
         )
 
-    def _add_methods(self, one: Translation, methods: list[Any], kinds: dict[str, Kind]) -> None:
+    def _add_methods(
+        self, one: ProcessTranslator, methods: list[Any], kinds: dict[str, Kind]
+    ) -> None:
         for name, function in compiled(methods, one.main, one.graph.names.enclosed).items():
             function.__qualname__ = f"{self.spec.__qualname__}.{name}"
             self._set(
                 name,
-                marker(Mark("action", kinds[name]))(function) if name in kinds else function,
+                marker(MethodRole("action", kinds[name]))(function) if name in kinds else function,
                 one,
             )
         self.expansion.actions |= kinds.keys()
 
-    def _set(self, name: str, value: object, one: Translation) -> None:
+    def _set(self, name: str, value: object, one: ProcessTranslator) -> None:
         owners = [o for o in self.spec.__mro__ if name in (*vars(o), *inspect.get_annotations(o))]
         theirs = [o for o in owners if name not in expansion_of(o).generated]
         if name in self.expansion.generated or len(theirs) > name.endswith(HOOK):
             message = f"the process {one.name} needs the name {name}, which is taken"
-            raise RefusedError(
+            raise Untranslatable(
                 one.main.node, message, "rename the attribute, the local or the point"
             )
         self.expansion.generated.add(name)
@@ -209,7 +223,7 @@ class _Class:
                     found[named[1]] = next(iter(bound.get(owner, {}).values()), Node)
         return found
 
-    def _hosts(self, one: Translation, prefix: str) -> list[int]:
+    def _hosts(self, one: ProcessTranslator, prefix: str) -> list[int]:
         """The position of the parameter that is the node on which a process runs, if it has one."""
         bound = type_variables(self.spec).get(self.expansion.owners[one.name], {})
         types = [bound.get(hint, hint) for hint in one.key_types()]
@@ -221,7 +235,7 @@ class _Class:
         ]
         return [at for at, hint in nodes[:1] if issubclass(hint, crashing) or hint is Node]
 
-    def _add_crashes(self, made: list[Translation]) -> None:
+    def _add_crashes(self, made: list[ProcessTranslator]) -> None:
         for prefix in self._crashing:
             hosted = [(one, at) for one in made for at in self._hosts(one, prefix)]
             body = [line for one, at in hosted for line in self._crashed(one, at, prefix)]
@@ -229,13 +243,13 @@ class _Class:
             if body and {"super", "crash_node", prefix + HOOK}.isdisjoint(crash.__code__.co_names):
                 advice = f"call `super().{prefix}crash_node(node)`, or `self.{prefix}{HOOK}(node)`"
                 message = "this crash would leave the node's processes as they are"
-                raise RefusedError(Function.read(crash, None).node, message, advice)
+                raise Untranslatable(ParsedFunction.read(crash, None).node, message, advice)
             if body:
                 hook: Any = code(f"def {prefix}{HOOK}(self, node): pass")[0]
                 hook.body = body
                 self._add_methods(hosted[0][0], [hook], {})
 
-    def _crashed(self, one: Translation, at: int, prefix: str) -> Iterator[ast.stmt]:
+    def _crashed(self, one: ProcessTranslator, at: int, prefix: str) -> Iterator[ast.stmt]:
         single = len(one.graph.parameters) == 1
         given = (
             "node" if single else ", ".join(f"key[{n}]" for n in range(len(one.graph.parameters)))
@@ -250,7 +264,7 @@ class _Class:
         loop.body[0].body = code(text)
         yield loop
 
-    def _add_ending(self, made: list[Translation]) -> None:
+    def _add_ending(self, made: list[ProcessTranslator]) -> None:
         """Add the step that PlusCal calls `Terminating`, unless some process can never end."""
         stopped = {one.name for one in made if "stop" in self._watched(one.name)}
         stopped |= {one.name for one in made for p in self._crashing if self._hosts(one, p)}

@@ -13,13 +13,13 @@ from typing import Any
 from ...support.files import lines_of
 from ..base import source_maps
 from ..base.diagnostics import read_source, syntax_tree
-from ..base.kinds import Span
+from ..base.kinds import SourceSpan
 from ..declare.parts import written_in
-from .source import Function, RefusedError, code, origin, span_of
+from .source import ParsedFunction, Untranslatable, code, origin, span_of
 
 
 def compiled(
-    methods: list[ast.FunctionDef], main: Function, enclosed: Mapping[str, Any]
+    methods: list[ast.FunctionDef], main: ParsedFunction, enclosed: Mapping[str, Any]
 ) -> dict[str, Any]:
     """The functions by name. They have the globals of the process, and `enclosed` names."""
     home = main.python.__code__.co_filename
@@ -39,7 +39,7 @@ def compiled(
             made = compile(ast.Module([*future, parsed], []), path, "exec")
     except (SyntaxError, RecursionError, MemoryError) as error:
         advice = "move loops and `try` blocks without a point into plain helpers"
-        raise RefusedError(main.node, f"a step is nested too deeply: {error}", advice) from None
+        raise Untranslatable(main.node, f"a step is nested too deeply: {error}", advice) from None
     linecache.cache[path] = len(text), None, text.splitlines(keepends=True), path
     _map(outer, parsed, path, lines_of(text), origin(main.node))
     scope: dict[str, Any] = {}
@@ -49,10 +49,10 @@ def compiled(
 
 def _map(written: ast.AST, parsed: ast.AST, path: str, text: list[str], first: Any) -> None:
     """Note the origin of each piece. One that has none gets an empty place nearby."""
-    pieces: dict[Span, Span] = {}
-    lines: dict[int, Span] = {}
+    pieces: dict[SourceSpan, SourceSpan] = {}
+    lines: dict[int, SourceSpan] = {}
 
-    def note(one: ast.AST, twin: ast.AST, near: Span) -> None:
+    def note(one: ast.AST, twin: ast.AST, near: SourceSpan) -> None:
         inner = (origin(part) for part in ast.iter_child_nodes(one) if isinstance(part, ast.expr))
         near = origin(one) or next(filter(None, inner), near)
         if hasattr(twin, "lineno"):

@@ -8,18 +8,18 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from typing import Any
 
-from ..base.kinds import Span
+from ..base.kinds import SourceSpan
 from ..declare.members import MISSING
 from ..declare.parts import members_of
 from . import loops
-from .awaits import Awaits, assignment, waits
-from .declaration import Process, kind_of, point
+from .awaits import AwaitHoister, assignment, waits
+from .declaration import ProcessMethod, kind_of, point
 from .loop_sources import require_snapshot
-from .nodes import Branch, Handler, Loop, Node, Run, Stop
+from .nodes import AwaitNode, BasicBlock, BranchNode, ExceptHandler, FlowNode, LoopHeader
 from .source import (
-    Function,
-    Names,
-    RefusedError,
+    ParsedFunction,
+    ProcessScope,
+    Untranslatable,
     binding_field,
     code,
     expression,
@@ -35,41 +35,41 @@ MOST_STATEMENTS = 20_000
 
 
 @dataclass(frozen=True)
-class Context:
+class JumpTargets:
     """The targets of the jumps out of a block, and the calls that lead to it."""
 
-    functions: tuple[Function, ...]
-    calls: tuple[Span, ...]
-    returns: Node
+    functions: tuple[ParsedFunction, ...]
+    calls: tuple[SourceSpan, ...]
+    returns: FlowNode
     result: str = ""  # the local for the value of `return`
-    breaks: Node | None = None
-    continues: Node | None = None
-    handlers: tuple[Handler, ...] = ()
-    heads: tuple[Node, ...] = ()
+    breaks: FlowNode | None = None
+    continues: FlowNode | None = None
+    handlers: tuple[ExceptHandler, ...] = ()
+    heads: tuple[FlowNode, ...] = ()
     handling: ast.ExceptHandler | None = None
     body: tuple[ast.stmt, ...] = ()  # of the innermost function
 
 
-class Graph:
+class ControlFlowGraph:
     """The graph of a process in a class. `rebound` are the attributes that some code assigns."""
 
-    def __init__(self, spec: type, main: Function, rebound: Callable[[str], bool]) -> None:
+    def __init__(self, spec: type, main: ParsedFunction, rebound: Callable[[str], bool]) -> None:
         self.spec, self._rebound = spec, rebound
-        self.names = Names(main)
+        self.names = ProcessScope(main)
         given = main.node.args
         if given.defaults or given.vararg or given.kwarg or given.kwonlyargs or not given.args:
             advice = "write `self` first, and then plain names with types"
-            raise RefusedError(main.node, "a process cannot have such parameters", advice)
+            raise Untranslatable(main.node, "a process cannot have such parameters", advice)
         self.own, *self.parameters = (self.names.of(main, one.arg) for one in given.args)
         for one in given.args:
             if one.arg in main.assigned:
                 message = f"{one.arg} names the instance of the process, so it cannot be assigned"
-                raise RefusedError(one, message, "assign to a local with another name")
+                raise Untranslatable(one, message, "assign to a local with another name")
         self._parts = members_of(spec)
         self.loops: set[str] = set()
-        self._awaits, self._size = Awaits(self.names, self._is_stable), 0
-        self.end = Node()
-        self.entry = Node([self._body({}, Context((main,), (), self.end))])
+        self._awaits, self._size = AwaitHoister(self.names, self._is_stable), 0
+        self.end = FlowNode()
+        self.entry = FlowNode([self._body({}, JumpTargets((main,), (), self.end))])
 
     def _is_stable(self, node: ast.expr) -> bool:
         if isinstance(node, ast.Attribute) and name_of(node.value) == self.own:
@@ -78,7 +78,7 @@ class Graph:
         fixed = isinstance(node, ast.Constant) or name_of(node) in self.parameters
         return fixed or self.names.value(node) is not MISSING
 
-    def _body(self, same: dict[str, ast.expr], context: Context) -> Node:
+    def _body(self, same: dict[str, ast.expr], context: JumpTargets) -> FlowNode:
         function = context.functions[-1]
 
         def resolved(node: Any) -> Any:
@@ -108,15 +108,15 @@ class Graph:
         for owner in classes[classes.index(behind) + 1 if behind else 0 :]:
             if name in vars(owner):
                 return owner
-        raise RefusedError(at, f"{self.spec.__name__} has no method {name!r}")
+        raise Untranslatable(at, f"{self.spec.__name__} has no method {name!r}")
 
-    def block(self, statements: list[ast.stmt], then: Node, context: Context) -> Node:
+    def block(self, statements: list[ast.stmt], then: FlowNode, context: JumpTargets) -> FlowNode:
         """The first node of some statements."""
         plain: list[ast.stmt] = []
         for one in reversed(statements):
             self._size += 1
             if self._size > MOST_STATEMENTS:
-                raise RefusedError(self.names.main.node, "this process is too large", "split it")
+                raise Untranslatable(self.names.main.node, "this process is too large", "split it")
             match one:
                 case ast.Pass() | ast.Expr(ast.Constant()) | ast.AnnAssign(value=None):
                     continue
@@ -127,13 +127,15 @@ class Graph:
                 plain.insert(0, one)
         return self._run(plain, then, context)
 
-    def _run(self, statements: list[ast.stmt], then: Node, context: Context) -> Node:
+    def _run(self, statements: list[ast.stmt], then: FlowNode, context: JumpTargets) -> FlowNode:
         harmless = ast.Assign | ast.Name | ast.Constant
         parts = (part for one in statements for part in ast.walk(one))
         safe = all(isinstance(part, harmless) or not origin(part) for part in parts)
-        return Run([then], statements, () if safe else context.handlers) if statements else then
+        return (
+            BasicBlock([then], statements, () if safe else context.handlers) if statements else then
+        )
 
-    def _statement(self, node: ast.stmt, then: Node, context: Context) -> Node:
+    def _statement(self, node: ast.stmt, then: FlowNode, context: JumpTargets) -> FlowNode:
         match node:
             case ast.Break() | ast.Continue():
                 target = context.breaks if isinstance(node, ast.Break) else context.continues
@@ -145,7 +147,7 @@ class Graph:
             case ast.Raise(None):
                 return self._raise_again(node, context)
             case ast.Raise() if not waits(node):
-                return Run([], [node], context.handlers)
+                return BasicBlock([], [node], context.handlers)
             case ast.If(test, body, orelse):
                 arms = [self.block(one, then, context) for one in (body, orelse)]
                 return self._branch(test, arms, context)
@@ -157,7 +159,7 @@ class Graph:
                 return self._try(node, then, context)
             case ast.With() | ast.AsyncWith() | ast.AsyncFor() | ast.TryStar():
                 message = "a process cannot wait in this statement, or jump out of it"
-                raise RefusedError(node, message, "write `try` with `finally`, or a plain loop")
+                raise Untranslatable(node, message, "write `try` with `finally`, or a plain loop")
             case ast.Expr(ast.Await(call)) | ast.Assign([ast.Name()], ast.Await(call)):
                 if not waits(call):
                     return self._await(
@@ -165,7 +167,7 @@ class Graph:
                     )
         return self.block(self._awaits.statement(node), then, context)
 
-    def _branch(self, test: ast.expr, arms: list[Node], context: Context) -> Node:
+    def _branch(self, test: ast.expr, arms: list[FlowNode], context: JumpTargets) -> FlowNode:
         if isinstance(test, ast.Constant):
             return arms[not test.value]
         first, test = self._awaits.test(test)
@@ -173,16 +175,16 @@ class Graph:
             name = self.names.local("test", "test")
             first.append(assignment(name, expression("True if TEST else False", TEST=test)))
             test = expression(name)
-        return self.block(first, Branch(arms, statement=ast.If(test, [], [])), context)
+        return self.block(first, BranchNode(arms, statement=ast.If(test, [], [])), context)
 
-    def _match(self, node: ast.Match, then: Node, context: Context) -> Node:
+    def _match(self, node: ast.Match, then: FlowNode, context: JumpTargets) -> FlowNode:
         for guard in (one.guard for one in node.cases if one.guard):
             failing = any(
                 isinstance(o, ast.Call | ast.Subscript | ast.BinOp) for o in within(guard)
             )
             if waits(guard) or (context.handlers and failing):
                 message = "this guard may wait, or raise an exception inside a `try`"
-                raise RefusedError(guard, message, "test it with an `if` inside the case")
+                raise Untranslatable(guard, message, "test it with an `if` inside the case")
         first, subject = self._awaits.test(node.subject)
         if context.handlers and not isinstance(subject, ast.Name):
             name = self.names.local((origin(node), "subject"), "subject")
@@ -195,7 +197,9 @@ class Graph:
         last = cases[-1].pattern
         always = isinstance(last, ast.MatchAs) and not last.pattern and not cases[-1].guard
         statement = standing_for(ast.Match(subject, cases), node)
-        return self.block(first, Branch(arms + [then] * (not always), statement=statement), context)
+        return self.block(
+            first, BranchNode(arms + [then] * (not always), statement=statement), context
+        )
 
     def _captures(self, case: ast.match_case) -> Iterator[ast.stmt]:
         """Capture into other names, and assign from those: the compiler ends them with a case."""
@@ -205,7 +209,7 @@ class Graph:
                 setattr(one, field, caught := self.names.local((name, "case"), f"{name}_case"))
                 yield assignment(name, expression(caught))
 
-    def _loop(self, node: ast.For | ast.While, then: Node, context: Context) -> Node:
+    def _loop(self, node: ast.For | ast.While, then: FlowNode, context: JumpTargets) -> FlowNode:
         if isinstance(node, ast.For) and waits(node.iter):
             first, values = self._awaits.test(node.iter)
             again = ast.For(node.target, values, node.body, node.orelse, lineno=0)
@@ -216,19 +220,19 @@ class Graph:
             require_snapshot(node, context.body, self.own, self._callee)
         first, test, taking, rounds, rest = loops.as_while(node, self.names, self._is_stable)
         self.loops.add(rest)
-        head = Loop(statement=node, outer=context.heads, rounds=rounds)
+        head = LoopHeader(statement=node, outer=context.heads, rounds=rounds)
         inner = replace(context, breaks=then, continues=head, heads=(*context.heads, head))
         body = self.block(node.body, head, inner)
         arms = [self.block(taking, body, inner), self.block(node.orelse, then, context)]
         head.successors = [self._branch(test, arms, inner)]
         return self.block(first, head, context)
 
-    def _try(self, node: ast.Try, then: Node, context: Context) -> Node:
+    def _try(self, node: ast.Try, then: FlowNode, context: JumpTargets) -> FlowNode:
         inner = context
         if final := node.finalbody:
             for one in (jump for part in final for jump in loops.jumps(part)):
                 if not isinstance(one, ast.Raise):
-                    raise RefusedError(one, "a jump out of `finally`", "move it below the `try`")
+                    raise Untranslatable(one, "a jump out of `finally`", "move it below the `try`")
             outside = replace(context, handling=None)
 
             def through(target: Any) -> Any:
@@ -243,14 +247,16 @@ class Graph:
                 handlers=tuple(replace(one, body=through(one.body)) for one in context.handlers),
             )
         own = tuple(
-            Handler(one.type, one.name, self.block(one.body, then, replace(inner, handling=one)))
+            ExceptHandler(
+                one.type, one.name, self.block(one.body, then, replace(inner, handling=one))
+            )
             for one in node.handlers
         )
         everything = any(one.type is None for one in node.handlers)
         catching = replace(inner, handlers=own if everything else own + inner.handlers)
         return self.block(node.body, self.block(node.orelse, then, inner), catching)
 
-    def _raise_again(self, node: ast.stmt, context: Context) -> Node:
+    def _raise_again(self, node: ast.stmt, context: JumpTargets) -> FlowNode:
         """A bare `raise`. The state keeps no exception, so its class has to decide the handler."""
         caught = self._classes(context.handling.type) if context.handling else None
         for handler in context.handlers:
@@ -269,14 +275,14 @@ class Graph:
             ):
                 return handler.body
             advice = "raise a new exception, as in `raise Failed from None`"
-            raise RefusedError(node, "it is not clear which `except` takes this `raise`", advice)
+            raise Untranslatable(node, "it is not clear which `except` takes this `raise`", advice)
         what = (
             ast.unparse(context.handling.type)
             if context.handling and context.handling.type
             else "an exception"
         )
         failure = self.names.constant("RuntimeError", RuntimeError)
-        return Run(
+        return BasicBlock(
             [], [standing_for(code(f"raise {failure}({what + ' is raised again'!r})")[0], node)]
         )
 
@@ -286,7 +292,7 @@ class Graph:
         found = tuple(map(self.names.value, node.elts if isinstance(node, ast.Tuple) else [node]))
         return found if all(isinstance(one, type) for one in found) else None
 
-    def _await(self, call: ast.expr, target: str, then: Node, context: Context) -> Node:
+    def _await(self, call: ast.expr, target: str, then: FlowNode, context: JumpTargets) -> FlowNode:
         called, owner, given = MISSING, None, list[ast.expr]()
         if isinstance(call, ast.Call):
             called = self.names.value(call.func)
@@ -294,16 +300,16 @@ class Graph:
                 case ast.Attribute(ast.Name(self.own) as own, name):
                     owner, given = self._owner(name, None, call), [own]
                     called = vars(owner)[name]
-                    if isinstance(called, Process):
+                    if isinstance(called, ProcessMethod):
                         message = f"{name} is a process, which runs by itself"
-                        raise RefusedError(call, message, "move the common code into a helper")
+                        raise Untranslatable(call, message, "move the common code into a helper")
                 case ast.Attribute(inner, name) if self.names.value(inner) in self.spec.__mro__:
                     owner = next(
                         (o for o in self.names.value(inner).__mro__ if name in vars(o)), None
                     )
         if isinstance(called, staticmethod):
             called, given = called.__func__, []
-        called = called.function if isinstance(called, Process) else called
+        called = called.function if isinstance(called, ProcessMethod) else called
         if isinstance(call, ast.Call) and called is point:
             then = self.block(code(f"{target} = None" if target else ""), then, context)
             return self._point(call, then, context)
@@ -312,20 +318,22 @@ class Graph:
             advice = (
                 "await `point(...)`, an `async def` of the spec, or one defined above the class"
             )
-            raise RefusedError(call, f"a process cannot await `{ast.unparse(call)}`", advice)
+            raise Untranslatable(call, f"a process cannot await `{ast.unparse(call)}`", advice)
         if any(one.python is called for one in context.functions):
-            raise RefusedError(call, f"{called.__name__} awaits itself", "write a loop")
-        return self._call(Function.read(called, owner, call), call, given, target, then, context)
+            raise Untranslatable(call, f"{called.__name__} awaits itself", "write a loop")
+        return self._call(
+            ParsedFunction.read(called, owner, call), call, given, target, then, context
+        )
 
     def _call(
         self,
-        function: Function,
+        function: ParsedFunction,
         call: ast.Call,
         given: list[ast.expr],
         target: str,
-        then: Node,
-        context: Context,
-    ) -> Node:
+        then: FlowNode,
+        context: JumpTargets,
+    ) -> FlowNode:
         same, first = dict[str, ast.expr](), []
         arguments = _arguments(function.python, call, given)
         assigns = any(isinstance(one, ast.NamedExpr) for one in ast.walk(call))
@@ -346,18 +354,18 @@ class Graph:
         then = self.block(code(f"{target} = {result}" if target else ""), then, context)
         place = origin(call)
         assert place is not None
-        inner = Context((*context.functions, function), (*context.calls, place), then, result)
+        inner = JumpTargets((*context.functions, function), (*context.calls, place), then, result)
         inner = replace(inner, handlers=context.handlers, heads=context.heads)
         return self.block(first, self._body(same, inner), context)
 
-    def _point(self, call: ast.Call, then: Node, context: Context) -> Node:
+    def _point(self, call: ast.Call, then: FlowNode, context: JumpTargets) -> FlowNode:
         given, place = _arguments(point, call, []), origin(call)
         assert place is not None
         name = getattr(given["name"], "value", given["name"])
         if not isinstance(name, str) or not (name.isascii() and f"_{name}".isidentifier()):
-            raise RefusedError(call, "the name of a point is one word in quotes", 'write "read"')
+            raise Untranslatable(call, "the name of a point is one word in quotes", 'write "read"')
         helper = context.functions[-1].node.name.strip("_") if context.calls else ""
-        made = Stop([then], name=name, helper=helper, calls=(*context.calls, place))
+        made = AwaitNode([then], name=name, helper=helper, calls=(*context.calls, place))
         match given["until"]:
             case ast.Lambda(arguments, body) if not ast.unparse(arguments):
                 made.until = body
@@ -367,15 +375,17 @@ class Graph:
                 made.until = standing_for(ast.Call(test, [], []), test)
             case ast.expr() as test if getattr(test, "value", test) is not None:
                 advice = f"write `until=lambda: {ast.unparse(test)}`"
-                raise RefusedError(
+                raise Untranslatable(
                     test, "the condition has to be evaluated again and again", advice
                 )
         if made.until and any(isinstance(one, ast.NamedExpr) for one in within(made.until)):
-            raise RefusedError(made.until, "`:=` in a condition", "assign it after the point")
+            raise Untranslatable(made.until, "`:=` in a condition", "assign it after the point")
         if isinstance(kind := given["kind"], ast.expr):
             made.kind = kind_of(self.names.value(kind))
             if made.kind is None:
-                raise RefusedError(kind, "kind is the decorator of a step", "write `kind=timeout`")
+                raise Untranslatable(
+                    kind, "kind is the decorator of a step", "write `kind=timeout`"
+                )
         return made
 
 
@@ -386,11 +396,11 @@ def _arguments(function: Any, call: ast.Call, given: list[ast.expr]) -> dict[str
     starred = "" in named or any(isinstance(one, ast.Starred) for one in call.args)
     if starred or any("VAR" in one.kind.name for one in signature.parameters.values()):
         advice = "give each argument a parameter of its own, and take decorators off the helper"
-        raise RefusedError(call, "a process cannot await a call with `*` or `**`", advice)
+        raise Untranslatable(call, "a process cannot await a call with `*` or `**`", advice)
     try:
         signature.bind(*given, *call.args, **named)
     except TypeError as error:
-        raise RefusedError(call, f"{function.__name__}(): {error}") from None
+        raise Untranslatable(call, f"{function.__name__}(): {error}") from None
     found: dict[str, Any] = dict(zip(signature.parameters, (*given, *call.args), strict=False))
     found |= named
     return found | {n: one.default for n, one in signature.parameters.items() if n not in found}

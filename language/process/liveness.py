@@ -5,13 +5,13 @@ from __future__ import annotations
 import ast
 from collections.abc import Callable, Iterable, Iterator
 
-from .nodes import Branch, Node, Run, Stop, reachable
-from .source import COMPREHENSIONS, SCOPES, RefusedError, binding_field, bound_in, name_of
+from .nodes import AwaitNode, BasicBlock, BranchNode, FlowNode, reachable
+from .source import COMPREHENSIONS, SCOPES, Untranslatable, binding_field, bound_in, name_of
 
 Known = frozenset[str]
 
 
-class _Flow:
+class _LiveLocalsScan:
     """Follows some syntax in the order in which it runs, with the names that are surely assigned.
 
     `reads` are the others that it may read. Where the end is not reached, every name is known.
@@ -102,26 +102,26 @@ class _Flow:
         return self.block(ast.iter_child_nodes(node), known)
 
 
-def _edges(node: Node, every: Known) -> tuple[set[str], list[tuple[Node, Known]]]:
+def _edges(node: FlowNode, every: Known) -> tuple[set[str], list[tuple[FlowNode, Known]]]:
     """The locals that a node reads, and its successors, each with those assigned on the way."""
-    flow, none = _Flow(every), Known()
+    flow, none = _LiveLocalsScan(every), Known()
     assigned = [none] * len(node.edges())
     match node:
-        case Run(successors, statements, handlers):
+        case BasicBlock(successors, statements, handlers):
             assigned = [flow.block(statements)] * len(successors)
             assigned += [flow.block([one.classes]) | {one.name or ""} for one in handlers]
-        case Branch(statement=ast.If(test)):
+        case BranchNode(statement=ast.If(test)):
             assigned = [flow.block([test])] * 2
-        case Branch(statement=ast.Match(subject, cases)):
+        case BranchNode(statement=ast.Match(subject, cases)):
             known = flow.block([subject])
             assigned = [*(flow.block([one], known) for one in cases), known]
-        case Stop(until=until):
+        case AwaitNode(until=until):
             flow.block([until])
     return flow.reads, list(zip(node.edges(), assigned, strict=False))
 
 
 def _settled(
-    found: dict[Node, set[str]], gains: Callable[[], Iterator[tuple[Node, set[str]]]]
+    found: dict[FlowNode, set[str]], gains: Callable[[], Iterator[tuple[FlowNode, set[str]]]]
 ) -> None:
     size = -1
     while size != (size := sum(map(len, found.values()))):
@@ -129,10 +129,10 @@ def _settled(
             found[node] |= more
 
 
-def live_locals(entry: Node, every: Known) -> dict[Node, set[str]]:
+def live_locals(entry: FlowNode, every: Known) -> dict[FlowNode, set[str]]:
     """The live locals that surely have a value at each node.
 
-    Raises RefusedError for a local that cannot be kept at a point.
+    Raises Untranslatable for a local that cannot be kept at a point.
     """
     nodes = [entry, *reachable(entry)]
     effects = {node: _edges(node, every) for node in nodes}
@@ -142,19 +142,21 @@ def live_locals(entry: Node, every: Known) -> dict[Node, set[str]]:
     unset = {node: set(every if node is entry else ()) for node in nodes}
     _settled(unset, lambda: ((to, unset[node] - assigned) for node, to, assigned in edges))
     unfit = dict(_unfit(nodes))
-    for stop in (one for one in nodes if isinstance(one, Stop)):
+    for stop in (one for one in nodes if isinstance(one, AwaitNode)):
         for name in sorted(live[stop] & unfit.keys()):
             message = f"{name} is {unfit[name]}, which cannot be kept across this point"
-            raise RefusedError(stop.calls[-1], message, "keep the plain values that you need of it")
+            raise Untranslatable(
+                stop.calls[-1], message, "keep the plain values that you need of it"
+            )
         for name in sorted(live[stop] & unset[stop]):
             message = f"{name} may have no value at this point, and is read later"
-            raise RefusedError(stop.calls[-1], message, f"assign it first: `{name} = None`")
+            raise Untranslatable(stop.calls[-1], message, f"assign it first: `{name} = None`")
     return {node: live[node] - unset[node] for node in nodes}
 
 
-def _unfit(nodes: list[Node]) -> Iterator[tuple[str, str]]:
+def _unfit(nodes: list[FlowNode]) -> Iterator[tuple[str, str]]:
     """The locals whose values are no state, each with what it holds."""
-    for run in (one for one in nodes if isinstance(one, Run)):
+    for run in (one for one in nodes if isinstance(one, BasicBlock)):
         yield from ((one.name, "an exception") for one in run.handlers if one.name)
         for node in (part for one in run.statements for part in ast.walk(one)):
             match node:

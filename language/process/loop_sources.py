@@ -10,7 +10,7 @@ import inspect
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
-from .source import Function, RefusedError, name_of
+from .source import ParsedFunction, Untranslatable, name_of
 
 Path = tuple[str, int]
 """A local, and the number of look-ups that lead from it to an object."""
@@ -47,10 +47,10 @@ def require_snapshot(node: ast.For, around: Iterable[ast.stmt], own: str, callee
             isinstance(source, ast.GeneratorExp)
             or getattr(called, "attr", name_of(called)) in _LAZY
         ):
-            raise RefusedError(source, "an iterator cannot be kept across a point", advice)
+            raise Untranslatable(source, "an iterator cannot be kept across a point", advice)
         if (path := _path(source))[0] not in ("", own):
             for one in _changes(node.body, _aliases({path}, around), callee, ()):
-                raise RefusedError(one, "the loop may change what it runs over", advice)
+                raise Untranslatable(one, "the loop may change what it runs over", advice)
 
 
 def _path(node: ast.AST) -> Path:
@@ -118,7 +118,7 @@ def _passes_on(call: ast.Call, paths: set[Path], callee: Callee, active: tuple[A
     given += [(one.arg or "", one.value) for one in call.keywords]
     if not (inner := {(name, more) for name, value in given for more in _below(value, paths)}):
         return False
-    function = Function.read(called, None, call)
+    function = ParsedFunction.read(called, None, call)
     body, first = function.node.body, called.__code__.co_varnames[0]
 
     def from_there(node: ast.expr) -> tuple[Any, int]:

@@ -10,8 +10,8 @@ from typing import NamedTuple
 from .awaits import assignment, waits
 from .source import (
     SCOPES,
-    Names,
-    RefusedError,
+    ProcessScope,
+    Untranslatable,
     code,
     expression,
     name_of,
@@ -52,10 +52,10 @@ def require_end(node: ast.stmt) -> None:
         leaving = ast.Break | ast.Return | ast.Raise | ast.Assert | ast.Call | ast.Subscript
         endless = isinstance(loop.test, ast.Constant) and loop.test.value
         if endless and not any(isinstance(one, leaving) for one in within(loop)):
-            raise RefusedError(loop, NO_POINT, ADD_POINT)
+            raise Untranslatable(loop, NO_POINT, ADD_POINT)
 
 
-def returning(node: ast.Return, names: Names, result: str) -> ast.stmt:
+def returning(node: ast.Return, names: ProcessScope, result: str) -> ast.stmt:
     """The statement that evaluates the value of a `return`, into the local `result` if any."""
     value = node.value or ast.Constant(None)
     if not (result or isinstance(value, ast.Constant | ast.Call | ast.Await)):
@@ -63,22 +63,22 @@ def returning(node: ast.Return, names: Names, result: str) -> ast.stmt:
     return standing_for(assignment(result, value) if result else ast.Expr(value), node)
 
 
-def without_jumps(node: ast.For | ast.While, names: Names, result: str) -> list[ast.stmt]:
+def without_jumps(node: ast.For | ast.While, names: ProcessScope, result: str) -> list[ast.stmt]:
     """A loop without a point that notes how it ends, and then the statements that act on it."""
-    way = names.local((origin(node), "way"), "way")
+    outcome = names.local((origin(node), "way"), "way")
     loop = rebuilt(node)
-    later = [ast.If(expression(f"{way} == 1"), loop.orelse, [])] if loop.orelse else []
-    loop.orelse = code(f"{way} = 1") if loop.orelse else []
+    later = [ast.If(expression(f"{outcome} == 1"), loop.orelse, [])] if loop.orelse else []
+    loop.orelse = code(f"{outcome} = 1") if loop.orelse else []
     leaving = [one for part in loop.body for one in jumps(part, in_loop=True, nested=True)]
     for one in (one for one in leaving if isinstance(one, ast.Raise)):
-        raise RefusedError(one, "a bare `raise` inside a loop", "move it below the loop")
+        raise Untranslatable(one, "a bare `raise` inside a loop", "move it below the loop")
 
     def rewritten(block: list[ast.stmt]) -> Iterator[ast.stmt]:
         for one in block:
             inner_loop = isinstance(one, ast.For | ast.While) and jumps(one, in_loop=True)
             if isinstance(one, ast.Return):
                 yield returning(one, names, result)
-                yield from (*code(f"{way} = 2"), ast.Break())
+                yield from (*code(f"{outcome} = 2"), ast.Break())
                 continue
             parts = [one, *getattr(one, "handlers", ()), *getattr(one, "cases", ())]
             for part in () if isinstance(one, SCOPES) else parts:
@@ -86,19 +86,19 @@ def without_jumps(node: ast.For | ast.While, names: Names, result: str) -> list[
                     setattr(part, field, list(rewritten(getattr(part, field))))
             yield one
             if inner_loop:
-                yield ast.If(expression(f"{way} == 2"), [ast.Break()], [])
+                yield ast.If(expression(f"{outcome} == 2"), [ast.Break()], [])
 
     loop.body = list(rewritten(loop.body))
-    first = code(f"{way} = 0")
+    first = code(f"{outcome} = 0")
     if leaving:
         first += code(f"{result} = None" if result else "")
         later.append(
-            ast.If(expression(f"{way} == 2"), [ast.Return(expression(result or "None"))], [])
+            ast.If(expression(f"{outcome} == 2"), [ast.Return(expression(result or "None"))], [])
         )
     return [*first, loop, *later]
 
 
-class While(NamedTuple):
+class LoweredLoop(NamedTuple):
     """A loop as the statements before it, a test, and the statements that begin each round."""
 
     first: list[ast.stmt]
@@ -109,13 +109,13 @@ class While(NamedTuple):
 
 
 def as_while(
-    node: ast.For | ast.While, names: Names, is_stable: Callable[[ast.expr], bool]
-) -> While:
+    node: ast.For | ast.While, names: ProcessScope, is_stable: Callable[[ast.expr], bool]
+) -> LoweredLoop:
     """Make a loop's progress a value: a `for` counts through a `range`, or keeps what is left."""
     if isinstance(node, ast.While):
-        return While([], node.test, [])
+        return LoweredLoop([], node.test, [])
     if waits(node.target):
-        raise RefusedError(node.target, "`await` cannot stand in the target of a loop")
+        raise Untranslatable(node.target, "`await` cannot stand in the target of a loop")
     word = next(filter(None, map(name_of, ast.walk(node.target))), "").strip("_") or "round"
     at, end, rest, item = (
         names.local((origin(node), role), f"{word}_{role}")
@@ -130,13 +130,15 @@ def as_while(
         if not is_stable(high):
             first, high = [*first, assignment(end, high)], expression(end)
         test = expression(f"{at} {'<' if step > 0 else '>'} HIGH", HIGH=high)
-        return While(first, test, [*code(f"{item} = {at}; {at} = {at} + {step}"), target], rounds)
+        return LoweredLoop(
+            first, test, [*code(f"{item} = {at}; {at} = {at} + {step}"), target], rounds
+        )
     first = [assignment(rest, standing_for(expression("[*ALL]", ALL=node.iter), node.iter))]
     taking = [*code(f"{item} = {rest}[0]; {rest} = {rest}[1:]"), target]
-    return While(first, expression(rest), taking, rest=rest)
+    return LoweredLoop(first, expression(rest), taking, rest=rest)
 
 
-def _range(node: ast.expr, names: Names) -> tuple[ast.expr, ast.expr, int] | None:
+def _range(node: ast.expr, names: ProcessScope) -> tuple[ast.expr, ast.expr, int] | None:
     """The ends and the step of a `range` whose step is a literal."""
     match node:
         case ast.Call(called, [_, *_] as given, []) if names.value(called) is range:

@@ -12,8 +12,8 @@ from typing import Any, TypeVar
 
 from ...support.files import lines_of
 from ..base.diagnostics import Code, Diagnostic, read_source, syntax_tree
-from ..base.kinds import Span
-from ..base.source_maps import original
+from ..base.kinds import SourceSpan
+from ..base.source_maps import original_span
 from ..declare.members import MISSING
 
 N = TypeVar("N", bound=ast.AST)
@@ -24,20 +24,20 @@ MEMBERS = "pc", "at", "ended", "stop", "reset"
 """The names that `self.worker` has besides the locals."""
 
 
-class RefusedError(Exception):
+class Untranslatable(Exception):
     """A piece of a process that cannot be translated with the meaning that CPython gives it."""
 
-    def __init__(self, at: ast.AST | Span | None, message: str, advice: str = "") -> None:
+    def __init__(self, at: ast.AST | SourceSpan | None, message: str, advice: str = "") -> None:
         super().__init__(message)
         span = origin(at) if isinstance(at, ast.AST) else at
         self.diagnostic = Diagnostic(Code.DECLARATION, message, span, advice)
 
 
-class UnreadableError(RefusedError):
+class MissingSourceError(Untranslatable):
     """The source of a function cannot be had."""
 
 
-def origin(node: ast.AST) -> Span | None:
+def origin(node: ast.AST) -> SourceSpan | None:
     """The place in the author's files that some syntax comes from."""
     return getattr(node, "origin", None)
 
@@ -48,11 +48,11 @@ def standing_for(made: N, node: ast.AST) -> N:
     return made
 
 
-def span_of(node: Any, path: str, lines: list[str]) -> Span:
+def span_of(node: Any, path: str, lines: list[str]) -> SourceSpan:
     """The place of a parsed node. `ast` counts columns in UTF-8 bytes."""
     first = len(lines[node.lineno - 1].encode()[: node.col_offset].decode())
     last = len(lines[node.end_lineno - 1].encode()[: node.end_col_offset].decode())
-    return Span(path, node.lineno, first + 1, node.end_lineno, last + 1)
+    return SourceSpan(path, node.lineno, first + 1, node.end_lineno, last + 1)
 
 
 def rebuilt(syntax: Any, change: Callable[[Any], Any] = lambda node: node) -> Any:
@@ -110,7 +110,7 @@ def bound_in(node: ast.AST) -> set[str]:
 
 
 @dataclass(frozen=True)
-class Function:
+class ParsedFunction:
     """A function, its syntax, and the class that defines it."""
 
     python: Any
@@ -118,19 +118,19 @@ class Function:
     owner: type | None
 
     @classmethod
-    def read(cls, python: Any, owner: type | None, at: ast.AST | None = None) -> Function:
+    def read(cls, python: Any, owner: type | None, at: ast.AST | None = None) -> ParsedFunction:
         """Find the source of a function that is called `at` some place."""
         own = python.__code__
         try:
             text = read_source(own.co_filename)
             tree = syntax_tree(own.co_filename, text)
         except (OSError, SyntaxError, ValueError):
-            raise UnreadableError(at, f"{own.co_name} must be in a file") from None
+            raise MissingSourceError(at, f"{own.co_name} must be in a file") from None
         lines = lines_of(text)
 
         def placed(node: Any) -> Any:
             if hasattr(node, "lineno"):
-                node.origin = original(span_of(node, own.co_filename, lines))
+                node.origin = original_span(span_of(node, own.co_filename, lines))
             return node
 
         for node in (
@@ -141,7 +141,7 @@ class Function:
                 == own.co_firstlineno
             ):
                 return cls(python, rebuilt(node, placed), owner)
-        raise UnreadableError(at, f"the source of {own.co_name} is not in {own.co_filename}")
+        raise MissingSourceError(at, f"the source of {own.co_name} is not in {own.co_filename}")
 
     @property
     def locals(self) -> set[str]:
@@ -164,13 +164,13 @@ class Function:
         return self.python.__globals__.get(name, getattr(builtins, name, MISSING))
 
 
-class Names:
+class ProcessScope:
     """The one scope of a process and its helpers.
 
     Steps run in the module of the process. They get the names of other modules as `enclosed`.
     """
 
-    def __init__(self, main: Function) -> None:
+    def __init__(self, main: ParsedFunction) -> None:
         self.main = main
         self.locals: set[str] = set()
         self.enclosed: dict[str, Any] = {}
@@ -213,11 +213,11 @@ class Names:
                 return getattr(whole, name, MISSING)
         return MISSING
 
-    def of(self, function: Function, name: str) -> str:
+    def of(self, function: ParsedFunction, name: str) -> str:
         """The name here of a local of a function."""
         return self.local((function.python, name), f"{function.node.name.strip('_')}_{name}")
 
-    def body(self, function: Function, same: Mapping[str, ast.expr]) -> list[ast.stmt]:
+    def body(self, function: ParsedFunction, same: Mapping[str, ast.expr]) -> list[ast.stmt]:
         """The statements of a function in this scope. Some parameters are the `same` as others."""
         own, every = function.locals, list(ast.walk(function.node))
         taken = {o.arg for one in function.node.body for o in ast.walk(one) if type(o) is ast.arg}
@@ -237,10 +237,10 @@ class Names:
             match node:
                 case ast.Global() | ast.Import() | ast.ImportFrom():
                     advice = "import at the top of the file, and keep state in the spec"
-                    raise RefusedError(node, "a process cannot have this statement", advice)
+                    raise Untranslatable(node, "a process cannot have this statement", advice)
                 case ast.Name(name) | ast.arg(name) if name in same:
                     if isinstance(node, ast.arg) or not isinstance(node.ctx, ast.Load):
-                        raise RefusedError(node, f"{name} hides a parameter", "use another name")
+                        raise Untranslatable(node, f"{name} hides a parameter", "use another name")
                     return standing_for(rebuilt(same[name]), node)
                 case ast.Name(name):
                     node.id = renamed(name, node)
@@ -261,7 +261,7 @@ class Names:
         found: list[ast.stmt] = rebuilt(function.node.body, change)
         return found
 
-    def _outer(self, function: Function, name: str, at: ast.AST) -> str:
+    def _outer(self, function: ParsedFunction, name: str, at: ast.AST) -> str:
         python, value = function.python, function.outer(name)
         at_home = python.__globals__ is self.main.python.__globals__
         hidden = name in (*self.locals, *self.enclosed, *python.__code__.co_freevars)
@@ -269,5 +269,5 @@ class Names:
             self._taken.add(name)
             return name
         if value is MISSING:
-            raise RefusedError(at, f"{name} is not defined yet", "define it above the class")
+            raise Untranslatable(at, f"{name} is not defined yet", "define it above the class")
         return self.constant(name, value)

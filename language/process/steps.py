@@ -14,8 +14,8 @@ from graphlib import TopologicalSorter
 from typing import Any
 
 from .loops import ADD_POINT, NO_POINT
-from .nodes import Branch, Loop, Node, Run, Stop, reachable
-from .source import Names, RefusedError, code, expression, rebuilt, standing_for
+from .nodes import AwaitNode, BasicBlock, BranchNode, FlowNode, LoopHeader, reachable
+from .source import ProcessScope, Untranslatable, code, expression, rebuilt, standing_for
 
 Used = frozenset[str]
 
@@ -23,53 +23,55 @@ DEEPEST = 24
 """Nodes that are written one inside the other, at most: Python limits the nesting of blocks."""
 
 
-class Step:
+class StepCodeWriter:
     """`arrive` gives the statements for reaching a point or the end, from the names used so far."""
 
-    def __init__(self, names: Names, arrive: Callable[[Node, Used], list[ast.stmt]]) -> None:
+    def __init__(
+        self, names: ProcessScope, arrive: Callable[[FlowNode, Used], list[ast.stmt]]
+    ) -> None:
         self.names, self.arrive = names, arrive
         self.next = names.local("next", "next_block")
-        self._numbers: dict[Node, int] = {}
-        self.targets: set[Node] = set()  # the nodes that come after a test of a number
-        self._cycles: dict[Node, set[Node]] = {}
+        self._numbers: dict[FlowNode, int] = {}
+        self.targets: set[FlowNode] = set()  # the nodes that come after a test of a number
+        self._cycles: dict[FlowNode, set[FlowNode]] = {}
 
-    def code(self, first: Node) -> list[ast.stmt]:
+    def code(self, first: FlowNode) -> list[ast.stmt]:
         """The statements from a node on. Each way through them returns or raises."""
-        body = _Level(self, first, None).code(Used())
+        body = _AcyclicRegion(self, first, None).code(Used())
         return [*code(f"{self.next} = 0" if self._numbers else ""), *body]
 
-    def number(self, node: Node) -> int:
+    def number(self, node: FlowNode) -> int:
         """The number of a node that is jumped to."""
         return self._numbers.setdefault(node, len(self._numbers) + 1)
 
-    def cycle(self, head: Node) -> set[Node]:
+    def cycle(self, head: FlowNode) -> set[FlowNode]:
         """The nodes of the rounds of a loop that pass no point; none for any other node."""
-        if isinstance(head, Loop) and head not in self._cycles:
+        if isinstance(head, LoopHeader) and head not in self._cycles:
             ahead = list(reachable(head, lambda one: not (_arrives(one) or one in head.outer)))
             inside = [one for one in ahead if not (_arrives(one) or one in head.outer)]
             found = self._cycles[head] = {one for one in inside if one is head}
             while more := {one for one in inside if not found.isdisjoint(one.edges())} - found:
                 found |= more
             if found == set(ahead):
-                raise RefusedError(head.statement, NO_POINT, ADD_POINT)
+                raise Untranslatable(head.statement, NO_POINT, ADD_POINT)
         return self._cycles.get(head, set())
 
 
-class _Level:
+class _AcyclicRegion:
     """A step, or a round of the loop of a `head`. With each inner loop as a node, it is acyclic."""
 
-    def __init__(self, step: Step, first: Node, head: Loop | None) -> None:
+    def __init__(self, step: StepCodeWriter, first: FlowNode, head: LoopHeader | None) -> None:
         self._step, self._first, self._head = step, first, head
-        self._waiting: dict[Node, Used] = {}  # the nodes that have been jumped to
+        self._waiting: dict[FlowNode, Used] = {}  # the nodes that have been jumped to
         self._depth, self._tested = 0, False
 
-    def _is_outside(self, node: Node) -> bool:
+    def _is_outside(self, node: FlowNode) -> bool:
         head = self._head
         return head is not None and (node is head or node not in self._step.cycle(head))
 
     @cached_property
-    def _edges(self) -> dict[Node, list[Node]]:
-        found, todo = dict[Node, list[Node]](), [self._first]
+    def _edges(self) -> dict[FlowNode, list[FlowNode]]:
+        found, todo = dict[FlowNode, list[FlowNode]](), [self._first]
         for node in todo:
             if not (node in found or _arrives(node) or self._is_outside(node)):
                 cycle = self._step.cycle(node)
@@ -78,13 +80,13 @@ class _Level:
         return found
 
     @cached_property
-    def _shared(self) -> Collection[Node]:
-        ways = Counter(one for edges in self._edges.values() for one in edges)
-        return {one for one in self._edges if ways[one] > 1}
+    def _shared(self) -> Collection[FlowNode]:
+        entries = Counter(one for edges in self._edges.values() for one in edges)
+        return {one for one in self._edges if entries[one] > 1}
 
     def code(self, used: Used) -> list[ast.stmt]:
         """The first node, and then the shared ones, each after all that lead to it."""
-        out = self._way(self._first, used)
+        out = self._path(self._first, used)
         for node in reversed(list(TopologicalSorter(self._edges).static_order())):
             if node in self._waiting:
                 used = self._waiting.pop(node)
@@ -96,7 +98,7 @@ class _Level:
                 out += [ast.If(test, body, [])] if others else body
         return out
 
-    def _way(self, node: Node, used: Used) -> list[ast.stmt]:
+    def _path(self, node: FlowNode, used: Used) -> list[ast.stmt]:
         """The statements for an edge to a node."""
         if _arrives(node):
             return self._step.arrive(node, used)
@@ -113,41 +115,41 @@ class _Level:
         self._waiting[node] = used | self._waiting.get(node, used)
         return jump
 
-    def _from(self, node: Node, used: Used) -> list[ast.stmt]:
+    def _from(self, node: FlowNode, used: Used) -> list[ast.stmt]:
         used |= mentioned(node)
-        if isinstance(node, Loop) and (cycle := self._step.cycle(node)):
+        if isinstance(node, LoopHeader) and (cycle := self._step.cycle(node)):
             return self._loop(node, cycle, used.union(*map(mentioned, cycle)))
-        if isinstance(node, Branch):
-            return _filled(rebuilt(node.statement), [self._way(one, used) for one in node.edges()])
-        statements = rebuilt(node.statements) if isinstance(node, Run) else []
-        rest = [self._way(one, used) for one in node.successors]
-        if not isinstance(node, Run) or not node.handlers:
+        if isinstance(node, BranchNode):
+            return _filled(rebuilt(node.statement), [self._path(one, used) for one in node.edges()])
+        statements = rebuilt(node.statements) if isinstance(node, BasicBlock) else []
+        rest = [self._path(one, used) for one in node.successors]
+        if not isinstance(node, BasicBlock) or not node.handlers:
             return [*statements, *(rest[0] if rest else ())]
         clauses = [ast.ExceptHandler(rebuilt(one.classes), one.name, []) for one in node.handlers]
-        arms = [self._way(one.body, used) for one in node.handlers]
+        arms = [self._path(one.body, used) for one in node.handlers]
         return _filled(ast.Try(statements, clauses, [], []), arms + rest)
 
-    def _loop(self, head: Loop, cycle: set[Node], used: Used) -> list[ast.stmt]:
+    def _loop(self, head: LoopHeader, cycle: set[FlowNode], used: Used) -> list[ast.stmt]:
         step, exits = self._step, self._edges[head]
         made: Any = ast.While(ast.Constant(True), [], [])
         if head.rounds and exits:  # A `for` has no `while_limit` in compiled code.
             turn = step.names.local((head, "turn"), "turn")
             every = step.names.constant("range", range)
             (made,) = code(f"for {turn} in {every}(ROUNDS + 1): pass", ROUNDS=rebuilt(head.rounds))
-        made.body = _Level(step, head.successors[0], head).code(used)
+        made.body = _AcyclicRegion(step, head.successors[0], head).code(used)
         step.targets.update(exits)
         rest: list[ast.stmt] = []
         for node in reversed(exits):
-            way, test = self._way(node, used), expression(f"{step.next} == {step.number(node)}")
-            rest = _filled(ast.If(test, [], []), [way, rest]) if rest else way
+            path, test = self._path(node, used), expression(f"{step.next} == {step.number(node)}")
+            rest = _filled(ast.If(test, [], []), [path, rest]) if rest else path
         return [standing_for(made, head.statement), *rest]
 
 
-def _arrives(node: Node) -> bool:
-    return isinstance(node, Stop) or not (node.successors or isinstance(node, Run))
+def _arrives(node: FlowNode) -> bool:
+    return isinstance(node, AwaitNode) or not (node.successors or isinstance(node, BasicBlock))
 
 
-def _exits(head: Node, cycle: set[Node]) -> list[Node]:
+def _exits(head: FlowNode, cycle: set[FlowNode]) -> list[FlowNode]:
     """The nodes at which the step goes on after a loop."""
     return [
         one for one in reachable(head, cycle.__contains__) if not (one in cycle or _arrives(one))
@@ -171,11 +173,13 @@ def _filled(made: ast.If | ast.Match | ast.Try, arms: list[list[ast.stmt]]) -> l
     return [made]
 
 
-def mentioned(node: Node) -> frozenset[str]:
+def mentioned(node: FlowNode) -> frozenset[str]:
     """The names that a node reads or assigns."""
     parts = [*getattr(node, "statements", ()), getattr(node, "statement", ast.Pass())]
     every = (
-        one for part in parts[: -1 if isinstance(node, Loop) else None] for one in ast.walk(part)
+        one
+        for part in parts[: -1 if isinstance(node, LoopHeader) else None]
+        for one in ast.walk(part)
     )
     found = (getattr(one, field, None) for one in every for field in ("id", "name", "rest"))
     return frozenset(filter(None, found))

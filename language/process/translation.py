@@ -11,33 +11,33 @@ from functools import partial
 from types import GenericAlias
 from typing import Any, Literal
 
-from ..base.kinds import Kind, Span
+from ..base.kinds import Kind, SourceSpan
 from ..declare.declarations import each, require
 from ..declare.members import evaluated
 from ..declare.parts import written_in
-from ..declare.processes import ENDED, START, Place, ProcessTable
+from ..declare.processes import ENDED, START, ProcessTable, ProgramPoint
 from ..runtime.collections import Map
-from .graph import Graph
+from .graph import ControlFlowGraph
 from .liveness import live_locals
-from .nodes import Loop, Node, Run, Stop, reachable
-from .source import MEMBERS, RefusedError, code, expression, origin, rebuilt, standing_for
-from .steps import Step, mentioned
+from .nodes import AwaitNode, BasicBlock, FlowNode, LoopHeader, reachable
+from .source import MEMBERS, Untranslatable, code, expression, origin, rebuilt, standing_for
+from .steps import StepCodeWriter, mentioned
 
 _RUNNING = "is running"
 """The counter during a first step, so that a reset to its beginning shows. No state has it."""
 
 
-def _place(name: str, at: Span, action: str, kept: Collection[str]) -> Place:
-    return Place(name, written_in(at.file), at.line, action, tuple(sorted(kept)))
+def _place(name: str, at: SourceSpan, action: str, kept: Collection[str]) -> ProgramPoint:
+    return ProgramPoint(name, written_in(at.file), at.line, action, tuple(sorted(kept)))
 
 
-def _first_point(entry: Node) -> Stop | None:
+def _first_point(entry: FlowNode) -> AwaitNode | None:
     """The point at which a process begins, if it does nothing before."""
-    ahead = reachable(entry, lambda one: type(one) in (Node, Loop))
-    return next((one for one in ahead if isinstance(one, Stop)), None)
+    ahead = reachable(entry, lambda one: type(one) in (FlowNode, LoopHeader))
+    return next((one for one in ahead if isinstance(one, AwaitNode)), None)
 
 
-class Translation:
+class ProcessTranslator:
     """A process with names for its points, and the locals that each of them keeps.
 
     Properties read the `watched` locals, so these never die. `initial` replaces the first value of
@@ -47,20 +47,22 @@ class Translation:
     moves_itself = False
     """True if a step may stop or reset its own instance, which then stays where it was put."""
 
-    def __init__(self, name: str, graph: Graph, watched: Collection[str], initial: str) -> None:
+    def __init__(
+        self, name: str, graph: ControlFlowGraph, watched: Collection[str], initial: str
+    ) -> None:
         self.name, self.graph, self.own = name, graph, graph.own
         self.main = graph.names.main
         every = frozenset(graph.names.locals - {graph.own, *graph.parameters})
         self.watched = {one for one in watched if one in every}
         live = self._held = live_locals(graph.entry, every)
-        first = self.first = _first_point(graph.entry) or Stop(
+        first = self.first = _first_point(graph.entry) or AwaitNode(
             [graph.entry], name=START, calls=(self._span,)
         )
-        stops = [one for one in live if isinstance(one, Stop)]
+        stops = [one for one in live if isinstance(one, AwaitNode)]
         stops.sort(key=lambda one: [(at.line, at.column) for at in one.calls])
         self.live = {one: live.get(one, set()) | self.watched for one in (first, *stops)}
         self.locals = sorted(set().union(*self.live.values()))
-        self.counters: dict[Node, str] = {graph.end: ENDED}
+        self.counters: dict[FlowNode, str] = {graph.end: ENDED}
         self.table = ProcessTable(
             name,
             tuple(graph.parameters),
@@ -70,18 +72,18 @@ class Translation:
         )
 
     @property
-    def _span(self) -> Span:
+    def _span(self) -> SourceSpan:
         found = origin(self.main.node)
         assert found is not None
         return found
 
-    def _places(self, initial: str) -> Iterator[tuple[str, Place]]:
-        unnamed: dict[str, list[Span]] = {}
+    def _places(self, initial: str) -> Iterator[tuple[str, ProgramPoint]]:
+        unnamed: dict[str, list[SourceSpan]] = {}
         taken, members = {ENDED}, {*MEMBERS, *self.locals}
         for stop, names in self.live.items():
             span = stop.calls[-1]
             if stop.name == ENDED:
-                raise RefusedError(span, f"{ENDED!r} is the end of a process", "use another name")
+                raise Untranslatable(span, f"{ENDED!r} is the end of a process", "use another name")
             if not (name := stop.name):
                 known = unnamed.setdefault(stop.helper, [])
                 known += [span] * (span not in known)
@@ -120,12 +122,12 @@ class Translation:
         for stop, live in self.live.items():
             counter = self.counters[stop]
             place = self.table.places[counter]
-            step = Step(self.graph.names, partial(self._arrive, stop))
+            step = StepCodeWriter(self.graph.names, partial(self._arrive, stop))
             body = [self.guard(rebuilt(stop.until))] if stop.until else []
             if self._during(stop) != counter:
                 body += code(f"{self.slot()} = {_RUNNING!r}")
             body += step.code(stop.successors[0])
-            loaded = sorted(live & mentioned(Run([], body)))
+            loaded = sorted(live & mentioned(BasicBlock([], body)))
             loads = code("\n".join(f"{name} = {self.slot(name)}" for name in loaded))
             # The compiler cannot see that these have a value wherever a jump leads.
             later = set[str]().union(*(self._held[one] for one in step.targets)) - live
@@ -137,20 +139,20 @@ class Translation:
             vars(made)["origin"] = stop.calls[-1]
             yield made, stop.kind or (kind if stop is self.first else Kind.INTERNAL)
 
-    def _during(self, left: Stop) -> str:
+    def _during(self, left: AwaitNode) -> str:
         return _RUNNING if self.moves_itself and left is self.first else self.counters[left]
 
-    def _arrive(self, left: Stop, node: Node, used: frozenset[str]) -> list[ast.stmt]:
+    def _arrive(self, left: AwaitNode, node: FlowNode, used: frozenset[str]) -> list[ast.stmt]:
         before = self.live[left]
-        after = self.live[node] if isinstance(node, Stop) else self.watched
+        after = self.live[node] if isinstance(node, AwaitNode) else self.watched
         lines = [f"{self.slot(name)} = {name}" for name in sorted(after & used)]
         lines += [f"{self.slot(name)} = None" for name in sorted(before - after)]
         made = code("\n".join([*lines, f"{self.slot()} = {self.counters[node]!r}", "return"]))
         if self.moves_itself:
             made[:0] = code(f"if {self.slot()} != {self._during(left)!r}: return")
-        for one in made if isinstance(node, Stop) else ():
+        for one in made if isinstance(node, AwaitNode) else ():
             at = node.calls[-1]  # type: ignore[attr-defined]
-            vars(one)["origin"] = Span(at.file, at.line, at.column, at.line, at.column)
+            vars(one)["origin"] = SourceSpan(at.file, at.line, at.column, at.line, at.column)
         return made
 
     def moved(self, counter: str, key: str = "") -> list[ast.stmt]:
@@ -158,7 +160,7 @@ class Translation:
         lines = [f"{self.slot(name, key)} = None" for name in self.locals]
         return code("\n".join([*lines, f"{self.slot('pc', key)} = {counter!r}"]))
 
-    def helpers(self, former: Iterable[Place]) -> Iterator[ast.FunctionDef]:
+    def helpers(self, former: Iterable[ProgramPoint]) -> Iterator[ast.FunctionDef]:
         """The methods behind `self.worker.at` and its like. Bases have the `former` places."""
         tests: dict[str, list[str]] = {one.name: [] for one in former}
         for counter, place in self.table.places.items():
@@ -184,18 +186,18 @@ class Translation:
                 advice = (
                     "annotate it with `Node`, an enumeration or `Annotated[int, between(0, 2)]`"
                 )
-                raise RefusedError(one, f"{one.arg} needs a type with a few values", advice)
+                raise Untranslatable(one, f"{one.arg} needs a type with a few values", advice)
             try:
                 hint = self.main.python.__annotations__[one.arg]
                 found.append(evaluated(hint, self.main.python.__globals__, vars(self.main.owner)))
             except Exception as error:  # noqa: BLE001 - whatever the annotation raises
                 message = f"the annotation of {one.arg} cannot be evaluated: {error}"
-                raise RefusedError(one, message, "define its type above the class") from None
+                raise Untranslatable(one, message, "define its type above the class") from None
         return found
 
     def annotated(self) -> dict[str, Any]:
         """The types of those locals that have one annotation in the process."""
-        runs = (one for one in reachable(self.graph.entry) if isinstance(one, Run))
+        runs = (one for one in reachable(self.graph.entry) if isinstance(one, BasicBlock))
         found: dict[str, Any] = {}
         for node in (part for run in runs for one in run.statements for part in ast.walk(one)):
             match node:

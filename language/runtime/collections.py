@@ -12,9 +12,9 @@ from collections import deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Generic, overload
 
-from ..base.kinds import Sort, TrapKind
+from ..base.kinds import NodeSort, TrapKind
 from ..values.core import FrozenBag, FrozenMap, Node, Value, order_key
-from .frozen import Empty, FrozenSeq, FrozenSet, Live, freeze, trap
+from .frozen import EmptyCollection, FrozenSeq, FrozenSet, MutableCollection, freeze, trap
 from .methods import ListMethods, SetMethods
 
 if TYPE_CHECKING:
@@ -112,7 +112,7 @@ class Set(SetMethods, Generic[T]):
         return self._items > Set(other)._items
 
     def __eq__(self, other: object) -> bool:
-        if isinstance(other, Set | set | frozenset | Empty):
+        if isinstance(other, Set | set | frozenset | EmptyCollection):
             return self._items == Set(other)._items
         return NotImplemented
 
@@ -130,11 +130,11 @@ class Nodes(Set[N]):
     """
 
     __slots__ = ("sort",)
-    sort: Sort
+    sort: NodeSort
 
     @classmethod
     def of(
-        cls, sort: Sort, node_class: type[Node] = Node, group: range | None = None
+        cls, sort: NodeSort, node_class: type[Node] = Node, group: range | None = None
     ) -> Nodes[Any]:
         """All nodes of a sort, or those of one group."""
         new: Nodes[Any] = cls()
@@ -157,7 +157,7 @@ class OrderedNodes(Nodes[N]):
     __slots__ = ()
 
 
-class Map(Live, Generic[K, V]):
+class Map(MutableCollection, Generic[K, V]):
     """A total map: every key of the key type has a value."""
 
     __slots__ = ("_items",)
@@ -323,7 +323,7 @@ class Seq(ListMethods, Generic[T]):
         return made.frozen() if isinstance(other, tuple) else made
 
     def __eq__(self, other: object) -> bool:
-        if isinstance(other, Seq | list | tuple | deque | Empty):
+        if isinstance(other, Seq | list | tuple | deque | EmptyCollection):
             return bool(self.frozen() == tuple(freeze(item) for item in other))
         return NotImplemented
 
@@ -338,7 +338,7 @@ FrozenSeq.mutable = Seq
 Sequence.register(Seq)  # so that `case [first, *rest]` matches
 
 
-class Bag(Live, Generic[T]):
+class Bag(MutableCollection, Generic[T]):
     """A multiset. `in`, iteration and `count` see an element once, whatever its copies."""
 
     __slots__ = ("_items",)
@@ -390,7 +390,7 @@ class Bag(Live, Generic[T]):
     def __eq__(self, other: object) -> bool:
         if isinstance(other, Bag):
             return self._items == other._items
-        if isinstance(other, Empty):
+        if isinstance(other, EmptyCollection):
             return not self._items
         return NotImplemented
 

@@ -115,7 +115,7 @@ class FrozenSeq(tuple[T, ...]):
     __hash__ = tuple.__hash__
 
 
-class Live:
+class MutableCollection:
     """Base of the live collections."""
 
     __slots__ = ()
@@ -126,7 +126,7 @@ class Live:
     def at(cls, place: Any, items: Any) -> Self:
         """A collection of some items, once they are checked against the type of a place."""
         made = object.__new__(cls)
-        value = place.checked(items.frozen() if isinstance(items, Live) else items)
+        value = place.checked(items.frozen() if isinstance(items, MutableCollection) else items)
         object.__setattr__(made, "_items", cls._container(value))
         return made
 
@@ -140,11 +140,11 @@ class Live:
         raise TypeError(f"{type(self).__name__} has no frozen form")
 
 
-class Empty:
+class EmptyCollection:
     """The empty set, bag or sequence: which one follows from where it is stored."""
 
     def __eq__(self, other: object) -> bool:
-        return isinstance(other, Empty) or (hasattr(other, "__len__") and len(other) == 0)
+        return isinstance(other, EmptyCollection) or (hasattr(other, "__len__") and len(other) == 0)
 
     def __hash__(self) -> int:
         return 0
@@ -181,13 +181,13 @@ class Empty:
 
 
 @dataclasses.dataclass(frozen=True)
-class Each:
+class UniformMap:
     """A map with the same value at every key, before the keys are known."""
 
     value: Any
 
     def __eq__(self, other: object) -> bool:
-        if isinstance(other, Each):
+        if isinstance(other, UniformMap):
             return bool(self.value == other.value)
         values = getattr(other, "values", None)
         return callable(values) and all(value == self.value for value in values())
@@ -214,7 +214,7 @@ def out_of_bound(subject: str, value: object, allowed: str) -> NoReturn:
 def freeze(value: Any) -> Value:
     """The frozen form of a live value; a frozen value is its own."""
     match value:
-        case Live():
+        case MutableCollection():
             return value.frozen()
         case FrozenSet() | FrozenSeq():
             return value

@@ -7,10 +7,10 @@ import operator
 from collections.abc import Iterable, Iterator
 from typing import Any, cast
 
-from .frozen import Live, freeze
+from .frozen import MutableCollection, freeze
 
 
-class _Methods(Live):
+class _CollectionMethods(MutableCollection):
     __slots__ = ("_items",)
     _items: Any
     _changes_in_place = True
@@ -33,7 +33,7 @@ class _Methods(Live):
         return made
 
 
-class SetMethods(_Methods):
+class SetMethods(_CollectionMethods):
     """Named operations and operators in place."""
 
     __slots__ = ()
@@ -118,7 +118,7 @@ class SetMethods(_Methods):
         return self._augmented(self.symmetric_difference(other))
 
 
-class ListMethods(_Methods):
+class ListMethods(_CollectionMethods):
     """The changes, searches and comparisons of `list` and `deque`."""
 
     __slots__ = ()

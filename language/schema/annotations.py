@@ -16,17 +16,17 @@ from typing import Annotated, Any
 
 from ..base.diagnostics import REDEFINE
 from ..declare import records
-from ..declare.declarations import AtMost, Between
+from ..declare.declarations import IntBounds, SizeBound
 from ..declare.members import AnnotationError, member_class
-from ..declare.plain_classes import admitted
+from ..declare.plain_classes import admit_as_record
 from ..declare.strings import formats, named_strings
 from ..ir.capacity import (
     UNLIMITED,
     AnyStrings,
+    Capacity,
+    CapacityTable,
     KnownStrings,
-    Room,
-    Rooms,
-    Strings,
+    StringFact,
     has_built_strings,
     is_open,
     parts,
@@ -41,12 +41,12 @@ from ..ir.types import (
     EnumType,
     IntType,
     MapType,
+    NodeSort,
     NodeType,
     OptionType,
     RecordType,
     SeqType,
     SetType,
-    Sort,
     Type,
     UnionType,
     cardinality,
@@ -63,7 +63,7 @@ from ..values.core import Node
 from ..values.enums import flag_objection, members_of
 from ..values.tuples import field_hints, field_names
 from . import dict_annotations, recursive_records, union_annotations
-from .tables import Feature, TypeTables
+from .tables import SpecFeature, TypeTables
 
 MAX_KEYS = 2**16
 MAX_INT = 2**62
@@ -92,7 +92,7 @@ _SEQUENCES: dict[Any, str] = {
 }
 
 
-class Resolver(TypeTables):
+class TypeResolver(TypeTables):
     """Resolves annotations within one instance of one spec class.
 
     Collects the enumerations and records it meets, by name. A bare `int` has 64 bits, unless
@@ -101,12 +101,12 @@ class Resolver(TypeTables):
 
     def __init__(
         self,
-        sorts: Mapping[type[Node], Sort],
+        sorts: Mapping[type[Node], NodeSort],
         integers: Mapping[str, int],
         variables: Mapping[type, Mapping[Any, Any]],
-        rooms: Rooms = UNLIMITED,
+        capacities: CapacityTable = UNLIMITED,
     ) -> None:
-        super().__init__(sorts, rooms)
+        super().__init__(sorts, capacities)
         self.computed: frozenset[str] = frozenset()  # values of `str`, from initial values
         self.integers = dict(integers)
         self._variables_of = variables
@@ -119,7 +119,7 @@ class Resolver(TypeTables):
         self._arguments: dict[type, dict[Any, Any]] = {}  # of generic records
         self._open: list[type] = []
 
-    def within(self, owner: type | None) -> Resolver:
+    def within(self, owner: type | None) -> TypeResolver:
         """The resolver for the annotations in the body of a class; the tables are shared."""
         if (self._variables_of.get(owner, {}) if owner else {}) == self.type_variables:
             return self
@@ -142,7 +142,7 @@ class Resolver(TypeTables):
             advice = f"write {bare.__name__}[Node], say"
             raise AnnotationError(f"{bare.__name__} needs the type of its elements", advice)
         if origin is typing.Literal:
-            if unbounded and scattered(annotation):
+            if unbounded and sparse_literal_ints(annotation):
                 return ANY_INT
             return _literal(typing.get_args(annotation))
         if origin is Annotated:
@@ -151,7 +151,7 @@ class Resolver(TypeTables):
             return self._union(typing.get_args(annotation), unbounded)
         if bare in dict_annotations.ORIGINS:
             return dict_annotations.resolved(self, annotation, None, hint=unbounded)
-        if origin is not None and admitted(origin):
+        if origin is not None and admit_as_record(origin):
             return self._generic(origin, typing.get_args(annotation))
         if origin is Map:
             key, value = typing.get_args(annotation)
@@ -201,7 +201,7 @@ class Resolver(TypeTables):
 
     def texts(self) -> frozenset[str]:
         """The values of `str` so far."""
-        return named_strings(self.spec) | self.computed | self.rooms.stored or frozenset([""])
+        return named_strings(self.spec) | self.computed | self.capacities.stored or frozenset([""])
 
     def _string(self) -> EnumType:
         if not (named_strings(self.spec) or self.computed or formats(self.spec)):
@@ -209,10 +209,12 @@ class Resolver(TypeTables):
             advice = 'list the values in place of `str`: `Literal["a", "b"]`'
             raise AnnotationError(message, advice)
         kind = strings(self.texts())
-        if Strings.BUILT in self.rooms.sizes:
-            self.rooms.used.add(Strings.BUILT)
+        if StringFact.BUILT in self.capacities.sizes:
+            self.capacities.used.add(StringFact.BUILT)
             return EnumType(kind.name, KnownStrings(kind.members))
-        return EnumType(kind.name, AnyStrings(kind.members)) if self.rooms is UNLIMITED else kind
+        return (
+            EnumType(kind.name, AnyStrings(kind.members)) if self.capacities is UNLIMITED else kind
+        )
 
     def _plain(self, annotation: Any) -> Type:
         if annotation is bool:
@@ -303,7 +305,7 @@ class Resolver(TypeTables):
         kind = EnumType(annotation.__name__, tuple(members_of(annotation)))
         return self._enum_types.setdefault(annotation, kind)
 
-    def _sort(self, node_class: type[Node]) -> Sort:
+    def _sort(self, node_class: type[Node]) -> NodeSort:
         if node_class not in self.sorts:
             names = ", ".join(sorted(known.__name__ for known in self.sorts)) or "none"
             raise AnnotationError(
@@ -316,7 +318,7 @@ class Resolver(TypeTables):
     def record(self, annotation: type) -> RecordType:
         """The type of the instances of exactly this class."""
         name = annotation.__name__
-        if mutable_records.original(self.records.get(name, annotation)) is not annotation:
+        if mutable_records.original_class(self.records.get(name, annotation)) is not annotation:
             raise AnnotationError(f"two records are named {name}")
         if name in self.record_types:
             return self.record_types[name]
@@ -331,7 +333,7 @@ class Resolver(TypeTables):
                     "give each field a type, in a dataclass or a `NamedTuple`"
                 )
             raise AnnotationError(f"{name} contains itself", advice)
-        if objection := records.objection(annotation):
+        if objection := records.why_not_record(annotation):
             raise AnnotationError(*objection)
         hints, spelled = _hints(annotation), records.spelling(annotation)
         single = spelled in ("", "dataclass") and records.family(annotation) == [annotation]
@@ -350,10 +352,10 @@ class Resolver(TypeTables):
         )
         self.records[name] = annotation
         if records.is_special(annotation):
-            self.features.add(Feature.SPECIAL)
+            self.features.add(SpecFeature.SPECIAL)
         if is_mutable(self.record_types[name]):
-            self.records[name] = mutable_records.twin(annotation)
-            self.features.add(Feature.DICTS)  # The same pass encodes stores to fields.
+            self.records[name] = mutable_records.frozen_twin(annotation)
+            self.features.add(SpecFeature.DICTS)  # The same pass encodes stores to fields.
         return self.record_types[name]
 
     def _field(self, record: type, field: str, hint: Any) -> Type:
@@ -392,9 +394,9 @@ class Resolver(TypeTables):
         most = getattr(value, "maxlen", None)
         if not (most and isinstance(kind, SeqType) and kind.spelled == "deque"):
             return None
-        if not isinstance(kind.capacity, Room) and most > kind.capacity:
+        if not isinstance(kind.capacity, Capacity) and most > kind.capacity:
             return None
-        self.features.add(Feature.MAXLEN)
+        self.features.add(SpecFeature.MAXLEN)
         return SeqType(kind.element, most, "deque", slides=True)
 
     def _union(self, members: tuple[Any, ...], unbounded: bool) -> Type:
@@ -449,8 +451,8 @@ class Resolver(TypeTables):
         base, *extras = typing.get_args(annotation)
         if isinstance(base, typing.TypeVar):
             base = self._bound(base)
-        ranges = [extra for extra in extras if isinstance(extra, Between)]
-        limits = [extra for extra in extras if isinstance(extra, AtMost)]
+        ranges = [extra for extra in extras if isinstance(extra, IntBounds)]
+        limits = [extra for extra in extras if isinstance(extra, SizeBound)]
         if base is int and (ranges or limits):
             if len(ranges) != 1:
                 raise AnnotationError("an int needs one between(...)")
@@ -467,7 +469,7 @@ class Resolver(TypeTables):
             return self.resolve(base)
         return self._limited(base, limits[0])
 
-    def _limited(self, base: Any, limit: AtMost) -> Type:
+    def _limited(self, base: Any, limit: SizeBound) -> Type:
         count = None if limit.count is None else self.integer(limit.count)
         if count is not None and count < 0:
             raise AnnotationError(f"at_most({count}) leaves no room at all")
@@ -530,7 +532,7 @@ class Resolver(TypeTables):
         )
 
 
-def scattered(annotation: Any) -> tuple[int, ...]:
+def sparse_literal_ints(annotation: Any) -> tuple[int, ...]:
     """The ints of a `Literal` that has gaps; empty for any other annotation."""
     values = typing.get_args(annotation) if typing.get_origin(annotation) is typing.Literal else ()
     gaps = set(map(type, values)) == {int} and max(values) - min(values) >= len(values)

@@ -7,7 +7,7 @@ import typing
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Annotated, Any
 
-from ..declare.declarations import AtMost, Between
+from ..declare.declarations import IntBounds, SizeBound
 from ..declare.flaws import with_flaws
 from ..declare.members import AnnotationError
 from ..declare.processes import variables_of
@@ -16,7 +16,7 @@ from ..ir.dicts import has_slots
 from ..ir.types import cardinality
 from ..values.core import State, Value
 from ..values.tuples import field_hints
-from .shape import Shape, variable_attributes
+from .shape import SpecSchema, variable_attributes
 from .tables import DENSE
 
 Site = tuple[str | int, ...]
@@ -25,10 +25,10 @@ Site = tuple[str | int, ...]
 _UNIONS = (typing.Union, types.UnionType)
 
 
-class Seen:
+class ObservedRanges:
     """The least and greatest number, or size, at each part of an annotation that has no bounds."""
 
-    def __init__(self, shape: Shape, states: Iterable[State]) -> None:
+    def __init__(self, shape: SpecSchema, states: Iterable[State]) -> None:
         self._resolver = shape.resolver
         generated = variables_of(with_flaws(shape.spec))  # The class body cannot annotate these.
         written = (one for one in variable_attributes(shape.spec) if one.name not in generated)
@@ -104,15 +104,15 @@ class Seen:
         text = f"{origin.__name__}[{', '.join(inner)}]" if origin else _name(base)
         if site in self.ranges:
             low, high = self.ranges[site]
-            bounds = [Between(low, high) if base is int else AtMost(high, 1)]
+            bounds = [IntBounds(low, high) if base is int else SizeBound(high, 1)]
         return f"Annotated[{text}, {_bound(bounds[0])}]" if bounds else text
 
 
-def _split(hint: Any) -> tuple[Any, list[Between | AtMost]]:
+def _split(hint: Any) -> tuple[Any, list[IntBounds | SizeBound]]:
     if typing.get_origin(hint) is not Annotated:
         return hint, []
     base, *extras = typing.get_args(hint)
-    return base, [one for one in extras if isinstance(one, Between | AtMost)]
+    return base, [one for one in extras if isinstance(one, IntBounds | SizeBound)]
 
 
 def _is_of(member: Any, value: Value) -> bool:
@@ -135,8 +135,8 @@ def _name(part: Any) -> str:
     return str(getattr(part, "__name__", repr(part)))
 
 
-def _bound(bound: Between | AtMost) -> str:
-    if isinstance(bound, Between):
+def _bound(bound: IntBounds | SizeBound) -> str:
+    if isinstance(bound, IntBounds):
         return f"between({bound.low!r}, {bound.high!r})"
     copies = "" if bound.copies == 1 else f", copies={bound.copies!r}"
     return f"at_most({bound.count!r}{copies})"

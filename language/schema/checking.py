@@ -25,7 +25,7 @@ from ..ir.types import (
     UnionType,
 )
 from ..ir.unions import INFINITY, content, family
-from ..runtime.frozen import Each, Empty, FrozenSeq, FrozenSet, freeze, out_of_bound
+from ..runtime.frozen import EmptyCollection, FrozenSeq, FrozenSet, UniformMap, freeze, out_of_bound
 from ..values.boxes import family_of
 from ..values.core import (
     FrozenBag,
@@ -42,26 +42,26 @@ from ..values.enums import name_of
 from ..values.frozen_dicts import CLASSES
 from ..values.tuples import Row, assembled, field_names, is_record_class
 from ..values.universe import Universe
-from .recursive_records import is_instance, require_room
+from .recursive_records import is_instance, require_capacity
 
 
-class Destination(NamedTuple):
+class StoreTarget(NamedTuple):
     """The target of a store: its declared type, its name in messages, and the instance's world."""
 
     type: Type
     subject: str
     universe: Universe
 
-    def of(self, inner: Type, subject: str | None = None) -> Destination:
+    def of(self, inner: Type, subject: str | None = None) -> StoreTarget:
         """A place inside this one."""
-        return Destination(inner, subject or self.subject, self.universe)
+        return StoreTarget(inner, subject or self.subject, self.universe)
 
     def checked(self, value: Any) -> Value:
         """See `check`."""
         return check(value, self)
 
 
-def check(value: Any, place: Destination) -> Value:
+def check(value: Any, place: StoreTarget) -> Value:
     """The frozen form of `value`, within the bounds of `place`.
 
     Raises `Trapped` (BOUND) outside the declared bounds, TypeError for a value of another type.
@@ -112,7 +112,7 @@ def check(value: Any, place: Destination) -> Value:
     raise TypeError(f"{place.subject}: {value!r} is not a value of its declared type")
 
 
-def _check_record(value: Any, place: Destination) -> Value:
+def _check_record(value: Any, place: StoreTarget) -> Value:
     kind = place.type
     variants = kind.variants if isinstance(kind, UnionType) else (kind,)
     for variant in variants:
@@ -151,8 +151,8 @@ def _plain_class(value: object) -> str:
     )
 
 
-def _check_collection(value: Any, place: Destination) -> Value:
-    require_room(place.type)
+def _check_collection(value: Any, place: StoreTarget) -> Value:
+    require_capacity(place.type)
     match place.type:
         case SetType(element, capacity):
             items = FrozenSet(check(item, place.of(element)) for item in value)
@@ -175,7 +175,7 @@ def check_size(size: int, capacity: int | None, subject: str, what: str) -> None
         out_of_bound(subject, f"{size} {what}", f"at most {capacity} {what}")
 
 
-def _check_bag(value: Any, place: Destination, kind: BagType) -> FrozenBag[Any]:
+def _check_bag(value: Any, place: StoreTarget, kind: BagType) -> FrozenBag[Any]:
     counts: dict[Any, int] = {}
     pairs = value.items() if isinstance(value, Mapping) else ((item, 1) for item in value)
     for item, copies in pairs:
@@ -186,9 +186,9 @@ def _check_bag(value: Any, place: Destination, kind: BagType) -> FrozenBag[Any]:
     return FrozenBag({key: counts[key] for key in sorted(counts, key=order_key)})
 
 
-def _check_map(value: Any, place: Destination, kind: MapType) -> FrozenMap[Any, Any]:
+def _check_map(value: Any, place: StoreTarget, kind: MapType) -> FrozenMap[Any, Any]:
     keys = list(values_of(kind.key, place.universe))
-    if isinstance(value, Each):
+    if isinstance(value, UniformMap):
         single = check(value.value, place.of(kind.value))
         return FrozenMap(dict.fromkeys(keys, single))
     if not isinstance(value, Mapping) or set(value) != set(keys):
@@ -196,7 +196,7 @@ def _check_map(value: Any, place: Destination, kind: MapType) -> FrozenMap[Any, 
     return FrozenMap({key: check(value[key], place.of(kind.value)) for key in keys})
 
 
-def _check_entries(value: Any, place: Destination) -> Value:
+def _check_entries(value: Any, place: StoreTarget) -> Value:
     assert isinstance(place.type, RecordType)
     name, kinds = place.type.name, dict(place.type.fields)
     cls = place.universe.records[name]
@@ -205,12 +205,12 @@ def _check_entries(value: Any, place: Destination) -> Value:
     return cls(*(check(value[n], place.of(kinds[n], f"{name}.{n}")) for n in field_names(cls)))
 
 
-def _check_dict(value: Any, place: Destination) -> Value:
+def _check_dict(value: Any, place: StoreTarget) -> Value:
     kind = place.type
     assert isinstance(kind, DictType)
-    if isinstance(value, Each):
+    if isinstance(value, UniformMap):
         value = dict.fromkeys(values_of(kind.key, place.universe), value.value)
-    elif isinstance(value, Empty):
+    elif isinstance(value, EmptyCollection):
         value = {}
     if not hasattr(value, "items"):
         raise TypeError(f"{place.subject}: {value!r} is not a dict")

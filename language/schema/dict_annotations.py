@@ -22,8 +22,8 @@ from ..ir.types import (
     cardinality,
     tuple_of,
 )
-from ..runtime.frozen import Each, Empty
-from .tables import Feature, TypeTables
+from ..runtime.frozen import EmptyCollection, UniformMap
+from .tables import SpecFeature, TypeTables
 
 ORIGINS = (dict, OrderedDict, defaultdict, Counter, abc.Mapping, abc.MutableMapping)
 _ZEROS: dict[type, Any] = {IntType: 0, BoolType: False, OptionType: None}
@@ -45,7 +45,7 @@ def resolved(
     if any(isinstance(part, BagType) for part in parts(value)):
         raise AnnotationError("a Bag inside a dict", "write Map[..., Bag[...]]")
     resolver.require_hash(key, "a key of a dict")
-    kind = growing(resolver, key, value)
+    kind = unbounded_dict(resolver, key, value)
     if capacity is not None and capacity < cardinality(key):
         kind = dict_of(key, value, capacity)
     if hint:
@@ -55,11 +55,11 @@ def resolved(
     return replace(kind, spelled=origin.__name__)
 
 
-def growing(resolver: TypeTables, key: Type, value: Type) -> DictType:
+def unbounded_dict(resolver: TypeTables, key: Type, value: Type) -> DictType:
     """The type of a dict that has no declared bound."""
-    resolver.features.add(Feature.DICTS)
-    room = None if has_slots(key) else resolver.room("dict", tuple_of((key, value)))
-    return dict_of(key, value, room)
+    resolver.features.add(SpecFeature.DICTS)
+    capacity = None if has_slots(key) else resolver.capacity("dict", tuple_of((key, value)))
+    return dict_of(key, value, capacity)
 
 
 def _hinted(kind: DictType) -> DictType:
@@ -72,7 +72,7 @@ def as_initial(kind: Type, value: object) -> Type:
     if not isinstance(kind, DictType | MapType):
         return kind
     family, default = family_of(value)
-    sample = value.value if isinstance(value, Each) else default
+    sample = value.value if isinstance(value, UniformMap) else default
     if sample is None and isinstance(value, abc.Mapping):
         sample = next(iter(value.values()), None)
     inner = as_initial(kind.value, sample)
@@ -83,5 +83,5 @@ def as_initial(kind: Type, value: object) -> Type:
     elif not isinstance(value, abc.Mapping) and kind.spelled == "Counter":
         family, default = "Counter", 0
     elif not isinstance(value, abc.Mapping) and kind.spelled == "defaultdict":
-        family, default = "defaultdict", _ZEROS.get(type(inner), Empty())
+        family, default = "defaultdict", _ZEROS.get(type(inner), EmptyCollection())
     return dict_of(kind.key, inner, kind.capacity, family, default)

@@ -13,7 +13,7 @@ from dataclasses import replace
 
 from ..declare.members import AnnotationError
 from ..declare.strings import class_named
-from ..ir.capacity import UNLIMITED, Payloads
+from ..ir.capacity import UNLIMITED, UnionPayloads
 from ..ir.types import (
     BOOL,
     INT,
@@ -47,19 +47,19 @@ _FAMILIES = SETS, SEQUENCES, DICTS
 
 
 def learn(resolver: TypeTables, *paths: Path) -> None:
-    """Note some facts. Raises OutOfRoom if one is new."""
+    """Note some facts. Raises OutOfCapacity if one is new."""
     if any(len(path) > _DEEPEST for path in paths):
         raise AnnotationError("these tuples nest too deeply", ADVICE)
     new = frozenset(paths) - all_facts(resolver)
-    if resolver.rooms is UNLIMITED:  # Nothing is translated, so nothing starts again.
+    if resolver.capacities is UNLIMITED:  # Nothing is translated, so nothing starts again.
         resolver.payloads |= new
     elif new:
-        resolver.rooms.learn(Payloads(new))
+        resolver.capacities.learn(UnionPayloads(new))
 
 
 def all_facts(resolver: TypeTables) -> set[Path]:
     """The facts so far."""
-    learnt = (key.subject for key in resolver.rooms.sizes if isinstance(key, Payloads))
+    learnt = (key.subject for key in resolver.capacities.sizes if isinstance(key, UnionPayloads))
     return resolver.payloads.union(*learnt)
 
 
@@ -133,7 +133,7 @@ def _type(resolver: TypeTables, path: Path) -> Type:
     if path[-1] == SETS:
         return replace(resolver.set_of(_item(resolver, path)), spelled="frozenset")
     if path[-1] == DICTS:
-        return dict_annotations.growing(
+        return dict_annotations.unbounded_dict(
             resolver, _item(resolver, (*path, _KEY)), _item(resolver, path)
         )
     if path[-1] == SEQUENCES:

@@ -16,14 +16,14 @@ from ..ir.types import (
     Type,
     UnionType,
 )
-from ..runtime.frozen import Each, Empty
+from ..runtime.frozen import EmptyCollection, UniformMap
 from ..values.core import Node
 from ..values.enums import members_of
 from ..values.tuples import assembled
-from .annotations import Resolver
+from .annotations import TypeResolver
 
 
-def placeholder(kind: Type, resolver: Resolver) -> Any:
+def placeholder(kind: Type, resolver: TypeResolver) -> Any:
     """Some initial value of a type."""
     match kind:
         case BoolType():
@@ -37,11 +37,11 @@ def placeholder(kind: Type, resolver: Resolver) -> Any:
         case OptionType():
             return None
         case DictType():
-            return Empty()
+            return EmptyCollection()
         case RecordType(name, fields):
             return assembled(resolver.records[name], [placeholder(k, resolver) for _, k in fields])
         case UnionType(variants):
             return placeholder(variants[0], resolver)
         case MapType(_, value):
-            return Each(placeholder(value, resolver))
-    return Empty()
+            return UniformMap(placeholder(value, resolver))
+    return EmptyCollection()

@@ -12,9 +12,9 @@ import typing
 from collections.abc import Sequence
 from typing import Any
 
-from ..ir.capacity import LONGEST_CHAIN, Chain, Room, exceeds
+from ..ir.capacity import LONGEST_CHAIN, Capacity, Chain, exceeds
 from ..ir.types import BOOL, OptionType, RecordType, SeqType, Type, class_name
-from .tables import Feature, TypeTables
+from .tables import SpecFeature, TypeTables
 
 
 def link_in(cls: type, hints: Sequence[tuple[str, Any]]) -> str | None:
@@ -30,15 +30,15 @@ def link_in(cls: type, hints: Sequence[tuple[str, Any]]) -> str | None:
 
 def unrolled(resolver: TypeTables, cls: type, flat: RecordType, link: str) -> RecordType:
     """A record type with the levels below it in its field `link`."""
-    room = resolver.rooms.of(Chain(flat.name))
-    depth = min(room, LONGEST_CHAIN)
-    inner: Type = SeqType(BOOL, Room(depth, room.key))
+    capacity = resolver.capacities.of(Chain(flat.name))
+    depth = min(capacity, LONGEST_CHAIN)
+    inner: Type = SeqType(BOOL, Capacity(depth, capacity.key))
     for level in reversed(range(depth)):
         name = f"{flat.name}__{level}" if level else flat.name
         fields = tuple((n, OptionType(inner) if n == link else k) for n, k in flat.fields)
         inner = made = RecordType(name, fields, flat.spelled)
         resolver.records[name] = cls  # The outermost comes last, so a class is looked up as that.
-    resolver.features.add(Feature.CHAINS)
+    resolver.features.add(SpecFeature.CHAINS)
     return made
 
 
@@ -52,7 +52,7 @@ def is_end(kind: Type) -> bool:
     return isinstance(kind, SeqType) and isinstance(getattr(kind.capacity, "key", None), Chain)
 
 
-def require_room(kind: Type) -> None:
-    """Raise OutOfRoom if a value of this type would be a record below the last level."""
+def require_capacity(kind: Type) -> None:
+    """Raise OutOfCapacity if a value of this type would be a record below the last level."""
     if isinstance(kind, SeqType) and is_end(kind):
         exceeds(kind.capacity + 1, kind.capacity, "a chain of records")

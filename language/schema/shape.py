@@ -12,16 +12,16 @@ from typing import Any
 
 from ..declare.assumptions import Assumption, AssumptionError, require_assumptions
 from ..declare.binding import bind, integers_of, node_sets
-from ..declare.computed import Computed, holds_nodes, strings_in, uniform
+from ..declare.computed import ComputedDefault, holds_nodes, strings_in, uniform
 from ..declare.declarations import FlawDeclaration, InitialValue, between
 from ..declare.flaws import needs_flaws, with_flaws
 from ..declare.members import (
     MISSING,
     AnnotationError,
-    Attribute,
     DeclarationError,
     DeclarationErrors,
-    Method,
+    DeclaredAttribute,
+    DeclaredMethod,
     assumptions_among,
     is_parameter,
     methods_of,
@@ -31,19 +31,19 @@ from ..declare.members import (
     value_of,
 )
 from ..declare.records import field_default
-from ..ir.capacity import UNLIMITED, NodeOrder, Rooms
+from ..ir.capacity import UNLIMITED, CapacityTable, NodeOrder
 from ..ir.nodes import Durability
 from ..ir.types import Type
 from ..runtime.collections import Nodes
 from ..values.core import Node
 from ..values.universe import Universe
-from .annotations import Resolver
+from .annotations import TypeResolver
 from .dict_annotations import as_initial
 from .placeholders import placeholder
 
 
 @dataclasses.dataclass(frozen=True)
-class VariableShape:
+class VariableSchema:
     """A state variable: its type and the plain value it starts with."""
 
     name: str
@@ -55,14 +55,14 @@ class VariableShape:
 
 
 @dataclasses.dataclass(frozen=True)
-class Shape:
+class SpecSchema:
     """A spec class with its parameters bound."""
 
     spec: type[Any]
     parameters: Mapping[str, Any]  # node sets as `Nodes`, flaws as bools
-    variables: Mapping[str, VariableShape]
-    methods: tuple[Method, ...]
-    resolver: Resolver
+    variables: Mapping[str, VariableSchema]
+    methods: tuple[DeclaredMethod, ...]
+    resolver: TypeResolver
     universe: Universe
     derived: Mapping[str, Any]  # the constants that the class body computes from parameters
     unfolded: frozenset[str] = frozenset()  # sizes that translation computes nothing from
@@ -89,31 +89,31 @@ class Shape:
         return self.variables.keys() - written
 
 
-def attributes_of(spec: type[Any]) -> list[Attribute]:
+def attributes_of(spec: type[Any]) -> list[DeclaredAttribute]:
     """The parameters and variables of a class, those of its bases first, its flaws' included."""
     from ..inference.variables import declarations
 
     return list(declarations(typing.cast(Any, with_flaws(spec))))
 
 
-def parameter_attributes(spec: type[Any]) -> list[Attribute]:
+def parameter_attributes(spec: type[Any]) -> list[DeclaredAttribute]:
     """The parameters a spec class declares, flaws included, in order."""
     return [a for a in attributes_of(spec) if is_parameter(a)]
 
 
-def variable_attributes(spec: type[Any]) -> list[Attribute]:
+def variable_attributes(spec: type[Any]) -> list[DeclaredAttribute]:
     """The variables a spec class declares, in order."""
     return [a for a in attributes_of(spec) if not is_parameter(a)]
 
 
-def computed_attributes(spec: type[Any]) -> list[Attribute]:
+def computed_attributes(spec: type[Any]) -> list[DeclaredAttribute]:
     """The variables and constants whose values a class body computes from parameters."""
     spec = with_flaws(spec)
     return [
-        Attribute(name, owner, MISSING, value)
+        DeclaredAttribute(name, owner, MISSING, value)
         for owner in spec_classes(spec)
         for name, value in vars(owner).items()
-        if isinstance(value, Computed) and value is value_of(spec, name)
+        if isinstance(value, ComputedDefault) and value is value_of(spec, name)
     ]
 
 
@@ -124,7 +124,9 @@ def flaws_of(spec: type[Any]) -> dict[str, str]:
     }
 
 
-def shape_of(spec: type[Any], given: Mapping[str, Any], rooms: Rooms = UNLIMITED) -> Shape:
+def shape_of(
+    spec: type[Any], given: Mapping[str, Any], capacities: CapacityTable = UNLIMITED
+) -> SpecSchema:
     """Bind parameters (node sets by size) and type the variables.
 
     Raises UsageError for a wrong parameter, DeclarationErrors for wrong declarations.
@@ -135,7 +137,9 @@ def shape_of(spec: type[Any], given: Mapping[str, Any], rooms: Rooms = UNLIMITED
     if needs_flaws(spec, values):
         spec = with_flaws(spec)
     errors = list(overridden(spec))
-    sorts, parameters = node_sets(declared, values, lambda name: NodeOrder(name) in rooms.sizes)
+    sorts, parameters = node_sets(
+        declared, values, lambda name: NodeOrder(name) in capacities.sizes
+    )
     methods = tuple(methods_of(spec, errors))
     try:
         states = [a.name for a in attributes if not is_parameter(a)]
@@ -143,12 +147,14 @@ def shape_of(spec: type[Any], given: Mapping[str, Any], rooms: Rooms = UNLIMITED
     except AssumptionError as error:
         advice = "an assumption is a condition on parameters, and its docstring says what they are"
         errors.append(DeclarationError(str(error), error.found.owner, error.found.name, advice))
-    resolver = Resolver(sorts, integers_of(parameters), type_variables(with_flaws(spec)), rooms)
+    resolver = TypeResolver(
+        sorts, integers_of(parameters), type_variables(with_flaws(spec)), capacities
+    )
     resolver.spec = with_flaws(spec)
     computed = computed_attributes(spec)
     resolver.computed = strings_in([one.value for one in computed], parameters)
     starts = any(method.mark.role == "start" for method in methods)
-    variables: dict[str, VariableShape] = {}
+    variables: dict[str, VariableSchema] = {}
     for attribute in attributes:
         errors.extend(_clashes(attribute))
         if not is_parameter(attribute):
@@ -168,10 +174,10 @@ def shape_of(spec: type[Any], given: Mapping[str, Any], rooms: Rooms = UNLIMITED
             resolver.resolve(type(value))
     # The universe shares the resolver's tables: helpers' annotations may add to them later.
     universe = Universe(resolver.enums, resolver.records, nodes)
-    return Shape(spec, parameters, variables, methods, resolver, universe, derived)
+    return SpecSchema(spec, parameters, variables, methods, resolver, universe, derived)
 
 
-def _clashes(attribute: Attribute) -> Iterable[DeclarationError]:
+def _clashes(attribute: DeclaredAttribute) -> Iterable[DeclarationError]:
     """A name that is a variable cannot be anything else."""
     name = attribute.name
     if name.startswith("_"):
@@ -182,7 +188,7 @@ def _clashes(attribute: Attribute) -> Iterable[DeclarationError]:
         yield DeclarationError(message, attribute.owner, name, "give one of them another name")
 
 
-def _evaluated(attribute: Attribute, parameters: Mapping[str, Any]) -> Any:
+def _evaluated(attribute: DeclaredAttribute, parameters: Mapping[str, Any]) -> Any:
     try:
         return attribute.value.value(parameters)
     except Exception as error:  # noqa: BLE001 - whatever the author's expression raises
@@ -190,7 +196,7 @@ def _evaluated(attribute: Attribute, parameters: Mapping[str, Any]) -> Any:
         raise DeclarationError(message, attribute.owner, attribute.name) from None
 
 
-def _derived(attribute: Attribute, parameters: Mapping[str, Any]) -> Any:
+def _derived(attribute: DeclaredAttribute, parameters: Mapping[str, Any]) -> Any:
     """The value of a constant that reads parameters."""
     value, name = _evaluated(attribute, parameters), attribute.name
     if holds_nodes(value):
@@ -200,14 +206,17 @@ def _derived(attribute: Attribute, parameters: Mapping[str, Any]) -> Any:
 
 
 def _computed(
-    attribute: Attribute, resolver: Resolver, starts: bool, parameters: Mapping[str, Any]
-) -> VariableShape:
+    attribute: DeclaredAttribute,
+    resolver: TypeResolver,
+    starts: bool,
+    parameters: Mapping[str, Any],
+) -> VariableSchema:
     """A variable, whose initial value may read parameters."""
     source, name = attribute.value, attribute.name
-    if not isinstance(source, Computed):
+    if not isinstance(source, ComputedDefault):
         return _variable(attribute, resolver, starts)
 
-    def starting(value: Any) -> VariableShape:
+    def starting(value: Any) -> VariableSchema:
         return _variable(dataclasses.replace(attribute, value=value), resolver, starts)
 
     made = starting(_evaluated(attribute, parameters))
@@ -219,7 +228,7 @@ def _computed(
     return made if value is made.initial else starting(InitialValue(value, made.durability))
 
 
-def _variable(attribute: Attribute, resolver: Resolver, starts: bool) -> VariableShape:
+def _variable(attribute: DeclaredAttribute, resolver: TypeResolver, starts: bool) -> VariableSchema:
     value, durability = attribute.value, Durability.PLAIN
     if isinstance(value, InitialValue):
         value, durability = value.value, value.durability
@@ -245,7 +254,7 @@ def _variable(attribute: Attribute, resolver: Resolver, starts: bool) -> Variabl
         ) from None
     kind = resolver.sliding(kind, value) or kind
     value = placeholder(kind, resolver) if unset else value
-    return VariableShape(attribute.name, attribute.owner, kind, value, durability, unset)
+    return VariableSchema(attribute.name, attribute.owner, kind, value, durability, unset)
 
 
 def _initial_advice(annotation: Any) -> str:

@@ -8,15 +8,15 @@ from enum import Enum, IntEnum, auto
 from typing import Any
 
 from ..declare.members import AnnotationError
-from ..ir.capacity import Room, Rooms, has_built_strings, is_open, is_wide, parts
+from ..ir.capacity import Capacity, CapacityTable, has_built_strings, is_open, is_wide, parts
 from ..ir.types import (
     EnumType,
     IntType,
+    NodeSort,
     NodeType,
     RecordType,
     SeqType,
     SetType,
-    Sort,
     Type,
     cardinality,
     is_string,
@@ -27,7 +27,7 @@ from ..values.tuples import Row
 from . import hashability
 
 
-class Feature(IntEnum):  # Every expression tests for some, and a plain Enum is slow to hash.
+class SpecFeature(IntEnum):  # Every expression tests for some, and a plain Enum is slow to hash.
     """Something in a spec that the compiler has to look out for in all its units."""
 
     DICTS = auto()  # operations that the pass for dicts encodes
@@ -41,13 +41,13 @@ class Feature(IntEnum):  # Every expression tests for some, and a plain Enum is 
 class TypeTables(ABC):
     """The classes, features and provisional capacities that the annotations of an instance use."""
 
-    def __init__(self, sorts: Mapping[type[Node], Sort], rooms: Rooms) -> None:
-        self.rooms = rooms
+    def __init__(self, sorts: Mapping[type[Node], NodeSort], capacities: CapacityTable) -> None:
+        self.capacities = capacities
         self.spec: type = object  # the class whose program names the values of `str`
         self.sorts = dict(sorts)
         self.enums: dict[str, type[Enum]] = {}
         self.records: dict[str, type] = {"tuple": Row, **CLASSES}
-        self.features: set[Feature] = set()
+        self.features: set[SpecFeature] = set()
         self.bounded_fields: set[str] = set()  # the fields of records that have a `maxlen`
         self.payloads: set[tuple[str, ...]] = set()  # see `payloads.py`
         self.tagged: list[frozenset[Type]] = []  # the unions of tuples that became sequences
@@ -60,19 +60,19 @@ class TypeTables(ABC):
     def mixed(self, kinds: list[Type]) -> Type | None:
         """A type for values of all these types; None if they cannot mix."""
 
-    def room(self, collection: str, element: Type) -> Room:
+    def capacity(self, collection: str, element: Type) -> Capacity:
         """The provisional capacity of every "list", "set" or "dict" of an element type."""
-        return self.rooms.of(f"{collection} of {' '.join(map(_outline, parts(element)))}")
+        return self.capacities.of(f"{collection} of {' '.join(map(_outline, parts(element)))}")
 
     def list_of(self, element: Type) -> SeqType:
         """The type of a list without a bound."""
-        return SeqType(element, self.room("list", element))
+        return SeqType(element, self.capacity("list", element))
 
     def set_of(self, element: Type) -> SetType:
         """The type of a set without a bound."""
         limited = (p for p in parts(element) if isinstance(p, SetType) and p.capacity is not None)
         if is_open(element) or any(limited) or cardinality(element) > DENSE:
-            return SetType(element, self.room("set", element))
+            return SetType(element, self.capacity("set", element))
         return SetType(element)
 
     def require_hash(self, kind: Type, role: str) -> None:

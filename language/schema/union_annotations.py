@@ -34,7 +34,7 @@ from ..ir.unions import BOOLS, INFINITY, INTS, NUMBERS, family, is_mixed
 from ..values.core import PlusInfinity, Text
 from . import payloads
 from .payloads import ADVICE as ADVICE
-from .tables import Feature, TypeTables
+from .tables import SpecFeature, TypeTables
 
 _FLAT = "<flat>"
 _OPERATORS = [name for name in vars(operator) if name.startswith("__")] + ["__bool__"]
@@ -44,7 +44,7 @@ def _registered(resolver: TypeTables, cls: type, kind: RecordType) -> RecordType
     if resolver.records.setdefault(kind.name, cls) is not cls:
         raise AnnotationError(f"the name {cls.__name__} is taken", "rename your class")
     resolver.features.update(
-        (Feature.DICTS, Feature.MIXED)
+        (SpecFeature.DICTS, SpecFeature.MIXED)
     )  # The pass for dicts encodes the conversions.
     return kind
 
@@ -58,7 +58,7 @@ def variant(resolver: TypeTables, kind: Type) -> RecordType | None:
         return _registered(resolver, bool, BOOLS)
     if family(kind):
         payloads.admit(resolver, (family(kind),), kind)
-        resolver.features.update((Feature.DICTS, Feature.MIXED))
+        resolver.features.update((SpecFeature.DICTS, SpecFeature.MIXED))
         return payloads.variant(resolver, (family(kind),))
     if isinstance(kind, EnumType) and not is_string(kind):
         cls = resolver.enums[kind.name]
@@ -134,7 +134,7 @@ def of_items(resolver: TypeTables, kinds: list[Type]) -> Type | None:
 def widen(resolver: TypeTables, union: UnionType, kind: Type) -> None:
     """If a union is that of `Any`, give it a variant for a type."""
     if (
-        Feature.ANY in resolver.features
+        SpecFeature.ANY in resolver.features
         and OptionType(union) == untyped(resolver)
         and united(resolver, [union, kind])
     ):
@@ -152,7 +152,7 @@ def untyped(resolver: TypeTables) -> Type:
     """The type of `Any`, and of an item of a bare `tuple` or of a `namedtuple`."""
     kinds: list[Type] = [OptionType(INT), *map(NodeType, resolver.sorts.values())]
     texts = [resolver.resolve(str)] if named_strings(resolver.spec) else []
-    resolver.features.add(Feature.ANY)
+    resolver.features.add(SpecFeature.ANY)
     kinds += [
         payloads.member(resolver, (one,))
         for one in sorted(payloads.known(resolver, (payloads.ANY,)))

@@ -9,11 +9,11 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from ..base.diagnostics import Code, Diagnostic, read_source
-from ..ir.nodes import Span
-from .order_dependence import Dependence
+from ..ir.nodes import SourceSpan
+from .order_dependence import OrderDependence
 
 
-def explained(found: Dependence) -> Diagnostic:
+def asymmetry_error(found: OrderDependence) -> Diagnostic:
     """The error for a place that depends on the order of interchangeable nodes."""
     nodes = " and ".join(sorted(found.sorts))
     trouble = found.trouble
@@ -40,7 +40,7 @@ def explained(found: Dependence) -> Diagnostic:
 
 
 @dataclass(frozen=True)
-class _Written:
+class _LoopSource:
     """A loop that keeps an element in a place: its parts as they stand in the source."""
 
     place: str
@@ -50,7 +50,7 @@ class _Written:
     appended: bool = False
 
 
-def _instead(written: _Written, of_step: bool) -> str:
+def _instead(written: _LoopSource, of_step: bool) -> str:
     """Advice for a loop that picks the first matching element."""
     test = " and ".join(written.tests)
     some = f"{written.element} for {written.element} in {written.source} if {test}"
@@ -65,7 +65,7 @@ def _instead(written: _Written, of_step: bool) -> str:
     )
 
 
-def _written(loop: Span | None, change: Span | None) -> _Written | None:
+def _written(loop: SourceSpan | None, change: SourceSpan | None) -> _LoopSource | None:
     """The parts of a loop, up to the statement in which it keeps an element."""
     tree = None if loop is None or change is None else _statement(loop)
     if loop is None or change is None or not isinstance(tree, ast.For):
@@ -89,10 +89,10 @@ def _written(loop: Span | None, change: Span | None) -> _Written | None:
     } - {ast.unparse(tree.target)}
     asked = [test for test in tests if not flags & {getattr(n, "id", "") for n in ast.walk(test)}]
     others = tuple(test for test in map(ast.unparse, asked) if place not in test)
-    return _Written(place, ast.unparse(tree.target), ast.unparse(tree.iter), others, appended)
+    return _LoopSource(place, ast.unparse(tree.target), ast.unparse(tree.iter), others, appended)
 
 
-def _statement(span: Span) -> ast.stmt | None:
+def _statement(span: SourceSpan) -> ast.stmt | None:
     try:
         lines = read_source(span.file).splitlines()[span.line - 1 : span.end_line]
         text = textwrap.dedent("\n".join(lines))

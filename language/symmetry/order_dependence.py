@@ -19,9 +19,9 @@ from dataclasses import dataclass, field, replace
 from functools import lru_cache, partial
 
 from ..evaluation.traps import TOO_MANY_ORDERS
-from ..ir.analysis.commutativity import Rounds, Trouble
-from ..ir.analysis.definedness import Known, binder_defined, defined
-from ..ir.analysis.order_conditions import Claim, claim_of
+from ..ir.analysis.commutativity import LoopIterations, OrderConflict
+from ..ir.analysis.definedness import KnownFacts, binder_defined, defined
+from ..ir.analysis.order_conditions import CommuteCondition, commute_condition
 from ..ir.dicts import unencoded
 from ..ir.nodes import (
     Action,
@@ -44,7 +44,7 @@ from ..ir.nodes import (
     Op,
     PropertyKind,
     Require,
-    Span,
+    SourceSpan,
     SpecIR,
     Stmt,
     Var,
@@ -62,7 +62,7 @@ _TRUE = frozenset({True})
 
 
 @dataclass(frozen=True)
-class Dependence:
+class OrderDependence:
     """A place that may depend on the order of the nodes of `sorts`.
 
     `loop` is the loop whose rounds do not commute, for the reason in `trouble`; None where the
@@ -71,40 +71,40 @@ class Dependence:
     """
 
     sorts: frozenset[str]
-    span: Span | None
+    span: SourceSpan | None
     loop: For | None = None
-    trouble: Trouble | None = None
+    trouble: OrderConflict | None = None
     of_step: bool = False
-    claim: Claim | None = None
+    claim: CommuteCondition | None = None
 
 
 @lru_cache(maxsize=1024)
-def permuted(kind: Type) -> frozenset[str]:
+def symmetric_sorts(kind: Type) -> frozenset[str]:
     """The sorts of interchangeable nodes that values of a type have in them."""
     found = (part.sort for part in types_of((kind,)) if isinstance(part, NodeType))
     return frozenset(sort.name for sort in found if not sort.ordered and sort.size > 1)
 
 
-def dependences(spec: SpecIR) -> list[Dependence]:
+def dependences(spec: SpecIR) -> list[OrderDependence]:
     """All places that may depend on the order of interchangeable nodes."""
-    search = _Search()
+    search = _AsymmetryFinder()
     search.spec(spec)
     return search.found
 
 
 @dataclass
-class _Search:
+class _AsymmetryFinder:
     """Goes through all that is evaluated. `wanted`, of a condition: the answers that have to stay
     the same under renaming. An invariant that is False ends the search anyway.
     """
 
-    found: list[Dependence] = field(default_factory=list)
+    found: list[OrderDependence] = field(default_factory=list)
     _matter: dict[int, bool] = field(default_factory=dict)
     _full: dict[str, list[Type]] | None = None
     of_step: bool = False
 
     def spec(self, spec: SpecIR) -> None:
-        start = Known()
+        start = KnownFacts()
         self.of_step = True
         for action in spec.actions:
             self.unit(spec, action)
@@ -126,12 +126,12 @@ class _Search:
     def unit(self, spec: SpecIR, root: Action | Expr, wanted: frozenset[bool] = _EITHER) -> None:
         """Search an action or a predicate, if possible as it was before its dicts were encoded."""
 
-        def within(tree: Action | Expr) -> list[Dependence]:
-            search = _Search(of_step=self.of_step)
+        def within(tree: Action | Expr) -> list[OrderDependence]:
+            search = _AsymmetryFinder(of_step=self.of_step)
             if isinstance(tree, Action):
-                search.block(tree.body, Known(), frozenset)
+                search.block(tree.body, KnownFacts(), frozenset)
             else:
-                search.value(tree, Known(), wanted)
+                search.value(tree, KnownFacts(), wanted)
             return search.found
 
         plain = unencoded(root)
@@ -146,13 +146,13 @@ class _Search:
 
     # --- Statements ---
 
-    def block(self, body: tuple[Stmt, ...], known: Known, later: _Later) -> Known:
+    def block(self, body: tuple[Stmt, ...], known: KnownFacts, later: _Later) -> KnownFacts:
         last = max((i for i, stmt in enumerate(body) if self._matters(stmt)), default=-1)
         for position, stmt in enumerate(body[: last + 1]):
             known = self.statement(stmt, known, partial(_after, body[position + 1 :], later))
         return known
 
-    def statement(self, stmt: Stmt, known: Known, later: _Later) -> Known:
+    def statement(self, stmt: Stmt, known: KnownFacts, later: _Later) -> KnownFacts:
         match stmt:
             case Assign(place, value):
                 self.value(value, known)
@@ -180,30 +180,30 @@ class _Search:
                 self._binder(binder, known)
                 return known.without([binder.name])
 
-    def _steps(self, steps: Iterable[Key | Index], known: Known) -> None:
+    def _steps(self, steps: Iterable[Key | Index], known: KnownFacts) -> None:
         for step in steps:
             self.value(step.key if isinstance(step, Key) else step.index, known)
 
-    def _loop(self, loop: For, known: Known, later: _Later) -> Known:
+    def _loop(self, loop: For, known: KnownFacts, later: _Later) -> KnownFacts:
         binder = loop.binder
         sorts = _unordered(binder)
         again = partial(_after, loop.body, later)
         if sorts and not _feeds_trials(loop):
             carried = again()
-            trouble = Rounds(loop, carried, known).trouble()
+            trouble = LoopIterations(loop, carried, known).trouble()
             if trouble is not None:
-                claim = None if trouble.surely else claim_of(loop, carried, known)
+                claim = None if trouble.surely else commute_condition(loop, carried, known)
                 span = trouble.span or loop.span
-                self.found.append(Dependence(sorts, span, loop, trouble, self.of_step, claim))
+                self.found.append(OrderDependence(sorts, span, loop, trouble, self.of_step, claim))
         return self._rounds(loop, known, again)
 
-    def _rounds(self, loop: For, known: Known, later: _Later) -> Known:
+    def _rounds(self, loop: For, known: KnownFacts, later: _Later) -> KnownFacts:
         self._binder(loop.binder, known)
         known = known.behind(loop.body)
         self.block(loop.body, known.within(loop.binder), later)
         return known
 
-    def _binder(self, binder: Binder, known: Known) -> None:
+    def _binder(self, binder: Binder, known: KnownFacts) -> None:
         self.value(binder.source, known)
         if binder.condition is not None:
             self.value(binder.condition, known.without([binder.name]))
@@ -226,7 +226,7 @@ class _Search:
             self._matter[id(node)] = here or any(map(self._matters, children(node)))
         return self._matter[id(node)]
 
-    def value(self, expr: Expr, known: Known, wanted: frozenset[bool] = _EITHER) -> None:
+    def value(self, expr: Expr, known: KnownFacts, wanted: frozenset[bool] = _EITHER) -> None:
         if not self._matters(expr):
             return
         match expr:
@@ -256,7 +256,7 @@ class _Search:
                 self.value(result, known, wanted)
                 self.of_step = before
 
-    def _fold(self, expr: Comprehension, known: Known, wanted: frozenset[bool]) -> None:
+    def _fold(self, expr: Comprehension, known: KnownFacts, wanted: frozenset[bool]) -> None:
         stops = {Fold.ANY: True, Fold.ALL: False}.get(expr.fold)
         each = _EITHER
         if stops is not None and stops not in wanted:
@@ -270,39 +270,39 @@ class _Search:
             known = known.within(binder)
         self.value(expr.body, known, each)
 
-    def _may_stop(self, expr: Comprehension, known: Known) -> None:
+    def _may_stop(self, expr: Comprehension, known: KnownFacts) -> None:
         sorts = frozenset().union(*map(_unordered, expr.binders))
         if sorts and not _each_defined(expr, known):
-            self.found.append(Dependence(sorts, expr.span, of_step=self.of_step))
+            self.found.append(OrderDependence(sorts, expr.span, of_step=self.of_step))
 
 
 @dataclass
-class _Loops(_Search):
+class _LoopCollector(_AsymmetryFinder):
     """Collects every loop with its context, and judges none."""
 
-    loops: list[tuple[For, frozenset[str], Known]] = field(default_factory=list)
+    loops: list[tuple[For, frozenset[str], KnownFacts]] = field(default_factory=list)
 
     def _is_subject(self, node: object) -> bool:
         return isinstance(node, For)
 
-    def _loop(self, loop: For, known: Known, later: _Later) -> Known:
+    def _loop(self, loop: For, known: KnownFacts, later: _Later) -> KnownFacts:
         again = partial(_after, loop.body, later)
         self.loops.append((loop, again(), known))
         return self._rounds(loop, known, again)
 
 
-def loops_in(root: tuple[Stmt, ...] | Expr) -> list[tuple[For, frozenset[str], Known]]:
+def loops_in(root: tuple[Stmt, ...] | Expr) -> list[tuple[For, frozenset[str], KnownFacts]]:
     """Each loop, with the locals that its rounds carry and the facts before it."""
-    search = _Loops()
+    search = _LoopCollector()
     if isinstance(root, tuple):
-        search.block(root, Known(), frozenset)
+        search.block(root, KnownFacts(), frozenset)
     else:
-        search.value(root, Known())
+        search.value(root, KnownFacts())
     return search.loops
 
 
 @dataclass
-class _Stops(_Search):
+class _QuantifierCollector(_AsymmetryFinder):
     """Collects the quantifiers for `doubtful_stops`."""
 
     binders: Container[str] = ()
@@ -311,10 +311,10 @@ class _Stops(_Search):
     def _is_subject(self, node: object) -> bool:
         return isinstance(node, Comprehension) and any(b.name in self.binders for b in node.binders)
 
-    def _loop(self, loop: For, known: Known, later: _Later) -> Known:
+    def _loop(self, loop: For, known: KnownFacts, later: _Later) -> KnownFacts:
         return self._rounds(loop, known, later)
 
-    def _may_stop(self, expr: Comprehension, known: Known) -> None:
+    def _may_stop(self, expr: Comprehension, known: KnownFacts) -> None:
         if self._is_subject(expr) and not _each_defined(expr, known):
             self.doubtful.append(expr)
 
@@ -323,17 +323,17 @@ def doubtful_stops(
     root: tuple[Stmt, ...] | Expr, binders: Container[str], is_claim: bool
 ) -> list[Comprehension]:
     """Each `any` and `all` with one of some binders that may stop before an element that traps."""
-    search = _Stops(binders=binders)
+    search = _QuantifierCollector(binders=binders)
     if isinstance(root, tuple):
-        search.block(root, Known(), frozenset)
+        search.block(root, KnownFacts(), frozenset)
     else:
-        search.value(root, Known(), _TRUE if is_claim else _EITHER)
+        search.value(root, KnownFacts(), _TRUE if is_claim else _EITHER)
     return search.doubtful
 
 
 def _unordered(binder: Binder) -> frozenset[str]:
     """The sorts that decide in which order a binder takes its elements, though they have none."""
-    return frozenset() if isinstance(binder.source.type, SeqType) else permuted(binder.type)
+    return frozenset() if isinstance(binder.source.type, SeqType) else symmetric_sorts(binder.type)
 
 
 def _feeds_trials(loop: For) -> bool:
@@ -344,7 +344,7 @@ def _feeds_trials(loop: For) -> bool:
     return False
 
 
-def _each_defined(expr: Comprehension, known: Known) -> bool:
+def _each_defined(expr: Comprehension, known: KnownFacts) -> bool:
     """True if the conditions and the body cannot trap for any element."""
     first, *others = expr.binders
     bare = known.within(replace(first, condition=None))

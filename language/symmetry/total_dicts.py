@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import TypeVar
 
-from ..evaluation.evaluator import Evaluator
+from ..evaluation.evaluator import IREvaluator
 from ..ir import dicts
 from ..ir.nodes import Apply, Assign, Expr, Key, Op, Path, SpecIR, Var
 from ..ir.types import DictType, MapType, Type, cardinality, is_subtype
@@ -19,7 +19,7 @@ N = TypeVar("N")
 
 def full_keys(spec: SpecIR) -> dict[str, list[Type]]:
     """For each variable, the key types of the outer levels that start full and lose no key."""
-    states = [one for one in Evaluator(spec).initial_states() if not isinstance(one, Trap)]
+    states = [one for one in IREvaluator(spec).initial_states() if not isinstance(one, Trap)]
     found = {
         variable.name: _levels(variable.type, [state[at] for state in states])
         for at, variable in enumerate(spec.variables)

@@ -15,11 +15,11 @@ from functools import lru_cache
 
 from ..base.diagnostics import syntax_tree
 from . import dispatch, rewrites
-from .facts import Note
+from .facts import SyntaxFact
 from .forms import keep_text
 from .templates import cloned
 
-CODE_NAME = Note[str]()
+CODE_NAME = SyntaxFact[str]()
 """The name of the code of a function that was a lambda."""
 
 
@@ -47,7 +47,7 @@ def desugared(path: str, text: str) -> ast.Module:
 def _assert_never(tree: ast.Module) -> None:
     imports = (n for n in tree.body if isinstance(n, ast.ImportFrom) and n.module == "typing")
     if any(one.name == "assert_never" and not one.asname for n in imports for one in n.names):
-        _Never().visit(tree)
+        _AssertNeverRewriter().visit(tree)
 
 
 def _storing_loops(tree: ast.Module) -> None:
@@ -78,12 +78,12 @@ _REWRITES: tuple[tuple[re.Pattern[str], Callable[[ast.Module], object]], ...] = 
     (re.compile(r"assert_never"), _assert_never),
     (
         re.compile(r"suppress\("),
-        lambda tree: ast.fix_missing_locations(_Suppress(tree).visit(tree)),
+        lambda tree: ast.fix_missing_locations(_SuppressRewriter(tree).visit(tree)),
     ),
-    (re.compile(r"= ?lambda"), lambda tree: _Lambdas(tree).visit(tree)),
+    (re.compile(r"= ?lambda"), lambda tree: _LambdaRewriter(tree).visit(tree)),
     (
         re.compile(r"[gs]etattr\(|map\(self\."),
-        lambda tree: ast.fix_missing_locations(_Spellings(tree).visit(tree)),
+        lambda tree: ast.fix_missing_locations(_CallNormalizer(tree).visit(tree)),
     ),
     (re.compile(r"  for (\w+, )*\w+[.\[]"), _storing_loops),
     (re.compile(_PICKED), _picked_methods),
@@ -92,7 +92,7 @@ _REWRITES: tuple[tuple[re.Pattern[str], Callable[[ast.Module], object]], ...] = 
 """The rewrites in their order, each with the text that a file needs to have for it."""
 
 
-class _Origins:
+class _NameBindings:
     """The imports and other bindings of each name in a file."""
 
     def __init__(self, tree: ast.Module) -> None:
@@ -118,9 +118,9 @@ class _Origins:
         return {one + dot + rest for one in self.origins.get(head, [head])} == {full_name}
 
 
-class _Suppress(ast.NodeTransformer):
+class _SuppressRewriter(ast.NodeTransformer):
     def __init__(self, tree: ast.Module) -> None:
-        self.origins = _Origins(tree)
+        self.origins = _NameBindings(tree)
 
     def visit_With(self, node: ast.With) -> ast.stmt:
         self.generic_visit(node)
@@ -133,7 +133,7 @@ class _Suppress(ast.NodeTransformer):
         return node
 
 
-class _Never(ast.NodeTransformer):
+class _AssertNeverRewriter(ast.NodeTransformer):
     def visit_Expr(self, node: ast.Expr) -> ast.stmt:
         match node.value:
             case ast.Call(ast.Name("assert_never"), [value], []):
@@ -142,9 +142,9 @@ class _Never(ast.NodeTransformer):
         return node
 
 
-class _Spellings(ast.NodeTransformer):
+class _CallNormalizer(ast.NodeTransformer):
     def __init__(self, tree: ast.Module) -> None:
-        self.origins = _Origins(tree)
+        self.origins = _NameBindings(tree)
         self.storing: set[str] = set()  # the functions that assign to a part of an object
         for node in ast.walk(tree):
             if isinstance(node, ast.FunctionDef) and any(map(_is_store, ast.walk(node))):
@@ -183,7 +183,7 @@ def _is_plain(name: str) -> bool:
     return name.isidentifier() and not keyword.iskeyword(name) and not name.startswith("__")
 
 
-class _Lambdas(ast.NodeTransformer):
+class _LambdaRewriter(ast.NodeTransformer):
     def __init__(self, tree: ast.Module) -> None:
         functions = (n for n in ast.walk(tree) if isinstance(n, ast.Lambda | ast.FunctionDef))
         self.lines = Counter(one.lineno for one in functions)  # Code is found by its line.

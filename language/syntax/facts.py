@@ -9,10 +9,10 @@ from weakref import WeakKeyDictionary
 
 T = TypeVar("T")
 
-_NOTES: WeakKeyDictionary[ast.AST, dict[Note[Any], Any]] = WeakKeyDictionary()
+_NOTES: WeakKeyDictionary[ast.AST, dict[SyntaxFact[Any], Any]] = WeakKeyDictionary()
 
 
-class Note(Generic[T]):
+class SyntaxFact(Generic[T]):
     """One kind of fact. The copies that `templates.py` makes of a node have its facts."""
 
     def get(self, node: ast.AST | None) -> T | None:

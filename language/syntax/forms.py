@@ -6,10 +6,10 @@ import ast
 import heapq
 from typing import Any
 
-from .facts import Note
+from .facts import SyntaxFact
 from .templates import edited
 
-TEXT = Note[str]()
+TEXT = SyntaxFact[str]()
 """The source of an `assert` or `raise` before it was rewritten."""
 
 

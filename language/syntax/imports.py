@@ -71,7 +71,7 @@ def _imported(node: ast.stmt) -> dict[str, Any]:
     return names
 
 
-class Unassigned:
+class UnassignedLocal:
     """Stands for a local of the enclosing function that has no value yet."""
 
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 import ast
 from enum import Enum, auto
 
-from .facts import Note
+from .facts import SyntaxFact
 
 
-class Want(Enum):
+class AddressMode(Enum):
     """The form in which an expression has to yield mutable objects. See `encoding.py`."""
 
     VALUE = auto()  # no address at any depth
@@ -20,14 +20,14 @@ class Want(Enum):
     ENTRIES = auto()  # the addresses of the values of a dict
 
 
-WANT = Note[Want]()
+WANT = SyntaxFact[AddressMode]()
 """The demand on an expression, in a translation with addresses."""
 
 
-def want_of(node: ast.expr) -> Want:
+def want_of(node: ast.expr) -> AddressMode:
     """The demand on an expression. A subscript that the front end has made passes addresses on."""
-    inherits = isinstance(node, ast.Subscript) and want_of(node.value) is not Want.VALUE
-    return WANT.get(node) or (Want.OUTER if inherits else Want.VALUE)
+    inherits = isinstance(node, ast.Subscript) and want_of(node.value) is not AddressMode.VALUE
+    return WANT.get(node) or (AddressMode.OUTER if inherits else AddressMode.VALUE)
 
 
 class KnownName(ast.expr):
@@ -38,21 +38,21 @@ class KnownName(ast.expr):
     names: tuple[str, ...]
 
 
-class Attempt(ast.Assign):
+class CallInTry(ast.Assign):
     """A call of a helper, with each `try` around it and its local, innermost first."""
 
     around: tuple[tuple[ast.Try, ast.Name], ...]
 
 
-class Abandon(ast.Return):
+class ExceptionExit(ast.Return):
     """The end of a helper by an exception that a caller catches."""
 
 
-class TooDeep(ast.Raise):
+class RecursionCutoff(ast.Raise):
     """The body of a call beyond the limit."""
 
 
-class Limit(ast.Assert):
+class LoopLimitCheck(ast.Assert):
     """The check that a `while` is within its limit."""
 
 

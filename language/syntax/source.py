@@ -14,10 +14,10 @@ from typing import Any
 
 from ...support.files import lines_of
 from ..base.diagnostics import read_source
-from ..base.source_maps import original
+from ..base.source_maps import original_span
 from ..declare.records import own_code
 from ..declare.strings import named_strings
-from ..ir.nodes import Span
+from ..ir.nodes import SourceSpan
 from . import dispatch, imports, rewrites, scopes, wrappers
 from .desugaring import CODE_NAME, desugared, flattened
 
@@ -29,7 +29,7 @@ class SourceError(Exception):
 class WrapperError(SourceError):
     """A decorator has replaced a function by a wrapper that cannot be translated."""
 
-    def __init__(self, message: str, advice: str, span: Span) -> None:
+    def __init__(self, message: str, advice: str, span: SourceSpan) -> None:
         super().__init__(message)
         self.advice, self.span = advice, span
 
@@ -44,21 +44,21 @@ class SourceFile:
     classes: dict[str, ast.ClassDef] = field(default_factory=dict)  # by qualified name
     # Helpers are translated again at each call, and a file for each instance: what is asked of a
     # node once is kept.
-    spans: dict[ast.AST, Span] = field(default_factory=dict)
+    spans: dict[ast.AST, SourceSpan] = field(default_factory=dict)
     annotations: dict[ast.expr, Any] = field(default_factory=dict)
 
-    def span(self, node: ast.AST) -> Span:
+    def span(self, node: ast.AST) -> SourceSpan:
         """The place of a node. `ast` counts columns in UTF-8 bytes; spans count characters."""
         found = self.spans.get(node)
         if found is None:
             found = self.spans[node] = self._span(node)
         return found
 
-    def _span(self, node: ast.AST) -> Span:
+    def _span(self, node: ast.AST) -> SourceSpan:
         line, end_line = getattr(node, "lineno", 1), getattr(node, "end_lineno", 1) or 1
         start = self._characters(line, getattr(node, "col_offset", 0))
         end = self._characters(end_line, getattr(node, "end_col_offset", 0) or 0)
-        return original(Span(self.path, line, start + 1, end_line, end + 1))
+        return original_span(SourceSpan(self.path, line, start + 1, end_line, end + 1))
 
     def _characters(self, line: int, offset: int) -> int:
         if not 0 < line <= len(self.lines) or self.lines[line - 1].isascii():
@@ -66,7 +66,7 @@ class SourceFile:
         return len(self.lines[line - 1].encode()[:offset].decode(errors="replace"))
 
 
-class Sources:
+class SourceCache:
     """The files read so far."""
 
     def __init__(self) -> None:
@@ -112,7 +112,7 @@ class Sources:
             node = self._opened[key]
         return flattened(node, self.parts) if self.parts else node, file
 
-    def attribute(self, owner: type, name: str | None) -> Span | None:
+    def attribute(self, owner: type, name: str | None) -> SourceSpan | None:
         """The place where a class body declares a name (or the class, for None)."""
         found = self.class_body(owner)
         if found is None:
@@ -180,9 +180,9 @@ def _index(file: SourceFile, tree: ast.AST, scope: str = "") -> SourceFile:
     return file
 
 
-def _heading(span: Span, file: SourceFile) -> Span:
+def _heading(span: SourceSpan, file: SourceFile) -> SourceSpan:
     end = len(file.lines[span.line - 1]) + 1
-    return Span(span.file, span.line, span.column, span.line, end)
+    return SourceSpan(span.file, span.line, span.column, span.line, end)
 
 
 def accessors(code: CodeType) -> set[str]:

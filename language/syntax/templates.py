@@ -7,17 +7,17 @@ import builtins
 from functools import lru_cache
 from typing import Any, TypeVar, cast
 
-from .facts import Note, inherit
+from .facts import SyntaxFact, inherit
 from .nodes import WANT
 
 N = TypeVar("N", bound=ast.AST)
 T = TypeVar("T")
 
-BUILTIN = Note[object]()
+BUILTIN = SyntaxFact[object]()
 """The built-in function that a name in a template means."""
 
 
-def standing_for(made: N, node: ast.expr) -> N:
+def substitute_for(made: N, node: ast.expr) -> N:
     """New syntax with the demand on the expression that it replaces."""
     return noted(made, WANT, want) if made is not node and (want := WANT.get(node)) else made
 
@@ -50,7 +50,7 @@ def cloned(syntax: T) -> T:
     return cast(T, clone(syntax))
 
 
-def noted(node: N, note: Note[T], value: T) -> N:
+def noted(node: N, note: SyntaxFact[T], value: T) -> N:
     """A copy of a node with one more note."""
     made = edited(node)
     note.set(made, value)

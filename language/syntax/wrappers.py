@@ -16,9 +16,9 @@ from typing import Any
 
 from ..base.diagnostics import REDEFINE
 from ..base.origin import LANGUAGE_FOLDER
-from .facts import Note
+from .facts import SyntaxFact
 
-ENTRY = Note[list[ast.AST]]()
+ENTRY = SyntaxFact[list[ast.AST]]()
 """The code in a manager's `try` that runs before its `yield`."""
 
 _CACHE = type(lru_cache(len))

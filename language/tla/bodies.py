@@ -32,22 +32,22 @@ from ..ir.nodes import (
 )
 from ..ir.types import BagType, BoolType, SeqType, SetType
 from ..ir.walk import children, find, has_choice, locals_read, state_written, statements_of
-from .expressions import Expressions, one_copy, with_copy
-from .loops import Changed, Rounds
-from .scope import Scope
+from .expressions import TlaExpressionWriter, one_copy, with_copy
+from .loops import LoopAccumulator, LoopDomain
+from .scope import TlaScope
 from .terms import (
     FALSE,
     TRUE,
-    Becomes,
-    Call,
     IfThenElse,
-    Infix,
-    Junction,
-    Listed,
-    Name,
-    Prefix,
-    Quantified,
+    InfixOp,
+    PrefixOp,
+    Quantifier,
+    SetOrTuple,
     Term,
+    TlaAssignment,
+    TlaCall,
+    TlaJunction,
+    TlaName,
     applied,
     chosen,
     conjunction,
@@ -56,21 +56,21 @@ from .terms import (
     negation,
     updated,
 )
-from .vocabulary import Vocabulary
+from .vocabulary import TlaNotation
 
 MOST_BRANCHES = 2_000
 """Branches around choices, at most. Each repeats the rest of its step."""
 
 
-class Bodies(Expressions):
+class TlaBodyWriter(TlaExpressionWriter):
     """Translates bodies; `mark` is what a variable's name has where it is given its value."""
 
-    def __init__(self, words: Vocabulary, mark: str = "'") -> None:
+    def __init__(self, words: TlaNotation, mark: str = "'") -> None:
         super().__init__(words)
         self.mark = mark
         self._branches = 0
 
-    def done(self, expr: Do, scope: Scope) -> Term:
+    def done(self, expr: Do, scope: TlaScope) -> Term:
         """The value of an inlined helper."""
         inner = scope.branch()
         checks, value = self.run(expr.body, inner), self.value(expr.result, inner)
@@ -78,20 +78,20 @@ class Bodies(Expressions):
             return value
         return checks if value == TRUE else IfThenElse(checks, value, FALSE)
 
-    def _checks(self, stmt: Stmt, scope: Scope) -> Iterator[Term]:
+    def _checks(self, stmt: Stmt, scope: TlaScope) -> Iterator[Term]:
         """Conditions that force the assertions of a statement, since TLC evaluates lazily."""
         for part in children(stmt):
             if isinstance(part, Stmt) or all(one.op is not Op.CHECK for one in find(part, Apply)):
                 continue
             if isinstance(part, Expr):
                 value = self.value(part, scope)
-                yield value if getattr(part, "op", None) is Op.CHECK else Infix("=", value, value)
+                yield value if getattr(part, "op", None) is Op.CHECK else InfixOp("=", value, value)
             else:
                 yield from self._checks(part, scope)
 
     # --- With choices: the whole predicate ---
 
-    def predicate(self, body: tuple[Stmt, ...], scope: Scope, owed: Iterable[str]) -> Term:
+    def predicate(self, body: tuple[Stmt, ...], scope: TlaScope, owed: Iterable[str]) -> Term:
         """The statements, and then the values of the variables that are owed."""
         parts: list[Term] = []
         for position, stmt in enumerate(body):
@@ -100,7 +100,7 @@ class Bodies(Expressions):
                 case Choose(binder):
                     bound, inner = self.bind(binder, scope, places=True, admitted=True)
                     chosen = inner.closed(self.predicate(rest, inner, owed))
-                    return conjunction(*parts, Quantified("\\E", bound, chosen))
+                    return conjunction(*parts, Quantifier("\\E", bound, chosen))
                 case If(condition, then, orelse) if (
                     has_choice((stmt,)) and (known := _flag(condition, scope)) is not None
                 ):
@@ -125,7 +125,7 @@ class Bodies(Expressions):
                     parts.append(self.run((stmt,), scope))
         return conjunction(*parts, *self.values(owed, scope))
 
-    def _arm(self, body: tuple[Stmt, ...], scope: Scope, owed: Iterable[str]) -> Term:
+    def _arm(self, body: tuple[Stmt, ...], scope: TlaScope, owed: Iterable[str]) -> Term:
         inner = scope.inner()
         return inner.closed(self.predicate(body, inner, owed))
 
@@ -134,7 +134,7 @@ class Bodies(Expressions):
         guarded = any(isinstance(inner, Require) for inner in statements_of((stmt,)))
         return not rest and (guarded or len(state_written((stmt,))) > 1)
 
-    def values(self, owed: Iterable[str], scope: Scope) -> list[Term]:
+    def values(self, owed: Iterable[str], scope: TlaScope) -> list[Term]:
         """The next values of the variables, unchanged ones last."""
         changed: list[Term] = []
         same: list[str] = []
@@ -142,17 +142,17 @@ class Bodies(Expressions):
             if variable not in owed:
                 continue
             value = scope.variables[variable]
-            if self.mark and value == Name(name):
+            if self.mark and value == TlaName(name):
                 same.append(name)
             else:
-                changed.append(Becomes(f"{name}{self.mark}", value))
+                changed.append(TlaAssignment(f"{name}{self.mark}", value))
         if len(same) > 1:
-            changed.append(Prefix("UNCHANGED", Listed("<<", tuple(map(Name, same)), ">>")))
-        return changed + [Prefix("UNCHANGED", Name(name)) for name in same if len(same) == 1]
+            changed.append(PrefixOp("UNCHANGED", SetOrTuple("<<", tuple(map(TlaName, same)), ">>")))
+        return changed + [PrefixOp("UNCHANGED", TlaName(name)) for name in same if len(same) == 1]
 
     # --- Without choices ---
 
-    def run(self, body: Iterable[Stmt], scope: Scope) -> Term:
+    def run(self, body: Iterable[Stmt], scope: TlaScope) -> Term:
         """Follow the statements; answers what they require."""
         required: list[Term] = []
         for stmt in body:
@@ -176,7 +176,7 @@ class Bodies(Expressions):
                     assert_never(stmt)
         return conjunction(*required)
 
-    def _path(self, place: Path, scope: Scope) -> tuple[tuple[Term, ...], Term]:
+    def _path(self, place: Path, scope: TlaScope) -> tuple[tuple[Term, ...], Term]:
         """The steps to a place, and what is there."""
         path: list[Term] = []
         current = scope.variables[place.var]
@@ -189,41 +189,41 @@ class Bodies(Expressions):
             current = applied(current, where)
         return tuple(path), current
 
-    def _store(self, place: Path, value: Term, scope: Scope) -> None:
+    def _store(self, place: Path, value: Term, scope: TlaScope) -> None:
         path, _ = self._path(place, scope)
         new = updated(scope.variables[place.var], path, value)
         scope.variables[place.var] = scope.held(place.var, new)
 
-    def _changed(self, stmt: Mutate, scope: Scope) -> Term:
+    def _changed(self, stmt: Mutate, scope: TlaScope) -> Term:
         _, old = self._path(stmt.place, scope)
         args = [self.value(arg, scope) for arg in stmt.args]
         match stmt.change, stmt.place.type:
             case Change.CLEAR, SetType():
-                return Listed("{", (), "}")
+                return SetOrTuple("{", (), "}")
             case Change.CLEAR, SeqType():
-                return Listed("<<", (), ">>")
+                return SetOrTuple("<<", (), ">>")
             case Change.CLEAR, _:
-                return Name("EmptyBag")
+                return TlaName("EmptyBag")
             case Change.ADD, BagType():
                 return with_copy(old, args[0])
             case ((Change.REMOVE | Change.DISCARD), BagType()):
-                return Infix("(-)", old, one_copy(args[0]))
+                return InfixOp("(-)", old, one_copy(args[0]))
             case Change.ADD, _:
-                return Infix("\\cup", old, Listed("{", (args[0],), "}"))
+                return InfixOp("\\cup", old, SetOrTuple("{", (args[0],), "}"))
             case Change.UNITE, _:
-                return Infix("\\cup", old, args[0])
+                return InfixOp("\\cup", old, args[0])
             case ((Change.REMOVE | Change.DISCARD), _):
-                return Infix("\\", old, Listed("{", (args[0],), "}"))
+                return InfixOp("\\", old, SetOrTuple("{", (args[0],), "}"))
             case Change.APPEND, _:
-                return Call("Append", (old, args[0]))
+                return TlaCall("Append", (old, args[0]))
             case Change.POP_FIRST, _:
-                return Call("Tail", (old,))
+                return TlaCall("Tail", (old,))
             case Change.POP_LAST, _:
-                last = Infix("-", Call("Len", (old,)), Name("1"))
-                return Call("SubSeq", (old, Name("1"), last))
+                last = InfixOp("-", TlaCall("Len", (old,)), TlaName("1"))
+                return TlaCall("SubSeq", (old, TlaName("1"), last))
         raise AssertionError(f"not a change: {stmt.change}")
 
-    def _either(self, stmt: If, scope: Scope) -> Term:
+    def _either(self, stmt: If, scope: TlaScope) -> Term:
         condition = scope.held("condition", self.value(stmt.condition, scope))
         first, second = scope.branch(), scope.branch()
         required = self.run(stmt.then, first), self.run(stmt.orelse, second)
@@ -244,7 +244,7 @@ class Bodies(Expressions):
                     ours[name] = scope.held(name, merged(condition, one[name], other[name]))
         return either(condition, *required)
 
-    def _loop(self, loop: For, scope: Scope) -> Term:
+    def _loop(self, loop: For, scope: TlaScope) -> Term:
         """The rounds of a loop; answers what they require."""
         binder = replace(loop.binder, condition=None)
         body = _round(loop)
@@ -256,33 +256,35 @@ class Bodies(Expressions):
             (scope.locals, inner.locals, rebound & scope.locals.keys()),
         ):
             for name in sorted(changing):
-                theirs[name] = old = Name(self.words.names.bound(name))
+                theirs[name] = old = TlaName(self.words.names.bound(name))
                 places.append((ours, theirs, name, old))
         required = self.run(body, inner)
         kinds = self.words.types
         changed = [
-            Changed(old, ours[name], theirs[name], kinds[name] if ours is scope.variables else None)
+            LoopAccumulator(
+                old, ours[name], theirs[name], kinds[name] if ours is scope.variables else None
+            )
             for ours, theirs, name, old in places
         ]
         whole = inner.closed(required)
         if names(whole) & {one.old for one in changed}:
-            enabled = Name(self.words.names.bound("enabled"))
+            enabled = TlaName(self.words.names.bound("enabled"))
             still = inner.held("still", conjunction(enabled, required))
             changed = [replace(one, new=chosen(still, one.new, one.old)) for one in changed]
-            changed.append(Changed(enabled, TRUE, still))
+            changed.append(LoopAccumulator(enabled, TRUE, still))
             whole = enabled
         elif whole != TRUE:
-            whole = Quantified("\\A", bound, whole)
+            whole = Quantifier("\\A", bound, whole)
         limits = (one for one in find(body, Apply) if one.op is Op.CHECK and one.name == "limit")
         of_while = binder.name in locals_read(tuple(limits))
-        rounds = Rounds(self.words, bound, binder.source.type, binder.type, inner, of_while)
+        rounds = LoopDomain(self.words, bound, binder.source.type, binder.type, inner, of_while)
         after = rounds.results(changed, scope)
         for ours, _, name, old in places:
             ours[name] = scope.held(name, after[old])
-        return after.get(whole, whole) if isinstance(whole, Name) else whole
+        return after.get(whole, whole) if isinstance(whole, TlaName) else whole
 
 
-def _flag(test: Expr, scope: Scope) -> bool | None:
+def _flag(test: Expr, scope: TlaScope) -> bool | None:
     """The value of a test of local flags, if it is the same in every state."""
     match test:
         case Local(_, name) if scope.locals[name] in (TRUE, FALSE):
@@ -297,7 +299,7 @@ def _flag(test: Expr, scope: Scope) -> bool | None:
 def _never(required: Term) -> bool:
     """True if an arm's precondition is FALSE in every state."""
     match required:
-        case Junction("/\\", items):
+        case TlaJunction("/\\", items):
             return FALSE in items
     return required == FALSE
 

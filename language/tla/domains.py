@@ -12,12 +12,12 @@ from ..ir.types import (
     EnumType,
     IntType,
     MapType,
+    NodeSort,
     NodeType,
     OptionType,
     RecordType,
     SeqType,
     SetType,
-    Sort,
     Type,
     UnionType,
     cardinality,
@@ -27,26 +27,26 @@ from .names import KEYWORDS, identifier
 from .terms import (
     FALSE,
     TRUE,
-    At,
-    Bound,
-    Call,
-    Dot,
-    Filter,
-    Function,
-    Image,
-    Infix,
-    Listed,
-    Name,
-    Prefix,
-    Quantified,
-    Record,
+    BoundVariable,
+    FieldAccess,
+    InfixOp,
+    PrefixOp,
+    Quantifier,
+    SetFilter,
+    SetImage,
+    SetOrTuple,
     Term,
+    TlaApply,
+    TlaCall,
+    TlaFunction,
+    TlaName,
+    TlaRecord,
     conjunction,
     disjunction,
     either,
     negation,
 )
-from .vocabulary import NONE, Vocabulary
+from .vocabulary import NONE, TlaNotation
 
 LARGEST = 2**31 - 1
 """TLC's numbers end here, and at its negative as far as they can be written."""
@@ -56,37 +56,37 @@ _MOST_LISTED = 10_000
 """Sequences of a type that TLC may list; it stops at a million values of anything."""
 
 
-def values(words: Vocabulary, kind: Type) -> Term:
+def values(words: TlaNotation, kind: Type) -> Term:
     """The set of all values of a type."""
     match kind:
         case BoolType():
-            return Name("BOOLEAN")
+            return TlaName("BOOLEAN")
         case IntType() if kind == INT:
-            return Name("Int")
+            return TlaName("Int")
         case IntType(low, high):
             if low >= -LARGEST and high <= LARGEST:
-                return Infix("..", _number(low), _number(high))
+                return InfixOp("..", _number(low), _number(high))
             return _between(words, low, high)
         case EnumType(name, members):
             strings = tuple(map(words.literal, members))
-            return words.set_named(name, Listed("{", strings, "}"), kind)
+            return words.set_named(name, SetOrTuple("{", strings, "}"), kind)
         case NodeType(sort):
-            return Name(words.sorts[sort.name])
+            return TlaName(words.sorts[sort.name])
         case OptionType(inner):
             all_inner = values(words, inner)
             if isinstance(inner, IntType) and inner != INT and cardinality(inner) > _MOST_LISTED:
                 all_inner = _between(words, inner.low, inner.high)  # TLC would list `0 .. n`
-            return Infix("\\cup", all_inner, Listed("{", (NONE,), "}"))
+            return InfixOp("\\cup", all_inner, SetOrTuple("{", (NONE,), "}"))
         case RecordType(name, fields):
             sets = [values(words, inner) for _, inner in fields]
             return words.set_named(name, words.records(kind, sets), kind)
         case UnionType(variants):
             first, *others = (values(words, variant) for variant in variants)
             for other in others:
-                first = Infix("\\cup", first, other)
+                first = InfixOp("\\cup", first, other)
             return first
         case SetType(element, capacity):
-            return _at_most(words, Prefix("SUBSET", values(words, element)), capacity)
+            return _at_most(words, PrefixOp("SUBSET", values(words, element)), capacity)
         case MapType(key, value):
             return _functions(values(words, key), values(words, value))
         case SeqType(element, capacity):
@@ -95,27 +95,28 @@ def values(words: Vocabulary, kind: Type) -> Term:
             return words.library(name, values(words, element), _number(capacity))
         case BagType(element, copies, capacity):
             name = words.names.bound("S")
-            of = _functions(Name(name), Infix("..", _number(1), _number(copies)))
-            return Prefix(
-                "UNION", Image(Bound(name, values(words, SetType(element, capacity))), of)
+            of = _functions(TlaName(name), InfixOp("..", _number(1), _number(copies)))
+            return PrefixOp(
+                "UNION",
+                SetImage(BoundVariable(name, values(words, SetType(element, capacity))), of),
             )
     assert_never(kind)
 
 
-def _number(value: int) -> Name:
-    return Name(str(value))
+def _number(value: int) -> TlaName:
+    return TlaName(str(value))
 
 
-def _between(words: Vocabulary, low: int, high: int) -> Term:
+def _between(words: TlaNotation, low: int, high: int) -> Term:
     """The numbers between bounds, in a way in which TLC neither lists them nor reads large ones."""
     name = words.names.bound("n")
-    number = Name(name)
-    above, below = Infix("<=", _computed(low), number), Infix("<=", number, _computed(high))
+    number = TlaName(name)
+    above, below = InfixOp("<=", _computed(low), number), InfixOp("<=", number, _computed(high))
     if low < -LARGEST:
-        above = Infix("=>", Infix("<", number, _number(-LARGEST)), above)
+        above = InfixOp("=>", InfixOp("<", number, _number(-LARGEST)), above)
     if high > LARGEST:
-        below = Infix("=>", Infix("<", _number(LARGEST), number), below)
-    return Filter(Bound(name, Name("Int")), conjunction(above, below))
+        below = InfixOp("=>", InfixOp("<", _number(LARGEST), number), below)
+    return SetFilter(BoundVariable(name, TlaName("Int")), conjunction(above, below))
 
 
 def _computed(value: int) -> Term:
@@ -123,148 +124,154 @@ def _computed(value: int) -> Term:
     if abs(value) <= LARGEST:
         return _number(value)
     if value < 0:
-        return Prefix("-", _computed(-value))
+        return PrefixOp("-", _computed(-value))
     times, rest = divmod(value, _PART)
-    whole = Infix("*", _computed(times), _number(_PART))
-    return Infix("+", whole, _number(rest)) if rest else whole
+    whole = InfixOp("*", _computed(times), _number(_PART))
+    return InfixOp("+", whole, _number(rest)) if rest else whole
 
 
 def _functions(keys: Term, range_: Term) -> Term:
-    return Listed("[", (Infix("->", keys, range_),), "]")
+    return SetOrTuple("[", (InfixOp("->", keys, range_),), "]")
 
 
-def _at_most(words: Vocabulary, sets: Term, capacity: int | None) -> Term:
+def _at_most(words: TlaNotation, sets: Term, capacity: int | None) -> Term:
     if capacity is None:
         return sets
     name = words.names.bound("S")
-    size = Call("Cardinality", (Name(name),))
-    return Filter(Bound(name, sets), Infix("<=", size, _number(capacity)))
+    size = TlaCall("Cardinality", (TlaName(name),))
+    return SetFilter(BoundVariable(name, sets), InfixOp("<=", size, _number(capacity)))
 
 
-def is_value(words: Vocabulary, kind: Type, term: Term) -> Term:
+def is_value(words: TlaNotation, kind: Type, term: Term) -> Term:
     """A type membership test that TLC can evaluate.
 
     Bags are too many to list, so what has some is taken apart.
     """
     if not any(isinstance(inner, BagType) for inner in types_of(kind)):
-        return Infix("\\in", term, values(words, kind))
+        return InfixOp("\\in", term, values(words, kind))
     match kind:
         case BagType(element, copies, capacity):
-            elements = Prefix("DOMAIN", term)
+            elements = PrefixOp("DOMAIN", term)
             name = words.names.bound("x")
-            few = Infix("\\in", At(term, Name(name)), Infix("..", _number(1), _number(copies)))
+            few = InfixOp(
+                "\\in", TlaApply(term, TlaName(name)), InfixOp("..", _number(1), _number(copies))
+            )
             return conjunction(
                 is_value(words, SetType(element, capacity), elements),
-                Quantified("\\A", Bound(name, elements), few),
+                Quantifier("\\A", BoundVariable(name, elements), few),
             )
         case MapType(key, value):
             name = words.names.bound("key")
-            inner = is_value(words, value, At(term, Name(name)))
-            return Quantified("\\A", Bound(name, values(words, key)), inner)
+            inner = is_value(words, value, TlaApply(term, TlaName(name)))
+            return Quantifier("\\A", BoundVariable(name, values(words, key)), inner)
         case OptionType(inner):
-            return disjunction(Infix("=", term, NONE), is_value(words, inner, term))
+            return disjunction(InfixOp("=", term, NONE), is_value(words, inner, term))
         case RecordType(_, fields):
             parts = (is_value(words, k, words.part(kind, term, f)) for f, k in fields)
             return conjunction(*parts)
         case SetType(element) | SeqType(element):
             name = words.names.bound("x")
             source = term if isinstance(kind, SetType) else words.library("Range", term)
-            return Quantified("\\A", Bound(name, source), is_value(words, element, Name(name)))
+            return Quantifier(
+                "\\A", BoundVariable(name, source), is_value(words, element, TlaName(name))
+            )
     return is_value(words, kind, term)
 
 
 # --- Order ---------------------------------------------------------------------------------------
 
 
-def position(words: Vocabulary, kind: EnumType, term: Term) -> Term:
+def position(words: TlaNotation, kind: EnumType, term: Term) -> Term:
     """The position of a member in its enumeration."""
     places = _numbered(words, kind.members)
-    return At(words.set_named(f"{kind.name}_position", places, kind), term)
+    return TlaApply(words.set_named(f"{kind.name}_position", places, kind), term)
 
 
-def _numbered(words: Vocabulary, names: Sequence[str]) -> Term:
+def _numbered(words: TlaNotation, names: Sequence[str]) -> Term:
     """A function from the strings for some names to their places, from 0."""
     texts = [words.text(name) for name in names]
     if all(text == identifier(text) and text not in KEYWORDS for text in texts):
-        return Record(tuple((text, _number(place)) for place, text in enumerate(texts)))
-    text, place = (Name(words.names.bound(name)) for name in ("text", "place"))
-    listed = Listed("<<", tuple(map(words.literal, names)), ">>")
-    places = Infix("..", _number(0), _number(len(texts) - 1))
-    same = Infix("=", At(listed, Infix("+", place, _number(1))), text)
-    found = Quantified("CHOOSE", Bound(place.text, places), same)
-    return Function(Bound(text.text, Listed("{", listed.items, "}")), found)
+        return TlaRecord(tuple((text, _number(place)) for place, text in enumerate(texts)))
+    text, place = (TlaName(words.names.bound(name)) for name in ("text", "place"))
+    listed = SetOrTuple("<<", tuple(map(words.literal, names)), ">>")
+    places = InfixOp("..", _number(0), _number(len(texts) - 1))
+    same = InfixOp("=", TlaApply(listed, InfixOp("+", place, _number(1))), text)
+    found = Quantifier("CHOOSE", BoundVariable(place.text, places), same)
+    return TlaFunction(BoundVariable(text.text, SetOrTuple("{", listed.items, "}")), found)
 
 
-def before(words: Vocabulary, kind: Type, a: Term, b: Term) -> Term:
+def before(words: TlaNotation, kind: Type, a: Term, b: Term) -> Term:
     """A comparison of two values in the order of `values.order_key`."""
     match kind:
         case BoolType():
             return conjunction(negation(a), b)
         case IntType():
-            return Infix("<", a, b)
+            return InfixOp("<", a, b)
         case EnumType():
-            return Infix("<", position(words, kind, a), position(words, kind, b))
+            return InfixOp("<", position(words, kind, a), position(words, kind, b))
         case NodeType(sort):
             if sort.ordered:
-                return Infix("<", a, b)
+                return InfixOp("<", a, b)
             places = _places(words, sort)
-            return Infix("<", At(places, a), At(places, b))
+            return InfixOp("<", TlaApply(places, a), TlaApply(places, b))
         case OptionType(inner):
-            later = conjunction(Infix("#", a, NONE), before(words, inner, a, b))
-            return conjunction(Infix("#", b, NONE), disjunction(Infix("=", a, NONE), later))
+            later = conjunction(InfixOp("#", a, NONE), before(words, inner, a, b))
+            return conjunction(InfixOp("#", b, NONE), disjunction(InfixOp("=", a, NONE), later))
         case RecordType(_, fields):
             made: Term = FALSE
             for name, inner in reversed(fields):
                 one, other = (words.part(kind, term, name) for term in (a, b))
-                same = conjunction(Infix("=", one, other), made)
+                same = conjunction(InfixOp("=", one, other), made)
                 made = disjunction(before(words, inner, one, other), same)
             return made
         case UnionType(variants):
             return _variant_before(words, variants, a, b)
         case SeqType(element):
-            sizes = Call("Len", (a,)), Call("Len", (b,))
+            sizes = TlaCall("Len", (a,)), TlaCall("Len", (b,))
             at = IntType(1, max(1, kind.capacity))
-            longer = _decided(words, at, Prefix("DOMAIN", a), element, (a, b), first=True)
-            same = conjunction(Infix("=", *sizes), longer)
-            return disjunction(Infix("<", *sizes), same)
+            longer = _decided(words, at, PrefixOp("DOMAIN", a), element, (a, b), first=True)
+            same = conjunction(InfixOp("=", *sizes), longer)
+            return disjunction(InfixOp("<", *sizes), same)
         case MapType(key, value):
             return _decided(words, key, values(words, key), value, (a, b), first=True)
         case SetType(element):
-            return _decided(words, element, Infix("\\cup", a, b), None, (a, b), first=False)
+            return _decided(words, element, InfixOp("\\cup", a, b), None, (a, b), first=False)
         case BagType(element, copies):
-            of = Infix("\\cup", Prefix("DOMAIN", a), Prefix("DOMAIN", b))
+            of = InfixOp("\\cup", PrefixOp("DOMAIN", a), PrefixOp("DOMAIN", b))
             counts = IntType(0, copies)
             return _decided(words, element, of, counts, (a, b), first=False, bags=True)
     assert_never(kind)
 
 
-def _places(words: Vocabulary, sort: Sort) -> Name:
+def _places(words: TlaNotation, sort: NodeSort) -> TlaName:
     """Some order of interchangeable nodes: which one makes no difference to the spec."""
-    nodes = Name(words.sorts[sort.name])
-    f, a, b = (Name(words.names.bound(name)) for name in ("f", "a", "b"))
-    numbers = Infix("..", _number(1), Call("Cardinality", (nodes,)))
-    different = either(Infix("=", a, b), TRUE, Infix("#", At(f, a), At(f, b)))
-    pairs = Quantified(
-        "\\A", Bound(a.text, nodes), Quantified("\\A", Bound(b.text, nodes), different)
+    nodes = TlaName(words.sorts[sort.name])
+    f, a, b = (TlaName(words.names.bound(name)) for name in ("f", "a", "b"))
+    numbers = InfixOp("..", _number(1), TlaCall("Cardinality", (nodes,)))
+    different = either(InfixOp("=", a, b), TRUE, InfixOp("#", TlaApply(f, a), TlaApply(f, b)))
+    pairs = Quantifier(
+        "\\A",
+        BoundVariable(a.text, nodes),
+        Quantifier("\\A", BoundVariable(b.text, nodes), different),
     )
-    order = Quantified("CHOOSE", Bound(f.text, _functions(nodes, numbers)), pairs)
+    order = Quantifier("CHOOSE", BoundVariable(f.text, _functions(nodes, numbers)), pairs)
     words.has_order.add(sort.name)
     return words.set_named(f"{sort.name}_position", order, sort)
 
 
-def _variant_before(words: Vocabulary, variants: tuple[RecordType, ...], a: Term, b: Term) -> Term:
+def _variant_before(words: TlaNotation, variants: tuple[RecordType, ...], a: Term, b: Term) -> Term:
     """Variants in the order of their names, then by their fields."""
-    tags = Dot(a, words.tag), Dot(b, words.tag)
+    tags = FieldAccess(a, words.tag), FieldAccess(b, words.tag)
     places = _numbered(words, [variant.name for variant in variants])
-    made: Term = Infix("<", At(places, tags[0]), At(places, tags[1]))
+    made: Term = InfixOp("<", TlaApply(places, tags[0]), TlaApply(places, tags[1]))
     for variant in variants:
-        both = (Infix("=", tag, words.literal(variant.name)) for tag in tags)
+        both = (InfixOp("=", tag, words.literal(variant.name)) for tag in tags)
         made = disjunction(made, conjunction(*both, before(words, variant, a, b)))
     return made
 
 
 def _decided(
-    words: Vocabulary,
+    words: TlaNotation,
     place: Type,
     places: Term,
     kind: Type | None,
@@ -280,15 +287,15 @@ def _decided(
 
     def both(at: Term) -> tuple[Term, Term]:
         if kind is None:
-            return Infix("\\in", at, pair[0]), Infix("\\in", at, pair[1])
+            return InfixOp("\\in", at, pair[0]), InfixOp("\\in", at, pair[1])
         if bags:
-            return Call("CopiesIn", (at, pair[0])), Call("CopiesIn", (at, pair[1]))
-        return At(pair[0], at), At(pair[1], at)
+            return TlaCall("CopiesIn", (at, pair[0])), TlaCall("CopiesIn", (at, pair[1]))
+        return TlaApply(pair[0], at), TlaApply(pair[1], at)
 
-    here, other = (Name(words.names.bound(name)) for name in ("x", "y"))
+    here, other = (TlaName(words.names.bound(name)) for name in ("x", "y"))
     nearer = before(words, place, *((here, other) if first else (other, here)))
-    same = Infix("=", *both(other))
-    alone = disjunction(Infix("=", here, other), same, nearer)
+    same = InfixOp("=", *both(other))
+    alone = disjunction(InfixOp("=", here, other), same, nearer)
     smaller = before(words, BoolType() if kind is None else kind, *both(here))
-    others = Quantified("\\A", Bound(other.text, places), alone)
-    return Quantified("\\E", Bound(here.text, places), conjunction(smaller, others))
+    others = Quantifier("\\A", BoundVariable(other.text, places), alone)
+    return Quantifier("\\E", BoundVariable(here.text, places), conjunction(smaller, others))

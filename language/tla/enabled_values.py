@@ -10,8 +10,8 @@ from __future__ import annotations
 import contextlib
 from collections import defaultdict
 
-from ..evaluation.evaluator import Evaluator
-from ..ir.capacity import OutOfRoom
+from ..evaluation.evaluator import IREvaluator
+from ..ir.capacity import OutOfCapacity
 from ..ir.nodes import SpecIR
 from ..values.core import State, Value
 from ..values.labels import Trap, Trapped
@@ -19,18 +19,18 @@ from ..values.labels import Trap, Trapped
 MOST_STATES = 50_000
 
 
-class Occurring:
+class EnabledValues:
     """The `values` by action and parameter. Some may be missing unless the search is `complete`."""
 
     def __init__(self, spec: SpecIR) -> None:
-        semantics = Evaluator(spec)
+        semantics = IREvaluator(spec)
         self.universe = semantics.universe
         self.values: defaultdict[tuple[str, str], set[Value]] = defaultdict(set)
         self.complete = False
-        with contextlib.suppress(OutOfRoom, Trapped):
+        with contextlib.suppress(OutOfCapacity, Trapped):
             self.complete = self._search(semantics)
 
-    def _search(self, semantics: Evaluator) -> bool:
+    def _search(self, semantics: IREvaluator) -> bool:
         queue = semantics.initial_states()
         known: set[State | Trap] = set(queue)
         for state in queue:

@@ -21,24 +21,24 @@ from ..ir.types import (
 )
 from ..values.core import singular
 from .domains import LARGEST, before, values
-from .scope import Scope
+from .scope import TlaScope
 from .terms import (
     FALSE,
     TRUE,
-    At,
-    Bound,
-    Call,
-    Dot,
-    Filter,
-    Function,
-    Image,
-    Infix,
-    Lambda,
-    Listed,
-    Name,
-    Prefix,
-    Quantified,
+    BoundVariable,
+    FieldAccess,
+    InfixOp,
+    PrefixOp,
+    Quantifier,
+    SetFilter,
+    SetImage,
+    SetOrTuple,
     Term,
+    TlaApply,
+    TlaCall,
+    TlaFunction,
+    TlaLambda,
+    TlaName,
     applied,
     chosen,
     conjunction,
@@ -47,23 +47,23 @@ from .terms import (
     negation,
     updated,
 )
-from .vocabulary import NONE, Vocabulary
+from .vocabulary import NONE, TlaNotation
 
-EMPTY = Listed("{", (), "}")
-ONE = Name("1")
+EMPTY = SetOrTuple("{", (), "}")
+ONE = TlaName("1")
 
 
-class Expressions(ABC):
+class TlaExpressionWriter(ABC):
     """Translates expressions with the vocabulary of a module."""
 
-    def __init__(self, words: Vocabulary) -> None:
+    def __init__(self, words: TlaNotation) -> None:
         self.words = words
 
     @abstractmethod
-    def done(self, expr: Do, scope: Scope) -> Term:
+    def done(self, expr: Do, scope: TlaScope) -> Term:
         """The value of an inlined helper."""
 
-    def value(self, expr: Expr, scope: Scope) -> Term:
+    def value(self, expr: Expr, scope: TlaScope) -> Term:
         """The term of an expression."""
         match expr:
             case Const():
@@ -71,7 +71,7 @@ class Expressions(ABC):
             case Local(_, name):
                 return scope.locals[name]
             case Var(_, name, after):
-                return Name(f"{self.words.variables[name]}'") if after else scope.variables[name]
+                return TlaName(f"{self.words.variables[name]}'") if after else scope.variables[name]
             case Apply():
                 return self._apply(expr, scope)
             case Comprehension():
@@ -87,22 +87,24 @@ class Expressions(ABC):
             case EnumType(), str(member):
                 return self.words.literal(member)
             case NodeType(sort), _:
-                nodes = Bound(self.words.names.bound("n"), Name(self.words.sorts[sort.name]))
-                return Quantified("CHOOSE", nodes, TRUE)
+                nodes = BoundVariable(
+                    self.words.names.bound("n"), TlaName(self.words.sorts[sort.name])
+                )
+                return Quantifier("CHOOSE", nodes, TRUE)
             case _, None:
                 return NONE
             case _, int(value) if abs(value) > LARGEST:
                 self.words.beyond.add(value)
-        return Name(str(expr.value))
+        return TlaName(str(expr.value))
 
     # --- Operators ---
 
-    def _apply(self, expr: Apply, scope: Scope) -> Term:
+    def _apply(self, expr: Apply, scope: TlaScope) -> Term:
         args = [self.value(arg, scope) for arg in expr.args]
         kinds = [arg.type for arg in expr.args]
         match expr.op:
             case _ if expr.op in _INFIX:
-                return Infix(_INFIX[expr.op], *args)
+                return InfixOp(_INFIX[expr.op], *args)
             case Op.AND:
                 return conjunction(*args)
             case Op.OR:
@@ -111,33 +113,35 @@ class Expressions(ABC):
                 text = trap_at(TrapKind(expr.name), expr).message.replace("\\", "/")
                 # TLC 2.15 takes no backtick in a string.
                 text = text.replace("`", "").encode("ascii", "replace").decode()
-                return Call("Assert", (args[0], Name(f'"{text}"')))
+                return TlaCall("Assert", (args[0], TlaName(f'"{text}"')))
             case Op.NOT:
                 return negation(args[0])
             case Op.IF:
                 return either(*args) if isinstance(expr.type, BoolType) else chosen(*args)
             case Op.NEG:
-                return Prefix("-", args[0])
+                return PrefixOp("-", args[0])
             case Op.LT:
                 return before(self.words, kinds[0], *args)
             case Op.LE:
                 if isinstance(kinds[0], EnumType):
                     return negation(before(self.words, kinds[0], args[1], args[0]))
-                return Infix("<=", *args)
+                return InfixOp("<=", *args)
             case Op.FLOORDIV | Op.MOD:
                 return self._quotient(expr, *args)
             case Op.MIN | Op.MAX:
-                both = Listed("{", tuple(args), "}")
+                both = SetOrTuple("{", tuple(args), "}")
                 return self.words.library("Min" if expr.op is Op.MIN else "Max", both)
             case Op.IS_NONE:
-                return Infix("=", args[0], NONE)
+                return InfixOp("=", args[0], NONE)
             case Op.COERCE | Op.NARROW:
                 return args[0]
             case Op.FIELD:
                 assert isinstance(kinds[0], RecordType)
                 return self.words.part(kinds[0], args[0], expr.name)
             case Op.IS:
-                return Infix("=", Dot(args[0], self.words.tag), self.words.literal(expr.name))
+                return InfixOp(
+                    "=", FieldAccess(args[0], self.words.tag), self.words.literal(expr.name)
+                )
             case Op.RECORD:
                 assert isinstance(expr.type, RecordType)
                 return self.words.record(expr.type, args)
@@ -147,7 +151,7 @@ class Expressions(ABC):
         divisor = expr.args[1].type
         whole = expr.op is Op.FLOORDIV
         if isinstance(divisor, IntType) and divisor.low > 0:
-            return Infix("\\div" if whole else "%", left, right)
+            return InfixOp("\\div" if whole else "%", left, right)
         return self.words.library("Div" if whole else "Mod", left, right)
 
     def _on_collection(self, expr: Apply, args: list[Term], kinds: list[Type]) -> Term:
@@ -156,19 +160,19 @@ class Expressions(ABC):
                 assert isinstance(expr.type, SetType)
                 return values(self.words, expr.type.element)
             case Op.SET:
-                return Listed("{", tuple(args), "}")
+                return SetOrTuple("{", tuple(args), "}")
             case Op.RANGE:
-                return Infix("..", args[0], plus(args[1], -1))
+                return InfixOp("..", args[0], plus(args[1], -1))
             case Op.SEQ:
-                return Listed("<<", tuple(args), ">>")
+                return SetOrTuple("<<", tuple(args), ">>")
             case Op.BAG:
-                bag: Term = Name("EmptyBag")
+                bag: Term = TlaName("EmptyBag")
                 for position, arg in enumerate(args):
                     bag = with_copy(bag, arg) if position else one_copy(arg)
                 return bag
             case Op.QUORUM:
                 part, whole = (size(kind, arg) for kind, arg in zip(kinds, args, strict=True))
-                return Infix(">", Infix("*", Name("2"), part), whole)
+                return InfixOp(">", InfixOp("*", TlaName("2"), part), whole)
             case Op.CONTAINS:
                 return self.contains(kinds[0], args[0], args[1])
             case Op.SIZE:
@@ -176,40 +180,40 @@ class Expressions(ABC):
             case Op.EACH:
                 assert isinstance(expr.type, MapType)
                 key = self.words.names.bound(_called(expr.type.key))
-                return Function(Bound(key, values(self.words, expr.type.key)), args[0])
+                return TlaFunction(BoundVariable(key, values(self.words, expr.type.key)), args[0])
             case Op.GET:
                 return applied(args[0], args[1])
             case Op.WITH:
                 return updated(args[0], (args[1],), args[2])
             case Op.AT:
-                return At(args[0], self.place(args[0], args[1], kinds[1]))
+                return TlaApply(args[0], self.place(args[0], args[1], kinds[1]))
             case Op.TAKE | Op.DROP:
                 return self.words.library("Take" if expr.op is Op.TAKE else "Drop", *args)
             case Op.COUNT:
-                return Call("CopiesIn", (args[1], args[0]))
+                return TlaCall("CopiesIn", (args[1], args[0]))
         raise AssertionError(f"not an operator of collections: {expr.op}")
 
     def contains(self, kind: Type, collection: Term, element: Term) -> Term:
         """A membership test."""
         match kind:
             case BagType():
-                return Call("BagIn", (element, collection))
+                return TlaCall("BagIn", (element, collection))
             case SeqType():
                 collection = self.words.library("Range", collection)
-        return Infix("\\in", element, collection)
+        return InfixOp("\\in", element, collection)
 
     def place(self, sequence: Term, index: Term, kind: Type) -> Term:
         """The place in a sequence, from 1, of an index from 0."""
         assert isinstance(kind, IntType)
         if kind.low >= 0:
             return plus(index, 1)
-        if index == Name("-1"):
-            return Call("Len", (sequence,))
+        if index == TlaName("-1"):
+            return TlaCall("Len", (sequence,))
         return self.words.library("Index", sequence, index)
 
     # --- Comprehensions ---
 
-    def _comprehension(self, expr: Comprehension, scope: Scope) -> Term:
+    def _comprehension(self, expr: Comprehension, scope: TlaScope) -> Term:
         match expr.fold:
             case Fold.ANY | Fold.ALL:
                 return self._quantified(expr, 0, scope)
@@ -219,7 +223,7 @@ class Expressions(ABC):
                 return self._sum(expr, 0, scope)
             case Fold.MAP:
                 bound, inner = self.bind(expr.binders[0], scope)
-                return Function(bound, inner.closed(self.value(expr.body, inner)))
+                return TlaFunction(bound, inner.closed(self.value(expr.body, inner)))
             case Fold.MIN | Fold.MAX:
                 elements = self._set(expr, 0, scope)
                 name = "Min" if expr.fold is Fold.MIN else "Max"
@@ -228,12 +232,12 @@ class Expressions(ABC):
                 elements = scope.held("found", elements)
                 default = self.value(expr.default, scope)
                 best = self.words.library(name, elements)
-                return chosen(Infix("=", elements, EMPTY), default, best)
+                return chosen(InfixOp("=", elements, EMPTY), default, best)
         assert_never(expr.fold)
 
     def bind(
-        self, binder: Binder, scope: Scope, *, places: bool = False, admitted: bool = False
-    ) -> tuple[Bound, Scope]:
+        self, binder: Binder, scope: TlaScope, *, places: bool = False, admitted: bool = False
+    ) -> tuple[BoundVariable, TlaScope]:
         """A bound variable for the elements of a collection, and the scope in which it stands.
 
         With `places` a sequence gives each position, else each element once. With `admitted` only
@@ -242,53 +246,57 @@ class Expressions(ABC):
         source = self.value(binder.source, scope)
         by_place = places and isinstance(binder.source.type, SeqType)
 
-        def bound_in(elements: Term) -> tuple[Bound, Scope]:
+        def bound_in(elements: Term) -> tuple[BoundVariable, TlaScope]:
             name = self.words.names.bound(binder.name)
             inner = scope.inner()
-            inner.locals[binder.name] = At(source, Name(name)) if by_place else Name(name)
-            return Bound(name, elements), inner
+            inner.locals[binder.name] = (
+                TlaApply(source, TlaName(name)) if by_place else TlaName(name)
+            )
+            return BoundVariable(name, elements), inner
 
         elements = source
         match binder.source.type:
             case SeqType():
-                places_ = Prefix("DOMAIN", source)
+                places_ = PrefixOp("DOMAIN", source)
                 elements = places_ if by_place else self.words.library("Range", source)
             case BagType():
-                elements = Call("BagToSet", (source,))
+                elements = TlaCall("BagToSet", (source,))
         if admitted and binder.condition is not None:
             bound, inner = bound_in(elements)
-            elements = Filter(bound, inner.closed(self.value(binder.condition, inner)))
+            elements = SetFilter(bound, inner.closed(self.value(binder.condition, inner)))
         return bound_in(elements)
 
-    def _condition(self, binder: Binder, inner: Scope) -> Term:
+    def _condition(self, binder: Binder, inner: TlaScope) -> Term:
         return TRUE if binder.condition is None else self.value(binder.condition, inner)
 
-    def _quantified(self, expr: Comprehension, depth: int, scope: Scope) -> Term:
+    def _quantified(self, expr: Comprehension, depth: int, scope: TlaScope) -> Term:
         if depth == len(expr.binders):
             return self.value(expr.body, scope)
         bound, inner = self.bind(expr.binders[depth], scope)
         condition = self._condition(expr.binders[depth], inner)
         rest = self._quantified(expr, depth + 1, inner)
         if expr.fold is Fold.ANY:
-            return Quantified("\\E", bound, inner.closed(conjunction(condition, rest)))
-        return Quantified("\\A", bound, inner.closed(either(condition, rest, TRUE)))
+            return Quantifier("\\E", bound, inner.closed(conjunction(condition, rest)))
+        return Quantifier("\\A", bound, inner.closed(either(condition, rest, TRUE)))
 
-    def _set(self, expr: Comprehension, depth: int, scope: Scope) -> Term:
+    def _set(self, expr: Comprehension, depth: int, scope: TlaScope) -> Term:
         bound, inner = self.bind(expr.binders[depth], scope, admitted=True)
         if depth < len(expr.binders) - 1:
-            return Prefix("UNION", Image(bound, inner.closed(self._set(expr, depth + 1, inner))))
+            return PrefixOp(
+                "UNION", SetImage(bound, inner.closed(self._set(expr, depth + 1, inner)))
+            )
         body = inner.closed(self.value(expr.body, inner))
-        return bound.source if body == Name(bound.name) else Image(bound, body)
+        return bound.source if body == TlaName(bound.name) else SetImage(bound, body)
 
-    def _sum(self, expr: Comprehension, depth: int, scope: Scope) -> Term:
+    def _sum(self, expr: Comprehension, depth: int, scope: TlaScope) -> Term:
         bound, inner = self.bind(expr.binders[depth], scope, places=True, admitted=True)
         if depth < len(expr.binders) - 1:
             body = inner.closed(self._sum(expr, depth + 1, inner))
         else:
             body = inner.closed(self.value(expr.body, inner))
         if body == ONE:
-            return Call("Cardinality", (bound.source,))
-        return self.words.library("Total", bound.source, Lambda((bound.name,), body))
+            return TlaCall("Cardinality", (bound.source,))
+        return self.words.library("Total", bound.source, TlaLambda((bound.name,), body))
 
 
 _INFIX = {
@@ -312,33 +320,35 @@ def _called(kind: Type) -> str:
 def plus(term: Term, number: int) -> Term:
     """A term and a number, added where both are known."""
     match term:
-        case Name(text) if text.lstrip("-").isdigit():
-            return Name(str(int(text) + number))
-        case Infix("+" | "-" as sign, left, Name(text)) if text.isdigit():
+        case TlaName(text) if text.lstrip("-").isdigit():
+            return TlaName(str(int(text) + number))
+        case InfixOp("+" | "-" as sign, left, TlaName(text)) if text.isdigit():
             total = (int(text) if sign == "+" else -int(text)) + number
-            return plus(left, total) if total == 0 or isinstance(left, Infix) else _sum(left, total)
+            return (
+                plus(left, total) if total == 0 or isinstance(left, InfixOp) else _sum(left, total)
+            )
     return term if number == 0 else _sum(term, number)
 
 
 def _sum(term: Term, number: int) -> Term:
-    return Infix("+" if number > 0 else "-", term, Name(str(abs(number))))
+    return InfixOp("+" if number > 0 else "-", term, TlaName(str(abs(number))))
 
 
 def size(kind: Type, collection: Term) -> Term:
     """The number of elements of a collection."""
     match kind:
         case SeqType():
-            return Call("Len", (collection,))
+            return TlaCall("Len", (collection,))
         case BagType():
-            return Call("BagCardinality", (collection,))
-    return Call("Cardinality", (collection,))
+            return TlaCall("BagCardinality", (collection,))
+    return TlaCall("Cardinality", (collection,))
 
 
 def one_copy(element: Term) -> Term:
     """The bag of one element."""
-    return Call("SetToBag", (Listed("{", (element,), "}"),))
+    return TlaCall("SetToBag", (SetOrTuple("{", (element,), "}"),))
 
 
 def with_copy(bag: Term, element: Term) -> Term:
     """A bag with a copy of an element more."""
-    return Infix("(+)", bag, one_copy(element))
+    return InfixOp("(+)", bag, one_copy(element))

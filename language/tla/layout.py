@@ -14,27 +14,27 @@ from typing import assert_never
 
 from .terms import (
     OLD,
-    Always,
-    At,
-    Becomes,
-    Bound,
-    Call,
-    Dot,
-    Except,
-    Filter,
-    Function,
+    BoundVariable,
+    FieldAccess,
     IfThenElse,
-    Image,
-    Infix,
-    Junction,
-    Lambda,
-    Let,
-    Listed,
-    Name,
-    Prefix,
-    Quantified,
-    Record,
+    InfixOp,
+    PrefixOp,
+    Quantifier,
+    SetFilter,
+    SetImage,
+    SetOrTuple,
     Term,
+    TlaAlways,
+    TlaApply,
+    TlaAssignment,
+    TlaCall,
+    TlaExcept,
+    TlaFunction,
+    TlaJunction,
+    TlaLambda,
+    TlaLet,
+    TlaName,
+    TlaRecord,
     Update,
     occurrences,
     rebuilt,
@@ -64,27 +64,27 @@ _NEGATIVE = (
 _CHAINS = {"\\cup", "\\cap", "+", "*", "(+)", "\\o", "\\X"}  # several of one need no brackets
 
 
-def lines(term: Term, room: int = WIDTH) -> list[str]:
-    """A term as a block, at most `room` wide where it can be."""
+def lines(term: Term, columns: int = WIDTH) -> list[str]:
+    """A term as a block, at most `columns` wide where it can be."""
     flat = text(term)
-    if len(flat) <= room and not _listed(term):
+    if len(flat) <= columns and not _listed(term):
         return [flat]
-    return _broken(term, room)
+    return _broken(term, columns)
 
 
 def _listed(term: Term) -> bool:
     """True if a bulleted list reads better, even though the term fits on a line."""
     match term:
-        case Junction(_, items):
+        case TlaJunction(_, items):
             return any(isinstance(item, _LONG) for item in items)
-        case Let() | Quantified(_, _, Junction("/\\", _)):
+        case TlaLet() | Quantifier(_, _, TlaJunction("/\\", _)):
             return True
         case IfThenElse(_, then, orelse):
             return _listed(then) or _listed(orelse)
     return False
 
 
-_LONG = Becomes | Junction | IfThenElse | Quantified
+_LONG = TlaAssignment | TlaJunction | IfThenElse | Quantifier
 
 
 def behind(start: str, block: Sequence[str], end: str = "") -> list[str]:
@@ -101,33 +101,33 @@ def behind(start: str, block: Sequence[str], end: str = "") -> list[str]:
 def text(term: Term) -> str:
     """A term in one line."""
     match term:
-        case Name(word):
+        case TlaName(word):
             return word
-        case Prefix(operator, operand):
+        case PrefixOp(operator, operand):
             between = " " if operator.isalpha() else ""
             return f"{operator}{between}{_operand(operand, _ATOM)}"
-        case Infix(operator, left, right):
+        case InfixOp(operator, left, right):
             first, second = _wanted(term)
             return f"{_operand(left, first)} {operator} {_operand(right, second)}"
-        case Junction(operator, items):
+        case TlaJunction(operator, items):
             return f" {operator} ".join(_operand(item, _above(operator)) for item in items)
         case IfThenElse(condition, then, orelse):
             return f"IF {text(condition)} THEN {text(then)} ELSE {text(orelse)}"
-        case Let(definitions, body):
+        case TlaLet(definitions, body):
             given = " ".join(f"{name} == {text(value)}" for name, value in definitions)
             return f"LET {given} IN {text(body)}"
-        case Quantified(quantifier):
+        case Quantifier(quantifier):
             bounds, body = _together(term)
             return f"{quantifier} {bounds} : {text(body)}"
-        case Lambda(parameters, body):
+        case TlaLambda(parameters, body):
             return f"LAMBDA {', '.join(parameters)} : {text(body)}"
-        case Becomes(variable, value):
+        case TlaAssignment(variable, value):
             return f"{variable} = {_operand(value, _above('='), last=True)}"
-        case Always(step, variables):
+        case TlaAlways(step, variables):
             return f"[][{text(_shielded(step))}]_{variables}"
-        case Dot(record, field):
+        case FieldAccess(record, field):
             return f"{_operand(record, _ATOM)}.{field}"
-        case At(function, key):
+        case TlaApply(function, key):
             return f"{_operand(function, _ATOM)}[{text(_shielded(key))}]"
         case _:
             opening, items_, closing = _bracketed(term)
@@ -135,22 +135,22 @@ def text(term: Term) -> str:
             return f"{opening}{inside}{closing}"
 
 
-def _together(term: Quantified) -> tuple[str, Term]:
+def _together(term: Quantifier) -> tuple[str, Term]:
     """The variables of quantifiers that follow each other, and what is said of them."""
     bounds, body = [term.bound], term.body
-    while isinstance(body, Quantified) and body.quantifier == term.quantifier != "CHOOSE":
+    while isinstance(body, Quantifier) and body.quantifier == term.quantifier != "CHOOSE":
         if any(occurrences(body.bound.source)[bound.name] for bound in bounds):
             break
         bounds.append(body.bound)
         body = body.body
     together = [
-        Bound(", ".join(bound.name for bound in same), source)
+        BoundVariable(", ".join(bound.name for bound in same), source)
         for source, same in groupby(bounds, key=lambda bound: bound.source)
     ]
     return ", ".join(map(_bound, together)), body
 
 
-def _bound(bound: Bound) -> str:
+def _bound(bound: BoundVariable) -> str:
     return f"{bound.name} \\in {_operand(bound.source, _OPEN + 1)}"
 
 
@@ -159,11 +159,11 @@ def _above(operator: str) -> int:
     return _BINDS[operator][1] + 1
 
 
-def _wanted(term: Infix) -> tuple[int, int]:
+def _wanted(term: InfixOp) -> tuple[int, int]:
     """The precedence required of both operands."""
     least = _above(term.operator)
     match term.left:
-        case Infix(other) if other == term.operator and other in _CHAINS:
+        case InfixOp(other) if other == term.operator and other in _CHAINS:
             return _BINDS[other][0], least
     return least, least
 
@@ -171,13 +171,13 @@ def _wanted(term: Infix) -> tuple[int, int]:
 def _level(term: Term) -> int:
     """The precedence of a term."""
     match term:
-        case Prefix("-"):
+        case PrefixOp("-"):
             return _NEGATIVE
-        case Name(word) if word.startswith("-"):
+        case TlaName(word) if word.startswith("-"):
             return _NEGATIVE
-        case Infix(operator) | Junction(operator) | Prefix(operator):
+        case InfixOp(operator) | TlaJunction(operator) | PrefixOp(operator):
             return _BINDS[operator][0]
-        case IfThenElse() | Let() | Quantified() | Lambda() | Becomes():
+        case IfThenElse() | TlaLet() | Quantifier() | TlaLambda() | TlaAssignment():
             return _OPEN
     return _ATOM
 
@@ -191,32 +191,32 @@ def _operand(term: Term, least: int, *, last: bool = False) -> str:
 def _shielded(term: Term) -> Term:
     """Parenthesise a term after `{` or `[` if a leading `x \\in S` would bind `x`."""
     first = term
-    while isinstance(first, Infix | Junction):
-        if isinstance(first, Infix) and first.operator == "\\in":
-            return Listed("(", (term,), ")")
-        first = first.left if isinstance(first, Infix) else first.items[0]
+    while isinstance(first, InfixOp | TlaJunction):
+        if isinstance(first, InfixOp) and first.operator == "\\in":
+            return SetOrTuple("(", (term,), ")")
+        first = first.left if isinstance(first, InfixOp) else first.items[0]
     return term
 
 
 def _bracketed(term: Term) -> tuple[str, list[tuple[str, Term]], str]:
     """Terms that are lists of others in brackets: how they begin, the items, how they end."""
     match term:
-        case Call(operator, arguments):
+        case TlaCall(operator, arguments):
             return f"{operator}(", [("", item) for item in arguments], ")"
-        case Listed("{", (first, *others), closing):
+        case SetOrTuple("{", (first, *others), closing):
             return "{", [("", item) for item in (_shielded(first), *others)], closing
-        case Listed(opening, items, closing):
+        case SetOrTuple(opening, items, closing):
             return opening, [("", item) for item in items], closing
-        case Record(fields, between):
+        case TlaRecord(fields, between):
             return "[", [(f"{name}{between} ", value) for name, value in fields], "]"
-        case Except(function, updates):
+        case TlaExcept(function, updates):
             opening = f"[{_operand(function, _ATOM)} EXCEPT "
             return opening, list(_updates(function, updates)), "]"
-        case Filter(bound, condition):
+        case SetFilter(bound, condition):
             return "{", [(f"{_bound(bound)} : ", condition)], "}"
-        case Image(bound, body):
+        case SetImage(bound, body):
             return "{", [("", _shielded(body))], f" : {_bound(bound)}}}"
-        case Function(bound, body):
+        case TlaFunction(bound, body):
             return "[", [(f"{_bound(bound)} |-> ", body)], "]"
         case _:
             raise AssertionError(f"not in brackets: {term}")
@@ -225,9 +225,9 @@ def _bracketed(term: Term) -> tuple[str, list[tuple[str, Term]], str]:
 def _updates(function: Term, updates: Sequence[Update]) -> Iterator[tuple[str, Term]]:
     """The changes of an EXCEPT, in which `@` is what was there."""
     for position, (path, value) in enumerate(updates):
-        place: Term = Except(function, tuple(updates[:position])) if position else function
+        place: Term = TlaExcept(function, tuple(updates[:position])) if position else function
         for step in path:
-            place = At(place, step)
+            place = TlaApply(place, step)
         steps = "".join(f"[{text(_shielded(step))}]" for step in path)
         yield f"!{steps} = ", _with_old(value, place)
 
@@ -235,95 +235,105 @@ def _updates(function: Term, updates: Sequence[Update]) -> Iterator[tuple[str, T
 def _with_old(value: Term, place: Term) -> Term:
     if value == place:
         return OLD
-    if isinstance(value, Except):  # in whose changes `@` is something else
-        return Except(_with_old(value.function, place), value.updates)
+    if isinstance(value, TlaExcept):  # in whose changes `@` is something else
+        return TlaExcept(_with_old(value.function, place), value.updates)
     return rebuilt(value, lambda inner: _with_old(inner, place))
 
 
 # --- In several lines ----------------------------------------------------------------------------
 
 
-def _broken(term: Term, room: int) -> list[str]:
+def _broken(term: Term, columns: int) -> list[str]:
     match term:
-        case Name():
+        case TlaName():
             return [term.text]
-        case Junction(operator, items):
+        case TlaJunction(operator, items):
             start = f"{operator} "
-            blocks = [behind(start, lines(item, room - len(start))) for item in items]
+            blocks = [behind(start, lines(item, columns - len(start))) for item in items]
             return [line for block in blocks for line in block]
         case IfThenElse(condition, then, orelse):
             parts = (("IF ", condition), ("THEN ", then), ("ELSE ", orelse))
             return [
                 line
                 for start, part in parts
-                for line in behind(start, lines(part, room - len(start)))
+                for line in behind(start, lines(part, columns - len(start)))
             ]
-        case Let(definitions, body):
+        case TlaLet(definitions, body):
             made = []
             for position, (name, value) in enumerate(definitions):
                 start = "LET " if position == 0 else "    "
-                made += _definition(start, name, value, room)
-            return [*made, *behind("IN  ", lines(body, room - 4))]
-        case Quantified(quantifier):
+                made += _definition(start, name, value, columns)
+            return [*made, *behind("IN  ", lines(body, columns - 4))]
+        case Quantifier(quantifier):
             bounds, body = _together(term)
-            return [f"{quantifier} {bounds} :", *_indented(body, room)]
-        case Lambda(parameters, body):
-            return [f"LAMBDA {', '.join(parameters)} :", *_indented(body, room)]
-        case Becomes(variable, value):
+            return [f"{quantifier} {bounds} :", *_indented(body, columns)]
+        case TlaLambda(parameters, body):
+            return [f"LAMBDA {', '.join(parameters)} :", *_indented(body, columns)]
+        case TlaAssignment(variable, value):
             if _OPEN < _level(value) < _above("="):
-                return behind(f"{variable} = (", lines(value, room - len(variable) - 5), ")")
-            return _led(f"{variable} = ", value, room)
-        case Infix():
-            return _operation(term, room)
-        case Prefix(operator, operand):
+                return behind(f"{variable} = (", lines(value, columns - len(variable) - 5), ")")
+            return _led(f"{variable} = ", value, columns)
+        case InfixOp():
+            return _operation(term, columns)
+        case PrefixOp(operator, operand):
             start = f"{operator} " if operator.isalpha() else operator
-            return behind(start, _fenced(operand, _ATOM, room - len(start)))
-        case Always(step, variables):
-            whole = step if isinstance(step, Junction) else _shielded(step)
-            return behind("[][", lines(whole, room - 3), f"]_{variables}")
-        case Dot(record, field):
-            return behind("", _fenced(record, _ATOM, room), f".{field}")
-        case At(function, key):
-            return behind("", _fenced(function, _ATOM, room), f"[{text(_shielded(key))}]")
-        case Call() | Listed() | Record() | Except() | Filter() | Image() | Function():
-            return _items(term, room)
+            return behind(start, _fenced(operand, _ATOM, columns - len(start)))
+        case TlaAlways(step, variables):
+            whole = step if isinstance(step, TlaJunction) else _shielded(step)
+            return behind("[][", lines(whole, columns - 3), f"]_{variables}")
+        case FieldAccess(record, field):
+            return behind("", _fenced(record, _ATOM, columns), f".{field}")
+        case TlaApply(function, key):
+            return behind("", _fenced(function, _ATOM, columns), f"[{text(_shielded(key))}]")
+        case (
+            TlaCall()
+            | SetOrTuple()
+            | TlaRecord()
+            | TlaExcept()
+            | SetFilter()
+            | SetImage()
+            | TlaFunction()
+        ):
+            return _items(term, columns)
     assert_never(term)
 
 
-def _definition(start: str, name: str, value: Term, room: int) -> list[str]:
+def _definition(start: str, name: str, value: Term, columns: int) -> list[str]:
     head = f"{name} == "
-    return behind(start, _led(head, value, room - len(start)))
+    return behind(start, _led(head, value, columns - len(start)))
 
 
-def _indented(body: Term, room: int) -> list[str]:
-    return behind("    ", lines(body, room - 4))
+def _indented(body: Term, columns: int) -> list[str]:
+    return behind("    ", lines(body, columns - 4))
 
 
-def _fenced(term: Term, least: int, room: int, *, last: bool = False) -> list[str]:
+def _fenced(term: Term, least: int, columns: int, *, last: bool = False) -> list[str]:
     """The block of an operand, in brackets where it needs some."""
     if _level(term) >= least or (last and _level(term) == _OPEN):
-        return lines(term, room)
-    return behind("(", lines(term, room - 2), ")")
+        return lines(term, columns)
+    return behind("(", lines(term, columns - 2), ")")
 
 
-def _operation(term: Infix, room: int) -> list[str]:
+def _operation(term: InfixOp, columns: int) -> list[str]:
     """Both operands in a line each, or the second behind the first where that is short."""
     first, second = _wanted(term)
-    left = _fenced(term.left, first, room)
+    left = _fenced(term.left, first, columns)
     start = f"{left[0]} {term.operator} "
-    if len(left) == 1 and len(start) <= room // 3:
-        return behind(start, _fenced(term.right, second, room - len(start)))
+    if len(left) == 1 and len(start) <= columns // 3:
+        return behind(start, _fenced(term.right, second, columns - len(start)))
     start = f"{term.operator} "
-    return [*left, *behind(start, _fenced(term.right, second, room - len(start)))]
+    return [*left, *behind(start, _fenced(term.right, second, columns - len(start)))]
 
 
-def _items(term: Term, room: int) -> list[str]:
+def _items(term: Term, columns: int) -> list[str]:
     """Lay out bracketed items, one a line. Plain names share lines."""
     opening, items, closing = _bracketed(term)
     if not items:
         return [opening + closing]
-    if all(isinstance(item, Name) and not start and " " not in item.text for start, item in items):
-        width = max(room - len(opening) - 2, WIDTH // 4)
+    if all(
+        isinstance(item, TlaName) and not start and " " not in item.text for start, item in items
+    ):
+        width = max(columns - len(opening) - 2, WIDTH // 4)
         words = textwrap.wrap(
             ", ".join(text(item) for _, item in items),
             width,
@@ -331,27 +341,27 @@ def _items(term: Term, room: int) -> list[str]:
             break_on_hyphens=False,
         )
         return behind(opening, words, closing)
-    if isinstance(term, Image):
-        body = behind(opening, lines(items[0][1], room - len(opening)))
+    if isinstance(term, SetImage):
+        body = behind(opening, lines(items[0][1], columns - len(opening)))
         return [*body, f"{' ' * (len(opening) - 1)}{closing}"]
-    if len(opening) > room // 3:
-        return [opening.rstrip(), *behind("    ", _stacked(items, closing, room - 4))]
-    return behind(opening, _stacked(items, closing, room - len(opening)))
+    if len(opening) > columns // 3:
+        return [opening.rstrip(), *behind("    ", _stacked(items, closing, columns - 4))]
+    return behind(opening, _stacked(items, closing, columns - len(opening)))
 
 
-def _stacked(items: Sequence[tuple[str, Term]], closing: str, room: int) -> list[str]:
+def _stacked(items: Sequence[tuple[str, Term]], closing: str, columns: int) -> list[str]:
     made: list[str] = []
     for position, (start, item) in enumerate(items):
         end = "," if position < len(items) - 1 else closing
-        made += _led(start, item, room, end)
+        made += _led(start, item, columns, end)
     return made
 
 
-def _led(start: str, term: Term, room: int, end: str = "") -> list[str]:
+def _led(start: str, term: Term, columns: int, end: str = "") -> list[str]:
     """A term behind some text, or below it where that takes fewer lines."""
-    beside = behind(start, lines(term, room - len(start) - len(end)), end)
+    beside = behind(start, lines(term, columns - len(start) - len(end)), end)
     if len(beside) == 1 or len(start) <= 4:
         return beside
-    below = [start.rstrip(), *behind("    ", lines(term, room - 4 - len(end)), end)]
-    fits = max(map(len, beside)) <= room
+    below = [start.rstrip(), *behind("    ", lines(term, columns - 4 - len(end)), end)]
+    fits = max(map(len, beside)) <= columns
     return beside if fits and len(beside) <= len(below) else below

@@ -24,15 +24,15 @@ from ..values.enums import name_of
 from ..values.tuples import field_value
 from ..values.universe import Universe
 from .layout import text
-from .terms import Listed, Name, Term
-from .vocabulary import NONE, Vocabulary
+from .terms import SetOrTuple, Term, TlaName
+from .vocabulary import NONE, TlaNotation
 
 
 @dataclass(frozen=True)
-class Literals:
+class TlaLiteralWriter:
     """Writes values. `node` names a model value. With a `universe`, a dict has all its slots."""
 
-    words: Vocabulary
+    words: TlaNotation
     node: Callable[[Node], str] = str
     universe: Universe | None = None
 
@@ -42,7 +42,7 @@ class Literals:
             case EnumType():
                 return self.words.literal(name_of(value))
             case NodeType(sort):
-                return Name(str(value.index + 1) if sort.ordered else self.node(value))
+                return TlaName(str(value.index + 1) if sort.ordered else self.node(value))
             case OptionType(inner):
                 return NONE if value is None else self.term(value, inner)
             case RecordType(name, fields):
@@ -52,22 +52,22 @@ class Literals:
                 return self.term(value, variant_of(value, variants))
             case SetType(element):
                 elements = sorted(value, key=order_key)
-                return Listed("{", tuple(self.term(one, element) for one in elements), "}")
+                return SetOrTuple("{", tuple(self.term(one, element) for one in elements), "}")
             case SeqType(element):
-                return Listed("<<", tuple(self.term(one, element) for one in value), ">>")
+                return SetOrTuple("<<", tuple(self.term(one, element) for one in value), ">>")
             case MapType(key, inner):
                 keys = value if self.universe is None else values_of(key, self.universe)
                 return self._function({one: value[one] for one in keys}, key, inner)
             case BagType(element, copies):
                 return self._function(value, element, IntType(1, copies))
-        return Name(str(value).upper())
+        return TlaName(str(value).upper())
 
     def _function(self, value: Value, key: Type, inner: Type) -> Term:
         pairs = [
             f"{text(self.term(one, key))} :> {text(self.term(value[one], inner))}"
             for one in sorted(value, key=order_key)
         ]
-        return Name(f"({' @@ '.join(pairs)})" if pairs else "<<>>")
+        return TlaName(f"({' @@ '.join(pairs)})" if pairs else "<<>>")
 
 
 def variant_of(value: Value, variants: tuple[RecordType, ...]) -> RecordType:

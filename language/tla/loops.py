@@ -11,25 +11,25 @@ from dataclasses import dataclass, replace
 from ..ir.types import MapType, SeqType, Type
 from .domains import before, values
 from .names import free, plain
-from .scope import Scope
+from .scope import TlaScope
 from .terms import (
     TRUE,
-    At,
-    Bound,
-    Call,
-    Dot,
-    Except,
-    Filter,
-    Function,
+    BoundVariable,
+    FieldAccess,
     IfThenElse,
-    Image,
-    Infix,
-    Lambda,
-    Listed,
-    Name,
-    Prefix,
-    Record,
+    InfixOp,
+    PrefixOp,
+    SetFilter,
+    SetImage,
+    SetOrTuple,
     Term,
+    TlaApply,
+    TlaCall,
+    TlaExcept,
+    TlaFunction,
+    TlaLambda,
+    TlaName,
+    TlaRecord,
     applied,
     chosen,
     conjunction,
@@ -39,11 +39,11 @@ from .terms import (
     substituted,
     updated,
 )
-from .vocabulary import Vocabulary
+from .vocabulary import TlaNotation
 
 
 @dataclass(frozen=True)
-class Changed:
+class LoopAccumulator:
     """A variable or local in a round: its name then, its value before the loop and after a round.
 
     The latter may read definitions of the round's scope.
@@ -51,27 +51,27 @@ class Changed:
     `kind` is the type of a variable, None for a local.
     """
 
-    old: Name
+    old: TlaName
     first: Term
     new: Term
     kind: Type | None = None
 
 
 @dataclass(frozen=True)
-class Rounds:
+class LoopDomain:
     """A loop's source, with its element type and the scope of one iteration."""
 
-    words: Vocabulary
-    bound: Bound
+    words: TlaNotation
+    bound: BoundVariable
     collection: Type
     element: Type
-    inner: Scope
+    inner: TlaScope
     of_while: bool = False
 
-    def results(self, changed: list[Changed], scope: Scope) -> dict[Name, Term]:
+    def results(self, changed: list[LoopAccumulator], scope: TlaScope) -> dict[TlaName, Term]:
         """The values after the loop, by the names in a round."""
-        found: dict[Name, Term] = {}
-        together: list[Changed] = []
+        found: dict[TlaName, Term] = {}
+        together: list[LoopAccumulator] = []
         olds = {one.old for one in changed}
         news = {one.old: self.inner.closed(one.new) for one in changed}
         read = {old: (names(new) & olds) - {old} for old, new in news.items()}
@@ -85,7 +85,7 @@ class Rounds:
             found |= self._fold_together(together, scope)
         return found
 
-    def _alone(self, one: Changed) -> Term:
+    def _alone(self, one: LoopAccumulator) -> Term:
         """The value after the loop of what depends on nothing else that the loop changes."""
         condition: Term = TRUE
         change = one.new
@@ -96,9 +96,11 @@ class Rounds:
                 condition, change = negation(when), orelse
         if one.old not in names(condition):
             match change:
-                case Infix("\\cup" | "\\" as operator, one.old, more) if one.old not in names(more):
-                    return Infix(operator, one.first, self._united(condition, more))
-                case Except(one.old, (((*_, Name(last)), _),)) if last == self.bound.name:
+                case InfixOp("\\cup" | "\\" as operator, one.old, more) if one.old not in names(
+                    more
+                ):
+                    return InfixOp(operator, one.first, self._united(condition, more))
+                case TlaExcept(one.old, (((*_, TlaName(last)), _),)) if last == self.bound.name:
                     made = self._everywhere(one, condition, change)
                     if made is not None:
                         return made
@@ -108,17 +110,17 @@ class Rounds:
         """The union of the elements that the iterations add to a set, or remove from it."""
         bound = self.bound
         if condition != TRUE:
-            bound = replace(bound, source=Filter(bound, condition))
+            bound = replace(bound, source=SetFilter(bound, condition))
         match more:
-            case Listed("{", (element,)) if element == Name(bound.name):
+            case SetOrTuple("{", (element,)) if element == TlaName(bound.name):
                 return bound.source
-            case Listed("{", (element,)):
-                return Image(bound, element)
-        if Name(bound.name) not in names(more) and condition == TRUE:
-            return chosen(Infix("=", bound.source, Listed("{", (), "}")), bound.source, more)
-        return Prefix("UNION", Image(bound, more))
+            case SetOrTuple("{", (element,)):
+                return SetImage(bound, element)
+        if TlaName(bound.name) not in names(more) and condition == TRUE:
+            return chosen(InfixOp("=", bound.source, SetOrTuple("{", (), "}")), bound.source, more)
+        return PrefixOp("UNION", SetImage(bound, more))
 
-    def _everywhere(self, one: Changed, condition: Term, change: Except) -> Term | None:
+    def _everywhere(self, one: LoopAccumulator, condition: Term, change: TlaExcept) -> Term | None:
         """A function of which each round changes the value at its own key; None if it is not so."""
         ((path, value),) = change.updates
         key, place, kind = path[-1], one.first, one.kind
@@ -126,36 +128,40 @@ class Rounds:
         for step in path[:-1]:
             if not isinstance(kind, MapType) or {key, one.old} & names(step):
                 return None
-            place, mine, kind = applied(place, step), At(mine, step), kind.value
-        there = replaced(value, At(mine, key), applied(place, key))
+            place, mine, kind = applied(place, step), TlaApply(mine, step), kind.value
+        there = replaced(value, TlaApply(mine, key), applied(place, key))
         repeated = isinstance(self.collection, SeqType) and there != value
         if not isinstance(kind, MapType) or one.old in names(there) or repeated:
             return None
         domain = values(self.words, kind.key)
         if self.bound.source != domain:
-            condition = conjunction(Infix("\\in", key, self.bound.source), condition)
+            condition = conjunction(InfixOp("\\in", key, self.bound.source), condition)
         body = chosen(condition, there, applied(place, key))
-        return updated(one.first, path[:-1], Function(Bound(self.bound.name, domain), body))
+        return updated(
+            one.first, path[:-1], TlaFunction(BoundVariable(self.bound.name, domain), body)
+        )
 
-    def _fold(self, old: Name, first: Term, new: Term) -> Term:
-        step = Lambda((old.text, self.bound.name), new)
+    def _fold(self, old: TlaName, first: Term, new: Term) -> Term:
+        step = TlaLambda((old.text, self.bound.name), new)
         if isinstance(self.collection, SeqType):
-            assert isinstance(self.bound.source, Call)
+            assert isinstance(self.bound.source, TlaCall)
             return self.words.library("FoldSeq", step, first, *self.bound.source.arguments)
         if self.of_while:
             return self.words.library("FoldRounds", step, first, self.bound.source)
-        a, b = (Name(self.words.names.bound(name)) for name in ("a", "b"))
-        order = Lambda((a.text, b.text), before(self.words, self.element, a, b))
+        a, b = (TlaName(self.words.names.bound(name)) for name in ("a", "b"))
+        order = TlaLambda((a.text, b.text), before(self.words, self.element, a, b))
         return self.words.library("FoldSet", step, first, self.bound.source, order)
 
-    def _fold_together(self, changed: list[Changed], scope: Scope) -> dict[Name, Term]:
+    def _fold_together(
+        self, changed: list[LoopAccumulator], scope: TlaScope
+    ) -> dict[TlaName, Term]:
         """One fold over a record of all that depend on each other."""
-        old = Name(self.words.names.bound("old"))
-        fields: dict[Name, str] = {}
+        old = TlaName(self.words.names.bound("old"))
+        fields: dict[TlaName, str] = {}
         for one in changed:
             fields[one.old] = free(plain(one.old.text), fields.values())
-        read = {one.old.text: Dot(old, fields[one.old]) for one in changed}
-        first = Record(tuple((fields[one.old], one.first) for one in changed))
-        new = self.inner.closed(Record(tuple((fields[one.old], one.new) for one in changed)))
+        read = {one.old.text: FieldAccess(old, fields[one.old]) for one in changed}
+        first = TlaRecord(tuple((fields[one.old], one.first) for one in changed))
+        new = self.inner.closed(TlaRecord(tuple((fields[one.old], one.new) for one in changed)))
         result = scope.held("after", self._fold(old, first, substituted(new, read)))
-        return {one.old: Dot(result, fields[one.old]) for one in changed}
+        return {one.old: FieldAccess(result, fields[one.old]) for one in changed}

@@ -10,33 +10,33 @@ from ..ir.analysis.guarded_parameters import drawn_from, required_source
 from ..ir.capacity import is_open
 from ..ir.nodes import Action, Binder, Property, PropertyKind, Refinement, Require, SpecIR
 from ..ir.signatures import element_type
-from ..ir.types import RecordType, Sort, UnionType
+from ..ir.types import NodeSort, RecordType, UnionType
 from ..ir.walk import find
 from ..values.core import singular
-from .bodies import Bodies
+from .bodies import TlaBodyWriter
 from .domains import is_value, values
 from .layout import WIDTH, behind, lines
 from .library import definitions
 from .names import KEYWORDS, MODULES, free, identifier, readable
-from .scope import Scope
+from .scope import TlaScope
 from .steps import undivided
-from .temporal import Temporal
+from .temporal import TlaTemporalWriter
 from .terms import (
-    Always,
-    Bound,
-    Call,
-    Dot,
-    Filter,
-    Infix,
-    Lambda,
-    Name,
-    Quantified,
+    BoundVariable,
+    FieldAccess,
+    InfixOp,
+    Quantifier,
+    SetFilter,
     Term,
+    TlaAlways,
+    TlaCall,
+    TlaLambda,
+    TlaName,
     conjunction,
     disjunction,
     negation,
 )
-from .vocabulary import NONE, Vocabulary
+from .vocabulary import NONE, TlaNotation
 
 _MODULES = {
     "FiniteSets": ("Cardinality",),
@@ -55,7 +55,7 @@ _NO_DEADLOCK = (
 
 
 @dataclass(frozen=True)
-class Checked:
+class TlcChecks:
     """The checks for TLC: properties by name, deadlock, and symmetry of nodes."""
 
     properties: Collection[str]
@@ -64,7 +64,7 @@ class Checked:
 
 
 @dataclass(frozen=True)
-class Module:
+class TlaModule:
     """A module and its configuration, as text.
 
     `left_out` are the properties that it lacks, `abstract` the modules that it is said to refine,
@@ -76,29 +76,29 @@ class Module:
     text: str
     configuration: str
     left_out: tuple[str, ...] = ()
-    abstract: tuple[Module, ...] = ()
+    abstract: tuple[TlaModule, ...] = ()
     beyond: tuple[int, ...] = ()
     further: Mapping[str, str] = field(default_factory=dict)
     warnings: tuple[str, ...] = ()
 
 
 def write_module(
-    spec: SpecIR, checked: Checked, *, title: str = "", notes: Mapping[str, str] | None = None
-) -> Module:
+    spec: SpecIR, checked: TlcChecks, *, title: str = "", notes: Mapping[str, str] | None = None
+) -> TlaModule:
     """Translate a spec. `notes` has a sentence for actions and properties, by name.
 
     Raises UsageError for what has no form in TLA+.
     """
-    return _Writer(spec, checked, notes or {}).module(title)
+    return _TlaModuleWriter(spec, checked, notes or {}).module(title)
 
 
-class _Writer:
+class _TlaModuleWriter:
     """Writes one module."""
 
     def __init__(
         self,
         spec: SpecIR,
-        checked: Checked,
+        checked: TlcChecks,
         notes: Mapping[str, str],
         within: SpecIR | None = None,
         modules: Collection[str] = (),
@@ -108,8 +108,8 @@ class _Writer:
         self.modules = {*modules, self.name}
         self.checked = checked
         self.notes = notes
-        self.words = Vocabulary(spec, within)
-        self.bodies = Bodies(self.words)
+        self.words = TlaNotation(spec, within)
+        self.bodies = TlaBodyWriter(self.words)
         self.vars, self.type_ok, self.init, self.next, self.whole = (
             self.words.names.define(name) for name in ("vars", "TypeOK", "Init", "Next", "Spec")
         )
@@ -120,9 +120,9 @@ class _Writer:
             self.named[item.name] = self.words.names.define(wanted)
         for refinement in spec.refinements:
             self.named[refinement.name] = self.words.names.define(refinement.name)
-        self.temporal = Temporal(self, checked.properties)
+        self.temporal = TlaTemporalWriter(self, checked.properties)
 
-    def module(self, title: str) -> Module:
+    def module(self, title: str) -> TlaModule:
         """The whole of it. What others need stands first, so the head is written last."""
         temporal = list(self.temporal.definitions())  # first: it names constants
         stated = [p for p in self.spec.properties if _has_form(p) and not p.kind.of_runs]
@@ -141,9 +141,9 @@ class _Writer:
             *map(self._property, stated),
             *temporal,
         ]
-        abstract: list[Module] = []
+        abstract: list[TlaModule] = []
         for item in self.spec.refinements:
-            writer = _Writer(item.abstract, Checked(()), {}, self.spec, self.modules)
+            writer = _TlaModuleWriter(item.abstract, TlcChecks(()), {}, self.spec, self.modules)
             module = writer.module(f"What {self.name} refines.")
             abstract += [*module.abstract, module]
             self.modules |= writer.modules
@@ -153,14 +153,14 @@ class _Writer:
         text = self._text(title, body)
         beyond = tuple(sorted(self.words.beyond))
         warnings = self.temporal.warnings
-        return Module(
+        return TlaModule(
             self.name, text, configuration, left_out, tuple(abstract), beyond, further, warnings
         )
 
-    def now(self) -> Scope:
+    def now(self) -> TlaScope:
         """The state before a step."""
         names = self.words.variables
-        return Scope(self.words.names, {name: Name(word) for name, word in names.items()})
+        return TlaScope(self.words.names, {name: TlaName(word) for name, word in names.items()})
 
     def _taken_names(self) -> set[str]:
         return self.words.names.defined | self.words.names.expected | {"Abstract"}
@@ -171,8 +171,8 @@ class _Writer:
         self, name: str, term: Term, parameters: tuple[str, ...] = (), note: str = ""
     ) -> str:
         """A definition, with a sentence above it."""
-        whole = readable(Lambda(parameters, term), self._taken_names())
-        assert isinstance(whole, Lambda)
+        whole = readable(TlaLambda(parameters, term), self._taken_names())
+        assert isinstance(whole, TlaLambda)
         arguments = f"({', '.join(whole.parameters)})" if parameters else ""
         head = f"{name}{arguments} =="
         block = lines(whole.body, WIDTH - 4)
@@ -181,11 +181,13 @@ class _Writer:
         return "\n".join([*_comment(note), *made])
 
     def _initial(self) -> Term:
-        scope = Scope(self.words.names, {})
+        scope = TlaScope(self.words.names, {})
         for variable in self.spec.variables:
             value = self.bodies.value(variable.initial, scope)
             scope.variables[variable.name] = scope.held(variable.name, value)
-        start = Bodies(self.words, mark="").predicate(self.spec.start, scope, self.words.variables)
+        start = TlaBodyWriter(self.words, mark="").predicate(
+            self.spec.start, scope, self.words.variables
+        )
         return undivided(scope.closed(start))
 
     def _action(self, action: Action) -> str:
@@ -193,7 +195,7 @@ class _Writer:
         parameters = []
         for parameter in action.parameters:
             name = self.words.names.bound(parameter.name)
-            scope.locals[parameter.name] = Name(name)
+            scope.locals[parameter.name] = TlaName(name)
             parameters.append(name)
         body = self.bodies.predicate(action.body, scope, self.words.variables)
         name = self.named[action.name]
@@ -209,16 +211,16 @@ class _Writer:
             if given and parameter.name in given:
                 continue
             name = self.words.names.bound(parameter.name)
-            bounds.append(Bound(name, self._candidates(action, depth, scope)))
-            scope.locals[parameter.name] = Name(name)
+            bounds.append(BoundVariable(name, self._candidates(action, depth, scope)))
+            scope.locals[parameter.name] = TlaName(name)
         arguments = tuple(scope.locals[parameter.name] for parameter in action.parameters)
         name = self.named[action.name]
-        taken: Term = Call(name, arguments) if arguments else Name(name)
+        taken: Term = TlaCall(name, arguments) if arguments else TlaName(name)
         for bound in reversed(bounds):
-            taken = Quantified("\\E", bound, taken)
+            taken = Quantifier("\\E", bound, taken)
         return taken
 
-    def _candidates(self, action: Action, depth: int, scope: Scope) -> Term:
+    def _candidates(self, action: Action, depth: int, scope: TlaScope) -> Term:
         """The set that a parameter ranges over. Its whole type may be too large to try."""
         parameter = action.parameters[depth]
         source = (drawn_from if is_open(parameter.type) else required_source)(action, depth)
@@ -227,9 +229,9 @@ class _Writer:
         binder = Binder(parameter.name, element_type(source.type), source)
         bound, _ = self.bodies.bind(binder, scope)
         if isinstance(parameter.type, RecordType) and isinstance(binder.type, UnionType):
-            tag = Dot(Name(bound.name), self.words.tag)
-            is_one = Infix("=", tag, self.words.literal(parameter.type.name))
-            return scope.closed(Filter(bound, is_one))
+            tag = FieldAccess(TlaName(bound.name), self.words.tag)
+            is_one = InfixOp("=", tag, self.words.literal(parameter.type.name))
+            return scope.closed(SetFilter(bound, is_one))
         return scope.closed(bound.source)
 
     def _constraint(self) -> list[str]:
@@ -246,15 +248,15 @@ class _Writer:
         if _is_witness(item):
             term = negation(term)
         if item.kind.of_steps:
-            term = Always(term, self.vars)
+            term = TlaAlways(term, self.vars)
         return self.defined(self.named[item.name], term, note=self.notes.get(item.name, ""))
 
-    def _refinement(self, item: Refinement, abstract: _Writer, module: str) -> list[str]:
+    def _refinement(self, item: Refinement, abstract: _TlaModuleWriter, module: str) -> list[str]:
         """The abstract module with terms for its variables, and that this one behaves as it."""
         theirs, ours = abstract.words, self.words
         scope = self.now()
         given: dict[str, Term] = {
-            constant: Name(ours.sorts[name]) for name, constant in theirs.sorts.items()
+            constant: TlaName(ours.sorts[name]) for name, constant in theirs.sorts.items()
         }
         for variable, expr in zip(item.abstract.variables, item.mapping, strict=True):
             term = scope.closed(self.bodies.value(expr, scope))
@@ -301,7 +303,7 @@ class _Writer:
         ]
         return "\n".join([*head, "", text, "=" * WIDTH, ""])
 
-    def _permuted(self) -> list[Sort]:
+    def _permuted(self) -> list[NodeSort]:
         """The sorts whose nodes are interchangeable in the module, too."""
         return [
             sort
@@ -378,7 +380,7 @@ def _has_form(item: Property) -> bool:
     return item.kind is not PropertyKind.ALWAYS_POSSIBLE
 
 
-def _nodes(sort: Sort, name: str) -> str:
+def _nodes(sort: NodeSort, name: str) -> str:
     """The nodes of a sort as TLC's configuration has them."""
     numbers = range(1, sort.size + 1)
     name = "" if sort.ordered else name

@@ -7,15 +7,15 @@ import unicodedata
 from collections.abc import Collection, Iterable
 
 from .terms import (
-    Bound,
-    Filter,
-    Function,
-    Image,
-    Lambda,
-    Let,
-    Name,
-    Quantified,
+    BoundVariable,
+    Quantifier,
+    SetFilter,
+    SetImage,
     Term,
+    TlaFunction,
+    TlaLambda,
+    TlaLet,
+    TlaName,
     rebuilt,
 )
 
@@ -52,7 +52,7 @@ TYPE_CONSTRAINT VIEW
 _MARK = "@"  # between the name that a variable should have and the number that makes it its own
 
 
-class Names:
+class TlaIdentifiers:
     """The names that a module defines, and a supply of fresh bound variables."""
 
     def __init__(self) -> None:
@@ -125,27 +125,27 @@ def _readable(term: Term, taken: frozenset[str], called: dict[str, str]) -> Term
         return found, taken | {found}, {**called, name: found}
 
     match term:
-        case Name(word):
-            return Name(called.get(word, word))
-        case Quantified() | Filter() | Image() | Function():
+        case TlaName(word):
+            return TlaName(called.get(word, word))
+        case Quantifier() | SetFilter() | SetImage() | TlaFunction():
             found, inside, names = bind(term.bound.name)
-            bound = Bound(found, below(term.bound.source))
-            if isinstance(term, Quantified):
-                return Quantified(term.quantifier, bound, _readable(term.body, inside, names))
-            if isinstance(term, Filter):
-                return Filter(bound, _readable(term.condition, inside, names))
+            bound = BoundVariable(found, below(term.bound.source))
+            if isinstance(term, Quantifier):
+                return Quantifier(term.quantifier, bound, _readable(term.body, inside, names))
+            if isinstance(term, SetFilter):
+                return SetFilter(bound, _readable(term.condition, inside, names))
             return type(term)(bound=bound, body=_readable(term.body, inside, names))
-        case Lambda(parameters, body):
+        case TlaLambda(parameters, body):
             made = []
             for name in parameters:
                 found, taken, called = bind(name)
                 made.append(found)
-            return Lambda(tuple(made), below(body))
-        case Let(definitions, body):
+            return TlaLambda(tuple(made), below(body))
+        case TlaLet(definitions, body):
             given = []
             for name, value in definitions:
                 value = below(value)
                 found, taken, called = bind(name)
                 given.append((found, value))
-            return Let(tuple(given), below(body))
+            return TlaLet(tuple(given), below(body))
     return rebuilt(term, below)

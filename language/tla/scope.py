@@ -5,34 +5,34 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
-from .names import Names
-from .terms import Let, Name, Term, occurrences, substituted
+from .names import TlaIdentifiers
+from .terms import Term, TlaLet, TlaName, occurrences, substituted
 
 Definition = tuple[str, Term]
 
 
 @dataclass
-class Scope:
+class TlaScope:
     """The values of variables and locals at a point of a body, as terms over the state before it.
 
     `definitions` are shared by the branches of a body: TLA+ evaluates what is asked for, so one may
     stand above the condition under which it has a value.
     """
 
-    names: Names
+    names: TlaIdentifiers
     variables: dict[str, Term]
     locals: dict[str, Term] = field(default_factory=dict)
     definitions: list[Definition] = field(default_factory=list)
 
-    def branch(self) -> Scope:
+    def branch(self) -> TlaScope:
         """A copy of the scope for another arm of a branch."""
-        return Scope(self.names, dict(self.variables), dict(self.locals), self.definitions)
+        return TlaScope(self.names, dict(self.variables), dict(self.locals), self.definitions)
 
-    def inner(self) -> Scope:
+    def inner(self) -> TlaScope:
         """A scope under a bound variable, for definitions that read it."""
-        return Scope(self.names, dict(self.variables), dict(self.locals))
+        return TlaScope(self.names, dict(self.variables), dict(self.locals))
 
-    def become(self, other: Scope) -> None:
+    def become(self, other: TlaScope) -> None:
         """Go on from where a branch ended."""
         self.variables.update(other.variables)
         self.locals.clear()
@@ -40,11 +40,11 @@ class Scope:
 
     def held(self, name: str, term: Term) -> Term:
         """A value under a name, so that reading it often does not write it out often."""
-        if isinstance(term, Name):
+        if isinstance(term, TlaName):
             return term
         own = self.names.bound(name)
         self.definitions.append((own, term))
-        return Name(own)
+        return TlaName(own)
 
     def closed(self, term: Term) -> Term:
         """A term with the definitions that it needs: in place where they are read once."""
@@ -57,7 +57,7 @@ def with_definitions(definitions: Sequence[Definition], term: Term) -> Term:
     kept: set[str] = set()
     for name, value in reversed(definitions):
         count = read[name]
-        if count > 1 and not isinstance(value, Name):
+        if count > 1 and not isinstance(value, TlaName):
             kept.add(name)
         if count:
             read += occurrences(value)
@@ -72,4 +72,4 @@ def with_definitions(definitions: Sequence[Definition], term: Term) -> Term:
         else:
             written[name] = value
     term = substituted(term, written)
-    return Let(tuple(given), term) if given else term
+    return TlaLet(tuple(given), term) if given else term

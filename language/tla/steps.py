@@ -11,19 +11,19 @@ from __future__ import annotations
 from .scope import Definition
 from .terms import (
     TRUE,
-    At,
-    Becomes,
-    Call,
-    Function,
     IfThenElse,
-    Infix,
-    Junction,
-    Lambda,
-    Let,
-    Name,
-    Prefix,
-    Quantified,
+    InfixOp,
+    PrefixOp,
+    Quantifier,
     Term,
+    TlaApply,
+    TlaAssignment,
+    TlaCall,
+    TlaFunction,
+    TlaJunction,
+    TlaLambda,
+    TlaLet,
+    TlaName,
     conjunction,
     is_truth,
     negation,
@@ -36,34 +36,36 @@ def undivided(step: Term) -> Term:
     if not any(_changes(part) for part in subterms(step)):
         return _condition(step)
     match step:
-        case Junction("/\\", items):
-            return Junction("/\\", tuple(map(undivided, items)))
+        case TlaJunction("/\\", items):
+            return TlaJunction("/\\", tuple(map(undivided, items)))
         case IfThenElse(condition, then, orelse):
             return IfThenElse(condition, undivided(then), undivided(orelse))
-        case Let(definitions, body):
-            return Let(_conditions(definitions), undivided(body))
-        case Quantified(quantifier, bound, body):
-            return Quantified(quantifier, bound, undivided(body))
+        case TlaLet(definitions, body):
+            return TlaLet(_conditions(definitions), undivided(body))
+        case Quantifier(quantifier, bound, body):
+            return Quantifier(quantifier, bound, undivided(body))
     return step
 
 
 def _changes(term: Term) -> bool:
-    return isinstance(term, Becomes) or (isinstance(term, Prefix) and term.operator == "UNCHANGED")
+    return isinstance(term, TlaAssignment) or (
+        isinstance(term, PrefixOp) and term.operator == "UNCHANGED"
+    )
 
 
 def _condition(term: Term) -> Term:
     match term:
-        case Junction("/\\", items):
+        case TlaJunction("/\\", items):
             return conjunction(*map(_condition, items))
-        case Junction("\\/", (*first, last)):
-            return Infix("=>", conjunction(*map(negation, first)), _condition(last))
+        case TlaJunction("\\/", (*first, last)):
+            return InfixOp("=>", conjunction(*map(negation, first)), _condition(last))
         case IfThenElse(when, then, orelse) if not is_truth(term):  # it may be None
             return IfThenElse(when, _condition(then), _condition(orelse))
-        case Let(definitions, body) if not is_truth(term):
-            return Let(_conditions(definitions), _condition(body))
-        case Function(bound, body) if _is_truth(body) or isinstance(body, Function):
-            return Function(bound, _condition(body))
-    return Infix("=", term, TRUE) if _divides(term) else term
+        case TlaLet(definitions, body) if not is_truth(term):
+            return TlaLet(_conditions(definitions), _condition(body))
+        case TlaFunction(bound, body) if _is_truth(body) or isinstance(body, TlaFunction):
+            return TlaFunction(bound, _condition(body))
+    return InfixOp("=", term, TRUE) if _divides(term) else term
 
 
 def _conditions(definitions: tuple[Definition, ...]) -> tuple[Definition, ...]:
@@ -72,21 +74,23 @@ def _conditions(definitions: tuple[Definition, ...]) -> tuple[Definition, ...]:
 
 def _divides(term: Term) -> bool:
     match term:
-        case Quantified("\\E") | Junction("\\/"):
+        case Quantifier("\\E") | TlaJunction("\\/"):
             return True
-        case Quantified("\\A", _, body):
+        case Quantifier("\\A", _, body):
             return _divides(body)
-        case Junction("/\\", items):
+        case TlaJunction("/\\", items):
             return any(map(_divides, items))
         case IfThenElse(_, then, orelse):
             return _divides(then) or _divides(orelse)
-        case Infix("=>", _, right):
+        case InfixOp("=>", _, right):
             return _divides(right)
-        case Let(definitions, body):
+        case TlaLet(definitions, body):
             return _divides(body) or any(_divides(value) for _, value in definitions)
-        case Call(_, (Lambda(_, body), *_)):  # TLC looks into the operator that a fold applies
+        case TlaCall(
+            _, (TlaLambda(_, body), *_)
+        ):  # TLC looks into the operator that a fold applies
             return _is_truth(body) and _divides(body)
-        case At():  # and into functions
+        case TlaApply():  # and into functions
             value = _applied(term)
             return value is not None and _is_truth(value) and _divides(value)
     return False
@@ -95,15 +99,15 @@ def _divides(term: Term) -> bool:
 def _applied(term: Term) -> Term | None:
     """The values of an explicitly written function, at any key."""
     match term:
-        case At(function):
+        case TlaApply(function):
             found = _applied(function)
-            return found.body if isinstance(found, Function) else None
+            return found.body if isinstance(found, TlaFunction) else None
     return term
 
 
 def _is_truth(term: Term) -> bool:
     """True if a value is Boolean. That of a loop or a function need not be."""
     match term:
-        case Let(definitions, Name(name)):
+        case TlaLet(definitions, TlaName(name)):
             return any(one == name and is_truth(value) for one, value in definitions)
     return is_truth(term)

@@ -14,21 +14,21 @@ from ..ir.nodes import Action, Expr, Fairness, Property, PropertyKind, Require, 
 from ..ir.types import SetType, cardinality
 from ..ir.walk import find
 from ..values.core import Node
-from .bodies import Bodies
+from .bodies import TlaBodyWriter
 from .domains import values
-from .enabled_values import Occurring
-from .literals import Literals
-from .scope import Scope
+from .enabled_values import EnabledValues
+from .literals import TlaLiteralWriter
+from .scope import TlaScope
 from .terms import (
     TRUE,
-    Always,
-    Bound,
-    Call,
-    Infix,
-    Name,
-    Prefix,
-    Quantified,
+    BoundVariable,
+    InfixOp,
+    PrefixOp,
+    Quantifier,
     Term,
+    TlaAlways,
+    TlaCall,
+    TlaName,
     conjunction,
     disjunction,
 )
@@ -51,17 +51,17 @@ _INCOMPLETE = (
 )
 
 
-class Host(Protocol):
+class ModuleWriter(Protocol):
     """The writer of the rest of the module."""
 
     spec: SpecIR
-    bodies: Bodies
+    bodies: TlaBodyWriter
     named: dict[str, str]
     notes: Mapping[str, str]
     vars: str
     whole: str
 
-    def now(self) -> Scope:
+    def now(self) -> TlaScope:
         """The state before a step."""
 
     def defined(self, name: str, term: Term, *, note: str = "") -> str:
@@ -71,14 +71,14 @@ class Host(Protocol):
         """An action for some values of the parameters that are not given."""
 
 
-class Temporal:
+class TlaTemporalWriter:
     """Writes the temporal part of a module.
 
     `specifications` has the name of the specification for each claim. `nodes` has the constants for
     single nodes, which are known after `definitions`.
     """
 
-    def __init__(self, host: Host, checked: Collection[str]) -> None:
+    def __init__(self, host: ModuleWriter, checked: Collection[str]) -> None:
         self.host, self.words = host, host.bodies.words
         self.claims = [item for item in host.spec.properties if item.kind.of_runs]
         self.nodes: dict[Node, str] = {}
@@ -93,7 +93,7 @@ class Temporal:
             if frozenset(claim.fairness) not in self._assumed:
                 self._assumed[frozenset(claim.fairness)] = define(f"FairSpec_{claim.name}")
         self.specifications = {c.name: self._assumed[frozenset(c.fairness)] for c in self.claims}
-        self._occurring: Occurring | None = None
+        self._occurring: EnabledValues | None = None
         self._listed: dict[Term, str] = {}
 
     @property
@@ -113,8 +113,8 @@ class Temporal:
             note = _WITHIN.format(", ".join(bounded)) if bounded else ""
             yield host.defined(self._fair[one.name], term, note=note)
         for assumed, name in self._assumed.items():
-            if parts := [Name(word) for one, word in self._fair.items() if one in assumed]:
-                yield host.defined(name, conjunction(Name(host.whole), *parts))
+            if parts := [TlaName(word) for one, word in self._fair.items() if one in assumed]:
+                yield host.defined(name, conjunction(TlaName(host.whole), *parts))
         if self._no_fault:
             steps = (host.taken(one) for one in host.spec.actions if not one.kind.is_fault)
             yield host.defined(self._no_fault, disjunction(*steps))
@@ -135,23 +135,25 @@ class Temporal:
 
     def _condition(self, fairness: Fairness, actions: list[Action], per: Sequence[str]) -> Term:
         """WF or SF of the actions together, for all values of the parameters `per`."""
-        given = {name: Name(self.words.names.bound(name)) for name in per}
-        bounds = [Bound(given[name].text, self._range(fairness, actions, name)) for name in per]
+        given = {name: TlaName(self.words.names.bound(name)) for name in per}
+        bounds = [
+            BoundVariable(given[name].text, self._range(fairness, actions, name)) for name in per
+        ]
         steps = (self.host.taken(action, given) for action in actions)
         operator = f"{'SF' if fairness.strong else 'WF'}_{self.host.vars}"
-        return _for_all(bounds, Call(operator, (disjunction(*steps),)))
+        return _for_all(bounds, TlaCall(operator, (disjunction(*steps),)))
 
     def _range(self, fairness: Fairness, actions: list[Action], parameter: str) -> Term:
         """A constant set with each value of a parameter that enables one of the actions."""
         kind = next(one.type for one in actions[0].parameters if one.name == parameter)
         if fairness.name not in self._needed or (not is_open(kind) and cardinality(kind) <= FEW):
             return values(self.words, kind)
-        found = self._occurring = self._occurring or Occurring(self.host.spec)
+        found = self._occurring = self._occurring or EnabledValues(self.host.spec)
         seen = {value for action in actions for value in found.values[action.name, parameter]}
-        listed = Literals(self.words, self._node, found.universe).term(seen, SetType(kind))
+        listed = TlaLiteralWriter(self.words, self._node, found.universe).term(seen, SetType(kind))
         if listed not in self._listed:
             self._listed[listed] = self.words.names.define(f"{actions[0].name}_{parameter}_values")
-        return Name(self._listed[listed])
+        return TlaName(self._listed[listed])
 
     def _node(self, node: Node) -> str:
         if node not in self.nodes:
@@ -159,7 +161,7 @@ class Temporal:
         return self.nodes[node]
 
     def _claim(self, claim: Property) -> Term:
-        given = {one.name: Name(self.words.names.bound(one.name)) for one in claim.parameters}
+        given = {one.name: TlaName(self.words.names.bound(one.name)) for one in claim.parameters}
 
         def predicate(expr: Expr) -> Term:
             scope = self.host.now()
@@ -168,22 +170,24 @@ class Temporal:
 
         term = predicate(claim.predicate)
         if claim.when is None:
-            term = Prefix(_OPERATORS[claim.kind], term)
+            term = PrefixOp(_OPERATORS[claim.kind], term)
         else:
-            term = Infix("~>", predicate(claim.when), term)
-        bounds = [Bound(given[p.name].text, values(self.words, p.type)) for p in claim.parameters]
+            term = InfixOp("~>", predicate(claim.when), term)
+        bounds = [
+            BoundVariable(given[p.name].text, values(self.words, p.type)) for p in claim.parameters
+        ]
         term = _for_all(bounds, term)
         assumed = []
         if claim.faults_stop:
-            assumed.append(Prefix("<>", Always(Name(self._no_fault), self.host.vars)))
+            assumed.append(PrefixOp("<>", TlaAlways(TlaName(self._no_fault), self.host.vars)))
         if claim.once is not None:
-            assumed.append(Prefix("<>[]", predicate(claim.once)))
-        return Infix("=>", conjunction(*assumed), term) if assumed else term
+            assumed.append(PrefixOp("<>[]", predicate(claim.once)))
+        return InfixOp("=>", conjunction(*assumed), term) if assumed else term
 
 
-def _for_all(bounds: Sequence[Bound], term: Term) -> Term:
+def _for_all(bounds: Sequence[BoundVariable], term: Term) -> Term:
     for bound in reversed(bounds):
-        term = Quantified("\\A", bound, term)
+        term = Quantifier("\\A", bound, term)
     return term
 
 

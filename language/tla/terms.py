@@ -8,14 +8,14 @@ from dataclasses import dataclass
 
 
 @dataclass(frozen=True)
-class Name:
+class TlaName:
     """An identifier, a literal, or anything else that stands by itself: `x`, `x'`, `3`, `{}`."""
 
     text: str
 
 
 @dataclass(frozen=True)
-class Prefix:
+class PrefixOp:
     """`~`, `-`, `DOMAIN`, `SUBSET` or `UNION`."""
 
     operator: str
@@ -23,7 +23,7 @@ class Prefix:
 
 
 @dataclass(frozen=True)
-class Infix:
+class InfixOp:
     """Two operands. Conjunction and disjunction are junctions."""
 
     operator: str
@@ -32,7 +32,7 @@ class Infix:
 
 
 @dataclass(frozen=True)
-class Junction:
+class TlaJunction:
     """At least two operands of `/\\` or `\\/`."""
 
     operator: str
@@ -40,7 +40,7 @@ class Junction:
 
 
 @dataclass(frozen=True)
-class Call:
+class TlaCall:
     """An operator with its arguments, at least one."""
 
     operator: str
@@ -57,7 +57,7 @@ class IfThenElse:
 
 
 @dataclass(frozen=True)
-class Let:
+class TlaLet:
     """`LET name == value IN body`; each value may read the names before it."""
 
     definitions: tuple[tuple[str, Term], ...]
@@ -65,7 +65,7 @@ class Let:
 
 
 @dataclass(frozen=True)
-class Bound:
+class BoundVariable:
     """A bound variable and the set that it runs over."""
 
     name: str
@@ -73,16 +73,16 @@ class Bound:
 
 
 @dataclass(frozen=True)
-class Quantified:
+class Quantifier:
     """`\\E`, `\\A` or `CHOOSE`, over one variable."""
 
     quantifier: str
-    bound: Bound
+    bound: BoundVariable
     body: Term
 
 
 @dataclass(frozen=True)
-class Lambda:
+class TlaLambda:
     """An operator without a name, as an argument of another."""
 
     parameters: tuple[str, ...]
@@ -90,31 +90,31 @@ class Lambda:
 
 
 @dataclass(frozen=True)
-class Filter:
+class SetFilter:
     """`{x \\in S : condition}`."""
 
-    bound: Bound
+    bound: BoundVariable
     condition: Term
 
 
 @dataclass(frozen=True)
-class Image:
+class SetImage:
     """`{body : x \\in S}`."""
 
-    bound: Bound
+    bound: BoundVariable
     body: Term
 
 
 @dataclass(frozen=True)
-class Function:
+class TlaFunction:
     """`[x \\in S |-> body]`."""
 
-    bound: Bound
+    bound: BoundVariable
     body: Term
 
 
 @dataclass(frozen=True)
-class Listed:
+class SetOrTuple:
     """Terms in brackets: `{a, b}`, `<<a, b>>`."""
 
     opening: str
@@ -123,7 +123,7 @@ class Listed:
 
 
 @dataclass(frozen=True)
-class Record:
+class TlaRecord:
     """`[a |-> 1, b |-> 2]`, or with `:` the set of such records."""
 
     fields: tuple[tuple[str, Term], ...]
@@ -131,7 +131,7 @@ class Record:
 
 
 @dataclass(frozen=True)
-class Dot:
+class FieldAccess:
     """A field of a record."""
 
     record: Term
@@ -139,7 +139,7 @@ class Dot:
 
 
 @dataclass(frozen=True)
-class At:
+class TlaApply:
     """A function or sequence applied."""
 
     function: Term
@@ -147,7 +147,7 @@ class At:
 
 
 @dataclass(frozen=True)
-class Except:
+class TlaExcept:
     """`[f EXCEPT ![a][b] = value, ...]`, the updates one after another."""
 
     function: Term
@@ -155,7 +155,7 @@ class Except:
 
 
 @dataclass(frozen=True)
-class Becomes:
+class TlaAssignment:
     """`x' = value` in a step, `x = value` in the initial predicate: the only places of states."""
 
     variable: str
@@ -163,7 +163,7 @@ class Becomes:
 
 
 @dataclass(frozen=True)
-class Always:
+class TlaAlways:
     """`[][step]_vars`: every step is such a one, or changes nothing."""
 
     step: Term
@@ -171,16 +171,16 @@ class Always:
 
 
 Term = (
-    Name | Prefix | Infix | Junction | Call | IfThenElse | Let | Quantified | Lambda | Filter
-    | Image | Function | Listed | Record | Dot | At | Except | Becomes
-    | Always
+    TlaName | PrefixOp | InfixOp | TlaJunction | TlaCall | IfThenElse | TlaLet | Quantifier
+    | TlaLambda | SetFilter | SetImage | TlaFunction | SetOrTuple | TlaRecord | FieldAccess
+    | TlaApply | TlaExcept | TlaAssignment | TlaAlways
 )  # fmt: skip
 
 Update = tuple[tuple[Term, ...], Term]
 """A path into a function, and the new value there."""
 
-TRUE, FALSE = Name("TRUE"), Name("FALSE")
-OLD = Name("@")
+TRUE, FALSE = TlaName("TRUE"), TlaName("FALSE")
+OLD = TlaName("@")
 
 
 def conjunction(*items: Term) -> Term:
@@ -196,14 +196,14 @@ def disjunction(*items: Term) -> Term:
 def _junction(operator: str, items: tuple[Term, ...], neutral: Term, decisive: Term) -> Term:
     flat: list[Term] = []
     for item in items:
-        same = isinstance(item, Junction) and item.operator == operator
-        flat += item.items if isinstance(item, Junction) and same else [item]
+        same = isinstance(item, TlaJunction) and item.operator == operator
+        flat += item.items if isinstance(item, TlaJunction) and same else [item]
     flat = [item for item in flat if item != neutral]
     if decisive in flat:
         flat = flat[: flat.index(decisive) + 1]  # what is before it may have no value
     if len(flat) < 2:
         return flat[0] if flat else neutral
-    return Junction(operator, tuple(flat))
+    return TlaJunction(operator, tuple(flat))
 
 
 _OPPOSITES = {"=": "#", "\\in": "\\notin", "<": ">=", "<=": ">"}
@@ -213,15 +213,15 @@ _OPPOSITES |= {after: before for before, after in _OPPOSITES.items()}
 def negation(term: Term) -> Term:
     """The opposite, without `~` where there is an operator for it."""
     match term:
-        case Name("TRUE"):
+        case TlaName("TRUE"):
             return FALSE
-        case Name("FALSE"):
+        case TlaName("FALSE"):
             return TRUE
-        case Prefix("~", operand):
+        case PrefixOp("~", operand):
             return operand
-        case Infix(operator, left, right) if operator in _OPPOSITES:
-            return Infix(_OPPOSITES[operator], left, right)
-    return Prefix("~", term)
+        case InfixOp(operator, left, right) if operator in _OPPOSITES:
+            return InfixOp(_OPPOSITES[operator], left, right)
+    return PrefixOp("~", term)
 
 
 _TRUTHS = {*_OPPOSITES, "\\subseteq", "=>", "<=>"}
@@ -230,13 +230,13 @@ _TRUTHS = {*_OPPOSITES, "\\subseteq", "=>", "<=>"}
 def is_truth(term: Term) -> bool:
     """True if a term is Boolean for all values of its names."""
     match term:
-        case Name("TRUE" | "FALSE") | Junction() | Prefix("~") | Quantified("\\E" | "\\A"):
+        case TlaName("TRUE" | "FALSE") | TlaJunction() | PrefixOp("~") | Quantifier("\\E" | "\\A"):
             return True
-        case Infix(operator):
+        case InfixOp(operator):
             return operator in _TRUTHS
         case IfThenElse(_, then, orelse):
             return is_truth(then) and is_truth(orelse)
-        case Let(_, body):
+        case TlaLet(_, body):
             return is_truth(body)
     return False
 
@@ -246,9 +246,9 @@ def chosen(condition: Term, then: Term, orelse: Term) -> Term:
     if then == orelse or (is_truth(then) and is_truth(orelse)):
         return either(condition, then, orelse)
     match condition:
-        case Name("TRUE"):
+        case TlaName("TRUE"):
             return then
-        case Name("FALSE"):
+        case TlaName("FALSE"):
             return orelse
     return IfThenElse(condition, then, orelse)
 
@@ -258,21 +258,21 @@ def either(condition: Term, then: Term, orelse: Term) -> Term:
     if then == orelse:
         return then
     match condition, then, orelse:
-        case (Name("TRUE"), _, _):
+        case (TlaName("TRUE"), _, _):
             return then
-        case (Name("FALSE"), _, _):
+        case (TlaName("FALSE"), _, _):
             return orelse
-        case (_, Name("TRUE"), Name("FALSE")):
+        case (_, TlaName("TRUE"), TlaName("FALSE")):
             return condition
-        case (_, Name("FALSE"), Name("TRUE")):
+        case (_, TlaName("FALSE"), TlaName("TRUE")):
             return negation(condition)
-        case (_, _, Name("TRUE")):
-            return Infix("=>", condition, then)
-        case (_, Name("TRUE"), _):
-            return Infix("=>", negation(condition), orelse)
-        case (_, _, Name("FALSE")):
+        case (_, _, TlaName("TRUE")):
+            return InfixOp("=>", condition, then)
+        case (_, TlaName("TRUE"), _):
+            return InfixOp("=>", negation(condition), orelse)
+        case (_, _, TlaName("FALSE")):
             return conjunction(condition, then)
-        case (_, Name("FALSE"), _):
+        case (_, TlaName("FALSE"), _):
             return conjunction(negation(condition), orelse)
     return IfThenElse(condition, then, orelse)
 
@@ -280,20 +280,20 @@ def either(condition: Term, then: Term, orelse: Term) -> Term:
 def applied(function: Term, key: Term) -> Term:
     """`f[k]`; the value itself where the last change of `f` was at `k`."""
     match function:
-        case Except(_, ((*_, ((only,), value)))) if only == key and OLD not in names(value):
+        case TlaExcept(_, ((*_, ((only,), value)))) if only == key and OLD not in names(value):
             return value
-        case Function(bound, body) if not _binds(body):
+        case TlaFunction(bound, body) if not _binds(body):
             return substituted(body, {bound.name: key})
-    return At(function, key)
+    return TlaApply(function, key)
 
 
 def updated(function: Term, path: tuple[Term, ...], value: Term) -> Term:
     """`f` with another value at a path; several changes make one EXCEPT."""
     if not path:
         return value
-    if isinstance(function, Except):
-        return Except(function.function, (*function.updates, (path, value)))
-    return Except(function, ((path, value),))
+    if isinstance(function, TlaExcept):
+        return TlaExcept(function.function, (*function.updates, (path, value)))
+    return TlaExcept(function, ((path, value),))
 
 
 # --- Walking -------------------------------------------------------------------------------------
@@ -304,7 +304,7 @@ def _parts(value: object) -> Iterator[Term]:
     if isinstance(value, tuple):
         for item in value:
             yield from [item] if isinstance(item, Term) else _parts(item)
-    elif isinstance(value, Bound):
+    elif isinstance(value, BoundVariable):
         yield value.source
 
 
@@ -324,16 +324,16 @@ def subterms(term: Term) -> Iterator[Term]:
 
 def names(term: Term) -> set[Term]:
     """The names below a term."""
-    return {part for part in subterms(term) if isinstance(part, Name)}
+    return {part for part in subterms(term) if isinstance(part, TlaName)}
 
 
 def occurrences(term: Term) -> Counter[str]:
     """Count the reads of each name."""
-    return Counter(part.text for part in subterms(term) if isinstance(part, Name))
+    return Counter(part.text for part in subterms(term) if isinstance(part, TlaName))
 
 
 def _binds(term: Term) -> bool:
-    binders = Quantified | Lambda | Filter | Image | Function | Let
+    binders = Quantifier | TlaLambda | SetFilter | SetImage | TlaFunction | TlaLet
     return any(isinstance(part, binders) for part in subterms(term))
 
 
@@ -345,27 +345,27 @@ def rebuilt(term: Term, change: Callable[[Term], Term]) -> Term:
             return change(value)
         if isinstance(value, tuple):
             return tuple(inside(item) for item in value)
-        if isinstance(value, Bound):
-            return Bound(value.name, change(value.source))
+        if isinstance(value, BoundVariable):
+            return BoundVariable(value.name, change(value.source))
         return value
 
     match term:
-        case Name():
+        case TlaName():
             return term
-        case At(function, key):
+        case TlaApply(function, key):
             return applied(change(function), change(key))
-        case Except(function, updates):
+        case TlaExcept(function, updates):
             new = change(function)
             for path, value in updates:
                 new = updated(new, tuple(change(step) for step in path), change(value))
             return new
-        case Junction("/\\", items):
+        case TlaJunction("/\\", items):
             return conjunction(*(change(item) for item in items))
-        case Junction(_, items):
+        case TlaJunction(_, items):
             return disjunction(*(change(item) for item in items))
         case IfThenElse(condition, then, orelse):
             return chosen(change(condition), change(then), change(orelse))
-        case Prefix("~", operand):
+        case PrefixOp("~", operand):
             return negation(change(operand))
     given = {name: inside(getattr(term, name)) for name in term.__dataclass_fields__}
     made: Term = type(term)(**given)  # type: ignore[arg-type]
@@ -374,7 +374,7 @@ def rebuilt(term: Term, change: Callable[[Term], Term]) -> Term:
 
 def substituted(term: Term, values: Mapping[str, Term]) -> Term:
     """A term with others for some of its names. Names are unique, so nothing is captured."""
-    if isinstance(term, Name):
+    if isinstance(term, TlaName):
         return values.get(term.text, term)
     return rebuilt(term, lambda part: substituted(part, values))
 

@@ -28,26 +28,26 @@ from ..ir.types import (
     EnumType,
     IntType,
     MapType,
+    NodeSort,
     NodeType,
     OptionType,
     RecordType,
     SeqType,
     SetType,
-    Sort,
     Type,
     UnionType,
     is_tuple,
 )
 from ..ir.walk import types_of
 from .library import NAMES
-from .names import KEYWORDS, Names, distinct, free
-from .terms import At, Call, Dot, Infix, Listed, Name, Record, Term
+from .names import KEYWORDS, TlaIdentifiers, distinct, free
+from .terms import FieldAccess, InfixOp, SetOrTuple, Term, TlaApply, TlaCall, TlaName, TlaRecord
 
-NONE = Name("None")
+NONE = TlaName("None")
 T = TypeVar("T")
 
 
-class Vocabulary:
+class TlaNotation:
     """The names of one module.
 
     Records look as they do in the spec `within`, which is that of a module with an instance of this
@@ -57,7 +57,7 @@ class Vocabulary:
     """
 
     def __init__(self, spec: SpecIR, within: SpecIR | None = None) -> None:
-        self.names = Names()
+        self.names = TlaIdentifiers()
         self.names.defined.update(NAMES)
         self.used: set[str] = set()
         self.has_order: set[str] = set()
@@ -101,22 +101,22 @@ class Vocabulary:
     def library(self, name: str, *arguments: Term) -> Term:
         """An operator of the library, applied."""
         self.used.add(name)
-        return Call(name, arguments)
+        return TlaCall(name, arguments)
 
-    def set_named(self, wanted: str, elements: Term, of: Type | Sort) -> Name:
+    def set_named(self, wanted: str, elements: Term, of: Type | NodeSort) -> TlaName:
         """The module's definition of a set or an order of values, made where there is none yet."""
         if (wanted, of) not in self._sets:
             self._sets[wanted, of] = self.names.define(wanted)
             self.definitions.append((self._sets[wanted, of], elements))
-        return Name(self._sets[wanted, of])
+        return TlaName(self._sets[wanted, of])
 
     def text(self, name: str) -> str:
         """The string for a member of an enumeration, or for the name of a record."""
         return self._texts[name]
 
-    def literal(self, name: str) -> Name:
+    def literal(self, name: str) -> TlaName:
         """That string as a term."""
-        return Name(f'"{self.text(name)}"')
+        return TlaName(f'"{self.text(name)}"')
 
     def field(self, kind: RecordType, name: str) -> str:
         """The TLA+ name of a record's field."""
@@ -125,20 +125,22 @@ class Vocabulary:
     def part(self, kind: RecordType, whole: Term, name: str) -> Term:
         """A field of a record, or an item of a tuple."""
         if is_tuple(kind):
-            return At(whole, Name(str(int(name[1:]) + 1)))
-        return Dot(whole, self.field(kind, name))
+            return TlaApply(whole, TlaName(str(int(name[1:]) + 1)))
+        return FieldAccess(whole, self.field(kind, name))
 
     def record(self, kind: RecordType, values: Iterable[Term]) -> Term:
         """The record that has these values."""
         if is_tuple(kind):
-            return Listed("<<", tuple(values), ">>")
-        return Record(self.tagged(kind, values, self.literal(kind.name)))
+            return SetOrTuple("<<", tuple(values), ">>")
+        return TlaRecord(self.tagged(kind, values, self.literal(kind.name)))
 
     def records(self, kind: RecordType, sets: Iterable[Term]) -> Term:
         """The set of the records whose fields are in these sets."""
         if is_tuple(kind):
             return _product(list(sets))
-        return Record(self.tagged(kind, sets, Listed("{", (self.literal(kind.name),), "}")), " :")
+        return TlaRecord(
+            self.tagged(kind, sets, SetOrTuple("{", (self.literal(kind.name),), "}")), " :"
+        )
 
     def tagged(self, kind: RecordType, parts: Iterable[T], name: T) -> tuple[tuple[str, T], ...]:
         """The fields of a record with something for each, and for its name where that is one."""
@@ -167,9 +169,11 @@ def _key(kind: RecordType) -> tuple[str, ...]:
 def _product(sets: list[Term]) -> Term:
     """The tuples whose items are in these sets. An inner product has a name, so it stays nested."""
     if len(sets) < 2:
-        places = Infix("..", Name("1"), Name(str(len(sets))))
-        return Listed("[", (Infix("->", places, sets[0] if sets else Name("BOOLEAN")),), "]")
-    return reduce(partial(Infix, "\\X"), sets)
+        places = InfixOp("..", TlaName("1"), TlaName(str(len(sets))))
+        return SetOrTuple(
+            "[", (InfixOp("->", places, sets[0] if sets else TlaName("BOOLEAN")),), "]"
+        )
+    return reduce(partial(InfixOp, "\\X"), sets)
 
 
 def _compare(one: Type, other: Type) -> bool:

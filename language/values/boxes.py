@@ -16,7 +16,7 @@ from .frozen_dicts import FrozenDict
 from .tuples import Row, is_row
 
 
-class Box:
+class BoxedCollection:
     """Base of the boxes."""
 
     __slots__ = ()
@@ -46,7 +46,7 @@ class Box:
 @cache
 def box_class(name: str, plain: type) -> type:
     """The class of a variant."""
-    return type(name, (Box, plain), {"plain": plain, "__slots__": ()})
+    return type(name, (BoxedCollection, plain), {"plain": plain, "__slots__": ()})
 
 
 def _restored(name: str, plain: type, real: object) -> object:

@@ -28,7 +28,7 @@ from collections.abc import ItemsView, Iterable, Iterator, Mapping
 from enum import Enum, Flag
 from typing import Any, Self, TypeVar
 
-from ..base.kinds import Sort
+from ..base.kinds import NodeSort
 from .tuples import Row, field_names, has_fields, is_row
 
 Value = Any
@@ -47,10 +47,10 @@ class Node:
 
     __slots__ = ("_hash", "index", "sort")
 
-    def __init__(self, sort: Sort | Node, index: int = 0) -> None:
+    def __init__(self, sort: NodeSort | Node, index: int = 0) -> None:
         if isinstance(sort, Node):  # NOTE(mixed)
             index, sort = sort.index, sort.sort
-        self.sort: Sort = sort
+        self.sort: NodeSort = sort
         self.index: int = index
         self._hash = hash((sort.name, index))
 

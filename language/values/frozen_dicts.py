@@ -14,7 +14,7 @@ from .core import FrozenMap, Value, order_key
 from .tuples import Row
 
 
-class _Slots(FrozenMap[Any, Any]):
+class _SparseOptionMap(FrozenMap[Any, Any]):
     """A total map of options that lists only the keys with a value."""
 
     __slots__ = ()
@@ -54,11 +54,11 @@ class FrozenDict(FrozenMap[Any, Any]):
         return ((key, value) for key, value in held.items() if value is not None)
 
     def _encoded(self) -> Value:
-        return _Slots(self._items)
+        return _SparseOptionMap(self._items)
 
     def rank(self) -> tuple[Any, ...]:
         """The `order_key` of the encoding: a dict that lacks an early key comes first."""
-        return (1, *((_Reversed(order_key(k)), order_key(v)) for k, v in self._items.items()))
+        return (1, *((_ReverseSortKey(order_key(k)), order_key(v)) for k, v in self._items.items()))
 
     def with_item(self, key: Any, value: Any) -> Self:
         """A copy with one key set."""
@@ -77,7 +77,7 @@ class BoxedDict(FrozenDict):
         return ((key, box[0]) for key, box in held.items() if box is not None)
 
     def _encoded(self) -> Value:
-        return _Slots((key, Row(value)) for key, value in self._items.items())
+        return _SparseOptionMap((key, Row(value)) for key, value in self._items.items())
 
 
 class SparseDict(FrozenDict):
@@ -122,7 +122,7 @@ class OrderedItems(SparseDict):
         return super().__hash__()
 
 
-class _Reversed(tuple[Any, ...]):
+class _ReverseSortKey(tuple[Any, ...]):
     """A sort key for the opposite order."""
 
     __slots__ = ()

@@ -17,14 +17,14 @@ TWINS: dict[type, type] = {}
 """The twins of the classes that the compiler has met."""
 
 
-def twin(cls: Any) -> Any:
+def frozen_twin(cls: Any) -> Any:
     """The class of the frozen values of a class."""
     if cls not in TWINS:
         TWINS[cls] = _twin(cls)
     return TWINS[cls]
 
 
-def original(cls: Any) -> Any:
+def original_class(cls: Any) -> Any:
     """The author's class behind a twin. Any other class is its own."""
     return getattr(cls, "__quorate_original__", cls)
 
@@ -66,10 +66,10 @@ def _twin(cls: Any) -> type:
         own["__eq__"] = lambda self, other: (
             values(self) == values(other) if other.__class__ is cls else NotImplemented
         )
-    return type(cls.__name__, (_Unannounced, cls), shared | own)
+    return type(cls.__name__, (_NoSubclassHook, cls), shared | own)
 
 
-class _Unannounced:
+class _NoSubclassHook:
     """Keeps a twin from the author's `__init_subclass__`, which may register classes by name."""
 
     __slots__ = ()
@@ -79,7 +79,7 @@ class _Unannounced:
 
 
 def _restored(cls: type, values: tuple[Value, ...]) -> Value:
-    return twin(cls)(*values)
+    return frozen_twin(cls)(*values)
 
 
 class FrozenEntries(FrozenMap[str, Any]):

@@ -2,7 +2,7 @@
 
     class Acceptor:                                      # acceptor.py
         def __init__(self, options):
-            hand_over(self, options.flaws)
+            switch_to_flawed(self, options.flaws)
 
     class FlawedAcceptor(Acceptor, Flawed, of=Acceptor):   # flaws.py
         def _may_vote(self, state, ballot):

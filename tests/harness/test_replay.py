@@ -20,7 +20,7 @@ from quorate.harness import (
     check_adapter,
 )
 from quorate.harness.replay import ReplayResult, follow, replay
-from quorate.language.evaluation.evaluator import Evaluator
+from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.ir.nodes import Apply, Kind, Op, TrapKind, Var
 from quorate.language.ir.types import BOOL
 from quorate.language.values.core import FrozenBag, FrozenMap
@@ -39,7 +39,7 @@ from quorate.tests.traces.support import (
 from quorate.traces import Outcome, Setting, Trace, TraceError, TraceMeta, TrapStep
 from quorate.traces.differences import differences, state_differences, unified
 
-SPEC = Evaluator(VOTE, UNIVERSE)
+SPEC = IREvaluator(VOTE, UNIVERSE)
 PHASE = UNIVERSE.enums["Phase"]
 RM1, RM2 = UNIVERSE.nodes["rms"]
 prepared = UNIVERSE.records["Prepared"]
@@ -207,7 +207,7 @@ def test_what_lies_beyond_the_constraint_is_out_of_reach() -> None:
     # With the decision sent, no step is explored any more.
     limit = Apply(BOOL, Op.EQ, (Var(ROUND, "round"), const(ROUND, 0)))
     bounded = replace(VOTE, constraint=limit)
-    semantics = Evaluator(bounded, UNIVERSE)
+    semantics = IREvaluator(bounded, UNIVERSE)
     result = replay(trace, semantics, ir=bounded, universe=UNIVERSE)
     assert result.outcome is Outcome.REPRODUCED
 
@@ -216,7 +216,7 @@ def test_a_deadlock_is_seen() -> None:
     stuck = replace(VOTE, actions=VOTE.actions[:1])
     meta = TraceMeta("vote", property="deadlock", property_kind="deadlock")
     trace = run(["prepare(rm1)", "prepare(rm2)"], meta)
-    semantics = Evaluator(stuck, UNIVERSE)
+    semantics = IREvaluator(stuck, UNIVERSE)
     result = replay(trace, semantics, ir=stuck, universe=UNIVERSE)
     assert result.outcome is Outcome.REPRODUCED
 

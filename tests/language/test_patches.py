@@ -12,7 +12,7 @@ import pytest
 from quorate.cli.cache.digests import identity
 from quorate.cli.catalog import registry
 from quorate.language import instantiate
-from quorate.language.declare.declarations import Run, choose, running
+from quorate.language.declare.declarations import StepContext, choose, running
 
 SOURCE = """
 from dataclasses import dataclass
@@ -89,6 +89,6 @@ def test_no_function_and_no_class_is_changed(module) -> None:
 
 
 def test_a_run_belongs_to_its_thread() -> None:
-    with running(Run(max)), ThreadPoolExecutor() as pool:
+    with running(StepContext(max)), ThreadPoolExecutor() as pool:
         assert choose([1, 2]) == 2
         assert pool.submit(choose, [1, 2]).result() == 1

@@ -8,8 +8,8 @@ import pytest
 
 from quorate.checkers.specs.explorer import explore
 from quorate.language import Instance
-from quorate.language.evaluation.evaluator import Evaluator
-from quorate.language.reference import Reference
+from quorate.language.evaluation.evaluator import IREvaluator
+from quorate.language.reference import ReferenceSemantics
 from quorate.tests.generated.sources import instance_of
 
 pytestmark = pytest.mark.usefixtures("cpython_may_differ")
@@ -31,14 +31,14 @@ class Generated(Spec):
 """
 
 
-def mistranslated(right: str, wrong: str) -> Reference:
+def mistranslated(right: str, wrong: str) -> ReferenceSemantics:
     """The reference of a compiler that has read `wrong` where the class says `right`."""
     assert right in SOURCE
     own, other = instance_of(SOURCE).reference(), instance_of(SOURCE.replace(right, wrong))
-    return Reference(Evaluator(other.ir, other.universe), lambda: own.machine)
+    return ReferenceSemantics(IREvaluator(other.ir, other.universe), lambda: own.machine)
 
 
-def ask_everything(reference: Reference, state: tuple) -> None:
+def ask_everything(reference: ReferenceSemantics, state: tuple) -> None:
     reference.initial_states()
     reference.successors(state)
     reference.cut(state)

@@ -4,8 +4,8 @@ import sys
 
 from quorate.checkers.specs.cpython.check import check
 from quorate.checkers.specs.cpython.search import Limits
-from quorate.language.cpython.machine import Machine
-from quorate.language.cpython.program import Program
+from quorate.language.cpython.machine import SpecMachine
+from quorate.language.cpython.program import SpecProgram
 from quorate.models.atomic_commit.two_phase import TwoPhaseCommit
 from quorate.tests.meta.repository import COMPILER
 from quorate.traces.trace import TraceMeta
@@ -15,7 +15,7 @@ def test_a_check_calls_nothing_of_the_compiler():
     modules = set()
     sys.setprofile(lambda frame, *_: modules.add(frame.f_globals.get("__name__", "")))
     try:
-        machine = Machine(Program(TwoPhaseCommit, {"rms": 2}, lambda *_: None), {})
+        machine = SpecMachine(SpecProgram(TwoPhaseCommit, {"rms": 2}, lambda *_: None), {})
         result = check(machine, TraceMeta("two-phase-commit"), None, Limits())
     finally:
         sys.setprofile(None)

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from quorate.language.ir.capacity import OutOfRoom, Room, RoomLimitError
+from quorate.language.ir.capacity import Capacity, OutOfCapacity, RoomLimitError
 from quorate.support import limits
 from quorate.support.limits import Deadline, Limit, LimitReached
 
@@ -61,6 +61,6 @@ def test_a_handler_lets_other_kinds_pass(kind):
 def test_the_kind_survives_the_way_from_a_worker():
     copy = pickle.loads(pickle.dumps(LimitReached("why", Limit.MEMORY, 7)))
     assert (str(copy), copy.limit, copy.done) == ("why", Limit.MEMORY, 7)
-    full = RoomLimitError(OutOfRoom(Room(4, "queue"), 5, "queue"), "why")
+    full = RoomLimitError(OutOfCapacity(Capacity(4, "queue"), 5, "queue"), "why")
     copy = pickle.loads(pickle.dumps(full))
     assert (str(copy), copy.limit) == ("queue grows to 5 elements; why", Limit.CAPACITY)

@@ -8,7 +8,7 @@ from zlib import crc32
 
 from hypothesis import strategies as st
 
-from quorate.language.evaluation.evaluator import Evaluator
+from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.ir.nodes import (
     Action,
     Apply,
@@ -30,7 +30,7 @@ from quorate.language.ir.nodes import (
     Property,
     PropertyKind,
     Require,
-    Span,
+    SourceSpan,
     SpecIR,
     Stmt,
     Var,
@@ -43,12 +43,12 @@ from quorate.language.ir.types import (
     EnumType,
     IntType,
     MapType,
+    NodeSort,
     NodeType,
     OptionType,
     RecordType,
     SeqType,
     SetType,
-    Sort,
     Type,
     UnionType,
 )
@@ -59,7 +59,7 @@ from quorate.traces import Trace, TraceMeta
 
 # -- a vote: nodes prepare, a coordinator commits when all votes are in, or aborts ---------------
 
-RMS = Sort("rms", 2)
+RMS = NodeSort("rms", 2)
 NODE = NodeType(RMS)
 PHASE = EnumType("Phase", ("WORKING", "PREPARED", "COMMITTED", "ABORTED"))
 PREPARED = RecordType("Prepared", (("rm", NODE),))
@@ -76,9 +76,9 @@ _rm = Local(NODE, "rm")
 _message = Local(MESSAGE, "message")
 
 
-def at(line: int) -> Span:
+def at(line: int) -> SourceSpan:
     """A place in a file that does not exist."""
-    return Span("vote.py", line, 9, line, 40)
+    return SourceSpan("vote.py", line, 9, line, 40)
 
 
 def const(kind: Type, value: Any) -> Expr:
@@ -249,7 +249,7 @@ UNIVERSE = Universe.of(VOTE)
 
 def run(steps: Iterable[str], meta: TraceMeta | None = None) -> Trace:
     """The trace of these steps; a step is told by the text of its label, or a part of it."""
-    semantics = Evaluator(VOTE, UNIVERSE)
+    semantics = IREvaluator(VOTE, UNIVERSE)
     (state,) = semantics.initial_states()
     assert isinstance(state, tuple)
     states, labels = [state], []
@@ -291,7 +291,7 @@ def disagreement() -> Trace:
 
 # -- types and values at random ------------------------------------------------------------------
 
-_NODES = (Sort("rms", 3), Sort("clients", 1), Sort("s", 2, ordered=True))
+_NODES = (NodeSort("rms", 3), NodeSort("clients", 1), NodeSort("s", 2, ordered=True))
 _ENUMS = (EnumType("Colour", ("RED", "GREEN")), EnumType("Phase", ("A", "B", "C")))
 _ATOMS: tuple[Type, ...] = (
     BOOL,

@@ -9,7 +9,7 @@ import pytest
 
 from quorate.language import Node, Nodes, Spec, action, crash, deliver, drop
 from quorate.language.ir.nodes import Kind
-from quorate.language.ir.types import Sort
+from quorate.language.ir.types import NodeSort
 from quorate.language.values.labels import Label
 from quorate.traces.display.events import events_of
 from quorate.traces.display.glossary import attribute_meanings, roles_of
@@ -53,7 +53,7 @@ class Shop(Spec):
 
 
 def test_a_role_takes_the_steps_of_its_subject_and_those_of_nobody() -> None:
-    buyer = (("buyer", Node(Sort("buyer", 1), 0)),)
+    buyer = (("buyer", Node(NodeSort("buyer", 1), 0)),)
     steps = [("close", ()), ("serve", buyer), ("leave", buyer), ("lose", ())]
     labels = tuple(Label(name, Kind.INTERNAL, given) for name, given in steps)
     trace = Trace((), ((),) * 5, labels, TraceMeta("shop"))
@@ -89,7 +89,11 @@ class Lease(Spec):
         (TokenRing, Label("fail", Kind.CRASH, (("station", 2),)), "station 2"),
         (TokenRing, Label("heal", Kind.HEAL), "network"),
         (Lease, Label("give_up", Kind.TIMEOUT), "server"),
-        (Lease, Label("store", Kind.INTERNAL, (("value", Node(Sort("value", 1), 0)),)), "server"),
+        (
+            Lease,
+            Label("store", Kind.INTERNAL, (("value", Node(NodeSort("value", 1), 0)),)),
+            "server",
+        ),
     ],
 )
 def test_every_step_has_a_named_life_line(spec, label, name) -> None:
@@ -124,7 +128,7 @@ class Transfer(Spec):
 
 
 def test_a_message_comes_from_the_role_that_sent_it() -> None:
-    payment = Node(Sort("payment", 1), 0)
+    payment = Node(NodeSort("payment", 1), 0)
     labels = (
         Label("pay", Kind.INTERNAL, (("payment", payment),)),
         Label("book", Kind.DELIVER, (("message", Deposit(payment)),)),

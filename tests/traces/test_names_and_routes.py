@@ -6,7 +6,7 @@ import pytest
 
 from quorate.language import Spec, action, instantiate
 from quorate.language.ir.nodes import Kind
-from quorate.language.ir.types import Sort
+from quorate.language.ir.types import NodeSort
 from quorate.language.values.core import FrozenMap, Node
 from quorate.language.values.labels import Label
 from quorate.models.batch import messages
@@ -61,7 +61,7 @@ def test_the_rest_of_a_map_stays_inside_its_braces():
 
 
 def test_an_order_of_the_master_goes_to_the_worker():
-    worker = Node(Sort("worker", 1), 0)
+    worker = Node(NodeSort("worker", 1), 0)
     run = messages.Run(messages.Attempt(messages.Task(0, 0), worker, 0, 0), frozenset())
     labels = (
         Label("assign", Kind.DELIVER, (("worker", worker),)),

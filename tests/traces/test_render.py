@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 from rich.console import Console
 
 from quorate.language.ir.nodes import Kind
-from quorate.language.ir.types import Sort
+from quorate.language.ir.types import NodeSort
 from quorate.language.values.core import Node, Text
 from quorate.language.values.labels import Label
 from quorate.tests.traces.support import UNIVERSE, VOTE, disagreement, run
@@ -176,7 +176,7 @@ def test_the_caller_may_tell_the_participants() -> None:
 
 
 def test_processes_are_ordered_by_number() -> None:
-    sort = Sort("ps", 12)
+    sort = NodeSort("ps", 12)
     labels = [Label("go", Kind.INTERNAL, (("p", Node(sort, i)),)) for i in (10, 1, 0)]
     assert lanes(events(labels)) == ["p1", "p2", "p11"]
 

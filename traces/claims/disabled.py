@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from itertools import islice
 
 from ...language.base.diagnostics import syntax_tree
-from ...language.evaluation.evaluator import Evaluator, _Branch
-from ...language.evaluation.expressions import Frame
+from ...language.evaluation.evaluator import IREvaluator, _ChoiceBranch
+from ...language.evaluation.expressions import EvaluationFrame
 from ...language.ir.nodes import (
     Action,
     Apply,
@@ -22,13 +22,13 @@ from ...language.ir.nodes import (
     Local,
     Op,
     Require,
-    Span,
+    SourceSpan,
     SpecIR,
     Stmt,
     Var,
 )
 from ...language.ir.walk import find
-from ...language.outline import Outline
+from ...language.outline import SpecOutline
 from ...language.semantics import Semantics
 from ...language.values.core import State, Value
 from ...language.values.labels import Label, Trapped
@@ -47,7 +47,7 @@ class FalseGuard:
     """
 
     text: str
-    span: Span | None
+    span: SourceSpan | None
     values: tuple[tuple[str, str], ...]
     choices: tuple[Value, ...] = ()
     beyond: str = ""
@@ -95,7 +95,7 @@ def why_not(
     if action is None:
         return DisabledReason(f"{ir.name} has no action {label.action}", (), later)
     guards = false_guards(action, label, trace.states[index], ir, universe)
-    if guards or (isinstance(ir, Outline) and not semantics.taken(trace.states[index], label)):
+    if guards or (isinstance(ir, SpecOutline) and not semantics.taken(trace.states[index], label)):
         reason = f"{step_text(label)} is not enabled"
     elif label.choices:
         chosen = ", ".join(show(value) for value in label.choices)
@@ -137,7 +137,7 @@ def false_guards(
 
 def drawing_guards(action: Action, ir: SpecIR, universe: Universe) -> tuple[FalseGuard, ...]:
     """The guards that give an action's parameters their values, as `message in network` does."""
-    evaluator, found = Evaluator(ir, universe), list[FalseGuard]()
+    evaluator, found = IREvaluator(ir, universe), list[FalseGuard]()
     for depth, parameter in enumerate(action.parameters):
         naming = (
             FalseGuard(_text(one.span or guard.span, one), one.span or guard.span, ())
@@ -150,7 +150,7 @@ def drawing_guards(action: Action, ir: SpecIR, universe: Universe) -> tuple[Fals
     return tuple(dict.fromkeys(found))
 
 
-class _GuardRecorder(Evaluator):
+class _GuardRecorder(IREvaluator):
     """An evaluator that records every false guard."""
 
     def __init__(self, spec: SpecIR, universe: Universe, shown: Callable[[Value], str]) -> None:
@@ -163,11 +163,11 @@ class _GuardRecorder(Evaluator):
         for _ in self._outcomes(action.body, self._variables(state), parameters):
             pass
 
-    def _meet(self, stmt: Stmt, branch: _Branch) -> None:
+    def _meet(self, stmt: Stmt, branch: _ChoiceBranch) -> None:
         if isinstance(stmt, Require):
             self._take_down(stmt, branch)
 
-    def _take_down(self, require: Require, branch: _Branch) -> None:
+    def _take_down(self, require: Require, branch: _ChoiceBranch) -> None:
         for conjunct in _conjuncts(require.condition):
             try:
                 if self._value(conjunct, branch.frame):
@@ -183,7 +183,7 @@ class _GuardRecorder(Evaluator):
                 self.found.append(guard)
 
     def _written(
-        self, conjunct: Expr, span: Span | None, values: tuple[tuple[str, str], ...]
+        self, conjunct: Expr, span: SourceSpan | None, values: tuple[tuple[str, str], ...]
     ) -> str:
         """The text of a conjunct. The test of a process's counter has no source."""
         match conjunct, values:
@@ -193,7 +193,7 @@ class _GuardRecorder(Evaluator):
                 return f"{name} == {wanted!r}"
         return _text(span, conjunct)
 
-    def _values(self, conjunct: Expr, frame: Frame) -> Iterator[tuple[str, str]]:
+    def _values(self, conjunct: Expr, frame: EvaluationFrame) -> Iterator[tuple[str, str]]:
         """Yield the values a conjunct reads; for a quantifier, at its first counterexamples."""
         match conjunct:
             case Comprehension(_, Fold.ALL):
@@ -210,7 +210,9 @@ class _GuardRecorder(Evaluator):
                 yield from self._reads(quantified.body, inner)
                 return
 
-    def _frames(self, binders: tuple[Binder, ...], frame: Frame) -> Iterator[Frame]:
+    def _frames(
+        self, binders: tuple[Binder, ...], frame: EvaluationFrame
+    ) -> Iterator[EvaluationFrame]:
         """A frame for each binding of the binders."""
         if not binders:
             yield frame
@@ -220,7 +222,7 @@ class _GuardRecorder(Evaluator):
             inner.locals[binders[0].name] = element
             yield from self._frames(binders[1:], inner)
 
-    def _reads(self, expr: Expr, frame: Frame) -> Iterator[tuple[str, str]]:
+    def _reads(self, expr: Expr, frame: EvaluationFrame) -> Iterator[tuple[str, str]]:
         """The largest parts of the state that an expression reads, and their values."""
         seen: set[str] = set()
         for place in _places(expr):
@@ -233,7 +235,7 @@ class _GuardRecorder(Evaluator):
                 seen.add(name)
                 yield name, self._shown(value)
 
-    def _name(self, place: Expr, frame: Frame) -> str:
+    def _name(self, place: Expr, frame: EvaluationFrame) -> str:
         match place:
             case Var(_, name) | Local(_, name):
                 return name
@@ -283,7 +285,7 @@ def _is_place(expr: Expr) -> bool:
     return False
 
 
-def _text(span: Span | None, expr: Expr) -> str:
+def _text(span: SourceSpan | None, expr: Expr) -> str:
     """The conjunct as its author wrote it, else the name of its operator."""
     text = "" if span is None else _source(span)
     if span is not None and text.isidentifier() and isinstance(expr, Apply):
@@ -296,7 +298,7 @@ def _text(span: Span | None, expr: Expr) -> str:
     return text
 
 
-def _comparison_around(span: Span) -> str:
+def _comparison_around(span: SourceSpan) -> str:
     """The comparison that begins with a name: `key in some_dict` has the position of its key."""
     tree = syntax_tree(span.file, read_python(span.file))
     found = [
@@ -308,7 +310,7 @@ def _comparison_around(span: Span) -> str:
     return ast.unparse(found[-1]) if found else ""
 
 
-def _source(span: Span) -> str:
+def _source(span: SourceSpan) -> str:
     """The piece of source, in one line; empty where the file is not there any more."""
     try:
         lines = lines_of(read_python(span.file))

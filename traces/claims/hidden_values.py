@@ -16,7 +16,7 @@ class HiddenValueError(Exception):
 
 
 class _HiddenValue:
-    """A hidden value. Using it raises UnseenError."""
+    """A hidden value. Using it raises HiddenValueError."""
 
     def _refuse(self, *_: object) -> Any:
         raise HiddenValueError

@@ -51,9 +51,9 @@ def property_values(
 def _of_refinement(
     refinement: Refinement, semantics: Semantics, universe: Universe, states: Sequence[State]
 ) -> Iterator[bool | Trap]:
-    from ...language.cpython.semantics import CPython
+    from ...language.cpython.semantics import CPythonSemantics
 
-    if isinstance(semantics, CPython):
+    if isinstance(semantics, CPythonSemantics):
         yield from semantics.refines(refinement.name, states)
         return
     for before, state in zip([None, *states], states, strict=False):

@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
 
-from ...language.evaluation.evaluator import Evaluator
+from ...language.evaluation.evaluator import IREvaluator
 from ...language.evaluation.traps import is_limit
 from ...language.ir.nodes import Property, Refinement, SpecIR, TrapKind
 from ...language.ir.walk import state_read
@@ -229,12 +229,12 @@ def _valueless(subject: _TraceUnderCheck) -> ClaimVerdict:
 
 
 def _refinement(subject: _TraceUnderCheck) -> ClaimVerdict:
-    from ...language.cpython.semantics import CPython
+    from ...language.cpython.semantics import CPythonSemantics
 
     name, states = subject.name, subject.trace.states
     refinement = next(one for one in subject.ir.refinements if one.name == name)
     before = states[-2] if len(states) > 1 else None
-    if isinstance(subject.semantics, CPython):
+    if isinstance(subject.semantics, CPythonSemantics):
         *_, fit = subject.semantics.refines(name, states)
     else:
         fit = fits(refinement, subject.semantics, subject.universe, before, states[-1])
@@ -258,7 +258,7 @@ def fits(
     A `Trap` is the limit that kept the abstract spec from showing all its steps.
     """
     image = semantics.abstract(refinement.name, after)
-    target = Evaluator(refinement.abstract, universe)
+    target = IREvaluator(refinement.abstract, universe)
     if before is None:
         ends = target.initial_states()
     elif (start := semantics.abstract(refinement.name, before)) == image:

@@ -8,7 +8,7 @@ from enum import Enum, Flag
 from typing import Any
 
 from ...language.instance import Instance
-from ...language.ir.types import Sort
+from ...language.ir.types import NodeSort
 from ...language.values.core import FrozenBag, Node, Value
 from ...language.values.labels import Label
 from ...language.values.tuples import Row
@@ -52,7 +52,7 @@ class _PythonValueWriter:
 
     def __init__(self) -> None:
         self._names: dict[str, set[str]] = {}
-        self._sorts: dict[str, Sort] = {}
+        self._sorts: dict[str, NodeSort] = {}
 
     def imports(self) -> Iterator[str]:
         """Yield the imports for the names used."""

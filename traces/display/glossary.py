@@ -16,7 +16,7 @@ from typing import Annotated, Any, get_args, get_origin
 
 from ...language.base.kinds import Kind
 from ...language.declare.declarations import is_spec_itself, mark_of
-from ...language.declare.parts import Part
+from ...language.declare.parts import NamedMixin
 from ...language.values.core import Node, singular
 
 ANY_STEP = ""
@@ -137,7 +137,7 @@ def attribute_meanings(spec: type) -> dict[str, str]:
         if not is_spec_itself(owner):
             found |= _meanings(owner)
         for one in vars(owner).values():
-            if isinstance(one, Part):
+            if isinstance(one, NamedMixin):
                 found |= {one.prefix + name: text for name, text in _meanings(one.mixin)}
     return found
 

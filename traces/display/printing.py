@@ -3,17 +3,17 @@
 from __future__ import annotations
 
 from ...language.instance import Instance
-from ...language.reference import Reference
+from ...language.reference import ReferenceSemantics
 from ...support.escaping import plain
 from ..trace import Trace
 
 
 def printed(trace: Trace, instance: Instance) -> dict[int, list[str]]:
     """The printed lines by step, with 0 for the start. Silent steps are left out."""
-    from ...language.cpython.semantics import CPython
+    from ...language.cpython.semantics import CPythonSemantics
 
     reference = instance.reference()
-    if not isinstance(reference, Reference | CPython):
+    if not isinstance(reference, ReferenceSemantics | CPythonSemantics):
         return {}
     labels = [*trace.labels, *([trace.meta.trap.label] if trace.meta.trap else [])]
     texts = [

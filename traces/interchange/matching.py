@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import islice, pairwise
 
-from ...language.evaluation.evaluator import Evaluator
+from ...language.evaluation.evaluator import IREvaluator
 from ...language.instance import Instance
 from ...language.ir.nodes import Action, Property, PropertyKind
 from ...language.values.core import State
@@ -144,7 +144,7 @@ class _TraceMatcher:
         if action is None:
             return []
         found = []
-        bindings = Evaluator(ir, universe).bindings(action.name, state)
+        bindings = IREvaluator(ir, universe).bindings(action.name, state)
         for binding in islice(bindings, _MOST_BINDINGS):
             names = (parameter.name for parameter in action.parameters)
             label = Label(action.name, action.kind, tuple(zip(names, binding, strict=True)))

@@ -22,8 +22,8 @@ from ...language.ir.types import (
     UnionType,
 )
 from ...language.tla.layout import text
-from ...language.tla.literals import Literals, variant_of
-from ...language.tla.vocabulary import NONE, Vocabulary
+from ...language.tla.literals import TlaLiteralWriter, variant_of
+from ...language.tla.vocabulary import NONE, TlaNotation
 from ...language.values.core import Value, order_key
 from ...language.values.enums import name_of
 from ...language.values.tuples import field_value
@@ -53,7 +53,7 @@ class TlcValueWriter:
 
     def __init__(self, ir: SpecIR) -> None:
         self._ir = ir
-        self._words = Vocabulary(ir)
+        self._words = TlaNotation(ir)
         self.variables = list(self._words.variables.values())
 
     def state(self, state: tuple[Value, ...]) -> dict[str, Json]:
@@ -100,5 +100,5 @@ class TlcValueWriter:
         values = [self.value(value[one], inner) for one in keys]
         if [self.value(one, key) for one in keys] == list(range(1, len(keys) + 1)):
             return values
-        names = (text(Literals(self._words).term(one, key)).strip('"') for one in keys)
+        names = (text(TlaLiteralWriter(self._words).term(one, key)).strip('"') for one in keys)
         return dict(zip(names, values, strict=True))

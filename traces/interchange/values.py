@@ -31,17 +31,17 @@ from ...language.ir.types import (
     EnumType,
     IntType,
     MapType,
+    NodeSort,
     NodeType,
     OptionType,
     RecordType,
     SeqType,
     SetType,
-    Sort,
     Type,
     UnionType,
 )
-from ...language.schema.recursive_records import require_room
-from ...language.tla.vocabulary import Vocabulary
+from ...language.schema.recursive_records import require_capacity
+from ...language.tla.vocabulary import TlaNotation
 from ...language.values.core import FrozenBag, FrozenMap, Node, Value, order_key
 from ...language.values.domains import values_of
 from ...language.values.frozen_dicts import CLASSES
@@ -71,7 +71,7 @@ class ForeignValueReader:
 
     def __init__(self, ir: SpecIR, universe: Universe) -> None:
         self._universe = universe
-        self._words = Vocabulary(ir)
+        self._words = TlaNotation(ir)
         self.renamed: dict[str, dict[str, Node]] = {sort.name: {} for sort in ir.sorts}
         """Names of another tool, by sort, and the nodes that they stand for."""
         self._ir = ir
@@ -132,7 +132,7 @@ class ForeignValueReader:
             case UnionType(variants):
                 return self._variant(item, variants, where)
             case SetType(element, capacity) | SeqType(element, capacity):
-                require_room(kind)
+                require_capacity(kind)
                 items = _items(item, where, sequence=isinstance(kind, SeqType))
                 values = [self.value(one, element, where) for one in items]
                 made = frozenset(values) if isinstance(kind, SetType) else tuple(values)
@@ -164,7 +164,7 @@ class ForeignValueReader:
             return None
         return matching_name(item, names) or matching_name(_OF_SORT.sub("", item), names)
 
-    def _node(self, item: Json, sort: Sort, where: str) -> Node:
+    def _node(self, item: Json, sort: NodeSort, where: str) -> Node:
         nodes = self._universe.nodes[sort.name]
         if not isinstance(item, str):
             item = str(integer(item, where))

@@ -14,7 +14,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from ...language.ir.nodes import Action, Kind, SpecIR
-from ...language.outline import Outline
+from ...language.outline import SpecOutline
 from ...language.values.core import State
 from ...language.values.labels import Label
 from ...language.values.universe import Universe
@@ -87,7 +87,7 @@ def _encode_meta(meta: TraceMeta, ir: SpecIR, codec: ValueCodec) -> dict[str, Js
     if (overlap := meta.overlap) is not None:
         lanes = [[_encode_label(one, ir, codec) for one in lane] for lane in overlap.lanes]
         item["overlap"] = {**vars(overlap), "lanes": lanes}
-    if isinstance(ir, Outline):  # Its values describe themselves.
+    if isinstance(ir, SpecOutline):  # Its values describe themselves.
         return item | {UNTYPED: True}
     item["varTypes"] = {one.name: apalache_type(one.type) for one in ir.variables}
     return item
@@ -170,7 +170,7 @@ def decode(document: ItfDocument, ir: SpecIR, universe: Universe) -> Trace:
     names = tuple(variable.name for variable in ir.variables)
     trace = Trace(names, tuple(states), tuple(labels), meta, document.loop)
     trace.validate()
-    if isinstance(ir, Outline):
+    if isinstance(ir, SpecOutline):
         return replace(trace, states=tuple(ir.semantics.restored(states, labels, trace.loop)))
     return trace
 

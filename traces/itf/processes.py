@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 from collections.abc import Iterable
 
-from ...language.declare.processes import Place, ProcessTable
+from ...language.declare.processes import ProcessTable, ProgramPoint
 from .values import Json, fail
 
 
@@ -42,11 +42,11 @@ def _table(name: str, item: Json) -> ProcessTable:
     return ProcessTable(name, _texts(item["parameters"]), item["initial"], places, tuple(kept))
 
 
-def _place(item: Json) -> Place:
+def _place(item: Json) -> ProgramPoint:
     name, file, action = _texts([item[key] for key in ("name", "file", "action")])
     if type(item["line"]) is not int:
         raise TypeError
-    return Place(name, file, item["line"], action, _texts(item["locals"]))
+    return ProgramPoint(name, file, item["line"], action, _texts(item["locals"]))
 
 
 def _texts(item: Json) -> tuple[str, ...]:

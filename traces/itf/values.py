@@ -48,7 +48,7 @@ from ...language.ir.types import (
     is_string,
 )
 from ...language.outline import OBJECT
-from ...language.schema.recursive_records import require_room
+from ...language.schema.recursive_records import require_capacity
 from ...language.values.core import FrozenBag, FrozenMap, Node, Text, Value, order_key
 from ...language.values.enums import members_of, name_of
 from ...language.values.frozen_dicts import CLASSES, OrderedItems
@@ -283,7 +283,7 @@ class ValueCodec:
         return item
 
     def _elements(self, item: Json, kind: SetType | SeqType, where: str) -> Value:
-        require_room(kind)
+        require_capacity(kind)
         if isinstance(kind, SetType):
             items = payload(item, "#set", where, 'a set, {"#set": [...]}')
         elif isinstance(item, list):

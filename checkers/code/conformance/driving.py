@@ -294,7 +294,7 @@ class WalkDriver:
             before = after
 
     def _attempt(self, run: SessionRun, number: int, state: int) -> None:
-        """Try a forbidden step. Raises Stopped if the implementation takes it."""
+        """Try a forbidden step. Raises ReplayStopped if the implementation takes it."""
         label, before = self.spec.others[number], self.spec.state(state)
         if run.attempt(label, before, lambda shown: self._is_allowed(state, label, shown)):
             self.done.refused[label.action] += 1

@@ -23,16 +23,16 @@ from typing import Any, cast
 
 from ....language.cpython.declared_types import (
     ANYTHING,
-    Declared,
-    Ints,
-    Keyed,
-    Listed,
-    Many,
-    OneOf,
-    Record,
+    DeclaredCollection,
+    DeclaredEnum,
+    DeclaredInt,
+    DeclaredMap,
+    DeclaredRecord,
+    DeclaredType,
+    DeclaredUnion,
 )
-from ....language.cpython.machine import Machine, Step
-from ....language.cpython.rules import Rule, only_asserts
+from ....language.cpython.machine import MachineStep, SpecMachine
+from ....language.cpython.rules import ActionRule, only_asserts
 from ....language.cpython.snapshots import Snapshot
 from ....language.cpython_fallback import machine_of
 from ....language.declare.members import evaluated
@@ -66,7 +66,7 @@ class SpecModel(SequentialModel):
         unlogged: Sequence[str] = (),
     ) -> None:
         """Raises UsageError, SpecErrors."""
-        self._machine: Machine = machine_of(spec, parameters or {}, tuple(flaws))
+        self._machine: SpecMachine = machine_of(spec, parameters or {}, tuple(flaws))
         self._rules = self._machine.rules.actions
         self.name, self.names = spec.__name__, tuple(self._rules)
         for name in set(unlogged) - set(self.names):
@@ -76,14 +76,14 @@ class SpecModel(SequentialModel):
         self._silent = {name for name, one in self._rules.items() if _is_silent(one)}
         self._budget = Budget()
         self._nodes: dict[Node, Any] = {}
-        self._calls: dict[Hashable, tuple[Rule, Any]] = {}
+        self._calls: dict[Hashable, tuple[ActionRule, Any]] = {}
         self._closures: dict[Any, list[Snapshot]] = {}
         self._known: dict[Hashable, list[Outcome]] = {}
         self._returned: Any = None
         self._telling = {name: self._with_result(one) for name, one in self._rules.items()}
         self._returns = {name: self._declared_result(one) for name, one in self._rules.items()}
 
-    def _declared_result(self, rule: Rule) -> Declared:
+    def _declared_result(self, rule: ActionRule) -> DeclaredType:
         written = inspect.unwrap(rule.function)
         with suppress(Exception):  # It may be missing or wrong: the language does not read it.
             hint = written.__annotations__["return"]
@@ -91,7 +91,7 @@ class SpecModel(SequentialModel):
             return self._machine.program.hints.read(hint, rule.owner)
         return ANYTHING
 
-    def _with_result(self, rule: Rule) -> Rule:
+    def _with_result(self, rule: ActionRule) -> ActionRule:
         def function(*arguments: Any) -> None:
             self._returned = self._machine.objects.view(_plain(rule.function(*arguments)))
 
@@ -153,7 +153,7 @@ class SpecModel(SequentialModel):
         lacks = one.value is None if len(names) == 1 else not many
         return names[0] if lacks and _is_node(parameters[names[0]]) else None
 
-    def _arguments(self, rule: Rule, one: Operation) -> dict[str, Any]:
+    def _arguments(self, rule: ActionRule, one: Operation) -> dict[str, Any]:
         found = {self._caller(one) or "": one.process}
         if one.key is not None and self._keyed:
             found["key"] = one.key
@@ -171,16 +171,16 @@ class SpecModel(SequentialModel):
         wanted = f"[{', '.join(names)}]" if names else "null"
         raise BadOperation(f"the value of {named(one.f)} is {wanted}, not {shown(value)}")
 
-    def _converted(self, value: Any, kind: Declared) -> Any:
+    def _converted(self, value: Any, kind: DeclaredType) -> Any:
         """The spec's value for one of the history; NOTHING if the type has none."""
         found = _python(value)
-        if isinstance(kind, OneOf):
+        if isinstance(kind, DeclaredUnion):
             variants = sorted(kind.variants, key=lambda one: (not one.has(found), _is_node(one)))
             tried = (self._converted(value, one) for one in variants)
             return next((one for one in tried if one is not NOTHING), NOTHING)
-        if isinstance(kind, Listed) and not kind.has(found):
+        if isinstance(kind, DeclaredEnum) and not kind.has(found):
             return self._member(value, kind.members)
-        if isinstance(kind, Record) and isinstance(value, tuple | HashableMap):
+        if isinstance(kind, DeclaredRecord) and isinstance(value, tuple | HashableMap):
             given = dict(value.pairs) if isinstance(value, HashableMap) else None
             items = [given.get(name) for name in kind.fields] if given is not None else value
             assert not isinstance(items, HashableMap)
@@ -188,16 +188,16 @@ class SpecModel(SequentialModel):
                 return NOTHING
             parts = tuple(map(self._converted, items, kind.fields.values()))
             found = NOTHING if any(one is NOTHING for one in parts) else kind.made(parts)
-        elif isinstance(kind, Many) and isinstance(value, tuple | frozenset):
+        elif isinstance(kind, DeclaredCollection) and isinstance(value, tuple | frozenset):
             parts = tuple(self._converted(one, kind.element) for one in value)
             found = NOTHING if any(one is NOTHING for one in parts) else kind.cls(parts)
-        elif isinstance(kind, Keyed) and isinstance(value, HashableMap):
+        elif isinstance(kind, DeclaredMap) and isinstance(value, HashableMap):
             pairs = sorted(value.pairs, key=shown)
             found = {self._key(k, kind.key): self._converted(v, kind.value) for k, v in pairs}
             found = NOTHING if NOTHING in (*found, *found.values()) else found
         return found if found is not NOTHING and kind.has(found) else NOTHING
 
-    def _key(self, key: Any, kind: Declared) -> Any:
+    def _key(self, key: Any, kind: DeclaredType) -> Any:
         """The spec's value for the key of a map, which JSON has made a text."""
         parsed = _parsed(key)
         found = self._converted(parsed if parsed in self._nodes.values() else key, kind)
@@ -250,9 +250,9 @@ class SpecModel(SequentialModel):
             self._known[state, call] = found
         return self._known[state, call]
 
-    def _taken(self, rule: Rule, state: Snapshot, binding: Any) -> list[Outcome]:
+    def _taken(self, rule: ActionRule, state: Snapshot, binding: Any) -> list[Outcome]:
         self._budget.spend(_COST)
-        machine, ends = self._machine, list[tuple[Any, Step]]()
+        machine, ends = self._machine, list[tuple[Any, MachineStep]]()
         machine.on_end = lambda step: ends.append((self._returned, step))
         trials = machine.objects.trials
         sampled, trials.sampled = trials.sampled, False
@@ -372,7 +372,7 @@ class SpecModel(SequentialModel):
             yield f"never taken: {', '.join(never)}; --unlogged ACTION lets one happen unseen"
 
 
-def _is_silent(rule: Rule) -> bool:
+def _is_silent(rule: ActionRule) -> bool:
     """True if an action returns nothing, by its body or by its annotation."""
     declared = inspect.unwrap(rule.function).__annotations__.get("return", NOTHING)
     return only_asserts(rule.function) or declared in (None, "None")
@@ -419,8 +419,8 @@ def _texts(values: Iterable[Any]) -> Iterator[str]:
             yield from _texts(one.pairs if isinstance(one, HashableMap) else one)
 
 
-def _is_node(kind: Declared) -> bool:
-    return isinstance(kind, Listed) and all(isinstance(one, Node) for one in kind.members)
+def _is_node(kind: DeclaredType) -> bool:
+    return isinstance(kind, DeclaredEnum) and all(isinstance(one, Node) for one in kind.members)
 
 
 def _fields(value: Any) -> Mapping[Any, Any] | None:
@@ -431,8 +431,8 @@ def _fields(value: Any) -> Mapping[Any, Any] | None:
     return None
 
 
-def _allowed(kind: Declared) -> str:
-    if isinstance(kind, Ints) and kind.count < NEVER:
+def _allowed(kind: DeclaredType) -> str:
+    if isinstance(kind, DeclaredInt) and kind.count < NEVER:
         return f" (allowed: {kind.low} to {kind.high}; --set changes the spec's parameters)"
     if kind.count <= 100:
         names = ", ".join(getattr(one, "name", None) or repr(one) for one in kind.values())

@@ -7,16 +7,16 @@ from collections.abc import Collection, Iterator, Sequence
 from functools import cached_property
 from pathlib import Path
 
-from ....language.cpython.program import Program
+from ....language.cpython.program import SpecProgram
 from ....language.declare.declarations import mark_of
-from ....language.evaluation.evaluator import Evaluator
+from ....language.evaluation.evaluator import IREvaluator
 from ....language.instance import Instance, instantiate
 from ....language.ir.nodes import Refinement, SpecIR
 from ....language.ir.types import NodeType, Type
 from ....language.ir.walk import state_read
-from ....language.reference import Reference
-from ....language.retries import with_room
-from ....language.schema.shape import Shape, shape_of
+from ....language.reference import ReferenceSemantics
+from ....language.retries import with_capacity
+from ....language.schema.shape import SpecSchema, shape_of
 from ....language.spec import sizes
 from ....language.values.core import State, Value
 from ....language.values.labels import Trap, Trapped
@@ -75,10 +75,10 @@ class RefinementChain:
         return links
 
     @cached_property
-    def _programs(self) -> list[Program]:
+    def _programs(self) -> list[SpecProgram]:
         """The spec that each mapping leads to, with its parameters. Raises `Trapped`."""
         reference = self.concrete.reference()
-        assert isinstance(reference, Reference)
+        assert isinstance(reference, ReferenceSemantics)
         if (machine := reference.machine) is None:
             raise UsageError(f"CPython cannot run the mappings of {self.concrete.name}")
         with machine.entered():
@@ -97,7 +97,7 @@ class RefinementChain:
         return [instantiate(one.spec, one.parameters, followed=True).universe for one in programs]
 
     @cached_property
-    def _shape(self) -> Shape:
+    def _shape(self) -> SpecSchema:
         return shape_of(self._programs[-1].spec, self._programs[-1].parameters)
 
     def sources(self, variables: Collection[str]) -> frozenset[str]:
@@ -119,7 +119,7 @@ class RefinementChain:
         try:
             universes = self.concrete.universe, *self._middle
             for (ir, link), universe in zip(self._links(), universes, strict=True):
-                state = Evaluator(ir, universe).abstract(link.name, state)
+                state = IREvaluator(ir, universe).abstract(link.name, state)
             shape = self._shape
         except Trapped:
             return None
@@ -130,9 +130,9 @@ class RefinementChain:
                 raise UsageError(
                     f"the mapping gives {self.abstract.name} {told}, but the trace has {wanted}"
                 )
-        return with_room(self.abstract, lambda: self._adopted(shape, state))
+        return with_capacity(self.abstract, lambda: self._adopted(shape, state))
 
-    def _adopted(self, shape: Shape, state: State) -> State:
+    def _adopted(self, shape: SpecSchema, state: State) -> State:
         """The same state in the abstract instance's own nodes and classes."""
         universe = self.abstract.universe
         writer, reader = _NodeRenamingCodec(shape.universe, universe), ValueCodec(universe)

@@ -9,7 +9,7 @@ from functools import cache
 from ....harness.lockstep.coverage import hidden_parts
 from ....harness.replay import ReplayResult, replay
 from ....language.ir.walk import state_read
-from ....language.retries import with_room
+from ....language.retries import with_capacity
 from ....language.values.core import State
 from ....traces.claims.lifted import LiftedTrace
 from ....traces.claims.verification import variables_read, verify_claim
@@ -46,7 +46,7 @@ class TraceLifter:
                 f"the trace says that {self.trace.claim}, but its last step changes nothing, "
                 f"like every step of {meta.model} that the mapping hides"
             )
-        return with_room(self.chain.concrete, lambda: self._find(meta, max_states, detour))
+        return with_capacity(self.chain.concrete, lambda: self._find(meta, max_states, detour))
 
     def _find(self, meta: TraceMeta, max_states: int, detour: bool) -> LiftedTrace | str:
         concrete, image = self.chain.concrete, self.chain.image
@@ -87,7 +87,7 @@ class TraceLifter:
         if len(states) < len(images) or self._is_idle(states):
             return False
         return bool(
-            with_room(
+            with_capacity(
                 spec, lambda: verify_claim(end, spec.reference(), spec.ir, spec.universe)
             ).answer
         )

@@ -16,7 +16,7 @@ from ....harness.coroutines import strict_awaiting
 from ....harness.lockstep.session_run import InlineExecutor, ReplayStopped, SessionRun
 from ....harness.replay import follow
 from ....language.instance import Instance
-from ....language.ir.nodes import Span
+from ....language.ir.nodes import SourceSpan
 from ....traces.trace import Outcome, Setting, Trace, stored
 from ...specs.explorer.queries.graph import graph_of
 from ..conformance.driving import PlannedWalk, WalkDriver, WalkFailure, WalkResults
@@ -249,11 +249,11 @@ def _asking(spec: SpecGraph, walks: Sequence[PlannedWalk]) -> Iterator[PlannedWa
     actions: dict[str, list[int]] = {}
     for number, label in enumerate(spec.others):
         actions.setdefault(label.action, []).append(number)
-    tried: Counter[tuple[str, Span | None]] = Counter()
+    tried: Counter[tuple[str, SourceSpan | None]] = Counter()
     for turn, walk in enumerate(walks):
         # Alternate between the end and the start, to try steps both too late and too early.
         order = range(len(walk.moves) + 1)[:: 1 if turn % 2 else -1]
-        new: dict[tuple[str, Span | None], tuple[int, int]] = {}
+        new: dict[tuple[str, SourceSpan | None], tuple[int, int]] = {}
         for taken in order:
             state = spec.state_after(walk.start, walk.moves, taken)
             for action, numbers in actions.items():

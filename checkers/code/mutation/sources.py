@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from types import CodeType
 
 from ....language.base.diagnostics import read_source
-from ....language.ir.nodes import Span
+from ....language.ir.nodes import SourceSpan
 from ....language.syntax.source import SourceFile
 from ....support.files import lines_of
 from ...specs.mutation.sites import MutationSite, place_of
@@ -55,7 +55,7 @@ class _AstMutation:
 
     mistake: str
     number: int
-    span: Span
+    span: SourceSpan
     wrong: Callable[[ast.AST], None]
 
 

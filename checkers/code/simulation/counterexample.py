@@ -7,7 +7,7 @@ from contextlib import suppress
 
 from ....language.instance import Instance
 from ....language.ir.nodes import Property, TrapKind
-from ....language.retries import with_room
+from ....language.retries import with_capacity
 from ....language.values.core import State
 from ....language.values.labels import Label, Trap, Trapped
 from ....support.shrinking import shrink
@@ -129,7 +129,7 @@ def tightened(
     def made(sizes: Mapping[str, int]) -> Trace | None:
         instance = resized(sizes)
         item = next(one for one in instance.ir.properties if one.name == name)
-        return with_room(instance, lambda: CounterexampleShrinker(instance, item).of(labels))
+        return with_capacity(instance, lambda: CounterexampleShrinker(instance, item).of(labels))
 
     trace = made(chosen)
     if trace is None:

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from ....language.evaluation.expressions import Expressions, Frame
+from ....language.evaluation.expressions import EvaluationFrame, ExpressionEvaluator
 from ....language.evaluation.python import PythonWriter
-from ....language.ir.capacity import room_of
+from ....language.ir.capacity import capacity_of
 from ....language.ir.nodes import Apply, Const, Expr, Op, TrapKind, Var
 from ....language.ir.signatures import max_size
 from ....language.ir.types import (
@@ -37,7 +37,7 @@ class ExpressionSourceWriter(PythonWriter):
         super().__init__(universe)
         self.constants |= runtime.FUNCTIONS
         self.variables: dict[str, str] = {}
-        self._meaning = Expressions(universe)
+        self._meaning = ExpressionEvaluator(universe)
 
     def variable(self, expr: Var) -> str:
         """Read a state variable."""
@@ -70,7 +70,7 @@ class ExpressionSourceWriter(PythonWriter):
         if isinstance(expr, Apply) and expr.op is Op.DOMAIN and not is_listed(expr.type):
             return None
         try:
-            value = self._meaning.value(expr, Frame({}, None, {}))
+            value = self._meaning.value(expr, EvaluationFrame({}, None, {}))
         except Trapped:
             return None
         return self.constant(shared(value))
@@ -114,7 +114,7 @@ class ExpressionSourceWriter(PythonWriter):
             case _:
                 return slowly
         with self.below(f"if {wrong}:"):
-            if room_of(target):  # raises OutOfRoom
+            if capacity_of(target):  # raises OutOfCapacity
                 self.write(slowly)
             self.write(self.trap(TrapKind.BOUND, expr))
         return value

@@ -35,7 +35,7 @@ from ....language.ir.types import (
     Type,
     UnionType,
 )
-from ....language.retries import with_room
+from ....language.retries import with_capacity
 from ....language.values.core import Value
 from ....language.values.frozen_dicts import FrozenDict
 from ....support.errors import UsageError
@@ -189,7 +189,7 @@ def read_events(
         reader = _EventReader(instance, log_map)
         return tuple(one for number, line in objects for one in reader.read((name, number), line))
 
-    return with_room(instance, read)
+    return with_capacity(instance, read)
 
 
 def _refusal(where: str, error: Exception) -> TraceError:

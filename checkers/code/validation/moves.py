@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, field
 from itertools import islice
 
-from ....language.evaluation.expressions import Frame
+from ....language.evaluation.expressions import EvaluationFrame
 from ....language.ir.capacity import is_open
 from ....language.ir.nodes import TrapKind
 from ....language.ir.types import cardinality
@@ -212,7 +212,7 @@ class LogStepper:
                 f"{action.name}: {parameter.name} has no bounds: log its value", Limit.METHOD
             )
         else:
-            frame = Frame(variables, None, bound)
+            frame = EvaluationFrame(variables, None, bound)
             values = map(shared, self.steps.evaluator.candidates(action, depth, frame))
         for number, value in enumerate(values):
             if number == LISTED:

@@ -50,7 +50,7 @@ from ....language.ir.types import (
     is_tuple,
 )
 from ....language.ir.unions import INFINITY, content, family, is_variant
-from ....language.schema.recursive_records import require_room
+from ....language.schema.recursive_records import require_capacity
 from ....language.values.core import FrozenBag, FrozenMap, Text, Value
 from ....language.values.enums import members_of
 from ....language.values.frozen_dicts import CLASSES
@@ -424,7 +424,7 @@ class PatternParser:
         )
 
     def _collection(self, item: Json, kind: SetType | SeqType | BagType, where: str) -> Pattern:
-        require_room(kind)
+        require_capacity(kind)
         if isinstance(item, dict):
             part = self._part(item, kind, where)
             if part is not None:

@@ -16,7 +16,7 @@ from typing import Any, overload
 
 from rpds import HashTrieMap
 
-from ....language.values.boxes import Box
+from ....language.values.boxes import BoxedCollection
 from ....language.values.core import FrozenBag, FrozenMap, Node, Value
 from ....language.values.frozen_dicts import FrozenDict
 from ....language.values.mutable_records import FrozenEntries
@@ -298,7 +298,7 @@ def _flat(value: Value) -> Value:
     return value
 
 
-_SINGLE = int, str, Node, Enum, type(None), float, Box
+_SINGLE = int, str, Node, Enum, type(None), float, BoxedCollection
 
 
 def _converted(
@@ -331,7 +331,7 @@ def _converted(
 def record(kind: Any, fields: dict[str, Value]) -> Value:
     """A record of values that are frozen and within their bounds: nothing is checked again."""
     if hasattr(kind, "__slots__") or kind.__new__ is not object.__new__:
-        if issubclass(kind, Box):
+        if issubclass(kind, BoxedCollection):
             return kind(plain(fields["real"]))
         return assembled(kind, fields.values())
     made = object.__new__(kind)

@@ -13,7 +13,7 @@ from functools import lru_cache
 from typing import Any
 
 from ....language.ir.nodes import SpecIR
-from ....language.symmetry.order_dependence import dependences, permuted
+from ....language.symmetry.order_dependence import dependences, symmetric_sorts
 from ....language.values.core import FrozenBag, FrozenMap, Node, State, Value
 from ....language.values.universe import Universe
 from .persistent import LargeBag, LargeMap, LargeSet, LongSeq
@@ -83,7 +83,9 @@ class NodeSymmetry:
         self.all = _blocks(frozenset(universe.nodes[sort]) for sort in sorts)
         self._nodes = [node for sort in sorts for node in universe.nodes[sort]]
         self._places = {node: place for place, node in enumerate(self._nodes)}
-        self._kinds = [not permuted(variable.type).isdisjoint(sorts) for variable in ir.variables]
+        self._kinds = [
+            not symmetric_sorts(variable.type).isdisjoint(sorts) for variable in ir.variables
+        ]
         self._values: dict[tuple[int, Value], _DecomposedValue] = {}
         self._elements: dict[Value, tuple[frozenset[Node], Hashable]] = {}
         self._rows_of: dict[Blocks, _NodeBlockPositions] = {}

@@ -6,9 +6,9 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from typing import NoReturn
 
-from ....language.evaluation.expressions import Expressions, OutOfBoundError
+from ....language.evaluation.expressions import ExpressionEvaluator, OutOfBoundError
 from ....language.evaluation.traps import trap_at
-from ....language.evaluation.updates import ChangeRefusedError, changed
+from ....language.evaluation.updates import ChangeRefusedError, apply_change
 from ....language.ir.capacity import exceeds
 from ....language.ir.nodes import Apply, Assign, Change, Mutate, TrapKind
 from ....language.ir.types import BagType, SeqType, SetType, Type
@@ -51,7 +51,7 @@ def ordered(collection: Value) -> Iterable[Value]:
     return sorted(collection, key=order_key)
 
 
-def coerced(value: Value, node: Apply, meaning: Expressions) -> Value:
+def coerced(value: Value, node: Apply, meaning: ExpressionEvaluator) -> Value:
     """The value in another type, where each part has to be looked at."""
     try:
         return shared(meaning.coerced(plain(value), node.args[0].type, node.type))
@@ -80,7 +80,7 @@ def mutated(old: Value, node: Mutate, *args: Value) -> Value:
                 return _larger(old, node, args[0])
             case LargeBag():
                 return _fuller(old, node, args[0])
-        return settled(changed(node.change, node.place.type, old, list(args)))
+        return settled(apply_change(node.change, node.place.type, old, list(args)))
     except ChangeRefusedError as refused:
         trap((refused.kind, node))
 
@@ -115,11 +115,11 @@ def _larger(old: LargeSet, node: Mutate, argument: Value) -> Value:
 
 
 def _fuller(old: LargeBag, node: Mutate, element: Value) -> Value:
-    """As `changed` does with a bag of this one element, and the rest aside."""
+    """As `apply_change` does with a bag of this one element, and the rest aside."""
     kind = node.place.type
     assert isinstance(kind, BagType)
     before = old.get(element, 0)
-    own = changed(node.change, kind, FrozenBag({element: before} if before else {}), [element])
+    own = apply_change(node.change, kind, FrozenBag({element: before} if before else {}), [element])
     if not own:
         return settled(old.without(element)) if before else old
     new = old.with_item(element, own[element])

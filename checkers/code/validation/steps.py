@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
 
-from ....language.evaluation.evaluator import Evaluator
+from ....language.evaluation.evaluator import IREvaluator
 from ....language.evaluation.traps import is_limit
 from ....language.ir.nodes import Action, Assign, Change, Choose, Key, Mutate, Require, SpecIR, Stmt
 from ....language.ir.walk import rewritten
@@ -36,9 +36,9 @@ class CompiledActions:
         self._plain: dict[int, tuple[Value, Value]] = {}
 
     @cached_property
-    def evaluator(self) -> Evaluator:
+    def evaluator(self) -> IREvaluator:
         """The IR evaluator for the same spec, over plain states."""
-        return Evaluator(self.ir, self.universe)
+        return IREvaluator(self.ir, self.universe)
 
     @cached_property
     def unguarded(self) -> CompiledActions:

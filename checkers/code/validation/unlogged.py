@@ -11,7 +11,7 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from ....language.ir.capacity import room_of
+from ....language.ir.capacity import capacity_of
 from ....language.ir.nodes import (
     Action,
     Apply,
@@ -132,7 +132,7 @@ def _capacity(variable: str, ir: SpecIR) -> float:
     kind = ir.variable(variable).type
     assert isinstance(kind, SetType)
     bounded = kind.capacity is not None and kind.capacity < cardinality(kind.element)
-    sizes: list[float] = [kind.capacity or 0] if bounded and not room_of(kind) else [math.inf]
+    sizes: list[float] = [kind.capacity or 0] if bounded and not capacity_of(kind) else [math.inf]
     for action in ir.actions:
         for part in parts_of(action.body):
             match part:

@@ -9,7 +9,7 @@ from itertools import accumulate
 
 from ....language.base.kinds import ASSERTIONS, PropertyKind, TrapKind
 from ....language.cpython.instrumented import PERMUTED
-from ....language.cpython.machine import Machine
+from ....language.cpython.machine import SpecMachine
 from ....language.cpython.semantics import ExactState
 from ....support.errors import UsageError
 from ....support.limits import LimitReached
@@ -41,7 +41,7 @@ _SAMPLE = 200  # states of each third of the depth, in which growth is looked fo
 
 
 def check(
-    machine: Machine,
+    machine: SpecMachine,
     meta: TraceMeta,
     properties: Sequence[str] | None,
     limits: Limits,
@@ -256,6 +256,6 @@ class _InterpretedCheck:
         return growth.growing_variables(thirds)
 
 
-def _asserts(machine: Machine) -> bool:
+def _asserts(machine: SpecMachine) -> bool:
     """True if the code has an `assert` or a `raise`."""
     return any(dis.opmap["RAISE_VARARGS"] in code.co_code[::2] for code in machine.reach.codes())

@@ -10,13 +10,13 @@ from itertools import accumulate, pairwise, product
 from typing import Any, NamedTuple
 
 from ....language.base.kinds import Kind, PropertyKind
-from ....language.cpython.rules import Claim, Fair, Function
+from ....language.cpython.rules import FairnessRule, Function, PropertyRule
 from ....language.cpython.snapshots import Snapshot
 from ....language.values.labels import Label, Trap, Trapped
 from ...result import MAY_LIE_BEYOND, NEVER_TRUE
 from .search import DecidingRun, InterpretedSearch, PathToState
 
-Duty = tuple[Fair, Hashable]
+Duty = tuple[FairnessRule, Hashable]
 """One formula of weak or strong fairness."""
 Walk = list[tuple[int, Label]]
 """Steps, each with the state that it leads to."""
@@ -42,7 +42,7 @@ class _ClaimRaised(Exception):
     """A method of a claim has raised. The argument is the finding."""
 
 
-def answer(search: InterpretedSearch, claim: Claim) -> LivenessVerdict:
+def answer(search: InterpretedSearch, claim: PropertyRule) -> LivenessVerdict:
     """Judge a claim of progress or an `always_possible`. Raises LimitReached."""
     try:
         if claim.kind is PropertyKind.ALWAYS_POSSIBLE:
@@ -53,7 +53,7 @@ def answer(search: InterpretedSearch, claim: Claim) -> LivenessVerdict:
 
 
 def _where(
-    search: InterpretedSearch, claim: Claim, function: Function | None, case: Sequence[Any]
+    search: InterpretedSearch, claim: PropertyRule, function: Function | None, case: Sequence[Any]
 ) -> set[int]:
     """The states in which a method of a claim is true."""
     found = set()
@@ -69,7 +69,7 @@ def _where(
     return found
 
 
-def _in_reach(search: InterpretedSearch, claim: Claim) -> LivenessVerdict:
+def _in_reach(search: InterpretedSearch, claim: PropertyRule) -> LivenessVerdict:
     if search.outside:
         return LivenessVerdict(open="states outside the constraint were not expanded")
     sources: list[list[int]] = [[] for _ in search.states]
@@ -100,7 +100,7 @@ def _in_reach(search: InterpretedSearch, claim: Claim) -> LivenessVerdict:
 class _LivenessCheck:
     """One claim of progress. A run ends in a strongly connected part, and may stutter anywhere."""
 
-    def __init__(self, search: InterpretedSearch, claim: Claim) -> None:
+    def __init__(self, search: InterpretedSearch, claim: PropertyRule) -> None:
         assert search.edges is not None
         self._search, self._claim, self._edges = search, claim, search.edges
         self._fairness = [search.machine.rules.fairness[name] for name in claim.fairness]

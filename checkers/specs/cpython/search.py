@@ -8,9 +8,9 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from ....language.base.kinds import PropertyKind
-from ....language.cpython.abstraction import Abstraction, Image
-from ....language.cpython.machine import Cut, Machine, Step
-from ....language.cpython.rules import Claim
+from ....language.cpython.abstraction import Image, RefinementTracker
+from ....language.cpython.machine import MachineStep, PrunedStep, SpecMachine
+from ....language.cpython.rules import PropertyRule
 from ....language.cpython.snapshots import NestingError, Snapshot
 from ....language.values.labels import Label, Trap, Trapped
 from ....support.limits import Deadline, Limit, LimitReached
@@ -63,8 +63,8 @@ class OutgoingEdges:
     """The steps out of one state: to stored states, out of the constraint, and up to a `within`."""
 
     steps: list[tuple[int, Label]] = field(default_factory=list)
-    leaving: list[Step] = field(default_factory=list)
-    cut: list[Cut] = field(default_factory=list)
+    leaving: list[MachineStep] = field(default_factory=list)
+    cut: list[PrunedStep] = field(default_factory=list)
 
 
 class InterpretedSearch:
@@ -76,7 +76,7 @@ class InterpretedSearch:
 
     def __init__(
         self,
-        machine: Machine,
+        machine: SpecMachine,
         names: Sequence[str],
         limits: Limits,
         *,
@@ -105,11 +105,11 @@ class InterpretedSearch:
         self._labels: list[Label | None] = []
         self._of_states = self._of(PropertyKind.ALWAYS, PropertyKind.SOMETIMES)
         self._of_steps = self._of(PropertyKind.STEP, PropertyKind.SOMETIMES_STEP)
-        self._abstractions = {name: Abstraction(machine, name) for name in self.refinements}
+        self._abstractions = {name: RefinementTracker(machine, name) for name in self.refinements}
         self._images: list[Images] = []
         self._free = free_memory()
 
-    def _of(self, *kinds: PropertyKind) -> list[Claim]:
+    def _of(self, *kinds: PropertyKind) -> list[PropertyRule]:
         return [one for one in self.claims if one.kind in kinds]
 
     def run(self) -> str:
@@ -149,7 +149,7 @@ class InterpretedSearch:
             self.on_look()
 
     def _start(self) -> None:
-        cuts: list[Cut] = []
+        cuts: list[PrunedStep] = []
         for one in self.machine.initial_states(cuts):
             self.generated += 1
             if isinstance(one, Trap):
@@ -213,7 +213,7 @@ class InterpretedSearch:
             self.states.append(state)
         return number
 
-    def _judge(self, claim: Claim, states: list[Snapshot], path: PathToState) -> None:
+    def _judge(self, claim: PropertyRule, states: list[Snapshot], path: PathToState) -> None:
         wanted = claim.kind in (PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP)
         try:
             if self.machine.is_true(claim.function, states) is wanted:

@@ -7,8 +7,8 @@ from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
 
 from ....language.instance import Instance
-from ....language.ir.bounds import lifted
-from ....language.ir.capacity import OutOfRoom, is_open
+from ....language.ir.bounds import without_bounds
+from ....language.ir.capacity import OutOfCapacity, is_open
 from ....language.ir.nodes import Fairness, For, PropertyKind
 from ....support.errors import UsageError
 from ....support.limits import Deadline
@@ -95,7 +95,9 @@ class CheckAttempt:
         functions = compiled.functions()
         self._code = [compiled.native, *compiled.abstract]
         if options.deadlock and compiled.native.bounds:
-            self._code.append(compile_quickly(lifted(compiled.native.spec), once=options.once))
+            self._code.append(
+                compile_quickly(without_bounds(compiled.native.spec), once=options.once)
+            )
             functions = replace(functions, unbounded=self._code[-1].addresses["expand"])
         unbounded = functions.unbounded
 
@@ -155,7 +157,7 @@ class CheckAttempt:
                 self.growth.measure(complete=reason is Reason.COMPLETE)
             if reason is not Reason.INTERRUPTED:
                 self.upgrade.settle()
-        except OutOfRoom as short:
+        except OutOfCapacity as short:
             self.growth.out_of_capacity(short)
             self.judge.decide(Reason.MEMORY)
             short.so_far = self._result(Reason.MEMORY)

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
-from ....language.evaluation.evaluator import Evaluator
+from ....language.evaluation.evaluator import IREvaluator
 from ....language.ir.nodes import Property
 from ....language.progress import assumed_fairness, obligations_met
 from ....language.values.core import State
@@ -144,6 +144,6 @@ class Witness:
         wanted = self._compiled.canonical(words)  # initial states are given as they are
         return lambda state: form(state) == wanted
 
-    def _abstract(self, name: str) -> Evaluator:
+    def _abstract(self, name: str) -> IREvaluator:
         item = next(r for r in self._compiled.refinements if r.name == name)
-        return Evaluator(item.abstract, self._confirmed.instance.universe)
+        return IREvaluator(item.abstract, self._confirmed.instance.universe)

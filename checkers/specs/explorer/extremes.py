@@ -12,7 +12,7 @@ from numpy.typing import NDArray
 
 from ....language.ir.capacity import has_built_strings, is_open
 from ....language.ir.types import RecordType, SetType, UnionType
-from ....language.schema.bound_proposals import Seen
+from ....language.schema.bound_proposals import ObservedRanges
 from ....language.values.core import State
 from ..growth import growing_variables, is_deep_enough
 from .bfs.expansion import Expansion, Rows, rows_of
@@ -83,10 +83,10 @@ class _Scan:
                 part = self._compiled.native.codec.layout.parts[variable.name]
                 self._visit(part, np.arange(len(self._rows)), variable.name)
 
-    def seen(self) -> Seen:
+    def seen(self) -> ObservedRanges:
         shape = self._compiled.instance.shape
         assert shape is not None
-        return Seen(shape, self.states())
+        return ObservedRanges(shape, self.states())
 
     def states(self) -> list[State]:
         return [self._compiled.unpack(row) for row in {row for _, row in self._best.values()}]

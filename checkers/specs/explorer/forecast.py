@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from ....language.instance import Instance
-from ....language.symmetry.order_dependence import permuted
+from ....language.symmetry.order_dependence import symmetric_sorts
 from ...errors import AsymmetricSpec
 from .compiled import chosen
 from .reduction import Reduction
@@ -103,5 +103,5 @@ def symmetry_gain(instance: Instance, properties: Sequence[str] | None) -> int:
         ir = Reduction.of(chosen(instance.ir, properties)).ir
     except AsymmetricSpec:
         return 1
-    stored = {name for variable in ir.variables for name in permuted(variable.type)}
+    stored = {name for variable in ir.variables for name in symmetric_sorts(variable.type)}
     return math.prod(math.factorial(sort.size) for sort in ir.sorts if sort.name in stored)

@@ -10,7 +10,7 @@ from typing import Any
 
 from ....language.instance import Instance
 from ....language.ir import capacity
-from ....language.ir.capacity import About, Key, Payloads, Strings
+from ....language.ir.capacity import FactKey, Key, StringFact, UnionPayloads
 from ....language.ir.text.printer import print_ir
 from ....support.errors import UsageError
 from ....traces.trace import stored
@@ -18,11 +18,11 @@ from .compiled import Compiled, chosen, names_of
 from .store.checkpoint import Checkpoint
 
 
-def take_rooms(instance: Instance, checkpoint: Checkpoint) -> None:
-    """Give an instance the provisional room that the saved search had. Raises UsageError."""
+def take_capacities(instance: Instance, checkpoint: Checkpoint) -> None:
+    """Give an instance the provisional capacity that the saved search had. Raises UsageError."""
     if saved := checkpoint.summary.get("search"):
         _require_same(checkpoint, saved, _of_instance(instance))
-        instance.take_rooms({_key(*key): size for *key, size in saved["rooms"]})
+        instance.take_capacities({_key(*key): size for *key, size in saved["rooms"]})
 
 
 def fits(
@@ -44,7 +44,9 @@ def fits(
         "source": _digest(print_ir(chosen(compiled.instance.ir, names))),
         "doubts": doubts,
         "text": _digest(f"{print_ir(native.spec)}{places}"),
-        "rooms": sorted([*_stored(key), size] for key, size in compiled.instance.rooms.items()),
+        "rooms": sorted(
+            [*_stored(key), size] for key, size in compiled.instance.capacities.items()
+        ),
     }
     identity = json.loads(json.dumps(identity))
     saved = checkpoint.summary.get("search")
@@ -97,17 +99,17 @@ def _shown(value: Any) -> str:
 
 def _stored(key: Key) -> tuple[str, str]:
     """A key as its kind and a text."""
-    if isinstance(key, Payloads):
+    if isinstance(key, UnionPayloads):
         return "Payloads", json.dumps(sorted(key.subject))
-    if isinstance(key, About):
+    if isinstance(key, FactKey):
         return type(key).__name__, key.subject
-    return ("Strings", key.name) if isinstance(key, Strings) else ("", key)
+    return ("Strings", key.name) if isinstance(key, StringFact) else ("", key)
 
 
 def _key(kind: str, text: str) -> Key:
     if kind == "Payloads":
-        return Payloads(frozenset(map(tuple, json.loads(text))))
+        return UnionPayloads(frozenset(map(tuple, json.loads(text))))
     if kind == "Strings":
-        return Strings[text]
+        return StringFact[text]
     key: Key = getattr(capacity, kind)(text) if kind else text
     return key

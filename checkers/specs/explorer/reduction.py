@@ -13,7 +13,7 @@ from dataclasses import dataclass, replace
 from typing import Any, TypeVar, cast
 
 from ....language.base.diagnostics import Code, Diagnostic
-from ....language.ir.analysis.order_conditions import Claim
+from ....language.ir.analysis.order_conditions import CommuteCondition
 from ....language.ir.nodes import (
     Apply,
     Bind,
@@ -27,13 +27,13 @@ from ....language.ir.nodes import (
     For,
     Local,
     Op,
-    Span,
+    SourceSpan,
     SpecIR,
 )
 from ....language.ir.types import BOOL, IntType
 from ....language.ir.walk import locals_bound, mapped, rewritten, with_sorts
-from ....language.symmetry.errors import explained
-from ....language.symmetry.order_dependence import Dependence, dependences, permuted
+from ....language.symmetry.errors import asymmetry_error
+from ....language.symmetry.order_dependence import OrderDependence, dependences, symmetric_sorts
 from ....language.values.labels import Trap
 from ...errors import AsymmetricSpec
 from .lowering.claims import roles
@@ -70,11 +70,11 @@ class Reduction:
         `any_order`, loops are not looked at: each may take a set in whatever order it meets it.
         """
         found = [] if any_order else dependences(ir)
-        certain = [explained(one) for one in found if one.trouble and one.trouble.surely]
+        certain = [asymmetry_error(one) for one in found if one.trouble and one.trouble.surely]
         if certain:
             raise AsymmetricSpec(_each_once(certain))
-        left: list[Dependence] = []
-        claims: list[Dependence] = []
+        left: list[OrderDependence] = []
+        claims: list[OrderDependence] = []
         for one in found:
             (left if one.claim is None or _is_in(one.loop, doubted) else claims).append(one)
         sorts = frozenset(name for one in left for name in one.sorts)
@@ -83,7 +83,7 @@ class Reduction:
         claims = [one for one in claims if not one.sorts <= sorts]
         labels = {f"the rounds of loop {number}": one for number, one in enumerate(claims, 1)}
         loops = {label: one.loop for label, one in labels.items() if one.loop is not None}
-        reasons = [*map(explained, left), *(reason for _, reason in named), *_all_ordered(ir)]
+        reasons = [*map(asymmetry_error, left), *(reason for _, reason in named), *_all_ordered(ir)]
         if claims:
             ir = _watching(ir, labels)
         if sorts:
@@ -121,13 +121,13 @@ def _named(
         if one is not None and one in doubted
     ]
     for parameters, span, what in followed:
-        for sorts in filter(None, (permuted(one.type) for one in parameters)):
+        for sorts in filter(None, (symmetric_sorts(one.type) for one in parameters)):
             message = f"{what} for each of {', '.join(sorted(sorts))}, and renaming mixes them up"
             advice = "check the other properties separately to keep the reduction for them"
             yield sorts, Diagnostic(Code.DECLARATION, message, span, advice)
 
 
-def _place(span: Span | None) -> str:
+def _place(span: SourceSpan | None) -> str:
     return "" if span is None else f"{span.file}:{span.line}: "
 
 
@@ -143,7 +143,7 @@ def _is_in(loop: For | None, loops: Sequence[For | Fairness]) -> bool:
     return any(loop is other for other in loops)
 
 
-def _watching(ir: SpecIR, claims: Mapping[str, Dependence]) -> SpecIR:
+def _watching(ir: SpecIR, claims: Mapping[str, OrderDependence]) -> SpecIR:
     """The spec with a statement before each of the loops, which fails where its claim does."""
     checks = {id(one.loop): _check(label, one) for label, one in claims.items()}
 
@@ -154,7 +154,7 @@ def _watching(ir: SpecIR, claims: Mapping[str, Dependence]) -> SpecIR:
     return cast(SpecIR, change(ir))
 
 
-def _check(label: str, found: Dependence) -> Bind:
+def _check(label: str, found: OrderDependence) -> Bind:
     """A local that has no value unless the claim is true of any two elements."""
     assert found.loop is not None
     assert found.claim is not None
@@ -162,7 +162,7 @@ def _check(label: str, found: Dependence) -> Bind:
     names = locals_bound(pair)
     one, *first = _again(pair, names, "one")
     other, *second = _again(pair, names, "other")
-    claim, copy = Claim(*first), Claim(*second)
+    claim, copy = CommuteCondition(*first), CommuteCondition(*second)
     excuses = [Apply(BOOL, Op.NOT, (test,)) for test in (*claim.tests, *copy.tests)]
     excuses += [
         Apply(BOOL, Op.NOT, (Apply(BOOL, Op.EQ, both),))

@@ -10,7 +10,7 @@ from pathlib import Path
 from ....language.instance import Instance
 from ....support.errors import UsageError
 from .check import Options
-from .identity import take_rooms
+from .identity import take_capacities
 from .store.checkpoint import Checkpoint
 
 MOST_ACTORS = 1024
@@ -35,7 +35,7 @@ class Resources:
                 Path(folder), resume=bool(self.resume), every=self.checkpoint_every
             )
             options = replace(options, checkpoint=stack.enter_context(closing(checkpoint)))
-            take_rooms(instance, checkpoint)
+            take_capacities(instance, checkpoint)
             if checkpoint.levels:
                 actors = self._as_saved(checkpoint)
         if self.cluster is None:

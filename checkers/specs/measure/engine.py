@@ -6,7 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from ....language.instance import Instance
-from ....language.retries import with_room
+from ....language.retries import with_capacity
 from ....support.limits import Limit
 from .answers import computed
 from .chain import MarkovChain, chain_of
@@ -43,7 +43,9 @@ def measure(
     rates.require_known(instance.ir.actions)
 
     def attempt(symmetry: bool) -> MeasureResult:
-        found = with_room(instance, lambda: _measured(instance, rates, question, options, symmetry))
+        found = with_capacity(
+            instance, lambda: _measured(instance, rates, question, options, symmetry)
+        )
         found.notes += rates.without_effect(instance.ir.actions)
         return found
 

@@ -135,7 +135,7 @@ class BatchStepper:
         return self._rows(list(dict.fromkeys(states)))
 
     def every_state(self, most: int, seconds: float | None) -> Rows | None:
-        """All states, if there is a quicker way to them than step by step. Raises TooLarge."""
+        """All states, if there is a quicker way to them than step by step. Raises GraphTooLarge."""
         return None
 
     def judged(self, rows: Rows) -> tuple[Flags, Flags]:

@@ -10,7 +10,11 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
-from ....language.ir.analysis.guarded_parameters import drawn, leading, parameter_of
+from ....language.ir.analysis.guarded_parameters import (
+    leading_guards,
+    parameter_of,
+    source_collection,
+)
 from ....language.ir.capacity import is_open
 from ....language.ir.nodes import (
     Action,
@@ -72,7 +76,7 @@ class MutantSchema:
 
 def supplying_guards(action: Action) -> tuple[Expr, ...]:
     """The guards that give the values of large parameters, and all guards before them."""
-    first = action.body[: leading(action)]
+    first = action.body[: leading_guards(action)]
     tests = [p for one in first if isinstance(one, Require) for p in conjuncts(one.condition)]
     if any(is_open(one.type) for one in action.parameters):
         return tuple(tests)
@@ -83,20 +87,20 @@ def supplying_guards(action: Action) -> tuple[Expr, ...]:
 
 def _supplies(test: Expr, parameter: Parameter) -> bool:
     asked = isinstance(test, Apply) and test.op is Op.CONTAINS and parameter_of(test.args[1])
-    return asked == parameter.name or drawn(test, parameter) is not None
+    return asked == parameter.name or source_collection(test, parameter) is not None
 
 
 def _supplying(action: Action) -> tuple[Any, ...]:
     """The code that the values of parameters depend on."""
     if any(is_open(one.type) for one in action.parameters):
-        return action.body[: leading(action)]
+        return action.body[: leading_guards(action)]
     return tuple(Require(test) for test in supplying_guards(action))
 
 
 def _around_supply(action: Action) -> Iterator[SpecMutation]:
     """The mistakes in an `and` that has such a guard among its operands."""
     supply = set(map(id, supplying_guards(action)))
-    for node in parts_of(action.body[: leading(action)]) if supply else ():
+    for node in parts_of(action.body[: leading_guards(action)]) if supply else ():
         if isinstance(node, Apply) and node.op is Op.AND and supply & set(map(id, conjuncts(node))):
             yield from mutations_at(node)
 

@@ -7,7 +7,7 @@ import functools
 from dataclasses import dataclass
 
 from ....language.base.diagnostics import read_source
-from ....language.ir.nodes import Span
+from ....language.ir.nodes import SourceSpan
 from ....support.files import lines_of
 
 
@@ -24,7 +24,7 @@ class MutationSite:
     source: str
 
 
-def place_of(span: Span) -> MutationSite:
+def place_of(span: SourceSpan) -> MutationSite:
     """Locate a span. The texts are empty if the source cannot be read."""
     lines = _lines(span.file)
     piece = lines[span.line - 1 : span.end_line]

@@ -21,7 +21,7 @@ from ....language.ir.nodes import (
     Mutate,
     Op,
     Require,
-    Span,
+    SourceSpan,
     SpecIR,
 )
 from ....language.ir.signatures import natural_type
@@ -48,7 +48,7 @@ class SpecMutation:
     """
 
     kind: str
-    span: Span
+    span: SourceSpan
     apply: Callable[[Any], Any] = field(repr=False, compare=False)
 
     def made_in(self, ir: SpecIR) -> SpecIR | None:
@@ -101,7 +101,10 @@ def mutations_at(node: Any) -> Iterator[SpecMutation]:
             for part in conjuncts(condition):
                 if part.span is not None:
                     yield SpecMutation("a guard is missing", part.span, _unguarded(part.span))
-        case Assign(place, span=Span() as span) | Mutate(place=place, span=Span() as span):
+        case (
+            Assign(place, span=SourceSpan() as span)
+            | Mutate(place=place, span=SourceSpan() as span)
+        ):
             said = "an update is left out"
             yield SpecMutation(said, _joined(place.span, span), _at(type(node), span, lambda _: ()))
         case If(condition) if condition.span is not None:
@@ -111,28 +114,28 @@ def mutations_at(node: Any) -> Iterator[SpecMutation]:
                 yield SpecMutation(
                     f"the condition is {word} taken for true", span, _decided(span, always)
                 )
-        case Apply(op=Op.QUORUM, span=Span() as span):
+        case Apply(op=Op.QUORUM, span=SourceSpan() as span):
             yield SpecMutation("half is taken for a quorum", span, _at(Apply, span, _half))
-        case Apply(op=op, span=Span() as span) if op in _OTHER:
+        case Apply(op=op, span=SourceSpan() as span) if op in _OTHER:
             yield SpecMutation(_SAID[op], span, _with_op(op, span))
-        case Comprehension(fold=Fold.ALL | Fold.ANY as fold, span=Span() as span):
+        case Comprehension(fold=Fold.ALL | Fold.ANY as fold, span=SourceSpan() as span):
             said = "some are enough, not all" if fold is Fold.ALL else "all are needed, not some"
             yield SpecMutation(said, span, _at(Comprehension, span, _other_fold))
 
 
-def _joined(first: Span | None, last: Span) -> Span:
+def _joined(first: SourceSpan | None, last: SourceSpan) -> SourceSpan:
     """From the place of an update to the end of its value."""
     if first is None or (first.line, first.column) > (last.line, last.column):
         return last
     return replace(last, line=first.line, column=first.column)
 
 
-def _at(kind: type[Any], span: Span, wrong: Callable[[Any], Any]) -> Callable[[Any], Any]:
+def _at(kind: type[Any], span: SourceSpan, wrong: Callable[[Any], Any]) -> Callable[[Any], Any]:
     """Restrict `wrong` to the nodes of one class from one source location."""
     return lambda node: wrong(node) if isinstance(node, kind) and node.span == span else None
 
 
-def _unguarded(span: Span) -> Callable[[Any], Any]:
+def _unguarded(span: SourceSpan) -> Callable[[Any], Any]:
     def wrong(node: Any) -> Any:
         if not isinstance(node, Require):
             return None
@@ -148,7 +151,7 @@ def _unguarded(span: Span) -> Callable[[Any], Any]:
     return wrong
 
 
-def _decided(span: Span, always: bool) -> Callable[[Any], Any]:
+def _decided(span: SourceSpan, always: bool) -> Callable[[Any], Any]:
     def wrong(node: Any) -> Any:
         if isinstance(node, If) and node.condition.span == span:
             return replace(node, condition=Const(BOOL, always))
@@ -157,7 +160,7 @@ def _decided(span: Span, always: bool) -> Callable[[Any], Any]:
     return wrong
 
 
-def _with_op(op: Op, span: Span) -> Callable[[Any], Any]:
+def _with_op(op: Op, span: SourceSpan) -> Callable[[Any], Any]:
     def wrong(node: Any) -> Any:
         if isinstance(node, Apply) and node.op is op and node.span == span:
             return replace(node, op=_OTHER[op])

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field, replace
 from enum import Enum
 
 from ....language.instance import Instance
-from ....language.ir.nodes import Action, Const, For, If, Require, Span, SpecIR, Stmt
+from ....language.ir.nodes import Action, Const, For, If, Require, SourceSpan, SpecIR, Stmt
 from ....language.ir.types import BOOL
 from ....language.ir.walk import conjuncts
 from ..explorer.bfs.expansion import Expansion
@@ -40,7 +40,7 @@ class ProbeEvent(Enum):
         }.get(self, "")
 
 
-Site = tuple[Span, ProbeEvent]
+Site = tuple[SourceSpan, ProbeEvent]
 
 
 @dataclass
@@ -92,18 +92,18 @@ class CoverageProbes:
                     yield stmt
 
     def _block(
-        self, body: Sequence[Stmt], span: Span | None, event: ProbeEvent
+        self, body: Sequence[Stmt], span: SourceSpan | None, event: ProbeEvent
     ) -> tuple[Stmt, ...]:
         if any(isinstance(one, Require) and one.condition == Const(BOOL, False) for one in body):
             return tuple(body)  # it is written to be in no step
         name = self._name(span, event)
         return (*([set_flag(name)] if name else []), *self._body(body, frozenset()))
 
-    def _name(self, span: Span | None, event: ProbeEvent) -> str:
+    def _name(self, span: SourceSpan | None, event: ProbeEvent) -> str:
         if span is None or span.is_empty:
             return ""
         return self.names.setdefault((span, event), f"probe {len(self.names)}")
 
 
-def _is_case(span: Span | None) -> bool:
+def _is_case(span: SourceSpan | None) -> bool:
     return span is not None and linecache.getline(span.file, span.line).lstrip().startswith("case ")

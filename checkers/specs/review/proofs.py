@@ -1,6 +1,6 @@
 """Two questions for the solver: if a claim follows from the types, and which mutants keep it.
 
-Provisional room and other limits of compiled code are no bounds of the spec, so nothing is
+Provisional capacity and other limits of compiled code are no bounds of the spec, so nothing is
 concluded where there are some.
 """
 
@@ -12,7 +12,7 @@ from typing import cast
 
 from ....language.base.diagnostics import SpecErrors
 from ....language.instance import Instance
-from ....language.ir.capacity import OutOfRoom, has_built_strings, has_room
+from ....language.ir.capacity import OutOfCapacity, has_built_strings, is_growable
 from ....language.ir.nodes import Apply, Expr, Property, PropertyKind, SpecIR, TrapKind
 from ....language.ir.walk import find, state_read, types_of
 from ....language.progress import cases
@@ -24,7 +24,7 @@ from ..symbolic.bits import Bit
 from ..symbolic.queries import SmtSolver, SolverGaveUp
 from ..symbolic.system import SmtTransitionSystem, SymbolicState
 
-_NO_ANSWER = (SolverGaveUp, UsageError, SpecErrors, OutOfRoom)
+_NO_ANSWER = (SolverGaveUp, UsageError, SpecErrors, OutOfCapacity)
 """The solver gives up, or the types are too large for formulas."""
 
 
@@ -99,7 +99,7 @@ def _failures(system: SmtTransitionSystem, claim: Property, before: SymbolicStat
 
 def _is_provisional(root: object) -> bool:
     limited = any(one.name == TrapKind.LIMIT.value for one in find(root, Apply))
-    return limited or any(has_room(one) or has_built_strings(one) for one in types_of(root))
+    return limited or any(is_growable(one) or has_built_strings(one) for one in types_of(root))
 
 
 def _fails(

@@ -13,10 +13,20 @@ from typing import NamedTuple
 
 from ....language.base.diagnostics import SpecErrors
 from ....language.instance import Instance
-from ....language.ir.capacity import Key, OutOfRoom
-from ....language.ir.nodes import Bind, Const, Do, Expr, Local, Property, Require, Span, SpecIR
+from ....language.ir.capacity import Key, OutOfCapacity
+from ....language.ir.nodes import (
+    Bind,
+    Const,
+    Do,
+    Expr,
+    Local,
+    Property,
+    Require,
+    SourceSpan,
+    SpecIR,
+)
 from ....language.ir.walk import find, parts_of, rewritten
-from ....language.retries import with_room
+from ....language.retries import with_capacity
 from ....support.errors import UsageError
 from ....support.limits import Limit, LimitReached
 from ...errors import SpecProblem
@@ -48,7 +58,7 @@ class MutantName(NamedTuple):
     """The name of a mistake, which is the same in all instances."""
 
     kind: str
-    span: Span
+    span: SourceSpan
 
 
 Version = MutantName | str
@@ -71,12 +81,12 @@ class BaselineCheck:
     complete: bool = False
     states: int = 0
     taken: Mapping[str, int] = field(default_factory=dict)
-    places: Mapping[str, Span | None] = field(default_factory=dict)
+    places: Mapping[str, SourceSpan | None] = field(default_factory=dict)
     mutants: tuple[MutantName, ...] = ()
     cheap: frozenset[MutantName] = frozenset()
     compiled: bool = True
     symmetric: bool = False
-    rooms: Mapping[Key, int] = field(default_factory=dict)
+    capacities: Mapping[Key, int] = field(default_factory=dict)
 
 
 class InstanceReviewer:
@@ -92,7 +102,7 @@ class InstanceReviewer:
     @cached_property
     def _instance(self) -> Instance:
         instance = self._subject.build(self._case.parameters, self._case.flaws)
-        instance.take_rooms({**instance.rooms, **self.base.rooms})
+        instance.take_capacities({**instance.capacities, **self.base.capacities})
         return instance
 
     @cached_property
@@ -147,7 +157,7 @@ class InstanceReviewer:
             probed = instance.edited(lambda ir: _with_premises(ir, claims))
         names = [*claims, *(one.name for one in premises.values())]
         result = self._checked(probed, names, effort)
-        instance.take_rooms(probed.rooms)
+        instance.take_capacities(probed.capacities)
         holding = [name for name in claims if result.properties.get(name) is PropertyVerdict.HOLDS]
         idle = {
             name: "its premise is never true"
@@ -173,7 +183,7 @@ class InstanceReviewer:
             cheap=frozenset(k for k, one in self._mistakes.items() if one in self._schema.numbers),
             compiled=instance.compiled,
             symmetric=self._case.symmetry and not result.unreduced,
-            rooms=dict(instance.rooms),
+            capacities=dict(instance.capacities),
         )
         return self.base
 
@@ -238,14 +248,14 @@ class InstanceReviewer:
             self._mistakes[version]
         )
         if number and (hunter := self._hunter(kind)):
-            with suppress(OutOfRoom):  # then it gets room of its own
+            with suppress(OutOfCapacity):  # then it gets room of its own
                 return hunter.hunt(claims, effort, number)
         wrong = self._version(version)
         if wrong is None:
             return KillReport(kept=frozenset(claims))
         if not wrong.compiled:
             return self._hunt_under_python(wrong, claims, effort)
-        return with_room(
+        return with_capacity(
             wrong, lambda: self._made(kind, wrong, claims).hunt(claims, effort), effort.seconds
         )
 

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
 from ....language.declare.processes import ALL_ENDED
-from ....language.ir.nodes import Span
+from ....language.ir.nodes import SourceSpan
 from ....support.files import from_here
 from ..mutation.sites import place_of
 from .claims import ClaimStrengthReview
@@ -89,7 +89,7 @@ class UnusedPartFinder:
 
     def _idle_actions(self) -> Iterator[ReviewFinding]:
         subject, taken = self.session.subject, Counter[str]()
-        places: dict[str, Span | None] = {}
+        places: dict[str, SourceSpan | None] = {}
         for one in self.claims:
             taken.update(one.base.taken)
             places |= one.base.places
@@ -139,7 +139,7 @@ class UnusedPartFinder:
                 return
 
 
-def _place(span: Span) -> tuple[str, int]:
+def _place(span: SourceSpan) -> tuple[str, int]:
     return from_here(span.file), span.line
 
 

@@ -16,7 +16,7 @@ from typing import ClassVar
 
 from ....language.evaluation.traps import is_limit
 from ....language.instance import Instance
-from ....language.ir.bounds import lifted
+from ....language.ir.bounds import without_bounds
 from ....language.ir.nodes import Fairness, For, PropertyKind, SpecIR
 from ....language.values.labels import Trap, Trapped
 from ....support.limits import Deadline, Limit
@@ -104,7 +104,7 @@ class ViolationFinder(ABC):
 
     @abstractmethod
     def hunt(self, claims: Sequence[str], effort: CheckBudget, mutant: int = 0) -> KillReport:
-        """Search until each claim is violated, or to the end. Raises OutOfRoom."""
+        """Search until each claim is violated, or to the end. Raises OutOfCapacity."""
 
     @contextmanager
     def _searching(
@@ -178,7 +178,7 @@ class SafetyBugFinder(ViolationFinder):
             return search.run(), search.findings
 
     def _failing(self, hit: SearchHit) -> Iterator[str]:
-        """The claims that are false in a finding, or have no value there. Raises OutOfRoom."""
+        """The claims that are false in a finding, or have no value there. Raises OutOfCapacity."""
         code = self._code
         match hit.kind:
             case Found.PREDICATE:
@@ -224,7 +224,7 @@ class LivenessBugFinder(ViolationFinder):
 
     @cached_property
     def _unbounded(self) -> NativeSpec:
-        return compile_quickly(lifted(self._code.native.spec), once=self._once)
+        return compile_quickly(without_bounds(self._code.native.spec), once=self._once)
 
     def hunt(self, claims: Sequence[str], effort: CheckBudget, mutant: int = 0) -> KillReport:
         """See `ViolationFinder`."""
@@ -258,7 +258,7 @@ class LivenessBugFinder(ViolationFinder):
         return KillReport(kept=claims) if any(map(self._fails, search.findings)) else KillReport()
 
     def _fails(self, hit: SearchHit) -> bool:
-        """True if a finding is a step without a next state, not a limit. Raises OutOfRoom."""
+        """True if a finding is a step without a next state, not a limit. Raises OutOfCapacity."""
         evaluator = self._instance.evaluator()
         if hit.kind is Found.INITIAL_TRAP:
             ends = evaluator.initial_states()

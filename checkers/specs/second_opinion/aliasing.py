@@ -29,7 +29,7 @@ from ....language.values.labels import Label
 from ....support.files import from_here
 
 if TYPE_CHECKING:  # A check that holds may never need the plain engine.
-    from ....language.cpython.machine import Machine
+    from ....language.cpython.machine import SpecMachine
     from ....language.cpython.snapshots import Snapshot
 
 
@@ -44,9 +44,9 @@ def may_differ(instance: Instance) -> list[str]:
     kinds = {one.name: one.type for one in instance.ir.variables}
     found = {name for name, kind in kinds.items() if any(map(_is_object, _inner(kind)))}
     if whole := {name for name, kind in kinds.items() if _is_object(kind)} - found:
-        from ....language.cpython.reachable_code import Reach
+        from ....language.cpython.reachable_code import ReachableCode
 
-        reach = Reach(instance.shape.spec, ())
+        reach = ReachableCode(instance.shape.spec, ())
         stored = {name for code in reach.codes() for name in assigned(code)}
         starts = [one.initial for one in instance.shape.variables.values()]
         counts = Counter(id(part) for part in parts_of(starts))
@@ -97,7 +97,7 @@ def _inner(kind: Type) -> Iterator[Type]:
 
 
 def cause_of(
-    machine: Machine, instance: Instance, path: Sequence[tuple[Snapshot, Label | None]]
+    machine: SpecMachine, instance: Instance, path: Sequence[tuple[Snapshot, Label | None]]
 ) -> str:
     """Name the store that made Python's objects differ from copies, on the way to a difference."""
     counts = [len(machine.objects.shared(snapshot)) for snapshot, _ in path]
@@ -116,7 +116,7 @@ def cause_of(
     return ""
 
 
-def _store(machine: Machine, before: Snapshot, label: Label) -> str:
+def _store(machine: SpecMachine, before: Snapshot, label: Label) -> str:
     """The line of a step after which one more object is shared."""
     objects, found = machine.objects, list[str]()
     known, last = len(objects.shared(before)), ""

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Self
 
 from ....language.base.diagnostics import SpecErrors
 from ....language.instance import Instance
-from ....language.outline import Outline
+from ....language.outline import SpecOutline
 from ....support.errors import UsageError
 from ....support.limits import Limit
 from ....support.processes import Aside, ProcessDied
@@ -63,7 +63,7 @@ class BackgroundCrossCheck:
                 return SecondOpinion(obstacle=errors.diagnostics[0].message)
             except UsageError as error:
                 return SecondOpinion(obstacle=str(error))
-            assert isinstance(outline, Outline)
+            assert isinstance(outline, SpecOutline)
             return work(
                 CompilerCrossCheck(self._instance, outline.semantics.machine, self._properties)
             )

@@ -9,16 +9,16 @@ from functools import partial
 from typing import Any
 
 from ....language.base.kinds import PropertyKind
-from ....language.cpython.machine import Machine
-from ....language.cpython.rules import Claim, Function
-from ....language.cpython.runner import OutsideError
+from ....language.cpython.machine import SpecMachine
+from ....language.cpython.rules import Function, PropertyRule
+from ....language.cpython.runner import GlobalMutationError
 from ....language.cpython.snapshots import Snapshot
 from ....language.declare.members import DeclarationError
-from ....language.evaluation.evaluator import Evaluator
+from ....language.evaluation.evaluator import IREvaluator
 from ....language.instance import Instance
 from ....language.ir.nodes import Refinement
 from ....language.reference import same_failure
-from ....language.retries import Growing
+from ....language.retries import GrowingEvaluator
 from ....language.values.core import State
 from ....language.values.labels import Label, Trap, Trapped
 from ....support.limits import LimitReached
@@ -43,7 +43,9 @@ _CLAIMS = PropertyKind.ALWAYS, PropertyKind.STEP
 class CompilerCrossCheck:
     """Holds a compiled instance against a machine, in its steps and in the named properties."""
 
-    def __init__(self, instance: Instance, machine: Machine, names: Iterable[str] | None) -> None:
+    def __init__(
+        self, instance: Instance, machine: SpecMachine, names: Iterable[str] | None
+    ) -> None:
         self._instance, self._machine = instance, machine
         machine.ordering = False  # The compiler has looked at that.
         asked = {*machine.rules.claims, *machine.rules.refinements} if names is None else {*names}
@@ -52,7 +54,7 @@ class CompilerCrossCheck:
         self._of_states = [one for one in claims if not one.kind.of_steps]
         self._fair = any(one.fairness for one in claims)
         self._refinements = [one for one in instance.ir.refinements if one.name in asked]
-        self._compiled = MemoizedEvaluator(instance.ir, Growing(instance, instance))
+        self._compiled = MemoizedEvaluator(instance.ir, GrowingEvaluator(instance, instance))
         self._abstract: dict[str, AbstractStepComparer] = {}
         self._allowed: dict[Snapshot, bool] = {}
         self._states: set[Numbers] = set()
@@ -84,7 +86,7 @@ class CompilerCrossCheck:
             except SemanticsMismatch as differs:
                 cause = cause_of(self._machine, self._instance, self._path())
                 difference = f"{differs}{cause and '; '}{cause}"
-            except OutsideError as error:
+            except GlobalMutationError as error:
                 difference = error.message
             except (DeclarationError, CrossCheckUnavailable, LimitReached) as error:
                 obstacle = str(error)
@@ -177,7 +179,7 @@ class CompilerCrossCheck:
 
     def _compare(
         self,
-        claim: Claim,
+        claim: PropertyRule,
         method: str,
         function: Function | None,
         at: Sequence[StatePair],
@@ -195,7 +197,7 @@ class CompilerCrossCheck:
         def own() -> State:
             machine, snapshot = self._machine.abstract(name, visit.snapshot)
             if name not in self._abstract:
-                evaluator = Evaluator(refinement.abstract, self._instance.universe)
+                evaluator = IREvaluator(refinement.abstract, self._instance.universe)
                 compiled = MemoizedEvaluator(refinement.abstract, lambda work: work(evaluator))
                 self._abstract[name] = AbstractStepComparer(StepComparer(machine, compiled))
             return self._abstract[name].comparer.values(snapshot)

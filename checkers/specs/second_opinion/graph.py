@@ -8,7 +8,7 @@ import numpy as np
 
 from ....language.cpython.semantics import ExactState
 from ....language.instance import Instance
-from ....language.outline import Outline
+from ....language.outline import SpecOutline
 from ....language.values.core import State
 from ....language.values.labels import Label
 from ...result import INTERRUPTED
@@ -39,7 +39,7 @@ def python_graph(
     instance: Instance, *, max_states: int | None = None, time_limit: float | None = None
 ) -> Graph:
     """`graph_of` for an instance that is not compiled."""
-    assert isinstance(instance.ir, Outline)
+    assert isinstance(instance.ir, SpecOutline)
     machine = instance.ir.semantics.machine
     search = InterpretedSearch(machine, (), Limits(max_states, None, time_limit), graph=True)
     with instance.ir.semantics.guard(), machine.entered():

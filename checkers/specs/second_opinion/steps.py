@@ -8,8 +8,8 @@ from functools import partial
 from typing import Any, NamedTuple
 
 from ....language.base.kinds import Kind
-from ....language.cpython.machine import Cut, Machine, Step
-from ....language.cpython.snapshots import Frozen, Snapshot
+from ....language.cpython.machine import MachineStep, PrunedStep, SpecMachine
+from ....language.cpython.snapshots import FrozenObject, Snapshot
 from ....language.reference import same_failure
 from ....language.values.core import State
 from ....language.values.labels import Label, Trap
@@ -40,13 +40,13 @@ class CrossCheckUnavailable(Exception):
 class StepComparer:
     """One spec, compiled and under CPython. Its methods raise Differs and NoOpinion."""
 
-    def __init__(self, machine: Machine, compiled: MemoizedEvaluator) -> None:
+    def __init__(self, machine: SpecMachine, compiled: MemoizedEvaluator) -> None:
         self.machine, self.compiled = machine, compiled
         own = list(machine.program.variables)
         if missing := [name for name in compiled.names if name not in own]:
             raise CrossCheckUnavailable(f"the class does not declare {missing[0]}")
         self._places = [own.index(name) for name in compiled.names]
-        self._numbers: list[dict[Frozen, int]] = [{} for _ in self._places]
+        self._numbers: list[dict[FrozenObject, int]] = [{} for _ in self._places]
         self._actions = {one.name for one in compiled.ir.actions}
         self.ended = False
         """True once both sides have met the same failure."""
@@ -70,7 +70,7 @@ class StepComparer:
 
     def starts(self) -> list[StatePair]:
         """The initial states."""
-        own = [Step(_START, one) for one in self.machine.initial_states()]
+        own = [MachineStep(_START, one) for one in self.machine.initial_states()]
         theirs = [
             one if isinstance(one, Trap) else self.compiled.numbered(one)
             for one in self.compiled.ask(lambda one: one.initial_states())
@@ -81,14 +81,14 @@ class StepComparer:
         """The states after each step."""
         found, machine = [], self.machine
         for name, rule in machine.rules.actions.items():
-            cuts: list[Cut] = []
+            cuts: list[PrunedStep] = []
             steps = machine.steps(visit.snapshot, [rule], cuts)
             theirs, cut = (
                 self.compiled.successors(name, visit.state)
                 if name in self._actions
                 else ([], False)
             )
-            groups: dict[Any, tuple[Label, list[Step], list[Numbers | Trap]]] = {}
+            groups: dict[Any, tuple[Label, list[MachineStep], list[Numbers | Trap]]] = {}
             for step in steps:
                 groups.setdefault(step.label.parameters, (step.label, [], []))[1].append(step)
             for label, end in theirs:
@@ -104,7 +104,7 @@ class StepComparer:
 
     def _matched(
         self,
-        own: list[Step],
+        own: list[MachineStep],
         theirs: Sequence[Numbers | Trap],
         before: StatePair | None,
         label: Label,

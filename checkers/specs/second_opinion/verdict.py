@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from ....language.instance import Instance
-from ....language.outline import Outline
+from ....language.outline import SpecOutline
 from ....traces.claims import lassos
 from ....traces.trace import TraceMeta, stored
 from ...errors import InternalDisagreement
@@ -29,7 +29,7 @@ def under_python(
     Raises UsageError for an unknown property, SpecErrors for a spec that has no meaning.
     """
     outline = instance.ir
-    assert isinstance(outline, Outline)
+    assert isinstance(outline, SpecOutline)
     parameters = stored(instance.parameters)
     meta = TraceMeta(instance.name, parameters=parameters, flaws=instance.flaws, engine=PYTHON)
     meta = replace(meta, processes=instance.processes)

@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from ....language.ir import nodes
-from ....language.ir.analysis.guarded_parameters import leading
+from ....language.ir.analysis.guarded_parameters import leading_guards
 from ....language.ir.nodes import (
     Action,
     Apply,
@@ -26,7 +26,7 @@ from ....language.ir.nodes import (
     If,
     Local,
     Op,
-    Span,
+    SourceSpan,
     SpecIR,
     Stmt,
     Variable,
@@ -41,7 +41,7 @@ class BranchArm:
     An arm in a helper counts once, however many actions call it.
     """
 
-    span: Span | None
+    span: SourceSpan | None
     holds: bool
 
     def __str__(self) -> str:
@@ -90,7 +90,7 @@ class _SpecInstrumenter:
         self.parameters[action.name] = tuple(place.var for place, _ in own)
         notes = tuple(_written(place, value) for place, value in own)
         # Keep the leading guards first: the compiler uses them to prune arguments.
-        guards = leading(action)
+        guards = leading_guards(action)
         body = (*action.body[:guards], *notes, *self._body(action.body[guards:]))
         return dataclasses.replace(action, body=body)
 

@@ -34,7 +34,7 @@ from ....harness.direct import DirectAdapter
 from ....language.instance import instantiate
 from ....language.ir.nodes import Action, SpecIR
 from ....language.ir.walk import has_choice
-from ....language.retries import with_room
+from ....language.retries import with_capacity
 from ....language.spec import Spec
 from ....language.values.core import Value, order_key
 from ....language.values.labels import Trap
@@ -170,7 +170,7 @@ def state_machine(
     members: dict[str, Any] = {"subject": staticmethod(subject), "__doc__": spec.__doc__}
     for number, action in enumerate(instance.ir.actions):
         members[f"rule_{action.name}"] = _rule(number, action)
-    starts = with_room(instance, lambda: instance.evaluator().initial_states())
+    starts = with_capacity(instance, lambda: instance.evaluator().initial_states())
     for start in starts:
         if isinstance(start, Trap):
             raise UsageError(f"an initial state of {instance.name} has no value: {start.message}")
@@ -214,7 +214,7 @@ def _test_case(machine: type[SpecMachine]) -> type[unittest.TestCase]:
         def runTest(self) -> None:  # noqa: N802 - as unittest calls it
             test = partial(run_state_machine_as_test, machine, settings=self.settings)
             try:
-                with_room(machine.subject().instance, test)
+                with_capacity(machine.subject().instance, test)
             except UnshrunkFailure as found:
                 raise found.failure from None
             poor = "; ".join(machine.subject().reach().warnings)

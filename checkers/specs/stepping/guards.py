@@ -9,9 +9,9 @@ from dataclasses import dataclass
 from types import FrameType
 from typing import Any
 
-from ....language.cpython.semantics import CPython
+from ....language.cpython.semantics import CPythonSemantics
 from ....language.declare.declarations import require, within
-from ....language.ir.nodes import Action, Span
+from ....language.ir.nodes import Action, SourceSpan
 from ....language.values.core import State
 from ....language.values.labels import Label
 from ....traces.claims.disabled import FalseGuard, drawing_guards, false_guards
@@ -58,7 +58,7 @@ def _guards(
 ) -> tuple[FalseGuard, ...]:
     """The false guards of a step; without a label, those that leave the action no arguments."""
     semantics, universe = navigator.semantics, navigator.instance.universe
-    if not isinstance(semantics, CPython):
+    if not isinstance(semantics, CPythonSemantics):
         if label is None:
             return drawing_guards(action, navigator.ir, universe)
         return false_guards(action, label, state, navigator.ir, universe, show_briefly)
@@ -78,7 +78,7 @@ def _raised(work: Callable[[], object]) -> tuple[FalseGuard, ...]:
             file, line = caller.f_code.co_filename, caller.f_lineno
             beyond = (frame.f_locals["beyond"] or "more") if frame.f_code is within.__code__ else ""
             text = linecache.getline(file, line).strip()
-            found[FalseGuard(text, Span(file, line, 1, line, 1), (), (), beyond)] = None
+            found[FalseGuard(text, SourceSpan(file, line, 1, line, 1), (), (), beyond)] = None
         return watch
 
     before = sys.gettrace()

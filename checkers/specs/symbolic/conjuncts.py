@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from ....language.base.diagnostics import read_source
-from ....language.ir.nodes import Apply, Comprehension, Do, Expr, Fold, Op, Property, Span
+from ....language.ir.nodes import Apply, Comprehension, Do, Expr, Fold, Op, Property, SourceSpan
 from ....support.files import lines_of
 
 _WIDEST = 100
@@ -20,7 +20,7 @@ class PropertyConjunct:
 
     item: Property
     expr: Expr
-    span: Span | None
+    span: SourceSpan | None
 
     @property
     def place(self) -> str:
@@ -38,7 +38,7 @@ class PropertyConjunct:
         return text if len(text) <= _WIDEST else text[: _WIDEST - 3] + "..."
 
 
-def place_of(span: Span | None) -> str:
+def place_of(span: SourceSpan | None) -> str:
     """The file, from here if it is below, and the line; empty where that is not known."""
     if span is None:
         return ""
@@ -75,7 +75,7 @@ def _parts(expr: Expr) -> Iterator[Expr]:
             yield expr
 
 
-def _text(span: Span) -> str:
+def _text(span: SourceSpan) -> str:
     try:
         lines = lines_of(read_source(span.file))[span.line - 1 : span.end_line]
     except (OSError, UnicodeDecodeError, SyntaxError):

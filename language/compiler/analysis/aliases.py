@@ -5,12 +5,12 @@ facts, and branches merge by union:
 
 - A root: it shares an object with this variable or local. A change in place of a root makes the
   local stale.
-- `SAME` or `SameAs`: the object itself, not only an element, has another name.
-- A `Link`: it is exactly that path. With another link, or `UNLINKED`, the link is lost.
+- `SAME` or `AliasOfLocal`: the object itself, not only an element, has another name.
+- An `AliasOfPath`: it is exactly that path. With another link, or `UNLINKED`, the link is lost.
 
 A stale local is read and changed through its link (`path_aliases.py`), or refused if it has none.
 
-NOTE(marks): a copy has the same IR as its original. It gets a `Span` object of its own, which
+NOTE(marks): a copy has the same IR as its original. It gets a `SourceSpan` object of its own, which
 survives `replace`, and its facts are kept under the identity of that span.
 """
 
@@ -23,7 +23,7 @@ from dataclasses import replace
 from functools import lru_cache
 
 from ...ir import dicts
-from ...ir.nodes import Apply, Comprehension, Const, Do, Expr, Local, Op, Span, Stmt, Var
+from ...ir.nodes import Apply, Comprehension, Const, Do, Expr, Local, Op, SourceSpan, Stmt, Var
 from ...ir.types import (
     BagType,
     DictType,
@@ -53,24 +53,24 @@ from ..core.alias_facts import (
     STORED,
     UNKNOWN,
     UNLINKED,
-    Aliases,
+    AliasOfLocal,
+    AliasOfPath,
+    AliasTable,
     Fact,
     Facts,
-    Link,
     LocalRoot,
     Position,
     Root,
-    SameAs,
     has_other_name,
     in_variable,
     is_link,
     local_of,
 )
 from ..core.builder import Builder
-from ..core.context import Unit
+from ..core.context import CompileUnit
 from ..core.typing_rules import is_address, without_none
 from . import class_flow, ordering
-from .ordering import Orders
+from .ordering import OrderTracker
 
 _NONE: Facts = frozenset()
 _FOREIGN: Facts = frozenset({UNKNOWN, SAME})
@@ -107,7 +107,7 @@ def is_immutable(kind: Type) -> bool:
 
 def itself(local: str) -> Facts:
     """The facts that say that a value is the object of a local."""
-    return frozenset({root := LocalRoot(local), SameAs(root)})
+    return frozenset({root := LocalRoot(local), AliasOfLocal(root)})
 
 
 def roots_in(facts: Facts) -> frozenset[Root]:
@@ -120,39 +120,39 @@ def as_element(facts: Facts) -> Facts:
     return roots_in(facts) | ({UNKNOWN} if FROZEN in facts else _NONE)
 
 
-def repeated(unit: Unit, element: Expr) -> Facts:
+def repeated(unit: CompileUnit, element: Expr) -> Facts:
     """The facts that a comprehension gets from its element, which may be one object each time."""
     roots = as_element(facts_of(unit, element))
     return roots and roots | {UNKNOWN}
 
 
-def elements_of(unit: Unit, collection: Expr) -> Facts:
+def elements_of(unit: CompileUnit, collection: Expr) -> Facts:
     """The facts that a new collection gets by taking the elements of this one."""
     kind = without_none(collection.type)
     inner = [kind.value] if hasattr(kind, "value") else inner_types(kind)
     return as_element(facts_of(unit, collection)) if any(map(holds_live, inner)) else _NONE
 
 
-def variables_shared(unit: Unit, expr: Expr) -> frozenset[Root]:
+def variables_shared(unit: CompileUnit, expr: Expr) -> frozenset[Root]:
     """The variables and locals that the value of an expression shares an object with."""
     return roots_in(facts_of(unit, expr)) - {UNKNOWN}
 
 
-def is_new(unit: Unit, expr: Expr) -> bool:
+def is_new(unit: CompileUnit, expr: Expr) -> bool:
     """True for a mutable object that has no name yet."""
     facts = facts_of(unit, expr)
     return not (FROZEN in facts or has_other_name(facts))
 
 
-def is_value(unit: Unit, expr: Expr) -> bool:
+def is_value(unit: CompileUnit, expr: Expr) -> bool:
     """True for what is certainly a tuple or a frozenset."""
     if FROZEN not in facts_of(unit, expr):
         return False
     match expr:
         case _ if mark_of(unit, expr) is not None:
             return is_immutable(expr.type) or isinstance(expr.type, SetType)
-        case Local() if expr.name in unit[Aliases].facts:
-            return CHANGEABLE not in unit[Aliases].facts[expr.name]
+        case Local() if expr.name in unit[AliasTable].facts:
+            return CHANGEABLE not in unit[AliasTable].facts[expr.name]
         case Do():
             return is_value(unit, expr.result)
         case Apply(op=op) if op in (Op.COERCE, Op.NARROW, *_JOINS):
@@ -160,9 +160,9 @@ def is_value(unit: Unit, expr: Expr) -> bool:
     return is_immutable(expr.type)
 
 
-def mark_of(unit: Unit, expr: Expr) -> Facts | None:
+def mark_of(unit: CompileUnit, expr: Expr) -> Facts | None:
     """The facts that `marked` gave to an expression."""
-    found = unit[Aliases].marks.get(id(expr.span))
+    found = unit[AliasTable].marks.get(id(expr.span))
     same = found and getattr(found[0], "args", 0) is getattr(expr, "args", 0)
     return found[1] if found and same and type(found[0]) is type(expr) else None
 
@@ -173,9 +173,9 @@ def marked(body: Builder, value: Expr, node: ast.AST, facts: Facts) -> Expr:
         result = marked(body, value.result, node, facts)
         return class_flow.keep_class(body.unit, value, replace(value, result=result))
     made = replace(value, span=replace(value.span or body.span(node)))
-    body.unit[Aliases].marks[id(made.span)] = made, facts
-    if order := body.unit[Orders].marks.get(id(value.span)):
-        body.unit[Orders].marks[id(made.span)] = order
+    body.unit[AliasTable].marks[id(made.span)] = made, facts
+    if order := body.unit[OrderTracker].marks.get(id(value.span)):
+        body.unit[OrderTracker].marks[id(made.span)] = order
     return class_flow.keep_class(body.unit, value, made)
 
 
@@ -196,7 +196,7 @@ def looked_up(body: Builder, value: Expr, node: ast.expr) -> Expr:
     return marked(body, value, node, facts | _FOREIGN) if is_new(body.unit, value) else value
 
 
-def facts_of(unit: Unit, expr: Expr) -> Facts:
+def facts_of(unit: CompileUnit, expr: Expr) -> Facts:
     """The facts of the value of an expression, without links."""
     if not holds_live(expr.type):
         return _NONE
@@ -205,8 +205,10 @@ def facts_of(unit: Unit, expr: Expr) -> Facts:
     match expr:
         case Var() if may_be_live(expr.type) and not expr.after:
             return declared(expr.type).union([expr.name, SAME])
-        case Local(name=name) if name in unit[Aliases].facts or name in unit.types:
-            return itself(name) | {f for f in unit[Aliases].facts.get(name, ()) if not is_link(f)}
+        case Local(name=name) if name in unit[AliasTable].facts or name in unit.types:
+            return itself(name) | {
+                f for f in unit[AliasTable].facts.get(name, ()) if not is_link(f)
+            }
         case Var() | Local():
             return _FOREIGN | {FROZEN}
         case Do():
@@ -220,7 +222,7 @@ def facts_of(unit: Unit, expr: Expr) -> Facts:
 
 def without(facts: Facts, gone: frozenset[str]) -> Facts:
     """The facts of a result once the locals that held it are gone."""
-    held = (fact for fact in facts if isinstance(fact, SameAs) and fact.local.name in gone)
+    held = (fact for fact in facts if isinstance(fact, AliasOfLocal) and fact.local.name in gone)
     return facts.difference(*((fact, fact.local) for fact in held))
 
 
@@ -231,7 +233,7 @@ def declared(kind: Type) -> Facts:
     return frozenset({FROZEN} if is_immutable(kind) else {DEQUE} if deque else ())
 
 
-def _of_operator(unit: Unit, expr: Apply) -> Facts:
+def _of_operator(unit: CompileUnit, expr: Apply) -> Facts:
     op, args = expr.op, expr.args
     if op in (Op.COERCE, Op.NARROW, Op.IF):
         return _NONE.union(*(facts_of(unit, arg) for arg in args))
@@ -256,7 +258,7 @@ def _of_operator(unit: Unit, expr: Apply) -> Facts:
 # --- Links ---
 
 
-def path_of(unit: Unit, expr: Expr) -> Expr | None:
+def path_of(unit: CompileUnit, expr: Expr) -> Expr | None:
     """The path from a variable or a local to the object that an expression is, if there is one."""
     if not may_be_live(expr.type) or mark_of(unit, expr) is not None:
         return None
@@ -284,7 +286,7 @@ def path_of(unit: Unit, expr: Expr) -> Expr | None:
     return None
 
 
-def _present(unit: Unit, option: Expr) -> Expr | None:
+def _present(unit: CompileUnit, option: Expr) -> Expr | None:
     path = path_of(unit, option)
     if isinstance(path, Apply) and path.op is Op.IF and isinstance(path.args[2], Const):
         path = path.args[1]
@@ -293,12 +295,12 @@ def _present(unit: Unit, option: Expr) -> Expr | None:
     return Apply(path.type.inner, Op.NARROW, (path,))
 
 
-def link_of(unit: Unit, local: str) -> Expr | None:
+def link_of(unit: CompileUnit, local: str) -> Expr | None:
     """The path that a local stands for, if it still does."""
-    found = [fact for fact in unit[Aliases].facts.get(local, ()) if is_link(fact)]
-    if len(found) != 1 or not isinstance(found[0], Link):
+    found = [fact for fact in unit[AliasTable].facts.get(local, ()) if is_link(fact)]
+    if len(found) != 1 or not isinstance(found[0], AliasOfPath):
         return None
-    path = unit[Aliases].links[found[0].number]
+    path = unit[AliasTable].links[found[0].number]
     gone = any(name in unit.types and name not in unit.defined for name in locals_read(path))
     return None if gone else path
 
@@ -346,7 +348,9 @@ def _counts_from_end(path: Expr) -> bool:
     return negative or any(map(_counts_from_end, path.args))
 
 
-def note_change(unit: Unit, at: Position, span: Span | None, *, shallow: bool = False) -> None:
+def note_change(
+    unit: CompileUnit, at: Position, span: SourceSpan | None, *, shallow: bool = False
+) -> None:
     """Record that the object at a position is replaced, or with GROWS or RESIZES, changed.
 
     A `shallow` change adds, moves or removes elements, but leaves each of them as it is.
@@ -354,40 +358,46 @@ def note_change(unit: Unit, at: Position, span: Span | None, *, shallow: bool = 
     if unit.routes:
         note_moved(unit, at, span)
     root, whole = at[0], at[:-1] if at[-1] in (GROWS, RESIZES) else at
-    concerned = {root, *unit[Aliases].linked.get(root, ())}
-    for local, facts in unit[Aliases].facts.items():
+    concerned = {root, *unit[AliasTable].linked.get(root, ())}
+    for local, facts in unit[AliasTable].facts.items():
         if concerned.isdisjoint(facts):
             continue
-        linked = [unit[Aliases].links[fact.number] for fact in facts if isinstance(fact, Link)]
-        ways = [way for path in linked for way in positions(path)]
-        below = [way for way in ways if way[: len(whole)] == whole and len(way) >= len(at)]
+        linked = [
+            unit[AliasTable].links[fact.number] for fact in facts if isinstance(fact, AliasOfPath)
+        ]
+        places = [place for path in linked for place in positions(path)]
+        below = [
+            place for place in places if place[: len(whole)] == whole and len(place) >= len(at)
+        ]
         moved = below and (at[-1] != GROWS or any(map(_counts_from_end, linked)))
-        untouched = (whole == at or shallow) and UNLINKED not in facts and below == ways != []
+        untouched = (whole == at or shallow) and UNLINKED not in facts and below == places != []
         if root in facts and len(at) > 1 and not untouched:
-            unit[Aliases].stale[local] = span
+            unit[AliasTable].stale[local] = span
         if moved or any(root in key_roots(path) for path in linked):
-            unit[Aliases].facts[local] = facts | {UNLINKED}
+            unit[AliasTable].facts[local] = facts | {UNLINKED}
 
 
-def note_rebound(unit: Unit, local: str) -> None:
+def note_rebound(unit: CompileUnit, local: str) -> None:
     """Record that a local gets another value, or goes out of scope."""
-    if LocalRoot(local) in unit[Aliases].linked:
+    if LocalRoot(local) in unit[AliasTable].linked:
         note_change(unit, (LocalRoot(local),), None)
-    if unit[Aliases].facts.pop(local, None) is not None:
+    if unit[AliasTable].facts.pop(local, None) is not None:
         own = itself(local)
-        for other, facts in unit[Aliases].facts.items():
+        for other, facts in unit[AliasTable].facts.items():
             if not own.isdisjoint(facts):
-                unit[Aliases].facts[other] = _renamed(facts, local)
-    unit[Aliases].stale.pop(local, None)
+                unit[AliasTable].facts[other] = _renamed(facts, local)
+    unit[AliasTable].stale.pop(local, None)
 
 
 def _renamed(facts: Facts, local: str) -> Facts:
     old = facts & itself(local)
     former = LocalRoot(local, former=True)
-    return facts - old | {SameAs(former) if isinstance(one, SameAs) else former for one in old}
+    return facts - old | {
+        AliasOfLocal(former) if isinstance(one, AliasOfLocal) else former for one in old
+    }
 
 
-def note_alias(unit: Unit, local: str, value: Expr) -> None:
+def note_alias(unit: CompileUnit, local: str, value: Expr) -> None:
     """Remember what a local that is set to `value` shares; it is up to date now."""
     if not holds_live(value.type):
         note_rebound(unit, local)
@@ -395,18 +405,18 @@ def note_alias(unit: Unit, local: str, value: Expr) -> None:
     facts, path = facts_of(unit, value), path_of(unit, value)
     link: Fact = UNLINKED
     if path is not None and local not in (read := locals_read(path)):
-        if path not in unit[Aliases].links:
-            unit[Aliases].links.append(path)
-        link = Link(unit[Aliases].links.index(path))
+        if path not in unit[AliasTable].links:
+            unit[AliasTable].links.append(path)
+        link = AliasOfPath(unit[AliasTable].links.index(path))
         for root in list[Root]([*state_read(path), *map(LocalRoot, read)]):
-            unit[Aliases].linked.setdefault(root, set()).add(link)
+            unit[AliasTable].linked.setdefault(root, set()).add(link)
     facts = facts - {CHANGEABLE} if is_value(unit, value) else facts | {CHANGEABLE}
     ordering.note_local(unit, local, value)
     note_rebound(unit, local)
-    unit[Aliases].facts[local] = _renamed(facts, local) | {link}
+    unit[AliasTable].facts[local] = _renamed(facts, local) | {link}
 
 
-def note_element(unit: Unit, local: str, kind: Type, source: Expr) -> None:
+def note_element(unit: CompileUnit, local: str, kind: Type, source: Expr) -> None:
     """Record the aliases of a local that iterates over a collection."""
     note_rebound(unit, local)
     if holds_live(kind):
@@ -416,22 +426,22 @@ def note_element(unit: Unit, local: str, kind: Type, source: Expr) -> None:
         inert = not may_be_live(kind) and (stored or not isinstance(source.type, SeqType))
         inert = inert or (is_immutable(kind) and isinstance(source.type, SetType))
         shared = _NONE if inert else elements_of(unit, source)
-        unit[Aliases].facts[local] = shared.union(_FOREIGN, [UNLINKED], [FROZEN] * frozen)
-        unit[Aliases].facts[local] |= _NONE if is_immutable(kind) else {CHANGEABLE}
+        unit[AliasTable].facts[local] = shared.union(_FOREIGN, [UNLINKED], [FROZEN] * frozen)
+        unit[AliasTable].facts[local] |= _NONE if is_immutable(kind) else {CHANGEABLE}
 
 
 def bind_removed(body: Builder, element: Expr, out: list[Stmt], node: ast.AST) -> Local:
     """Bind a local to the element that is about to be removed from its collection."""
     taken = body.bind_local("taken", element, out, node)
-    body.unit[Aliases].removed.add(taken.name)
+    body.unit[AliasTable].removed.add(taken.name)
     return taken
 
 
-def note_stored(unit: Unit, value: Expr) -> None:
+def note_stored(unit: CompileUnit, value: Expr) -> None:
     """Record that the state has taken a copy of a local, where plain Python would share it."""
     path = path_of(unit, value)
-    if isinstance(path, Local) and path.name in unit[Aliases].facts:
-        unit[Aliases].facts[path.name] |= {STORED}
+    if isinstance(path, Local) and path.name in unit[AliasTable].facts:
+        unit[AliasTable].facts[path.name] |= {STORED}
 
 
 def is_inside_local(body: Builder, key: str, root: str = "") -> bool:
@@ -442,7 +452,7 @@ def is_inside_local(body: Builder, key: str, root: str = "") -> bool:
             return True
         if not isinstance(found, Local) or not may_be_live(found.type):
             continue
-        if not root or root in body.unit[Aliases].facts.get(found.name, ()):
+        if not root or root in body.unit[AliasTable].facts.get(found.name, ()):
             return True
     return False
 
@@ -472,7 +482,7 @@ def _stores(function: ast.FunctionDef, name: str) -> Iterator[ast.expr]:
                     yield value
 
 
-def routes_in(unit: Unit, kind: Type) -> list[Expr]:
+def routes_in(unit: CompileUnit, kind: Type) -> list[Expr]:
     """The possible routes of all addresses in a value."""
     if not unit.routes:
         return []
@@ -483,27 +493,27 @@ def routes_in(unit: Unit, kind: Type) -> list[Expr]:
     return [route for route, flag in zip(unit.routes, flags, strict=True) if flag != IntType(0, 0)]
 
 
-def is_moved(unit: Unit, kind: Type, at: Position) -> bool:
+def is_moved(unit: CompileUnit, kind: Type, at: Position) -> bool:
     """True if a change resizes or replaces something on the way to an address in a value."""
     whole = at[:-1] if at[-1] in (GROWS, RESIZES) else at
-    ways = (way for route in routes_in(unit, kind) for way in positions(route))
-    return any(way[: len(whole)] == whole and len(way) >= len(at) for way in ways)
+    places = (place for route in routes_in(unit, kind) for place in positions(route))
+    return any(place[: len(whole)] == whole and len(place) >= len(at) for place in places)
 
 
-def note_moved(unit: Unit, at: Position, span: Span | None) -> None:
+def note_moved(unit: CompileUnit, at: Position, span: SourceSpan | None) -> None:
     """Make the locals stale whose addresses a change in the state may spoil."""
     for local, kind in unit.types.items() if unit.routes and at[-1] != GROWS else ():
         if local in unit.names and is_moved(unit, unit.type_of(local, kind), at):
-            unit[Aliases].stale[local] = span
-            if local in unit[Aliases].facts:
-                unit[Aliases].facts[local] |= {UNLINKED}
+            unit[AliasTable].stale[local] = span
+            if local in unit[AliasTable].facts:
+                unit[AliasTable].facts[local] |= {UNLINKED}
 
 
 def state_path(body: Builder, value: Expr) -> Expr | None:
     """The path of a value, if it starts at a variable."""
     path = path_of(body.unit, value)
-    ways = positions(path) if path else []
-    return path if ways and all(map(in_variable, ways)) else None
+    places = positions(path) if path else []
+    return path if places and all(map(in_variable, places)) else None
 
 
 def reads_object(body: Builder, source: Expr, changed: Expr) -> bool:
@@ -513,5 +523,5 @@ def reads_object(body: Builder, source: Expr, changed: Expr) -> bool:
         return {local_of(root) or root for root in roots_in(facts)}
 
     read = {part.name for part in parts_of(source) if isinstance(part, Var | Local)}
-    shared = (named(body.unit[Aliases].facts.get(one, _NONE)) for one in read)
+    shared = (named(body.unit[AliasTable].facts.get(one, _NONE)) for one in read)
     return not named(facts_of(body.unit, changed)).isdisjoint(set[Root](read).union(*shared))

@@ -23,7 +23,7 @@ from ...ir.nodes import (
     If,
     Local,
     Op,
-    Span,
+    SourceSpan,
     Var,
 )
 from ...ir.types import (
@@ -45,10 +45,10 @@ from ...ir.types import (
 from ...ir.unions import is_variant
 from ...ir.walk import children
 from ...schema.hashability import freezes
-from ..core.context import Unit
+from ..core.context import CompileUnit
 
 Step = int | str
-Facts = frozenset[tuple[tuple[Step, ...], "str | Boxed"]]
+Facts = frozenset[tuple[tuple[Step, ...], "str | BoxedClass"]]
 """The classes that the parts of a value may have, each with the steps that lead to the part."""
 
 EACH, KEY = "each", "key"
@@ -58,18 +58,18 @@ OWN = "own"
 """The class of `Set`, `Seq` and `Map`, which mix with all others and convert their parts."""
 
 
-class Boxed(NamedTuple):
+class BoxedClass(NamedTuple):
     """A class inside a mixed value. That is frozen, so it counts only in comparisons."""
 
     name: str
 
 
-EITHER_SET = Boxed("frozenset")
+EITHER_SET = BoxedClass("frozenset")
 """The class of a set from a mixed value, which may have been a `set` or a `frozenset`."""
 
 _NONE: Facts = frozenset()
 SCALARS = BoolType, IntType, EnumType, NodeType
-_RESULTS: dict[str | Boxed, str] = {
+_RESULTS: dict[str | BoxedClass, str] = {
     "dict_keys": "set",
     "dict_items": "set",
     "NamedTuple": "tuple",
@@ -77,7 +77,7 @@ _RESULTS: dict[str | Boxed, str] = {
 _DEEPEST = 12  # steps; ends the rounds of a loop whatever it does
 
 
-class ClassOrigins:
+class CollectionOrigins:
     """The expressions of one round that make a collection, by identity."""
 
     def __init__(self) -> None:
@@ -94,7 +94,7 @@ def part(facts: Facts, step: Step) -> Facts:
     return frozenset((at[1:], name) for at, name in facts if at and meets(at[0], step))
 
 
-def outermost(facts: Facts) -> set[str | Boxed]:
+def outermost(facts: Facts) -> set[str | BoxedClass]:
     """The classes of the value itself."""
     return {name for at, name in facts if not at}
 
@@ -104,7 +104,7 @@ def _holding(parts: Iterable[tuple[Step, Facts]]) -> Facts:
     return frozenset(pair for pair in pairs if len(pair[0]) < _DEEPEST)
 
 
-def _as(facts: Facts, *names: str | Boxed) -> Facts:
+def _as(facts: Facts, *names: str | BoxedClass) -> Facts:
     return frozenset([*(one for one in facts if one[0]), *(((), name) for name in names if name)])
 
 
@@ -125,7 +125,7 @@ def declared(kind: Type) -> Facts:
             return _as(inside, "dict" if isinstance(kind, DictType) else OWN)
         case RecordType(spelled="plain"):  # NOTE(mixed)
             return frozenset(
-                (at, Boxed(name) if isinstance(name, str) else name)
+                (at, BoxedClass(name) if isinstance(name, str) else name)
                 for at, name in declared(kind.fields[0][1])
             )
         case RecordType(_, fields) if not freezes(kind):
@@ -140,7 +140,7 @@ def _frozen(kind: Type) -> Facts:
     return frozenset((at, OWN) for at, name in declared(kind) if name in (OWN, "list", "set"))
 
 
-class ClassFlow:
+class ClassFlowAnalysis:
     """Runs a unit on classes in place of values."""
 
     def __init__(self, root: object, origins: Mapping[int, tuple[Expr, Origin]]) -> None:
@@ -148,7 +148,7 @@ class ClassFlow:
         self._seen: dict[int, Facts] = defaultdict(frozenset)
         self._ever: dict[str, Facts] = defaultdict(frozenset)
         self._locals: dict[str, Facts] = {}
-        self._reads: dict[tuple[str, Span | None], Facts] = defaultdict(frozenset)
+        self._reads: dict[tuple[str, SourceSpan | None], Facts] = defaultdict(frozenset)
         self._finished = False
         self._run(root)
         # An operand may not be in the tree: it was folded away, or translated twice.
@@ -204,7 +204,9 @@ class ClassFlow:
             facts = _as(_frozen(expr.type) if origin == OWN else facts, origin)
         elif origin:
             each = [outermost(self.of(one)) for one in origin]
-            names: set[str | Boxed] = {OWN} if {OWN} in each else next(filter(None, each), set())
+            names: set[str | BoxedClass] = (
+                {OWN} if {OWN} in each else next(filter(None, each), set())
+            )
             facts = _as(facts, *(_RESULTS.get(name, name) for name in names))
         self._seen[id(expr)] |= facts
         return facts
@@ -273,16 +275,18 @@ def _applied(expr: Apply, args: list[Facts]) -> Facts:
     return _NONE.union(*args)
 
 
-def note_class(unit: Unit, value: Expr, origin: Origin) -> Expr:
+def note_class(unit: CompileUnit, value: Expr, origin: Origin) -> Expr:
     """Record the class of a value."""
-    unit[ClassOrigins].known[id(value)] = value, origin
+    unit[CollectionOrigins].known[id(value)] = value, origin
     return value
 
 
-def keep_class(unit: Unit, old: Expr, new: Expr) -> Expr:
+def keep_class(unit: CompileUnit, old: Expr, new: Expr) -> Expr:
     """Keep the record of a node that is replaced by a copy."""
     return (
-        note_class(unit, new, found[1]) if (found := unit[ClassOrigins].known.get(id(old))) else new
+        note_class(unit, new, found[1])
+        if (found := unit[CollectionOrigins].known.get(id(old)))
+        else new
     )
 
 

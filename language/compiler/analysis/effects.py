@@ -19,7 +19,7 @@ from typing import Any, NamedTuple
 from ...declare import declarations
 from ...syntax import imports, scopes, wrappers
 from ...syntax.forms import HEAP_FUNCTIONS
-from ...syntax.imports import Unassigned
+from ...syntax.imports import UnassignedLocal
 from ...syntax.source import SourceError
 from ...syntax.wrappers import is_wrapper
 from ..core.builder import Builder
@@ -35,67 +35,67 @@ _ACTING, _PATHS = (ast.Call, ast.NamedExpr), (ast.Attribute, ast.Subscript)
 _STEERING = declarations.choose, declarations.require, declarations.within
 
 
-class OfSpec(NamedTuple):
+class SpecAttribute(NamedTuple):
     """A variable, or another attribute of the spec."""
 
     name: str
 
 
-class Unplaced(Enum):
+class UnknownRoot(Enum):
     """The root of an effect whose place is not known."""
 
     ANYWHERE = auto()
 
 
-ANYWHERE = Unplaced.ANYWHERE
+ANYWHERE = UnknownRoot.ANYWHERE
 
 
-class Effect(NamedTuple):
+class WriteEffect(NamedTuple):
     """The replacement of an object, `depth` subscripts or fields below `root`.
 
     A string is the name of a local. A choice or a guard has no root.
     """
 
-    root: str | OfSpec | Unplaced | None
+    root: str | SpecAttribute | UnknownRoot | None
     depth: int = 0
 
 
-GUARD, CHOICE = Effect(None), Effect(None, 1)
+GUARD, CHOICE = WriteEffect(None), WriteEffect(None, 1)
 
 
 def attributes_among(roots: Iterable[object]) -> set[str]:
     """The names of those roots of effects that belong to the spec."""
-    return {root.name for root in roots if isinstance(root, OfSpec)}
+    return {root.name for root in roots if isinstance(root, SpecAttribute)}
 
 
-def effects_of(body: Builder, node: ast.AST) -> set[Effect]:
+def effects_of(body: Builder, node: ast.AST) -> set[WriteEffect]:
     """The effects of an expression and its operands."""
-    found: set[Effect] = set()
+    found: set[WriteEffect] = set()
     for part in _candidates(node):
         found |= _own(body, body.function, body.node, part)
     return found
 
 
-def own_effects(body: Builder, node: ast.AST) -> frozenset[Effect]:
+def own_effects(body: Builder, node: ast.AST) -> frozenset[WriteEffect]:
     """The effects of an expression, without those of its operands."""
     return _own(body, body.function, body.node, node)
 
 
-def position_of(node: ast.expr) -> Effect:
+def position_of(node: ast.expr) -> WriteEffect:
     """The root of a path such as `self.inbox[n]`, and the number of steps from it."""
     match node:
         case ast.Name():
-            return Effect(node.id)
+            return WriteEffect(node.id)
         case ast.Attribute(value=ast.Name(id="self")):
-            return Effect(OfSpec(node.attr))
+            return WriteEffect(SpecAttribute(node.attr))
         case (
             ast.Attribute(value=inner)
             | ast.Subscript(value=inner)
             | ast.Call(func=ast.Attribute(value=inner, attr="get" | "setdefault"))
         ):
             root, depth = position_of(inner)
-            return Effect(root, depth + 1)
-    return Effect(ANYWHERE)
+            return WriteEffect(root, depth + 1)
+    return WriteEffect(ANYWHERE)
 
 
 @lru_cache(maxsize=16384)
@@ -108,7 +108,9 @@ def _candidates(node: ast.AST) -> tuple[ast.AST, ...]:
     )
 
 
-def _own(body: Builder, function: Any, within: ast.FunctionDef, node: ast.AST) -> frozenset[Effect]:
+def _own(
+    body: Builder, function: Any, within: ast.FunctionDef, node: ast.AST
+) -> frozenset[WriteEffect]:
     if not isinstance(node, ast.Call):
         target = node.target if isinstance(node, ast.NamedExpr) else node
         stored = isinstance(getattr(target, "ctx", None), ast.Store | ast.Del)
@@ -133,30 +135,30 @@ def _own(body: Builder, function: Any, within: ast.FunctionDef, node: ast.AST) -
 
 def _of_call(
     body: Builder, function: Any, within: ast.FunctionDef, node: ast.Call
-) -> Iterator[Effect]:
+) -> Iterator[WriteEffect]:
     called = [wrappers.uncached(imports.global_named(function, node.func))]
     match node.func:
         case ast.Attribute(attr="lose_volatile"):
-            yield Effect(ANYWHERE)
+            yield WriteEffect(ANYWHERE)
             return
         case ast.Attribute(value=receiver, attr=name):
             root, depth = position_of(receiver)
             if name in CHANGING and root != "self":
-                yield Effect(root, depth + 1)
+                yield WriteEffect(root, depth + 1)
             for method in record_methods(body, name).values():
                 with contextlib.suppress(SourceError):
                     source, _ = body.sources.function(method)
                     for own in _of_helper(body, method, source, source):
                         # Its `self` is the receiver, not the spec.
-                        inside = isinstance(own.root, OfSpec)
-                        yield Effect(ANYWHERE, own.depth + 1) if inside else own
+                        inside = isinstance(own.root, SpecAttribute)
+                        yield WriteEffect(ANYWHERE, own.depth + 1) if inside else own
             scope = within
             if root in function.__code__.co_freevars and hasattr(function, "enclosing"):
                 scope = function.enclosing.node
             builtin = name in CHANGING and root != "self" and _is_private(scope, root)
-            if depth == 0 and not isinstance(root, OfSpec) and not builtin:
+            if depth == 0 and not isinstance(root, SpecAttribute) and not builtin:
                 called += [vars(one)[name] for one in body.shape.spec.__mro__ if name in vars(one)]
-        case ast.Name(id=name) if called[0] is None or called[0] is Unassigned:
+        case ast.Name(id=name) if called[0] is None or called[0] is UnassignedLocal:
             while not any(inner.name == name for inner in _nested(within)):
                 if (outer := getattr(function, "enclosing", None)) is None:
                     break
@@ -169,7 +171,7 @@ def _of_call(
             yield CHOICE if one is declarations.choose else GUARD
         elif any(one is changing for changing in _CHANGING_FIRST) and node.args:
             root, depth = position_of(node.args[0])
-            yield Effect(root, depth + 1)
+            yield WriteEffect(root, depth + 1)
         elif wrappers.is_helper(one):
             try:
                 source, _ = body.sources.function(one)
@@ -200,7 +202,7 @@ def _nested(function: ast.FunctionDef) -> tuple[ast.FunctionDef, ...]:
 
 def _of_helper(
     body: Builder, function: Any, within: ast.FunctionDef, helper: ast.FunctionDef
-) -> Iterator[Effect]:
+) -> Iterator[WriteEffect]:
     """The effects of a helper that its caller can observe."""
     for part in (part for statement in helper.body for part in _candidates(statement)):
         for effect in _own(body, function, within, part):
@@ -208,7 +210,7 @@ def _of_helper(
                 yield effect
             elif effect.depth and not _is_private(helper, effect.root):
                 # The name may stand for the spec, whose attributes are the variables.
-                yield Effect(ANYWHERE, 0 if isinstance(part, ast.Attribute) else 1)
+                yield WriteEffect(ANYWHERE, 0 if isinstance(part, ast.Attribute) else 1)
 
 
 @lru_cache(maxsize=1024)

@@ -5,16 +5,16 @@ from __future__ import annotations
 from typing import Any
 
 from ...ir.types import Type
-from ..core.alias_facts import Aliases
+from ..core.alias_facts import AliasTable
 from ..core.builder import Builder
 from ..core.typing_rules import join
 
 
-def _copies(known: Aliases) -> tuple[dict[Any, Any], ...]:
+def _copies(known: AliasTable) -> tuple[dict[Any, Any], ...]:
     return dict(known.facts), dict(known.orders), dict(known.places)
 
 
-class Flow:
+class BranchFlow:
     """Tracks narrowing, definitions and aliases through the arms of a branch, and merges them."""
 
     def __init__(self, body: Builder) -> None:
@@ -22,20 +22,20 @@ class Flow:
         unit = body.unit
         self._narrowed = dict(body.narrowed)
         self._defined = set(unit.defined)
-        self._stale = dict(unit[Aliases].stale)
-        self._known = _copies(unit[Aliases])
+        self._stale = dict(unit[AliasTable].stale)
+        self._known = _copies(unit[AliasTable])
         self._ends: list[tuple[dict[str, Type], set[str]]] = []
         self._types = None if unit.flow is None else dict(unit.flow)
         self._all_types: dict[str, Type] = {}
-        self._all_stale = dict(unit[Aliases].stale)
-        self._all_known = _copies(unit[Aliases])
+        self._all_stale = dict(unit[AliasTable].stale)
+        self._all_known = _copies(unit[AliasTable])
 
     def enter(self, learnt: dict[str, Type]) -> None:
         """Start an arm."""
         unit = self._body.unit
         self._body.narrowed = {**self._narrowed, **learnt}
         unit.defined = set(self._defined)
-        now = unit[Aliases]
+        now = unit[AliasTable]
         now.stale, (now.facts, now.orders, now.places) = dict(self._stale), map(dict, self._known)
         unit.flow = None if self._types is None else dict(self._types)
 
@@ -43,7 +43,7 @@ class Flow:
         """End an arm; one that returned does not reach the meeting point."""
         unit = self._body.unit
         # The result of a helper is bound in arms that end: what it shares is needed after them.
-        now = unit[Aliases]
+        now = unit[AliasTable]
         current: tuple[dict[Any, Any], ...] = now.facts, now.orders, now.places
         for new, old, merged in zip(current, self._known, self._all_known, strict=True):
             for key, facts in new.items() - old.items() if new != old else ():
@@ -52,7 +52,7 @@ class Flow:
             self._all_types[local] = join(self._all_types.get(local, kind), kind) or kind
         if not ended:
             self._ends.append((dict(self._body.narrowed), set(unit.defined)))
-            self._all_stale.update(unit[Aliases].stale)
+            self._all_stale.update(unit[AliasTable].stale)
 
     def join(self) -> None:
         """Keep the facts that hold at the end of every arm that does not return."""
@@ -63,7 +63,7 @@ class Flow:
             narrowed = {k: t for k, t in narrowed.items() if other.get(k) == t}
             defined &= names
         self._body.narrowed, unit.defined = narrowed, defined
-        now = unit[Aliases]
+        now = unit[AliasTable]
         now.stale, (now.facts, now.orders, now.places) = self._all_stale, self._all_known
         if self._types is not None:
             unit.flow = {**self._types, **self._all_types}

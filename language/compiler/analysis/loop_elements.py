@@ -13,36 +13,38 @@ from dataclasses import dataclass, field
 
 from ...ir.nodes import Expr, Local
 from ...syntax.templates import root_of
-from ..core.alias_facts import Position, Token
+from ..core.alias_facts import CopiedObjects, Position
 from ..core.builder import Builder
-from ..core.context import Unit
+from ..core.context import CompileUnit
 from ..core.ir_paths import bare, path_of
 from . import aliases
 
 
 @dataclass
 class LoopElement:
-    """A loop under translation that gives `name` each element of the collection at `ways` once."""
+    """An open loop that gives `name` each element of a collection at `positions` once."""
 
     body: Builder
     name: str
-    ways: list[Position]
-    barred: set[Token]  # the tokens that may stand for the element of a later round
-    earlier: set[Token] = field(default_factory=set)  # the tokens of earlier rounds
-    now: set[Token] = field(default_factory=set)  # those of this round
+    positions: list[Position]
+    barred: set[CopiedObjects]  # the tokens that may stand for the element of a later round
+    earlier: set[CopiedObjects] = field(default_factory=set)  # the tokens of earlier rounds
+    now: set[CopiedObjects] = field(default_factory=set)  # those of this round
     spoilt: bool = False  # an old object may have been put into the collection
     active: bool = False  # the change at hand is one of the element
 
-    def note_store(self, token: Token, at: Position, value: Expr | None) -> None:
+    def note_store(self, token: CopiedObjects, at: Position, value: Expr | None) -> None:
         """Record that a position gets the objects of a token, from a value if that is known."""
         (self.now if value and self.has(value) else self.barred).add(token)
         self.note_gain(at)
 
     def note_gain(self, at: Position) -> None:
         """Record that a position gets objects that are not new."""
-        self.spoilt |= any(way[: len(at)] == at[: len(way)] for way in self.ways)
+        self.spoilt |= any(
+            position[: len(at)] == at[: len(position)] for position in self.positions
+        )
 
-    def apart(self) -> set[Token]:
+    def apart(self) -> set[CopiedObjects]:
         """The tokens that the change at hand does not concern."""
         return self.earlier - self.now - self.barred if self.active and not self.spoilt else set()
 
@@ -62,7 +64,7 @@ def _steps(path: Expr) -> list[object]:
 
 
 @contextlib.contextmanager
-def each_round(unit: Unit, turn: LoopElement | None) -> Iterator[None]:
+def each_round(unit: CompileUnit, turn: LoopElement | None) -> Iterator[None]:
     """Translate one pass through the body of a loop."""
     outer = unit[LoopElements].around
     if turn:

@@ -28,10 +28,9 @@ from ...ir.unions import INFINITY, is_mixed
 from ...schema import union_annotations
 from ...syntax.scopes import assigned_in, attributes_changed, attributes_in, is_none, key_of
 from ...values.tuples import is_record_class
-from ..core import construct
-from ..core import names as meanings
+from ..core import construct, symbols
 from ..core.builder import Builder
-from ..core.context import Constant, SpecObject
+from ..core.context import LoadTimeConstant, SpecReference
 from ..core.typing_rules import describe, typed_dict, without_none
 from . import aliases, effects
 from .effects import ANYWHERE, CHANGING, effects_of, own_effects, record_methods
@@ -84,14 +83,14 @@ def _compared(body: Builder, left: ast.expr, right: ast.expr, equal: bool) -> di
     """`x is None` came out False, or `x == value` came out True for a value that is not None."""
     if key_of(left) is None and not isinstance(left, ast.Call | ast.Attribute):
         return {}
-    if subject := meanings.subject_of(body, left):
+    if subject := symbols.subject_of(body, left):
         named = getattr(body.meaning(right), "value", None)
         exact = (
             isinstance(named, type) and is_record_class(named) and len(classes_of(body, right)) == 1
         )
         exact = exact and classes_of(body, right)[0].name == getattr(named, "__name__", "")
         return _instance(body, subject, right, equal) if exact else {}
-    key = None if meanings.subject_of(body, right) else key_of(left)
+    key = None if symbols.subject_of(body, right) else key_of(left)
     if key is None or not (equal or is_none(right)):
         return {}
     value = body.expression(left)
@@ -137,7 +136,7 @@ def classes_of(body: Builder, node: ast.expr) -> list[RecordType]:
     if isinstance(node, ast.BinOp) and isinstance(node.op, ast.BitOr):
         return [*classes_of(body, node.left), *classes_of(body, node.right)]
     found = body.meaning(node)
-    if isinstance(found, Constant):
+    if isinstance(found, LoadTimeConstant):
         try:
             if plain := _plain_variants(body, found.value):
                 return plain
@@ -218,7 +217,7 @@ def _words(key: str) -> tuple[frozenset[str], frozenset[str]]:
 
 def stable(body: Builder, loop: ast.For) -> dict[str, Type]:
     """The narrowings that survive a loop, because it stores to nothing that they mention."""
-    specs = {name for name, found in body.names.items() if isinstance(found, SpecObject)}
+    specs = {name for name, found in body.names.items() if isinstance(found, SpecReference)}
     stored = {*assigned_in([loop])}
     written = attributes_changed(loop.body)
     if written is not None and body.narrowed:
@@ -298,7 +297,7 @@ def _fields_read(body: Builder, key: str) -> set[object] | None:
                     return None
                 found.add(name)
             case ast.Subscript(ast.Attribute(ast.Name(root), name)) if isinstance(
-                body.names.get(root), SpecObject
+                body.names.get(root), SpecReference
             ):
                 if name not in body.shape.variables or typed_dict(body.shape.variables[name].type):
                     return None
@@ -316,7 +315,7 @@ def decided_instance(body: Builder, kind: Type, node: ast.expr) -> bool | None:
     elif is_string(kind):
         own = str
     elif isinstance(kind, EnumType):
-        own = meanings.class_of(body, kind)
+        own = symbols.class_of(body, kind)
     elif isinstance(kind, IntType):
         own = int
     named = [getattr(body.meaning(one), "value", None) for one in getattr(node, "elts", [node])]

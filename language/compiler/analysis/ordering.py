@@ -12,33 +12,33 @@ from collections.abc import Iterable
 
 from ...base.diagnostics import Code
 from ...ir.capacity import parts
-from ...ir.nodes import Apply, Bind, Binder, Comprehension, Do, Expr, Local, Op, Span
+from ...ir.nodes import Apply, Bind, Binder, Comprehension, Do, Expr, Local, Op, SourceSpan
 from ...ir.types import SeqType, SetType, Type, is_tuple, per_object
 from ...ir.walk import find
 from ...syntax import idioms
-from ..core.alias_facts import CONVERTED, Aliases, Order
+from ..core.alias_facts import CONVERTED, AliasTable, OrderFact
 from ..core.builder import Builder
-from ..core.context import LoopKey, Unit
+from ..core.context import CompileUnit, LoopKey
 from ..core.typing_rules import without_none
 
-_LOOSE, _FIXED = frozenset({Order.LOOSE}), frozenset({Order.FIXED})
-_COUNTED, _NATIVE = frozenset({Order.COUNTED}), frozenset({Order.LOOSE, Order.NATIVE})
+_LOOSE, _FIXED = frozenset({OrderFact.LOOSE}), frozenset({OrderFact.FIXED})
+_COUNTED, _NATIVE = frozenset({OrderFact.COUNTED}), frozenset({OrderFact.LOOSE, OrderFact.NATIVE})
 
 
-class Orders:
+class OrderTracker:
     """The collections and loops of one round whose order is an accident."""
 
     def __init__(self) -> None:
         # See NOTE(marks).
-        self.marks: dict[int, tuple[Span, type, frozenset[Order]]] = {}
+        self.marks: dict[int, tuple[SourceSpan, type, frozenset[OrderFact]]] = {}
         # The loops over loose collections, with their sources.
-        self.loose_loops: dict[LoopKey, tuple[ast.expr, Span]] = {}
+        self.loose_loops: dict[LoopKey, tuple[ast.expr, SourceSpan]] = {}
         # The lists that each of them fills.
         self.filled_loosely: dict[LoopKey, frozenset[str]] = {}
         # The loops that pick one element, with the local of their check for a tie.
         self.picks: dict[LoopKey, str] = {}
         # The `while` of each pick that is a `pop`.
-        self.drained: dict[LoopKey, Span] = {}
+        self.drained: dict[LoopKey, SourceSpan] = {}
         # Of `any` and `all`; see `early_stops.py`.
         self.loose_binders: set[str] = set()
         # The locals with generators that may be read only in part.
@@ -47,15 +47,15 @@ class Orders:
         self.loosened = False  # there is a loose list
 
 
-def _order(unit: Unit, expr: Expr) -> frozenset[Order]:
+def _order(unit: CompileUnit, expr: Expr) -> frozenset[OrderFact]:
     kind = without_none(expr.type)
     if not isinstance(kind, SetType | SeqType):
         return frozenset()
-    if (mark := unit[Orders].marks.get(id(expr.span))) and mark[1] is type(kind):
+    if (mark := unit[OrderTracker].marks.get(id(expr.span))) and mark[1] is type(kind):
         return mark[2]
     match expr:
-        case Local() if expr.name in unit[Aliases].orders:
-            return unit[Aliases].orders[expr.name]
+        case Local() if expr.name in unit[AliasTable].orders:
+            return unit[AliasTable].orders[expr.name]
         case Do():
             return _order(unit, expr.result)
         case Apply(op=Op.COERCE | Op.NARROW | Op.TAKE | Op.DROP | Op.CONCAT | Op.IF):
@@ -72,16 +72,16 @@ def _order(unit: Unit, expr: Expr) -> frozenset[Order]:
     return _LOOSE if isinstance(kind, SetType) and (kind.spelled or _nests(unit, expr)) else _FIXED
 
 
-def _nests(unit: Unit, expr: Expr) -> bool:
+def _nests(unit: CompileUnit, expr: Expr) -> bool:
     """True if a value may have a built-in set inside, or be taken from such a value."""
-    if (mark := unit[Aliases].marks.get(id(expr.span))) and CONVERTED in mark[1]:
+    if (mark := unit[AliasTable].marks.get(id(expr.span))) and CONVERTED in mark[1]:
         return False
     made: Iterable[Expr] = ()
     match expr:
         case _ if isinstance(getattr(expr.type, "default", None), set):  # `defaultdict(set)`
             return True
         case Local():
-            return expr.name in unit[Orders].nesting
+            return expr.name in unit[OrderTracker].nesting
         case Do():
             made = (
                 expr.result,
@@ -104,62 +104,68 @@ def _nests(unit: Unit, expr: Expr) -> bool:
     )
 
 
-def note_element(unit: Unit, local: str, source: Expr) -> None:
+def note_element(unit: CompileUnit, local: str, source: Expr) -> None:
     """Record the order of a local that runs over a collection."""
     if isinstance(source.type, SeqType) and _nests(unit, source):
-        unit[Orders].nesting.add(local)
+        unit[OrderTracker].nesting.add(local)
 
 
-def is_loose(unit: Unit, expr: Expr) -> bool:
+def is_loose(unit: CompileUnit, expr: Expr) -> bool:
     """True if the order of a collection may be an accident."""
     return _order(unit, expr) >= _LOOSE
 
 
-def is_counted(unit: Unit, expr: Expr) -> bool:
+def is_counted(unit: CompileUnit, expr: Expr) -> bool:
     """True for a range."""
     return _order(unit, expr) == _COUNTED
 
 
-def any_loose(unit: Unit, binders: Iterable[Binder]) -> bool:
+def any_loose(unit: CompileUnit, binders: Iterable[Binder]) -> bool:
     """True if the order of some bindings may be an accident."""
     return any(is_loose(unit, binder.source) for binder in binders)
 
 
-def note_search(unit: Unit, binders: Iterable[Binder]) -> None:
+def note_search(unit: CompileUnit, binders: Iterable[Binder]) -> None:
     """Record the binders of an `any` or `all` whose order may be an accident."""
-    unit[Orders].loose_binders.update(one.name for one in binders if is_loose(unit, one.source))
+    unit[OrderTracker].loose_binders.update(
+        one.name for one in binders if is_loose(unit, one.source)
+    )
 
 
-def marked(unit: Unit, expr: Expr, *, loose: bool) -> Expr:
+def marked(unit: CompileUnit, expr: Expr, *, loose: bool) -> Expr:
     """Record the order of an expression that has a span of its own. See NOTE(marks)."""
     if isinstance(expr, Do):
         marked(unit, expr.result, loose=loose)
     elif expr.span is not None:
-        unit[Orders].marks[id(expr.span)] = expr.span, type(expr.type), _NATIVE if loose else _FIXED
+        unit[OrderTracker].marks[id(expr.span)] = (
+            expr.span,
+            type(expr.type),
+            _NATIVE if loose else _FIXED,
+        )
     return expr
 
 
-def counted(unit: Unit, expr: Expr) -> Expr:
+def counted(unit: CompileUnit, expr: Expr) -> Expr:
     """Record that a set stands for a range."""
     if isinstance(expr, Do):
         counted(unit, expr.result)
     elif expr.span is not None:
-        unit[Orders].marks[id(expr.span)] = expr.span, SetType, _COUNTED
+        unit[OrderTracker].marks[id(expr.span)] = expr.span, SetType, _COUNTED
     return expr
 
 
-def note_local(unit: Unit, local: str, value: Expr) -> None:
+def note_local(unit: CompileUnit, local: str, value: Expr) -> None:
     """Record the order of a local that is set to a value."""
     if order := _order(unit, value):
-        unit[Aliases].orders[local] = order
+        unit[AliasTable].orders[local] = order
     if not isinstance(value.type, SetType) and has_sets(value.type) and _nests(unit, value):
-        unit[Orders].nesting.add(local)
+        unit[OrderTracker].nesting.add(local)
 
 
-def loosen(unit: Unit, local: str) -> None:
+def loosen(unit: CompileUnit, local: str) -> None:
     """Record that a list was filled in an accidental order."""
-    unit[Aliases].orders[local] = _LOOSE
-    unit[Orders].loosened = True
+    unit[AliasTable].orders[local] = _LOOSE
+    unit[OrderTracker].loosened = True
 
 
 @per_object
@@ -170,7 +176,7 @@ def has_sets(kind: Type) -> bool:
 
 def require_fixed(body: Builder, value: Expr, node: ast.AST, advice: str = "") -> None:
     """Refuse a loose list."""
-    if not body.unit[Orders].loosened:
+    if not body.unit[OrderTracker].loosened:
         return
     kind = without_none(value.type)
     if isinstance(kind, SeqType) and kind.capacity > 1 and is_loose(body.unit, value):

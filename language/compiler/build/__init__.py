@@ -18,9 +18,9 @@ from . import (
 
 __all__ = [
     "primitives",
+    "asserts",
     "attributes",
     "calls",
-    "claims",
     "comparisons",
     "displays",
     "expressions",
@@ -29,5 +29,5 @@ __all__ = [
     "operators",
     "statements",
     "subscripts",
-    "truths",
+    "truth_values",
 ]

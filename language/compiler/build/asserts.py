@@ -7,23 +7,23 @@ import ast
 from ...base.diagnostics import Code
 from ...ir.nodes import Stmt, TrapKind
 from ...syntax.forms import text_of
-from ...syntax.nodes import Limit
+from ...syntax.nodes import LoopLimitCheck
 from ..analysis.narrowing import contradictory, learn
 from ..changes import sequencing
 from ..core import construct
 from ..core.builder import Builder
 from ..dispatch.tables import STATEMENTS
 from ..functions import assertions
-from ..values.eager_operands import Claims
+from ..values.eager_operands import RetainedChecks
 
 
 @STATEMENTS.entry(ast.Assert, ast.Raise)
 def claim(body: Builder, node: ast.Assert | ast.Raise) -> list[Stmt]:
     """Translate `assert` or `raise`."""
-    if isinstance(node, Limit):
+    if isinstance(node, LoopLimitCheck):
         limit = str(body.shape.while_limits[body.file.path, node.lineno])
         return [assertions.check(body, body.condition(node.test), node, TrapKind.LIMIT, limit)]
-    body.unit[Claims].assertions += 1
+    body.unit[RetainedChecks].assertions += 1
     assertions.require_text(
         body, [node.msg] if isinstance(node, ast.Assert) else [node.exc, node.cause]
     )

@@ -20,9 +20,9 @@ from ...ir.types import (
     is_string,
 )
 from ...ir.unions import is_mixed
-from ..core import construct, names
+from ..core import construct, symbols
 from ..core.builder import Builder
-from ..core.context import Constant, SpecObject
+from ..core.context import LoadTimeConstant, SpecReference
 from ..core.typing_rules import describe, is_table, join
 from ..dispatch import hooks
 from ..dispatch.tables import EXPRESSIONS
@@ -36,17 +36,17 @@ def attribute(body: Builder, node: ast.Attribute, _: Type | None) -> Expr:
     if node.attr == "__name__" and (name := hooks.class_name(body, node)):
         return name
     base = body.meaning(node.value)
-    if isinstance(base, Constant) and hasattr(base.value, node.attr):
+    if isinstance(base, LoadTimeConstant) and hasattr(base.value, node.attr):
         return body.constant(body.member(base.value, node), node)
-    if isinstance(base, SpecObject):
+    if isinstance(base, SpecReference):
         return _spec_attribute(body, base, node)
-    if isinstance(base, Constant) and not isinstance(base.value, Enum):
+    if isinstance(base, LoadTimeConstant) and not isinstance(base.value, Enum):
         owner = getattr(base.value, "__name__", base.value)
         body.fail(Code.NAME, f"{owner} has no attribute {node.attr!r}", node)
     return field_of(body, none_checks.operand(body, node.value), node)
 
 
-def _spec_attribute(body: Builder, base: SpecObject, node: ast.Attribute) -> Expr:
+def _spec_attribute(body: Builder, base: SpecReference, node: ast.Attribute) -> Expr:
     shape, name = body.shape, node.attr
     if name in shape.variables and not base.state:
         hooks.refuse_cached_state(body, node)
@@ -116,7 +116,7 @@ def field_of(body: Builder, base: Expr, node: ast.Attribute) -> Expr:
 
 def _members_have(body: Builder, kind: Type, name: str) -> bool:
     """True for an enumeration whose members all store an attribute."""
-    every = getattr(names.class_of(body, kind), "__members__", {}).values()
+    every = getattr(symbols.class_of(body, kind), "__members__", {}).values()
     return bool(every) and all(name in ("name", "value", *vars(one)) for one in every)
 
 

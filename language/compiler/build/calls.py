@@ -9,17 +9,17 @@ from enum import Enum
 from typing import Any, cast
 
 from ...base.diagnostics import Code
-from ...declare.plain_classes import admitted
+from ...declare.plain_classes import admit_as_record
 from ...ir.nodes import Expr
 from ...ir.types import Type, UnionType
 from ...syntax.templates import edited
 from ...syntax.wrappers import is_helper, uncached
 from ..analysis import callees
 from ..analysis.callees import method_of
-from ..core import construct, names
-from ..core.builder import Builder, Closure, Intrinsic, Target
-from ..core.context import Constant
-from ..core.names import require_known
+from ..core import construct, symbols
+from ..core.builder import Builder, Closure, InlineTarget, Intrinsic
+from ..core.context import LoadTimeConstant
+from ..core.symbols import require_known
 from ..core.typing_rules import VIEWS, describe, is_positional, typed_dict
 from ..dispatch import hooks, refusals
 from ..dispatch.tables import EXPRESSIONS, FUNCTIONS, ITERATORS, METHODS, python_class
@@ -39,12 +39,12 @@ def call(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
     if shown := hooks.as_display(body, node):
         return body.translate(shown, expected)
     found = body.meaning(node.func)
-    if isinstance(found, Constant):
+    if isinstance(found, LoadTimeConstant):
         return _call_constant(body, found.value, node, expected)
     if isinstance(picked := node.func, ast.IfExp):
         then, orelse = (edited(node, func=one) for one in (picked.body, picked.orelse))
         return body.expression_hinted(edited(picked, body=then, orelse=orelse), None)
-    if names.subject_of(body, node.func):
+    if symbols.subject_of(body, node.func):
         return hooks.by_class(body, node.func, lambda cls: _call_constant(body, cls, node, None))
     if isinstance(node.func, ast.Attribute):
         return _call_method(body, node.func, node)
@@ -78,14 +78,14 @@ def _call_constant(body: Builder, value: Any, node: ast.Call, expected: Type | N
             if not isinstance(value.__self__, type):
                 return _call_method(body, node.func, node)
             return body.inline_value(
-                Target(value.__func__, None, None), members.with_receiver(node)
+                InlineTarget(value.__func__, None, None), members.with_receiver(node)
             )
         case type() if issubclass(value, Enum):
             return hooks.member_by_value(body, value, node)
-    if admitted(value):
+    if admit_as_record(value):
         return records.made(body, value, node)
     if is_helper(value):
-        return body.inline_value(Target(value, None, None), node)
+        return body.inline_value(InlineTarget(value, None, None), node)
     if is_helper(uncached(value)):
         return hooks.cached_call(body, uncached(value), node)
     name = getattr(value, "__name__", ast.unparse(node.func))
@@ -97,7 +97,7 @@ def _call_method(body: Builder, function: ast.Attribute, node: ast.Call) -> Expr
     read = none_checks.iterable if function.attr in VIEWS else none_checks.operand
     base = read(body, function.value)
     if (inner := hooks.mixed_collection(body, base, function.value, function.attr)) is not base:
-        function = edited(function, value=names.named(body, inner, function.value))
+        function = edited(function, value=symbols.named(body, inner, function.value))
         base, node = inner, edited(node, func=function)
     if hasattr(str, function.attr):
         base = construct.plain_part(base, construct.TEXT)

@@ -26,15 +26,15 @@ from ...ir.types import (
     tuple_of,
 )
 from ...ir.unions import INFINITY, is_mixed, is_tagged
-from ...schema.tables import Feature
+from ...schema.tables import SpecFeature
 from ...syntax import idioms
 from ...syntax.scopes import is_none
 from ..analysis import callees, ordering
 from ..analysis.aliases import is_range
 from ..checks import class_uses
-from ..core import construct, names
+from ..core import construct, symbols
 from ..core.builder import Builder
-from ..core.names import untyped_field
+from ..core.symbols import untyped_field
 from ..core.typing_rules import (
     describe,
     fits,
@@ -87,7 +87,7 @@ def _comparison(
 ) -> Expr:
     identity = isinstance(operator, ast.Is | ast.IsNot)
     for operand in () if isinstance(operator, ast.In | ast.NotIn) else (left, right):
-        if is_range(body, operand) or isinstance(names.constant_named(body, operand), range):
+        if is_range(body, operand) or isinstance(symbols.constant_named(body, operand), range):
             body.fail(Code.TYPE, "a range does not compare as a set", operand, "write `set(...)`")
     match operator:
         case ast.Is() | ast.Eq():
@@ -105,7 +105,7 @@ def _comparison(
 def _equality(
     body: Builder, left: ast.expr, right: ast.expr, node: ast.expr, *, identity: bool = False
 ) -> Expr:
-    if names.subject_of(body, left) or names.subject_of(body, right):
+    if symbols.subject_of(body, left) or symbols.subject_of(body, right):
         return hooks.same_class(body, left, right, node)
     if is_none(left):
         left, right = right, left
@@ -123,7 +123,7 @@ def _equality(
     hinted = idioms.needs_hint(right) or (isinstance(right, ast.Dict) and typed_dict(a.type))
     b = body.expression_hinted(right, a.type) if hinted else body.expression(right)
     class_uses.compared(body, a, b, node)
-    if Feature.DICTS in body.shape.resolver.features:
+    if SpecFeature.DICTS in body.shape.resolver.features:
         if is_counter(a) and is_counter(b) and not identity:
             return hooks.compare_counters(body, Op.EQ, a, b, node)
         a, b = dict_reads.comparable(body, a, b, node)
@@ -150,7 +150,7 @@ def _equality(
 def _is_member(body: Builder, kind: Type) -> bool:
     """True for an enumeration whose members are equal to nothing else."""
     return isinstance(kind, EnumType) and not issubclass(
-        names.class_of(body, kind) or str, int | str
+        symbols.class_of(body, kind) or str, int | str
     )
 
 
@@ -187,7 +187,7 @@ def _membership(body: Builder, left: ast.expr, right: ast.expr, node: ast.expr) 
         return _has_none(body, right)
     if body.is_lazy(right):
         return streams.has(body, right, body.expression(left))
-    if type(table := names.constant_named(body, right)) is dict and any(
+    if type(table := symbols.constant_named(body, right)) is dict and any(
         map(callable, table.values())
     ):
         return dict_reads.contains(

@@ -23,10 +23,9 @@ from ...ir.types import (
     is_tuple,
 )
 from ...ir.unions import NUMBERS, family, variant_for
-from ...schema.tables import Feature
+from ...schema.tables import SpecFeature
 from ..analysis import aliases, class_flow
-from ..core import construct
-from ..core import names as meanings
+from ..core import construct, symbols
 from ..core.builder import Builder
 from ..core.typing_rules import describe, fits, has_blank, is_positional, join, with_none
 from ..dispatch import hooks
@@ -40,9 +39,9 @@ def coerce(body: Builder, expr: Expr, target: Type, node: ast.expr, label: str =
         return expr
     if body.unit.routes and not aliases.routes_in(body.unit, target):
         expr = hooks.objects_at(body, expr, node)
-    if Feature.CHAINS in body.shape.resolver.features:
+    if SpecFeature.CHAINS in body.shape.resolver.features:
         expr = hooks.at_level(body, expr, target, node)
-    if Feature.MIXED in body.shape.resolver.features:
+    if SpecFeature.MIXED in body.shape.resolver.features:
         expr = hooks.prepare_mixed(body, expr, target, node)
     if label and not is_positional(expr.type):
         expr = none_checks.stored(body, expr, target, node, label)
@@ -86,7 +85,7 @@ def coerce(body: Builder, expr: Expr, target: Type, node: ast.expr, label: str =
             Code.TYPE, f"None is no {describe(target)}", node, "add `| None` to the annotation"
         )
     if not fits(expr.type, target):
-        message = f"{describe(target)} is needed, this is {meanings.described(expr)}"
+        message = f"{describe(target)} is needed, this is {symbols.described(expr)}"
         if isinstance(expr.type, UnionType) and none_checks.exceeds_hint(expr, target):
             names = " | ".join(one.name for one in expr.type.variants if fits(one, target))
             advice = f"write `assert isinstance({ast.unparse(node)}, {names})` first"
@@ -181,11 +180,11 @@ def unify(body: Builder, left: Expr, right: Expr, node: ast.expr) -> tuple[Expr,
         if body.unit.is_blank(one):
             common = with_none(other)
     if common is None:
-        if advice := meanings.untyped_field(body, *given):
+        if advice := symbols.untyped_field(body, *given):
             body.fail(
                 Code.TYPE, "a field without a type cannot be compared with this", node, advice
             )
-        message = f"{meanings.described(left)} and {meanings.described(right)} have no common type"
+        message = f"{symbols.described(left)} and {symbols.described(right)} have no common type"
         body.fail(Code.TYPE, message, node, enumerations.apart(body, left.type, right.type))
     return coerce(body, left, common, node), coerce(body, right, common, node)
 

@@ -9,29 +9,29 @@ from typing import Any
 
 from ...base.diagnostics import Code
 from ...base.source_maps import original_line
-from ...declare.plain_classes import admitted
+from ...declare.plain_classes import admit_as_record
 from ...ir.nodes import Apply, Expr, Local, Op, Var
 from ...ir.types import BOOL, OptionType, SetType, Type
 from ...ir.unions import INFINITY, NUMBERS
 from ...runtime.collections import Nodes
-from ...schema.tables import Feature
+from ...schema.tables import SpecFeature
 from ...syntax import scopes
 from ...syntax.scopes import assigned_names
 from ...values.tuples import is_record_class
 from ..analysis import aliases, narrowing, ordering
 from ..analysis.effects import is_changed
-from ..analysis.ordering import Orders
+from ..analysis.ordering import OrderTracker
 from ..changes.path_aliases import current
 from ..checks import class_uses, classes
-from ..core import construct, names
-from ..core.alias_facts import Aliases
+from ..core import construct, symbols
+from ..core.alias_facts import AliasTable
 from ..core.builder import Builder
-from ..core.context import Constant, Lost, SpecObject
+from ..core.context import LoadTimeConstant, OutOfScopeName, SpecReference
 from ..core.typing_rules import is_table
 from ..dispatch import hooks, refusals
 from ..dispatch.tables import EXPRESSIONS
 from ..values import constants, eager_operands, enumerations, fields, none_checks, ranges
-from ..values.eager_operands import Claims
+from ..values.eager_operands import RetainedChecks
 from ..values.node_order import members
 from ..variables import revisions
 
@@ -57,9 +57,9 @@ def translate(body: Builder, node: ast.expr, expected: Type | None) -> Expr:
     """Translate an expression; `expected` is a hint for displays and None, not a demand."""
     if translator := EXPRESSIONS.get(type(node)):
         unit, form = body.unit, type(node)
-        claims = unit[Claims].assertions + unit[Claims].late_reads
+        claims = unit[RetainedChecks].assertions + unit[RetainedChecks].late_reads
         value = translator(body, node, expected)
-        if Feature.CHAINS in body.shape.resolver.features:
+        if SpecFeature.CHAINS in body.shape.resolver.features:
             value = hooks.outermost_level(body, value, node)
         if form in _HASHING:
             fields.require_hashable(body, value.type, node)
@@ -67,9 +67,9 @@ def translate(body: Builder, node: ast.expr, expected: Type | None) -> Expr:
         value = ranges.sized(body, value) if type(value.type) is SetType else value
         if form in _READING and type(value) not in (Local, Var):
             value = aliases.looked_up(body, value, node)
-        if unit[Orders].loosened:
+        if unit[OrderTracker].loosened:
             ordering.check(body, node, value)
-        if unit[Claims].assertions + unit[Claims].late_reads > claims:
+        if unit[RetainedChecks].assertions + unit[RetainedChecks].late_reads > claims:
             value = eager_operands.keeping_claims(body, node, value)
         if type(value.type) in classes.TRACKED and form not in (ast.Name, ast.Attribute):
             classes.note(body, node, value)
@@ -112,7 +112,7 @@ def constant(body: Builder, value: Any, node: ast.expr, expected: Type | None = 
             return construct.string(value, span)
         case type() if issubclass(value, Enum):
             return enumerations.listed(body, value, node)
-        case _ if admitted(type(value)):
+        case _ if admit_as_record(type(value)):
             constants.note_objects(body, value, node)
             return body.plain_value(value, body.record(type(value), node), node)
         case float(math.inf) if INFINITY.name in body.shape.resolver.records:
@@ -162,24 +162,28 @@ def _name(body: Builder, node: ast.Name, expected: Type | None) -> Expr:
     found = body.names.get(node.id) or body.meaning(node)
     if isinstance(found, Local):
         read = _local(body, found.name, found, node)
-        return revisions.present(body, read, node) if found.name in body.unit[Claims].late else read
+        return (
+            revisions.present(body, read, node)
+            if found.name in body.unit[RetainedChecks].late
+            else read
+        )
     match found:
         case None if node.id in assigned_names(body.node):
             revisions.unbound(body, node)
         case None:
-            names.refuse_unknown(body, node)
-        case Lost(written):
+            symbols.refuse_unknown(body, node)
+        case OutOfScopeName(written):
             revisions.keep_loop_name(body, node.id)
             _, line = original_line(body.file.path, written)
             message = f"{node.id!r} was bound by a loop or a case (line {line}) that is over"
             body.fail(Code.NAME, message, node, "use another name there")
-        case SpecObject():
+        case SpecReference():
             advice = "use its variables and methods"
             body.fail(Code.SUBSET, f"{node.id!r} as a value is outside the language", node, advice)
-        case Constant() if node.id == getattr(body.node.args.kwarg, "arg", None):
+        case LoadTimeConstant() if node.id == getattr(body.node.args.kwarg, "arg", None):
             message = f"{node.id!r} can only be passed on, as `**{node.id}`"
             body.fail(Code.SUBSET, message, node, "name the parameters that the helper reads")
-        case Constant(value):
+        case LoadTimeConstant(value):
             return constant(body, value, node, expected)
     return found
 
@@ -188,10 +192,10 @@ def _local(body: Builder, name: str, found: Local, node: ast.Name) -> Expr:
     unit = body.unit
     if name in unit.types and name not in unit.defined:
         revisions.unbound(body, node)
-    if name in unit[Aliases].stale:
+    if name in unit[AliasTable].stale:
         if (present := current(body, name, node)) is not None:
             return present
-        span = unit[Aliases].stale[name]
+        span = unit[AliasTable].stale[name]
         line = span.line if span else "?"
         if node.id in body.interim:
             message = "this collection is changed by a later part of the statement"

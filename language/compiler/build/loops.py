@@ -15,19 +15,18 @@ from ...ir.nodes import Apply, Bind, Binder, Expr, For, If, Local, Op, Stmt
 from ...ir.types import BOOL, Type
 from ...ir.walk import find, has_choice, locals_bound, rewritten
 from ...syntax import scopes
-from ...syntax.nodes import Limit
+from ...syntax.nodes import LoopLimitCheck
 from ...syntax.scopes import assigned_in
 from ...syntax.templates import edited, located
 from ..analysis import aliases, loop_elements, narrowing
 from ..analysis.aliases import note_element
 from ..analysis.effects import CHOICE, effects_of
-from ..analysis.flow import Flow
-from ..analysis.ordering import Orders
+from ..analysis.flow import BranchFlow
+from ..analysis.ordering import OrderTracker
 from ..changes import loop_sources
-from ..core import construct
-from ..core import names as meanings
+from ..core import construct, symbols
 from ..core.builder import Builder
-from ..core.context import Loop, Lost, Skip
+from ..core.context import LoopContext, OutOfScopeName, SkipStatement
 from ..core.typing_rules import most_elements, with_none
 from ..dispatch import hooks
 from ..dispatch.tables import BRANCHES, STATEMENTS
@@ -40,7 +39,7 @@ from ..variables.widening import passes
 _TRUE, _FALSE = construct.truth(True), construct.truth(False)
 
 
-class _Finish(ast.Break):
+class _NormalLoopExit(ast.Break):
     """The end of a `while` whose test is false. Unlike `break`, it leads to the `else`."""
 
 
@@ -58,7 +57,7 @@ def _is_current(body: Builder, node: ast.For) -> bool:
     return body.loop is not None and body.span(body.loop.node) == body.span(node)
 
 
-def begin_pass(body: Builder, node: ast.For, flow: Flow) -> None:
+def begin_pass(body: Builder, node: ast.For, flow: BranchFlow) -> None:
     """Make jumps hand their facts to the end of this pass."""
     if body.loop is not None and _is_current(body, node):
         body.loop.leave = lambda: flow.leave(False)
@@ -71,7 +70,7 @@ def _jump(body: Builder, node: ast.Break | ast.Continue, *_: object) -> tuple[li
     assert current is not None
     assert current.leave is not None
     out: list[Stmt] = []
-    if isinstance(node, _Finish):
+    if isinstance(node, _NormalLoopExit):
         out.append(Bind(current.finished, BOOL, _TRUE, body.span(node)))
     elif isinstance(node, ast.Break):
         for name, local in current.carried.items():
@@ -88,7 +87,7 @@ def loop(
     """Translate a loop and the statements after it. True if every way through them jumps."""
     unit, outer = body.unit, body.loop
     flags = [unit.fresh(name) for name in ("returned", "broken", "finished")]
-    current = Loop(node, outer.result if outer else result, flags[0], flags[1], flags[2])
+    current = LoopContext(node, outer.result if outer else result, flags[0], flags[1], flags[2])
     current.carried = {name: unit.fresh(name) for name in _carried(body, node)}
     earlier, errors = frozenset(unit.names), body.errors
     plain = _counted(body, node) if isinstance(node, ast.While) else node
@@ -98,7 +97,7 @@ def loop(
     finally:
         body.loop = outer
     if body.errors > errors:
-        raise Skip
+        raise SkipStatement
     assert isinstance(made, For)
     if check := body.states[loop_sources.LoopChecks].by_line.get(node.lineno):
         before += check(node)
@@ -108,8 +107,8 @@ def loop(
     if search is None or isinstance(node, ast.While):
         return [*before, *_flagged(body, current, made, used, arms)], ended
     found, then = search
-    if (made.span, made.binder.name) in unit[Orders].loose_loops:
-        unit[Orders].loose_binders.add(made.binder.name)
+    if (made.span, made.binder.name) in unit[OrderTracker].loose_loops:
+        unit[OrderTracker].loose_binders.add(made.binder.name)
     if used[0] not in arms:
         return [*before, If(found, then, (), made.span), *arms[""]], ended
     return [*before, If(found, (*then, *arms[used[0]]), tuple(arms[""]), made.span)], ended
@@ -138,27 +137,31 @@ def _carried(body: Builder, node: ast.For | ast.While) -> list[str]:
 
 def _counted(body: Builder, node: ast.While) -> ast.For:
     """A `while` as a loop over its rounds, and one more in which the test has to be false."""
-    usual = meanings.CHOOSING_LIMIT if CHOICE in effects_of(body, node) else meanings.WHILE_LIMIT
-    shape, limit = body.shape, meanings.limit_of(body, node.test, usual)
+    usual = symbols.CHOOSING_LIMIT if CHOICE in effects_of(body, node) else symbols.WHILE_LIMIT
+    shape, limit = body.shape, symbols.limit_of(body, node.test, usual)
     shape.while_limits[body.file.path, node.lineno] = limit
     number = body.new_name(node.test, "round")
-    check = Limit(ast.Compare(number, [ast.Lt()], [ast.Constant(limit)]))
+    check = LoopLimitCheck(ast.Compare(number, [ast.Lt()], [ast.Constant(limit)]))
     source = ast.Call(ast.Name("range", ast.Load()), [ast.Constant(limit + 1)], [])
-    turn = ast.If(node.test, [check, *node.body], [_Finish()])
+    turn = ast.If(node.test, [check, *node.body], [_NormalLoopExit()])
     return located(ast.For(ast.Name(number.id, ast.Store()), source, [turn], []), node)
 
 
 def _arms(
-    body: Builder, current: Loop, used: list[str], rest: Sequence[ast.stmt], result: str | None
+    body: Builder,
+    current: LoopContext,
+    used: list[str],
+    rest: Sequence[ast.stmt],
+    result: str | None,
 ) -> tuple[dict[str, list[Stmt]], bool]:
     """The code after a loop, by the flag that leads there. The key "" is for all other cases."""
     node, unit = current.node, body.unit
     arms = {current.returned: returns.returned(body, node)} if current.returned in used else {}
-    ways = {} if _is_endless(node) else {"": [*node.orelse, *rest]}
+    exits = {} if _is_endless(node) else {"": [*node.orelse, *rest]}
     if current.broken in used and (node.orelse or _is_endless(node)):
-        ways = {current.broken: list(rest), **ways}
-    flow, all_ended = Flow(body), True
-    for flag, nodes in ways.items():
+        exits = {current.broken: list(rest), **exits}
+    flow, all_ended = BranchFlow(body), True
+    for flag, nodes in exits.items():
         flow.enter({})
         arms[flag] = []
         for name, local in current.carried.items() if flag else ():
@@ -174,7 +177,7 @@ def _arms(
 
 
 def _flagged(
-    body: Builder, current: Loop, made: For, used: list[str], arms: dict[str, list[Stmt]]
+    body: Builder, current: LoopContext, made: For, used: list[str], arms: dict[str, list[Stmt]]
 ) -> list[Stmt]:
     """The loop with its flags, and the branch that follows it."""
     out: list[Stmt] = [Bind(flag, BOOL, _FALSE, made.span) for flag in used]
@@ -227,7 +230,10 @@ def _as(value: Expr, kind: Type) -> Expr:
 def _plain_for(body: Builder, node: ast.For) -> list[Stmt]:
     bound = scopes.names_in(node.target)
     source = body.source_of(node.iter)
-    watch, turn = loop_sources.Watch(body, node, source), hooks.loop_element(body, node, source)
+    watch, turn = (
+        loop_sources.LoopMutationCheck(body, node, source),
+        hooks.loop_element(body, node, source),
+    )
     names = dict(body.names)
     taken, ruled_out = dict(body.unit.names), set(body.unit.ruled_out)
     statements: list[Stmt] = []
@@ -237,7 +243,7 @@ def _plain_for(body: Builder, node: ast.For) -> list[Stmt]:
         body.names = dict(names)
         statements = []
         targets.bind(body, node.target, local, statements)
-        flow = Flow(body)
+        flow = BranchFlow(body)
         begin_pass(body, node, flow)
         flow.enter({})
         body.narrowed = narrowing.stable(body, node)
@@ -246,14 +252,16 @@ def _plain_for(body: Builder, node: ast.For) -> list[Stmt]:
         with loop_elements.each_round(body.unit, turn):
             statements += body.block(node.body, None)[0]
         for name, before in names.items():  # An inner loop or case may have taken the name.
-            if (now := body.names[name]) != before and not meanings.is_stand_in(body, name):
-                names[name] = now if isinstance(now, Lost) else Lost(node.lineno)
+            if (now := body.names[name]) != before and not symbols.is_stand_in(body, name):
+                names[name] = (
+                    now if isinstance(now, OutOfScopeName) else OutOfScopeName(node.lineno)
+                )
         flow.leave(False)
         flow.enter({})
         flow.leave(False)
         flow.join()
     # A local that is first bound inside has no value after the loop.
-    body.names = {**names, **dict.fromkeys(bound, Lost(node.lineno))}
+    body.names = {**names, **dict.fromkeys(bound, OutOfScopeName(node.lineno))}
     for name in bound:
         narrowing.forget(body, name)
     aliases.note_rebound(body.unit, local.name)

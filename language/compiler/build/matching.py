@@ -11,13 +11,12 @@ from ...ir.types import BOOL, EnumType, OptionType, RecordType, Type, UnionType,
 from ...ir.unions import is_variant
 from ...syntax.scopes import assigned_in, assigned_names, key_of
 from ..analysis import aliases, ordering
-from ..analysis.flow import Flow
+from ..analysis.flow import BranchFlow
 from ..analysis.narrowing import CONTRADICTION, classes_of, forget, narrow_to
 from ..checks import class_uses
-from ..core import construct
-from ..core import names as meanings
+from ..core import construct, symbols
 from ..core.builder import Builder
-from ..core.context import Lost, Matched
+from ..core.context import OutOfScopeName, PatternMatch
 from ..core.typing_rules import describe
 from ..dispatch import hooks
 from ..dispatch.tables import BRANCHES, PATTERNS, STATEMENTS
@@ -37,7 +36,7 @@ def match_statement(
     if again or aliases.may_be_live(subject.type) or not isinstance(subject, Const | Local):
         # Captured fields must not change under the arm that uses them.
         subject = body.bind_local("subject", subject, out, node.subject)
-    flow = Flow(body)
+    flow = BranchFlow(body)
     statements, ended = _cases(body, node, subject, list(node.cases), rest, result, flow)
     flow.join()
     return [*out, *statements], ended
@@ -50,7 +49,7 @@ def _cases(
     cases: list[ast.match_case],
     rest: Sequence[ast.stmt],
     result: str | None,
-    flow: Flow,
+    flow: BranchFlow,
 ) -> tuple[list[Stmt], bool]:
     flow.enter({})
     if not cases:
@@ -80,7 +79,7 @@ def _cases(
     unreachable = construct.is_false(test)
     flow.leave(then_ended or unreachable)
     # Also where the guard is False: CPython has bound the names by then.
-    body.names.update(dict.fromkeys(matched.names, Lost(case.pattern.lineno)))
+    body.names.update(dict.fromkeys(matched.names, OutOfScopeName(case.pattern.lineno)))
     if construct.is_true(test) or (not others and _is_exhaustive(body, node, subject.type)):
         return then, then_ended
     orelse, else_ended = _cases(body, node, subject, others, rest, result, flow)
@@ -109,7 +108,7 @@ def _is_exhaustive(body: Builder, node: ast.Match, kind: Type) -> bool:
     return not left
 
 
-def pattern(body: Builder, node: ast.pattern, subject: Expr, source: ast.expr) -> Matched:
+def pattern(body: Builder, node: ast.pattern, subject: Expr, source: ast.expr) -> PatternMatch:
     """Translate a pattern against a subject."""
     if (handler := PATTERNS.get(type(node))) and (matched := handler(body, node, subject, source)):
         return matched
@@ -119,17 +118,19 @@ def pattern(body: Builder, node: ast.pattern, subject: Expr, source: ast.expr) -
 @PATTERNS.entry(ast.MatchAs, ast.MatchStar)
 def _capture(
     body: Builder, node: ast.MatchAs | ast.MatchStar, subject: Expr, source: ast.expr
-) -> Matched:
+) -> PatternMatch:
     if isinstance(node, ast.MatchStar) or node.pattern is None or node.name is None:
-        return Matched([], {node.name: subject} if node.name else {})
+        return PatternMatch([], {node.name: subject} if node.name else {})
     matched = pattern(body, node.pattern, subject, source)
     shown = matched.narrowed
     value = subject if shown is None else narrow_to(body, subject, shown, source)
-    return Matched(matched.tests, {**matched.names, node.name: value}, shown)
+    return PatternMatch(matched.tests, {**matched.names, node.name: value}, shown)
 
 
 @PATTERNS.entry(ast.MatchSingleton)
-def _singleton(body: Builder, node: ast.MatchSingleton, subject: Expr, source: ast.expr) -> Matched:
+def _singleton(
+    body: Builder, node: ast.MatchSingleton, subject: Expr, source: ast.expr
+) -> PatternMatch:
     if node.value is None:
         return _none(body, node, subject)
     unions.wrapped(body, construct.truth(node.value), subject.type, source)
@@ -138,30 +139,32 @@ def _singleton(body: Builder, node: ast.MatchSingleton, subject: Expr, source: a
 
 
 @PATTERNS.entry(ast.MatchValue)
-def _value(body: Builder, node: ast.MatchValue, subject: Expr, source: ast.expr) -> Matched:
+def _value(body: Builder, node: ast.MatchValue, subject: Expr, source: ast.expr) -> PatternMatch:
     return _equal(body, body.expression(node.value), subject, node, source)
 
 
-def _none(body: Builder, node: ast.pattern, subject: Expr) -> Matched:
+def _none(body: Builder, node: ast.pattern, subject: Expr) -> PatternMatch:
     if not isinstance(subject.type, OptionType):
-        return Matched([construct.truth(False)], {})
-    return Matched([Apply(BOOL, Op.IS_NONE, (subject,), span=body.span(node))], {})
+        return PatternMatch([construct.truth(False)], {})
+    return PatternMatch([Apply(BOOL, Op.IS_NONE, (subject,), span=body.span(node))], {})
 
 
 def _equal(
     body: Builder, value: Expr, subject: Expr, node: ast.pattern, source: ast.expr
-) -> Matched:
+) -> PatternMatch:
     tests, inner = unions.opened_option(body, subject, node)
     class_uses.compared(body, inner, value, source)
     left, right = body.unify(
         texts.comparable(body, inner, value), texts.comparable(body, value, inner), source
     )
     shown = inner.type if tests else None
-    return Matched([*tests, construct.comparison(Op.EQ, left, right, body.span(node))], {}, shown)
+    return PatternMatch(
+        [*tests, construct.comparison(Op.EQ, left, right, body.span(node))], {}, shown
+    )
 
 
 @PATTERNS.entry(ast.MatchOr)
-def _either(body: Builder, node: ast.MatchOr, subject: Expr, source: ast.expr) -> Matched:
+def _either(body: Builder, node: ast.MatchOr, subject: Expr, source: ast.expr) -> PatternMatch:
     found = [pattern(body, item, subject, source) for item in node.patterns]
     tests = [construct.junction(Op.AND, item.tests) for item in found]
     names: dict[str, Expr] = {}
@@ -180,11 +183,11 @@ def _either(body: Builder, node: ast.MatchOr, subject: Expr, source: ast.expr) -
         union = variants[0] if len(variants) == 1 else UnionType(variants)
     elif shown[0] is not None and all(kind == shown[0] for kind in shown):
         union = shown[0]
-    return Matched([construct.junction(Op.OR, tests)], names, union)
+    return PatternMatch([construct.junction(Op.OR, tests)], names, union)
 
 
 @PATTERNS.entry(ast.MatchClass)
-def _record(body: Builder, node: ast.MatchClass, subject: Expr, source: ast.expr) -> Matched:
+def _record(body: Builder, node: ast.MatchClass, subject: Expr, source: ast.expr) -> PatternMatch:
     tests, inner = unions.opened_option(body, subject, node)
     kind, *others = classes_of(body, node.cls)
     if (
@@ -207,14 +210,14 @@ def _record(body: Builder, node: ast.MatchClass, subject: Expr, source: ast.expr
         and not is_tuple(inner.type)
     ):
         # Ruled out by what was tested before: the arm is never taken.
-        return Matched([construct.truth(False)], {}, CONTRADICTION)
+        return PatternMatch([construct.truth(False)], {}, CONTRADICTION)
     elif inner.type != kind:
         message = f"{describe(subject.type)} is never a {kind.name}"
         body.fail(Code.TYPE, message, node)
     names: dict[str, Expr] = {}
     fields = [name for name, _ in kind.fields]
     if not is_variant(kind):
-        fields = list(getattr(meanings.class_of(body, kind), "__match_args__", ()))
+        fields = list(getattr(symbols.class_of(body, kind), "__match_args__", ()))
     elif kind.name not in ("int", "Text"):
         fields = []
     if len(node.patterns) > len(fields):
@@ -227,7 +230,7 @@ def _record(body: Builder, node: ast.MatchClass, subject: Expr, source: ast.expr
         matched = pattern(body, inside, value, source)
         tests.extend(matched.tests)
         names.update(matched.names)
-    return Matched(tests, names, kind)
+    return PatternMatch(tests, names, kind)
 
 
 STATEMENTS.add(ast.Match, lambda body, node: match_statement(body, node, (), None)[0])

@@ -13,14 +13,14 @@ from ...syntax.scopes import is_none
 from ..analysis import aliases, ordering
 from ..analysis.narrowing import contradictory, learn
 from ..checks import class_uses
-from ..core import construct, names
+from ..core import construct, symbols
 from ..core.alias_facts import FROZEN
 from ..core.builder import Builder
 from ..core.construct import where
-from ..core.names import declines, described
+from ..core.symbols import declines, described
 from ..core.typing_rules import BLANK_SET, join, with_none
 from ..dispatch import hooks, refusals, tables
-from ..dispatch.blocks import Block
+from ..dispatch.blocks import PureBlock
 from ..dispatch.tables import EXPRESSIONS
 from ..values import arithmetic, eager_operands, enumerations, none_checks, tuples, unions
 from ..values.comprehensions import as_set
@@ -29,7 +29,7 @@ from ..values.comprehensions import as_set
 @EXPRESSIONS.entry(ast.UnaryOp)
 def unary(body: Builder, node: ast.UnaryOp, _: Type | None) -> Expr:
     """not, minus."""
-    if names.infinity_sign(body, node):
+    if symbols.infinity_sign(body, node):
         hooks.revise_infinity(body, node)
     match node.op:
         case ast.Not():
@@ -73,7 +73,7 @@ def binary_operator(body: Builder, node: ast.BinOp, expected: Type | None) -> Ex
 
 def _without_none(body: Builder, items: Expr, node: ast.expr) -> Expr:
     """The result of `s - {None}`, in a type that shows that it has no None."""
-    block = Block(body, node)
+    block = PureBlock(body, node)
     binder, item = block.each(items)
     if not isinstance(item.type, OptionType) or not ordering.is_loose(body.unit, items):
         return items
@@ -197,7 +197,7 @@ def _signed(body: Builder, node: ast.UnaryOp) -> Expr:
     value = none_checks.operand(body, node.operand)
     if handler := tables.SIGNS.get((tables.operand_class(body, value), type(node.op))):
         return handler(body, value, node)
-    number, steps = body.require_int(value, node.operand), arithmetic.Steps(body, node)
+    number, steps = body.require_int(value, node.operand), arithmetic.IntExprBuilder(body, node)
     if isinstance(node.op, ast.Invert):
         return steps.apply(Op.SUB, -1, number)
     return steps.apply(Op.NEG, number) if isinstance(node.op, ast.USub) else number

@@ -11,25 +11,25 @@ from ...declare import declarations
 from ...evaluation.traps import place_name
 from ...ir.nodes import Binder, Choose, Const, Expr, If, Local, Require, Stmt
 from ...ir.types import SetType, Type
-from ...schema.tables import Feature
+from ...schema.tables import SpecFeature
 from ...syntax import idioms, scopes
 from ...syntax.idioms import is_only_tested
-from ...syntax.nodes import Attempt
+from ...syntax.nodes import CallInTry
 from ...syntax.scopes import assigned_in, assigned_names, tested_in
 from ..analysis import aliases, narrowing, ordering
 from ..analysis.aliases import may_be_live, note_element
 from ..analysis.callees import helper_of
 from ..analysis.effects import ANYWHERE, own_effects
-from ..analysis.flow import Flow
+from ..analysis.flow import BranchFlow
 from ..analysis.narrowing import contradictory, learn
 from ..changes import dict_changes, edits, sequencing, stores
 from ..changes.places import assign, lose_volatile, mutate, place
 from ..checks import class_uses
-from ..core import construct, names
-from ..core.alias_facts import UNKNOWN, Aliases
+from ..core import construct, symbols
+from ..core.alias_facts import UNKNOWN, AliasTable
 from ..core.builder import Builder, Result
-from ..core.context import Constant, Skip
-from ..core.names import declines, require_known
+from ..core.context import LoadTimeConstant, SkipStatement
+from ..core.symbols import declines, require_known
 from ..core.typing_rules import fits
 from ..dispatch import hooks, refusals
 from ..dispatch.tables import BRANCHES, PROCEDURES, STATEMENTS
@@ -47,12 +47,12 @@ def block(body: Builder, nodes: Sequence[ast.stmt], result: Result) -> tuple[lis
     structured.
     """
     out: list[Stmt] = []
-    released = body.states[retyping.Released].names
+    released = body.states[retyping.RetypedNames].names
     dead, count = body.unit.dead, len(released)
     try:
         for position, written in enumerate(nodes):
             try:
-                if isinstance(written, Attempt):
+                if isinstance(written, CallInTry):
                     out += hooks.call_in_try(body, written)
                     continue
                 if empty_collections.never_runs(body, written):
@@ -67,7 +67,7 @@ def block(body: Builder, nodes: Sequence[ast.stmt], result: Result) -> tuple[lis
                     out.extend(statements)
                     return out, ended
                 done = statement(body, node)
-            except Skip:
+            except SkipStatement:
                 empty_collections.explore(body, written)
                 body.errors += 1
                 body.failed.update(assigned_in([written]), tested_in(written))
@@ -101,11 +101,11 @@ def _return(
 
 def statement(body: Builder, node: ast.stmt) -> list[Stmt]:
     """Translate one statement that does not jump."""
-    if Feature.MAXLEN in body.shape.resolver.features and (
+    if SpecFeature.MAXLEN in body.shape.resolver.features and (
         parts := hooks.bounded_append(body, node)
     ):
         return block(body, parts, None)[0]
-    if isinstance(node, ast.AugAssign) and Feature.MIXED in body.shape.resolver.features:
+    if isinstance(node, ast.AugAssign) and SpecFeature.MIXED in body.shape.resolver.features:
         hooks.refuse_mixed_change(body, node)
     made = edits.statement(body, node, _plain)
     class_uses.method(body, node.value if isinstance(node, ast.Expr) else node)
@@ -166,7 +166,7 @@ def _assign(body: Builder, target: ast.expr, value: ast.expr, annotated: Type | 
             return [body.assign_local(target, body.condition(value), None)]
         hint = annotated or _annotated_local(body, target.id)
         return [body.assign_local(target, body.expression_hinted(value, hint), annotated)]
-    if not names.in_state(body, target):
+    if not symbols.in_state(body, target):
         return _store(body, target, _unpacked(body, target, value), value)
     where = place(body, target)
     stored = body.expression_stored(value, where.type, place_name(where))
@@ -200,7 +200,7 @@ def _annotated_local(body: Builder, name: str) -> Type | None:
 def _store(body: Builder, target: ast.expr, value: Expr, node: ast.expr) -> list[Stmt]:
     if isinstance(target, ast.Tuple | ast.List):
         if isinstance(value.type, SetType):
-            value = body.listed(names.named(body, value, node))
+            value = body.listed(symbols.named(body, value, node))
         if len(target.elts) > 1 and not idioms.only_tests_agreement(body.node, target):
             ordering.require_fixed(body, value, node)
         return targets.unpack(body, target, value, _store)
@@ -224,11 +224,11 @@ def _choose(body: Builder, target: ast.expr, node: ast.Call, annotated: Type | N
     choice = Choose(Binder(name, element, source), body.span(node))
     note_element(body.unit, name, element, source)
     if (
-        name in body.unit[Aliases].facts
+        name in body.unit[AliasTable].facts
         and isinstance(options, ast.List)
         and not aliases.elements_of(body.unit, source)
     ):
-        body.unit[Aliases].facts[name] -= {UNKNOWN}  # Each option is new.
+        body.unit[AliasTable].facts[name] -= {UNKNOWN}  # Each option is new.
     local = Local(element, name)
     once = isinstance(target, ast.Name) and assigned_names(body.node).get(target.id) == 1
     if (
@@ -284,7 +284,7 @@ def _if(
 ) -> tuple[list[Stmt], bool]:
     test = body.condition(node.test)
     arms = []
-    entry = Flow(body)
+    entry = BranchFlow(body)
     # Both before the first arm is entered: what that one knows does not hold in the other.
     known = learn(body, node.test, True), learn(body, node.test, False)
     for nodes, outcome, learnt in zip((node.body, node.orelse), (True, False), known, strict=True):
@@ -340,7 +340,7 @@ def change_statement(body: Builder, node: ast.Call) -> list[Stmt]:
             return lose_volatile(body, node)
         return inline_procedure(body, target, node)
     found = body.meaning(node.func)
-    if isinstance(found, Constant):
+    if isinstance(found, LoadTimeConstant):
         if handler := PROCEDURES.get(found.value):
             return handler(body, node)
         refusals.refuse_call(body, found.value, node)
@@ -363,5 +363,5 @@ def _meet_receiver(body: Builder, function: ast.expr) -> None:
     while isinstance(root, ast.Attribute | ast.Subscript):
         root = root.value
     owner = None if root is function else body.meaning(root)
-    if isinstance(owner, Constant) and constants.note_objects(body, owner.value, root):
+    if isinstance(owner, LoadTimeConstant) and constants.note_objects(body, owner.value, root):
         body.peek(getattr(function, "value", root))  # for its errors

@@ -9,12 +9,12 @@ from ...ir.nodes import Apply, Const, Expr, Op
 from ...ir.types import DictType, EnumType, IntType, MapType, OptionType, RecordType, SeqType, Type
 from ...syntax.scopes import is_none
 from ..analysis import aliases, ordering
-from ..analysis.ordering import Orders
+from ..analysis.ordering import OrderTracker
 from ..checks import class_uses
 from ..core import construct
 from ..core.alias_facts import DEQUE
 from ..core.builder import Builder
-from ..core.names import label_for, label_of
+from ..core.symbols import label_for, label_of
 from ..core.typing_rules import describe, is_positional, join
 from ..dispatch import hooks
 from ..dispatch.tables import EXPRESSIONS
@@ -53,7 +53,7 @@ def item_or_slice(body: Builder, node: ast.Subscript, _: Type | None) -> Expr:
             class_uses.indexed(body, base, node.value)
             if isinstance(node.slice, ast.Slice):
                 return _slice(body, base, node.slice, capacity, node)
-            if body.unit[Orders].loosened and ordering.is_single(body, base, node):
+            if body.unit[OrderTracker].loosened and ordering.is_single(body, base, node):
                 base = single(body, base, node)
             index = body.require_int(
                 enumerations.as_number(body, none_checks.operand(body, node.slice)), node.slice

@@ -6,12 +6,12 @@ import ast
 import contextlib
 from typing import Any
 
-from ...base.diagnostics import Diagnostics
+from ...base.diagnostics import DiagnosticSink
 from ...ir.nodes import Binder
-from ...schema.shape import Shape
-from ...syntax.source import Sources
+from ...schema.shape import SpecSchema
+from ...syntax.source import SourceCache
 from ..core.builder import Builder
-from ..core.context import States, Unit
+from ..core.context import AnalysisStates, CompileUnit
 from ..functions import inlining
 from ..values import comprehensions, initial, streams
 from ..variables import local_variables
@@ -28,7 +28,7 @@ from . import (
 )
 
 
-class Visitor(Builder):
+class DispatchingBuilder(Builder):
     """Gives each method of `Builder` its handler."""
 
     expression = expressions.expression
@@ -70,17 +70,22 @@ class Visitor(Builder):
         return comprehensions.binders_of(self, generators)
 
 
-class Declared(Visitor):
+class DeclarationBuilder(DispatchingBuilder):
     """Stands in for a function body where a declaration is translated: the place is fixed."""
 
     in_function = False
 
     def __init__(
-        self, shape: Shape, sources: Sources, sink: Diagnostics, unit: Unit, span: Any
+        self,
+        shape: SpecSchema,
+        sources: SourceCache,
+        sink: DiagnosticSink,
+        unit: CompileUnit,
+        span: Any,
     ) -> None:
         self.shape, self.sources, self.sink = shape, sources, sink
         self.unit, self.names, self.narrowed = unit, {}, {}
-        self._place, self.failed, self.interim, self.states = span, set(), {}, States()
+        self._place, self.failed, self.interim, self.states = span, set(), {}, AnalysisStates()
 
     def span(self, node: ast.AST) -> Any:
         """The declaration, whatever the node."""

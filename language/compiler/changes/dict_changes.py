@@ -13,8 +13,8 @@ from ...ir.types import DictType, MapType
 from ...syntax.templates import written
 from ..analysis.effects import CHANGING, effects_of, position_of
 from ..checks import sharing
-from ..core import names
-from ..core.alias_facts import RESIZES, Aliases
+from ..core import symbols
+from ..core.alias_facts import RESIZES, AliasTable
 from ..core.builder import Builder
 from ..core.typing_rules import COUNTER_OPERATORS, VIEWS, is_blank_dict, is_counter
 from ..dispatch import hooks
@@ -69,7 +69,7 @@ def _changed(body: Builder) -> set[object]:
 
 def partial_type(body: Builder, whole: Expr, node: ast.expr) -> DictType:
     """The type of a dict that is about to lose keys."""
-    if isinstance(whole.type, MapType) and names.in_state(body, node):
+    if isinstance(whole.type, MapType) and symbols.in_state(body, node):
         advice = "declare it as `dict[..., ...]`, or store None"
         body.fail(Code.TYPE, "a Map has every key: none can be removed", node, advice)
     return dicts.type_of(as_dict(body, whole, node))
@@ -92,13 +92,13 @@ def updated(
     for given in node.args:
         streams.require_apart(body, given, other, whole)
     local = body.bind_local("other", other, out, node)
-    if names.in_state(body, receiver):  # The state takes copies.
-        body.unit[Aliases].facts[local.name] = frozenset()
+    if symbols.in_state(body, receiver):  # The state takes copies.
+        body.unit[AliasTable].facts[local.name] = frozenset()
     template = f"for _key, _value in O.items(): D[_key] {sign}= _value"
-    loop = written(template, node, D=receiver, O=names.named(body, local, node))
+    loop = written(template, node, D=receiver, O=symbols.named(body, local, node))
     out += body.block([loop], None)[0]
-    if names.in_state(body, receiver):
-        at = (*names.position(body, receiver), RESIZES)
+    if symbols.in_state(body, receiver):
+        at = (*symbols.position(body, receiver), RESIZES)
         sharing.note_store(body, at, whole.type, other, node)
     return out, None
 

@@ -5,20 +5,20 @@ from __future__ import annotations
 import ast
 import dataclasses
 
-from ...ir.nodes import Expr, Span
-from ...schema.tables import Feature
-from ..core import names
+from ...ir.nodes import Expr, SourceSpan
+from ...schema.tables import SpecFeature
+from ..core import symbols
 from ..core.builder import Builder
 from ..core.typing_rules import VIEWS
 from ..dispatch import hooks
 from . import dict_changes
 
 
-class Walks:
+class IteratedDicts:
     """The dicts that the loops of one round run over, by the place of the loop."""
 
     def __init__(self) -> None:
-        self.dicts: dict[Span | None, list[Walked]] = {}
+        self.dicts: dict[SourceSpan | None, list[IteratedDict]] = {}
 
 
 def by_key(body: Builder, node: ast.For) -> ast.For:
@@ -30,14 +30,14 @@ def by_key(body: Builder, node: ast.For) -> ast.For:
     match source:
         case ast.Call(ast.Attribute(inner, name), [], []) if name in VIEWS:
             source, view = inner, name
-    if not view and Feature.DICTS not in body.shape.resolver.features:
+    if not view and SpecFeature.DICTS not in body.shape.resolver.features:
         return node
-    whole = None if names.constant_named(body, source) else dict_changes.peek(body, source)
+    whole = None if symbols.constant_named(body, source) else dict_changes.peek(body, source)
     return node if whole is None else hooks.dict_loop(body, node, whole, source, view, live)
 
 
 @dataclasses.dataclass(frozen=True)
-class Walked:
+class IteratedDict:
     """The dict of a loop. `values`: the loop reads them too. `live`: it runs over no copy."""
 
     whole: Expr

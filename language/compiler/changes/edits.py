@@ -19,8 +19,8 @@ from ..analysis import aliases, loop_elements, narrowing, ordering
 from ..analysis.callees import helper_of
 from ..analysis.effects import CHANGING, own_effects
 from ..checks import class_uses
-from ..core import names
-from ..core.alias_facts import FROZEN, GROWS, RESIZES, Aliases, has_other_name
+from ..core import symbols
+from ..core.alias_facts import FROZEN, GROWS, RESIZES, AliasTable, has_other_name
 from ..core.builder import Builder
 from ..core.typing_rules import describe
 from ..dispatch import blocks, hooks
@@ -119,7 +119,7 @@ def _is_value(body: Builder, node: ast.expr) -> bool:
         case ast.Name():
             return (
                 isinstance(body.names.get(node.id), Expr)
-                or names.constant_named(body, node) is not None
+                or symbols.constant_named(body, node) is not None
             )
         case ast.Call(func=ast.Name(id="super")):
             return False
@@ -151,22 +151,25 @@ def _through(
 def _writing(body: Builder, path: ast.expr, *more: str) -> Iterator[None]:
     """Tell `aliases.note_change` which part the stores within stand for."""
     unit = body.unit
-    before, unit[Aliases].writing = unit[Aliases].writing, (*names.position(body, path), *more)
+    before, unit[AliasTable].writing = (
+        unit[AliasTable].writing,
+        (*symbols.position(body, path), *more),
+    )
     try:
         yield
     finally:
-        unit[Aliases].writing = before
+        unit[AliasTable].writing = before
 
 
 def _assign(body: Builder, node: ast.Assign, target: ast.expr, plain: Plain) -> list[Stmt]:
     assert isinstance(target, ast.Subscript | ast.Attribute)
     if isinstance(getattr(target, "slice", None), ast.Slice):
         return _spliced(body, target, node.value)
-    if not names.in_state(body, target) and is_mutable(stores.read(body, target.value).type):
+    if not symbols.in_state(body, target) and is_mutable(stores.read(body, target.value).type):
         hint = body.translate(stores.loaded(target), None).type
         value = body.expression_hinted(node.value, hint)
         return assigned(body, target, value, node.value)
-    if isinstance(target, ast.Subscript) and not names.in_state(body, target):
+    if isinstance(target, ast.Subscript) and not symbols.in_state(body, target):
         outer = stores.read(body, target.value).type
         if isinstance(outer, SeqType | MapType | DictType):
             hint = outer.element if isinstance(outer, SeqType) else outer.value
@@ -182,7 +185,7 @@ def assigned(body: Builder, target: ast.expr, value: Expr, node: ast.expr) -> li
 
     def make(at: ast.expr) -> list[Stmt]:
         if isinstance(getattr(at, "slice", None), ast.Slice):
-            return _spliced(body, at, names.named(body, value, node))
+            return _spliced(body, at, symbols.named(body, value, node))
         ordering.require_fixed(body, value, node)
         with _writing(body, at):
             return stores.store(body, at, value, node, gains=aliases.facts_of(body.unit, value))
@@ -192,7 +195,7 @@ def assigned(body: Builder, target: ast.expr, value: Expr, node: ast.expr) -> li
 
 def _spliced(body: Builder, target: ast.expr, value: ast.expr | None) -> list[Stmt]:
     assert isinstance(target, ast.Subscript)
-    block = blocks.Block(body, target)
+    block = blocks.PureBlock(body, target)
     old = stores.read(body, target.value)
     if not isinstance(old.type, SeqType):
         body.fail(Code.TYPE, f"{describe(old.type)} has no slices", target)
@@ -222,13 +225,13 @@ def _is_rebound(body: Builder, name: ast.Name) -> bool:
 def _has_one_name(body: Builder, value: Expr) -> bool:
     own = aliases.itself(getattr(value, "name", ""))
     facts = aliases.facts_of(body.unit, value) - own
-    alone = not any(own & other for other in body.unit[Aliases].facts.values())
+    alone = not any(own & other for other in body.unit[AliasTable].facts.values())
     return alone and not has_other_name(facts)
 
 
 def _augmented(body: Builder, node: ast.AugAssign, target: ast.expr, plain: Plain) -> list[Stmt]:
     old = stores.read(body, target)
-    named, state = isinstance(node.target, ast.Name), names.in_state(body, target)
+    named, state = isinstance(node.target, ast.Name), symbols.in_state(body, target)
     collection = isinstance(old.type, SetType | SeqType)
     builtin = getattr(old.type, "spelled", "") in ("set", "list", "deque")
     if isinstance(node.target, ast.Subscript) and is_tuple(
@@ -244,14 +247,14 @@ def _augmented(body: Builder, node: ast.AugAssign, target: ast.expr, plain: Plai
         with _writing(body, target, RESIZES):
             made = _in_place(body, node, target, old, plain)
         if state and not named:  # The result is stored again, and the state keeps a copy.
-            aliases.note_change(body.unit, names.position(body, target), body.span(node))
+            aliases.note_change(body.unit, symbols.position(body, target), body.span(node))
         return made
     if state or (named and not collection):
         in_place = aliases.may_be_live(old.type) and not collection
         with _writing(body, target, *[RESIZES] * in_place):
             made = plain(body, templates.edited(node, target=target))
         if in_place and state:
-            aliases.note_change(body.unit, names.position(body, target), body.span(node))
+            aliases.note_change(body.unit, symbols.position(body, target), body.span(node))
         return made
     if aliases.may_be_live(old.type) and not collection:
         return plain(body, templates.edited(node, target=target))
@@ -265,7 +268,7 @@ def _in_place(
     body: Builder, node: ast.AugAssign, target: ast.expr, old: Expr, plain: Plain
 ) -> list[Stmt]:
     method = _IN_PLACE.get((type(old.type), type(node.op)))
-    state, made = names.in_state(body, target), None
+    state, made = symbols.in_state(body, target), None
     if method != "extend":
         whole = located(ast.BinOp(stores.loaded(target), node.op, node.value), node)
         new = body.expression(whole)
@@ -287,5 +290,5 @@ def _in_place(
         message = "this collection has two names, and the operator may change only one of them"
         advice = f"write `{ast.unparse(node.target)}.{method}({ast.unparse(node.value)})`"
         body.fail(Code.ALIAS, message, node, advice)
-    aliases.note_change(body.unit, names.position(body, target), body.span(node))
+    aliases.note_change(body.unit, symbols.position(body, target), body.span(node))
     return made

@@ -8,11 +8,10 @@ from ...base.diagnostics import Code
 from ...evaluation.traps import TIE
 from ...ir.nodes import Apply, Expr, Op, Stmt
 from ...ir.types import SeqType, SetType, is_subtype
-from ...syntax.facts import Note
+from ...syntax.facts import SyntaxFact
 from ...syntax.templates import written
 from ..analysis import aliases
-from ..core import construct
-from ..core import names as meanings
+from ..core import construct, symbols
 from ..core.alias_facts import DEQUE
 from ..core.builder import Builder
 from ..core.typing_rules import describe
@@ -21,7 +20,7 @@ from ..dispatch.tables import CHANGES, changes_of, python_class
 from ..values import arguments, ranges, streams
 from . import loop_sources, places, stores
 
-OF_HEAP = Note[bool]()
+OF_HEAP = SyntaxFact[bool]()
 """A call of a method stands for one of `heapq`."""
 
 
@@ -29,11 +28,11 @@ def change(body: Builder, node: ast.Call, *, valued: bool) -> tuple[list[Stmt], 
     """The statements and the value of a change. None if it is a `Mutate`, or of another type."""
     assert isinstance(node.func, ast.Attribute)
     target, name = node.func.value, node.func.attr
-    state, names = meanings.in_state(body, target), dict(body.unit.names)
+    state, names = symbols.in_state(body, target), dict(body.unit.names)
     old = body.expression(target)
     if OF_HEAP.get(node):
         places.require_mutable(body, old, target)
-        new, result = hooks.changed_heap(block := blocks.Block(body, node), old, name, node)
+        new, result = hooks.changed_heap(block := blocks.PureBlock(body, node), old, name, node)
         return [*block.out, *stores.store(body, target, new, node, frozenset())], result
     if not isinstance(old.type, SeqType | SetType):
         body.unit.names = names
@@ -59,7 +58,7 @@ def change(body: Builder, node: ast.Call, *, valued: bool) -> tuple[list[Stmt], 
     if state and _is_mutate(body, node, name, old) and (name.startswith("pop") or not valued):
         body.unit.names = names
         return None
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     held = block.let(old) if cls is list else old
     new, result, gains = known.compute(block, held, name, node)
     new = ranges.sized(body, new)
@@ -110,7 +109,7 @@ def _set_element(
     body: Builder, target: ast.expr, node: ast.Call, *, free: bool
 ) -> tuple[list[Stmt], Expr]:
     """`pop()` of a set. With several elements it is a tie, unless the order is `free` or tried."""
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     items = block.let(body.expression(target))
     loop = None if free else loop_sources.draining(body, node)
     if loop:
@@ -121,7 +120,7 @@ def _set_element(
         found = block.collected(*streams.over(block, items))
         taken = block.local(block.at(found, construct.integer(0), "set"))
     form = "S.discard(X)" if free or loop else "S.clear()"
-    removal = written(form, node, S=target, X=meanings.named(body, taken, node))
+    removal = written(form, node, S=target, X=symbols.named(body, taken, node))
     return [
         *block.out,
         *body.statement(ast.copy_location(ast.Expr(removal), node)),

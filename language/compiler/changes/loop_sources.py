@@ -13,26 +13,26 @@ from typing import NamedTuple, cast
 
 from ...base.diagnostics import Code
 from ...ir.capacity import parts
-from ...ir.nodes import Apply, Bind, Do, Expr, For, Local, Op, Span, Stmt
+from ...ir.nodes import Apply, Bind, Do, Expr, For, Local, Op, SourceSpan, Stmt
 from ...ir.types import DictType, SeqType, SetType
 from ...ir.walk import locals_read, state_read, statements_of
-from ...schema.tables import Feature
+from ...schema.tables import SpecFeature
 from ...syntax import scopes
-from ...syntax.facts import Note
-from ...syntax.nodes import Want, want_of
+from ...syntax.facts import SyntaxFact
+from ...syntax.nodes import AddressMode, want_of
 from ...syntax.templates import edited, located, noted
 from ..analysis import aliases, ordering
 from ..analysis.effects import CHOICE, effects_of
-from ..analysis.ordering import Orders
+from ..analysis.ordering import OrderTracker
 from ..checks import sharing
-from ..core import alias_facts, construct, ir_paths, names
-from ..core.alias_facts import GROWS, RESIZES, VIEW, Aliases, Fact, LocalRoot, Position, Root
+from ..core import alias_facts, construct, ir_paths, symbols
+from ..core.alias_facts import GROWS, RESIZES, VIEW, AliasTable, Fact, LocalRoot, Position, Root
 from ..core.builder import Builder
 from ..core.typing_rules import VIEWS
 from ..dispatch import blocks, hooks
 from ..values import none_checks
 from . import path_aliases
-from .dict_loops import Walks
+from .dict_loops import IteratedDicts
 
 
 class LoopChecks:
@@ -42,15 +42,15 @@ class LoopChecks:
         self.by_line: dict[int, Callable[[ast.For | ast.While], list[Stmt]]] = {}
 
 
-class Indexed(NamedTuple):
+class IndexedCollection(NamedTuple):
     """The collection whose keys or indexes a loop runs over."""
 
     whole: ast.expr
     since: int | None = None  # the number of changes when those were taken
-    excused: frozenset[Span] = frozenset()  # the changes of it that the loop allows for
+    excused: frozenset[SourceSpan] = frozenset()  # the changes of it that the loop allows for
 
 
-INDEXED = Note[Indexed]()
+INDEXED = SyntaxFact[IndexedCollection]()
 
 
 def _live_path(body: Builder, value: Expr) -> Expr | None:
@@ -105,7 +105,7 @@ def by_index(body: Builder, node: ast.For) -> ast.For:
                 start = given
     if not isinstance(source, ast.Name | ast.Attribute | ast.Subscript):
         return node
-    if not _changes_parts(body, node) and want_of(source) is Want.VALUE:
+    if not _changes_parts(body, node) and want_of(source) is AddressMode.VALUE:
         return node
     items = body.peek(source)
     path = _live_path(body, items)
@@ -123,16 +123,16 @@ def by_index(body: Builder, node: ast.For) -> ast.For:
         number = ast.BinOp(index, ast.Add(), ast.Constant(start)) if start else index
         first, target = [ast.Assign([target.elts[0]], number)], target.elts[1]
     first = [located(one, node.target) for one in (*first, ast.Assign([target], value))]
-    count = blocks.Block(body, source).below(construct.size(path))[0].source
+    count = blocks.PureBlock(body, source).below(construct.size(path))[0].source
     return noted(
         edited(
             node,
             target=edited(index, ctx=ast.Store()),
-            iter=names.named(body, count, node.iter),
+            iter=symbols.named(body, count, node.iter),
             body=[*first, *node.body],
         ),
         INDEXED,
-        Indexed(source),
+        IndexedCollection(source),
     )
 
 
@@ -142,7 +142,7 @@ def _changes_parts(body: Builder, node: ast.For) -> bool:
     return any(isinstance(one, ast.AugAssign | ast.Expr) for one in ast.walk(node))
 
 
-class Watch:
+class LoopMutationCheck:
     """Checks what the body of a loop does to its source, and records an accidental order."""
 
     def __init__(self, body: Builder, node: ast.For, source: Expr) -> None:
@@ -151,7 +151,7 @@ class Watch:
         self.indexed: ast.expr | None = known.whole if known else None
         self.since: int | None = known.since if known else None
         self.excused = known.excused if known else frozenset()
-        self.first = len(body.unit[Aliases].changes) if self.since is None else self.since
+        self.first = len(body.unit[AliasTable].changes) if self.since is None else self.since
         self.kind = source.type
         self.outer = set(body.unit.names)
         self.loose = ordering.is_loose(body.unit, source)
@@ -161,8 +161,8 @@ class Watch:
         if self.indexed or body.is_lazy(node.iter):
             values = list(self._operands(self.indexed or node.iter, source))
         elif (
-            Feature.DICTS in body.shape.resolver.features
-            and body.span(node) not in body.unit[Walks].dicts
+            SpecFeature.DICTS in body.shape.resolver.features
+            and body.span(node) not in body.unit[IteratedDicts].dicts
         ):
             match node.iter:  # a dict that is not written as a path
                 case ast.Call(ast.Attribute(ast.Call() | ast.IfExp() as whole, view)) if (
@@ -192,7 +192,7 @@ class Watch:
         elif name not in ("product", "combinations", "permutations"):  # These take a snapshot.
             read = locals_read(source)
             self.lazy |= {*state_read(source), *(LocalRoot(one) for one in read)}
-            self.lazy.update(*(body.unit[Aliases].facts.get(one, ()) for one in read))
+            self.lazy.update(*(body.unit[AliasTable].facts.get(one, ()) for one in read))
 
     def finish(self, loop: For) -> None:
         """Judge the translated loop."""
@@ -203,8 +203,10 @@ class Watch:
             self._note_order(loop, bound)
         if not (self.paths or self.lazy or self.shared or self.owners or unit.routes):
             return
-        changes = [(at, site[len(body.site)]) for at, site in unit[Aliases].changes[self.first :]]
-        in_place = {site[-1] for _, site in unit[Aliases].changes[self.first :]}
+        changes = [
+            (at, site[len(body.site)]) for at, site in unit[AliasTable].changes[self.first :]
+        ]
+        in_place = {site[-1] for _, site in unit[AliasTable].changes[self.first :]}
         changes += [
             ((LocalRoot(one.name),), one.span)
             for one in bound
@@ -238,8 +240,11 @@ class Watch:
         if not (hooks.computes_closure(body, node) or self.visits):
             filled -= {one.name for one in lists if not _is_appending(one)}
             filled -= around(body, node)
-            unit[Orders].loose_loops[loop.span, loop.binder.name] = node.iter, body.span(node.iter)
-            unit[Orders].filled_loosely[loop.span, loop.binder.name] = frozenset(filled)
+            unit[OrderTracker].loose_loops[loop.span, loop.binder.name] = (
+                node.iter,
+                body.span(node.iter),
+            )
+            unit[OrderTracker].filled_loosely[loop.span, loop.binder.name] = frozenset(filled)
         for name in filled:
             ordering.loosen(unit, name)
 
@@ -251,19 +256,19 @@ class Watch:
         for path in self.paths:
             if (
                 isinstance(path, Local)
-                and path.name in self.body.unit[Aliases].stale
+                and path.name in self.body.unit[AliasTable].stale
                 and sharing.holds(self.body, path.name, at)
             ):
                 return True
-            for way in aliases.positions(path):
-                moved = self.indexed and way[: len(whole)] == whole
-                if moved or (at[:-1] == way and (not self.indexed or self.since is not None)):
+            for place in aliases.positions(path):
+                moved = self.indexed and place[: len(whole)] == whole
+                if moved or (at[:-1] == place and (not self.indexed or self.since is not None)):
                     return True
                 # A list that is popped from its container is still the one that the loop reads.
                 if (
                     len(at) > 1
-                    and alias_facts.local_of(at[0]) in self.body.unit[Aliases].removed
-                    and len(way) > 1
+                    and alias_facts.local_of(at[0]) in self.body.unit[AliasTable].removed
+                    and len(place) > 1
                 ):
                     return True
         return at[0] in self.lazy or (len(at) > 1 and at[0] in self.shared)
@@ -281,15 +286,17 @@ def _is_appending(store: Bind) -> bool:
 def around(body: Builder, node: ast.For) -> set[str]:
     """The locals in the tests of the `while` loops around a loop."""
     tested = (
-        body.names.get(name) for loop in names.whiles(body, node) for name in names_read(loop.test)
+        body.names.get(name)
+        for loop in symbols.whiles(body, node)
+        for name in names_read(loop.test)
     )
     return {one.name for one in tested if isinstance(one, Local)}
 
 
-def draining(body: Builder, pop: ast.Call) -> Span | None:
+def draining(body: Builder, pop: ast.Call) -> SourceSpan | None:
     """The place of a `while` that tests the collection of a `pop`, and makes no choice."""
     whole = ast.unparse(cast(ast.Attribute, pop.func).value)
-    for loop in names.whiles(body, pop):
+    for loop in symbols.whiles(body, pop):
         if whole in map(ast.unparse, ast.walk(loop.test)) and CHOICE not in effects_of(body, loop):
             return body.span(loop)
     return None

@@ -9,22 +9,22 @@ from ...ir.dicts import KNOWN
 from ...ir.nodes import Apply, Expr, Local, Op, Var
 from ...ir.types import Type, is_tuple
 from ...syntax import scopes
-from ...syntax.facts import Note
-from ...syntax.nodes import WANT, Want
+from ...syntax.facts import SyntaxFact
+from ...syntax.nodes import WANT, AddressMode
 from ...syntax.scopes import parents_in
 from ...syntax.templates import edited, located, noted, root_of, with_root
 from ..analysis import aliases
 from ..analysis.loop_elements import LoopElements
-from ..core import names as meanings
-from ..core.alias_facts import FROZEN, SAME, STORED, Aliases, has_other_name
+from ..core import symbols
+from ..core.alias_facts import FROZEN, SAME, STORED, AliasTable, has_other_name
 from ..core.builder import Builder
-from ..core.context import SpecObject
+from ..core.context import SpecReference
 from ..core.typing_rules import typed_dict
 from ..values import dict_reads, fields
 
 _SPEC = "_spec_"
 
-NARROWINGS = Note[dict[str, Type]]()
+NARROWINGS = SyntaxFact[dict[str, Type]]()
 """The narrowings that hold if this one of two paths is taken."""
 
 
@@ -41,11 +41,11 @@ def written(body: Builder, path: Expr, at: ast.expr) -> ast.expr:
     made: ast.expr
     match path:
         case Var():
-            body.names[_SPEC] = SpecObject(after=False)
+            body.names[_SPEC] = SpecReference(after=False)
             spec = next(name for name, found in body.names.items() if found == body.names[_SPEC])
             made = ast.Attribute(ast.Name(spec, ast.Load()), path.name, ast.Load())
         case Apply(op=Op.GET | Op.AT, args=(outer, key)):
-            index = meanings.named(body, key, at)
+            index = symbols.named(body, key, at)
             made = ast.Subscript(written(body, outer, at), index, ast.Load())
             if path.name == KNOWN and getattr(outer.type, "family", "") == "defaultdict":
                 made = noted(made, dict_reads.PRESENT, True)  # This read inserts nothing.
@@ -59,7 +59,7 @@ def written(body: Builder, path: Expr, at: ast.expr) -> ast.expr:
             made = ast.Attribute(written(body, outer, at), path.name, ast.Load())
         case Apply(op=Op.IF, args=(test, then, orelse)):
             arms = _arm(body, then, at), _arm(body, orelse, at)
-            made = ast.IfExp(meanings.named(body, test, at), *arms)
+            made = ast.IfExp(symbols.named(body, test, at), *arms)
         case Apply(op=Op.NARROW, args=(outer,)):
             made = written(body, outer, at)
             if text := scopes.key_of(made):
@@ -68,10 +68,10 @@ def written(body: Builder, path: Expr, at: ast.expr) -> ast.expr:
             names = (
                 n for n, f in body.names.items() if isinstance(f, Local) and f.name == path.name
             )
-            made = ast.Name(next(names, "") or meanings.named(body, path, at).id, ast.Load())
-            made = noted(made, WANT, Want.OUTER)
+            made = ast.Name(next(names, "") or symbols.named(body, path, at).id, ast.Load())
+            made = noted(made, WANT, AddressMode.OUTER)
         case _:
-            made = meanings.named(body, path, at)
+            made = symbols.named(body, path, at)
     return located(made, at)
 
 
@@ -112,7 +112,7 @@ def current(body: Builder, local: str, node: ast.expr) -> Expr | None:
     """The present value of a second name whose collection has changed; None if it is lost."""
     unit = body.unit
     path = aliases.link_of(unit, local)
-    if local in unit.types and not has_other_name(unit[Aliases].facts.get(local, [SAME])):
+    if local in unit.types and not has_other_name(unit[AliasTable].facts.get(local, [SAME])):
         match parents_in(body.node).get(node):  # Only elements have changed, not their number.
             case (
                 ast.If(test)
@@ -129,7 +129,7 @@ def require_own(body: Builder, node: ast.Name, depth: int) -> Local:
     found, name = body.names.get(node.id), ast.unparse(body.interim.get(node.id, node))
     unit = body.unit
     value = body.expression(node)
-    if meanings.is_stand_in(body, name) and isinstance(found, Local):
+    if symbols.is_stand_in(body, name) and isinstance(found, Local):
         name = body.shown(found.name)
     facts = aliases.facts_of(unit, value) - aliases.itself(getattr(found, "name", ""))
     facts = facts.difference(*(turn.apart() for turn in unit[LoopElements].around))

@@ -37,16 +37,16 @@ from ...ir.types import (
     Type,
     has_live_items,
 )
-from ...runtime.frozen import Each
-from ...schema.shape import VariableShape
-from ...schema.tables import Feature
+from ...runtime.frozen import UniformMap
+from ...schema.shape import VariableSchema
+from ...schema.tables import SpecFeature
 from ..analysis import aliases, narrowing, ordering
 from ..analysis.narrowing import forget_variable
 from ..checks import class_uses, sharing
 from ..core import construct
-from ..core.alias_facts import ITEM, RESIZES, Aliases, Position
+from ..core.alias_facts import ITEM, RESIZES, AliasTable, Position
 from ..core.builder import Builder
-from ..core.context import Constant, SpecObject
+from ..core.context import LoadTimeConstant, SpecReference
 from ..core.typing_rules import describe, typed_dict
 from ..dispatch import refusals
 from ..dispatch.tables import changes_of, python_class
@@ -82,7 +82,7 @@ def place(body: Builder, target: ast.expr) -> Path:
     match target:
         case ast.Attribute(value=ast.Name(id=name), attr=attribute):
             found = body.names.get(name)
-            if isinstance(found, SpecObject):
+            if isinstance(found, SpecReference):
                 return _variable(body, found, attribute, target)
         case ast.Attribute(value=inner):
             return fields.place(body, place(body, inner), target)
@@ -90,22 +90,22 @@ def place(body: Builder, target: ast.expr) -> Path:
             if typed_dict((outer := place(body, inner)).type):
                 return fields.place(body, outer, target)
             if isinstance(outer.type, OptionType):
-                body.shape.resolver.features.add(Feature.DICTS)  # That pass encodes the step.
+                body.shape.resolver.features.add(SpecFeature.DICTS)  # That pass encodes the step.
                 outer = replace(outer, type=body.expression(inner).type)
             return _inner(body, outer, index, target)
         case ast.Tuple() | ast.List() | ast.Starred():
             advice = "one name at a time: `a = x`, then `b = y`"
             body.fail(Code.SUBSET, "several targets are outside the language", target, advice)
-        case ast.Call() if isinstance(called := body.meaning(target.func), Constant):
+        case ast.Call() if isinstance(called := body.meaning(target.func), LoadTimeConstant):
             refusals.refuse_call(body, called.value, target)
             body.expression(target)  # The call itself may be the mistake.
-    if isinstance(body.meaning(target), Constant):
+    if isinstance(body.meaning(target), LoadTimeConstant):
         refusals.refuse_global(body, target)
     advice = "records are values: build another one; locals are bound with `x = ...`"
     body.fail(Code.EFFECT, "only state variables can be changed", target, advice)
 
 
-def _variable(body: Builder, found: SpecObject, name: str, node: ast.expr) -> Path:
+def _variable(body: Builder, found: SpecReference, name: str, node: ast.expr) -> Path:
     if found.after or not body.effects:
         body.fail(Code.EFFECT, "the state cannot be changed here, only in an action", node)
     if name not in body.shape.variables:
@@ -144,7 +144,7 @@ def _inner(body: Builder, outer: Path, index: ast.expr, node: ast.expr) -> Path:
             item = outer.type.field(name := f"_{index.value!r}")
             if item is not None and isinstance(getattr(node, "ctx", None), ast.Load):
                 body.shape.resolver.features.add(
-                    Feature.DICTS
+                    SpecFeature.DICTS
                 )  # That pass encodes steps into records.
                 step = Key(construct.string(name, None), record="tuple")
                 return Path(outer.var, (*outer.steps, step), item, span)
@@ -173,11 +173,11 @@ def changed(body: Builder, where: Path, node: ast.AST, *, in_place: bool) -> Pos
     kept = narrowing.kept_narrowing(body, where)
     forget_variable(body, where.var)
     body.narrowed.update(kept)
-    at = body.unit[Aliases].writing
+    at = body.unit[AliasTable].writing
     if at[:1] != (where.var,):
         at = (where.var, RESIZES) if in_place else (where.var,)
-    body.unit[Aliases].changes.append((at, (*body.site, body.span(node))))
-    shallow = at is body.unit[Aliases].writing and len(at) == len(where.steps) + 2
+    body.unit[AliasTable].changes.append((at, (*body.site, body.span(node))))
+    shallow = at is body.unit[AliasTable].writing and len(at) == len(where.steps) + 2
     aliases.note_change(body.unit, at, body.span(node), shallow=shallow)
     sharing.check_change(body, at, node)
     return at
@@ -231,7 +231,7 @@ def _changed_by(body: Builder, node: ast.expr, kind: Type, where: Path) -> Expr:
         hashed(body, value, node)
     if isinstance(where.type, SeqType):
         aliases.note_stored(body.unit, value)
-        at = body.unit[Aliases].writing[:-1] or (where.var,)
+        at = body.unit[AliasTable].writing[:-1] or (where.var,)
         sharing.note_store(body, (*at, ITEM), kind, value, node)
     if isinstance(value.type, SetType) and isinstance(kind, SetType):
         kind = SetType(kind.element, value.type.capacity)
@@ -270,7 +270,7 @@ def lose_volatile(body: Builder, node: ast.Call) -> list[Stmt]:
         elif key is not None and isinstance(kind, DictType) and sort == key.type:
             path = Path(variable.name, (Key(key),), kind.value, body.span(node))
             value = dicts.absent(kind.value)  # Only each(...) can give a node an initial value.
-            if isinstance(variable.initial, Each):
+            if isinstance(variable.initial, UniformMap):
                 value = body.plain_value(variable.initial.value, kind.value, node)
             found.append(Assign(path, value))
         else:
@@ -279,7 +279,7 @@ def lose_volatile(body: Builder, node: ast.Call) -> list[Stmt]:
     return found
 
 
-def _sort_of(variable: VariableShape) -> NodeType | None:
+def _sort_of(variable: VariableSchema) -> NodeType | None:
     key = getattr(variable.type, "key", None)
     return key if isinstance(key, NodeType) else None
 

@@ -12,28 +12,27 @@ from collections.abc import Callable
 from ...declare import declarations
 from ...ir.types import DictType, MapType, SeqType
 from ...syntax import idioms, scopes, templates
-from ...syntax.facts import Note
+from ...syntax.facts import SyntaxFact
 from ...syntax.scopes import assigned_names, parents_in
 from ...syntax.templates import edited, located, noted
 from ..analysis import aliases, effects
 from ..analysis.effects import effects_of
-from ..core import construct
-from ..core import names as meanings
-from ..core.alias_facts import Aliases
+from ..core import construct, symbols
+from ..core.alias_facts import AliasTable
 from ..core.builder import Builder
-from ..core.context import Picked
+from ..core.context import SelectedElements
 from ..values import dict_reads
 from . import loop_sources
 
-BY_NAME = Note[bool]()
+BY_NAME = SyntaxFact[bool]()
 """A loop is written out for each name in a display."""
 
 
-class _Selections:
+class _SelectionLoops:
     """The loops of a function over picked elements, each with the number of changes at the pick."""
 
     def __init__(self) -> None:
-        self.loops: dict[ast.stmt, tuple[Picked, int]] = {}
+        self.loops: dict[ast.stmt, tuple[SelectedElements, int]] = {}
 
 
 def by_key(body: Builder, node: ast.stmt, emit: Callable[[ast.stmt], None]) -> ast.stmt:
@@ -53,14 +52,14 @@ def by_key(body: Builder, node: ast.stmt, emit: Callable[[ast.stmt], None]) -> a
         case ast.Assign([ast.Name(name)], ast.ListComp() as value):
             users = _loops_over(body, name, node)
             picked = _picked(body, value) if users else None
-            if picked and meanings.position(body, picked.whole) == (
+            if picked and symbols.position(body, picked.whole) == (
                 getattr(picked.whole, "attr", 0),
             ):
                 keys = body.new_name(value, "keys")
                 form = "K = set(S)" if picked.of_dict else "K = S"
                 emit(written(form, value, K=keys, S=picked.keys))
-                entry = picked._replace(keys=keys), len(body.unit[Aliases].changes)
-                body.states[_Selections].loops.update(dict.fromkeys(users, entry))
+                entry = picked._replace(keys=keys), len(body.unit[AliasTable].changes)
+                body.states[_SelectionLoops].loops.update(dict.fromkeys(users, entry))
         case ast.Assign([ast.Tuple(left) | ast.List(left)], ast.IfExp() as either):
             changed = any(
                 effects.is_changed(body, n, body.node) or _is_augmented(body, n) for n in left
@@ -82,11 +81,11 @@ def by_key(body: Builder, node: ast.stmt, emit: Callable[[ast.stmt], None]) -> a
                 rounds = ([written("T = V", target, T=target, V=n), *node.body] for n in names)
                 every = [one for turn in rounds for one in turn]
                 return located(ast.If(ast.Constant(True), every, []), node)
-        case ast.For() if node in body.states[_Selections].loops:
-            return _loop(node, *body.states[_Selections].loops[node])
+        case ast.For() if node in body.states[_SelectionLoops].loops:
+            return _loop(node, *body.states[_SelectionLoops].loops[node])
         case ast.For(target, ast.ListComp() | ast.Call(ast.Name("list"), [ast.Attribute()])):
             if effects.is_changed(body, target, node) and (picked := _picked(body, node.iter)):
-                return _loop(node, picked, len(body.unit[Aliases].changes))
+                return _loop(node, picked, len(body.unit[AliasTable].changes))
     return node
 
 
@@ -127,21 +126,23 @@ def _places(body: Builder, node: ast.expr) -> list[ast.expr]:
     return items if named else []
 
 
-def _among(body: Builder, node: ast.expr) -> Picked | None:
+def _among(body: Builder, node: ast.expr) -> SelectedElements | None:
     """Like `_picked`, and for a display of places as well."""
     if not (places := _places(body, node)):
         return _picked(body, node)
     key, value = body.new_name(node, "key"), places[0]
     for at, one in enumerate(places[1:], 1):
         value = templates.written(f"A if K == {at} else B", node, A=one, K=key, B=value)
-    return Picked(node, templates.written(f"range({len(places)})", node), key, value, False)
+    return SelectedElements(
+        node, templates.written(f"range({len(places)})", node), key, value, False
+    )
 
 
-def _loop(node: ast.For, picked: Picked, since: int) -> ast.For:
+def _loop(node: ast.For, picked: SelectedElements, since: int) -> ast.For:
     first = templates.written("T = V", node.target, T=node.target, V=picked.value)
     key = edited(picked.key, ctx=ast.Store())
     made = edited(node, target=key, iter=picked.keys, body=[first, *node.body])
-    return noted(made, loop_sources.INDEXED, loop_sources.Indexed(picked.whole, since))
+    return noted(made, loop_sources.INDEXED, loop_sources.IndexedCollection(picked.whole, since))
 
 
 def _is_augmented(body: Builder, target: ast.expr) -> bool:
@@ -166,7 +167,7 @@ def _loops_over(body: Builder, name: str, node: ast.Assign) -> list[ast.For]:
     ]
 
 
-def _picked(body: Builder, node: ast.expr) -> Picked | None:
+def _picked(body: Builder, node: ast.expr) -> SelectedElements | None:
     written, whole, view = templates.written, node, ""
     if effects_of(body, node):
         return None
@@ -200,4 +201,4 @@ def _picked(body: Builder, node: ast.expr) -> Picked | None:
     key = body.new_name(node, "key")
     entry = noted(written("D[K]", node, D=whole, K=key), dict_reads.PRESENT, True)
     value = written("K, V", node, K=key, V=entry) if view == "items" else entry
-    return Picked(whole, keys, key, value, keyed)
+    return SelectedElements(whole, keys, key, value, keyed)

@@ -14,27 +14,27 @@ from typing import Any, cast
 from ...base.diagnostics import Code
 from ...declare import declarations
 from ...ir.nodes import Bind, Expr, Local, Stmt
-from ...schema.tables import Feature
+from ...schema.tables import SpecFeature
 from ...syntax import idioms, scopes
 from ...syntax.nodes import Comprehending
-from ...syntax.templates import N, edited, located, standing_for
+from ...syntax.templates import N, edited, located, substitute_for
 from ..analysis import callees, effects
 from ..analysis.aliases import elements_of, itself, may_be_live, roots_in
 from ..analysis.callees import helper_of
 from ..analysis.effects import (
     ANYWHERE,
     GUARD,
-    Effect,
+    WriteEffect,
     effects_of,
     is_property,
     own_effects,
     position_of,
 )
 from ..checks import sharing
-from ..core import construct, names
-from ..core.alias_facts import Aliases, Facts
+from ..core import construct, symbols
+from ..core.alias_facts import AliasTable, Facts
 from ..core.builder import Builder
-from ..core.context import Constant, Skip
+from ..core.context import LoadTimeConstant, SkipStatement
 from ..dispatch import hooks
 from ..functions import assertions
 from ..functions.inlining import inline_effects
@@ -60,9 +60,9 @@ def _method(body: Builder, node: ast.Call) -> tuple[list[Stmt], Expr] | None:
 
 def sequenced(body: Builder, node: ast.stmt, out: list[Stmt]) -> ast.stmt:
     """Translate the effects inside a statement into `out`, and return the remaining statement."""
-    order = _Order(body, out)
+    order = _EffectHoister(body, out)
     node = hooks.as_stores(body, node)
-    if Feature.SPECIAL in body.shape.resolver.features:
+    if SpecFeature.SPECIAL in body.shape.resolver.features:
         node = hooks.special_statement(body, node)
     if isinstance(node, ast.For) and (loop := hooks.as_while(body, node, order.emit)):
         return loop
@@ -122,7 +122,7 @@ def conjuncts(body: Builder, test: ast.expr, out: list[Stmt]) -> Iterator[ast.ex
     """Split a test that ends the step into pure parts. The effects of each go to `out` first."""
     both = isinstance(test, ast.BoolOp) and isinstance(test.op, ast.And)
     for part in _operands(test) if both and effects_of(body, test) else [test]:
-        yield _Order(body, out).test(part)
+        yield _EffectHoister(body, out).test(part)
 
 
 def _store(name: ast.Name, value: ast.expr) -> ast.stmt:
@@ -148,7 +148,7 @@ def _replaced(node: N, new: dict[Any, ast.expr]) -> N:
     return edited(node, **{name: part(old) for name, old in ast.iter_fields(node)})
 
 
-class _Order:
+class _EffectHoister:
     """Rewrites one statement. `later` is always the effects between an operand and its use."""
 
     def __init__(self, body: Builder, out: list[Stmt]) -> None:
@@ -162,7 +162,7 @@ class _Order:
     def saved(self, node: ast.expr) -> ast.Name:
         name = self.body.new_name(node)
         self.emit(_store(name, node))
-        return standing_for(name, node)
+        return substitute_for(name, node)
 
     def unpacked(self, node: ast.expr) -> ast.Name:
         """Save the operand of `*` or `**`. Its elements are taken at once, so it is a copy."""
@@ -170,7 +170,7 @@ class _Order:
         local = self.body.expression(name)
         if isinstance(local, Local) and may_be_live(local.type):
             unit = self.body.unit
-            unit[Aliases].facts[local.name] = elements_of(unit, local) - itself(local.name)
+            unit[AliasTable].facts[local.name] = elements_of(unit, local) - itself(local.name)
         return name
 
     def inside(self, node: ast.expr) -> bool:
@@ -224,9 +224,11 @@ class _Order:
             whole = isinstance(value, ast.Call) and not isinstance(targets[0], ast.Tuple | ast.List)
             whole = whole and not _is_setdefault(self.body, value)
             return edited(node, value=self.call(value) if whole else self.pure(value))
-        stores = {Effect(n.id) for t in targets for n in ast.walk(t) if isinstance(n, ast.Name)}
+        stores = {
+            WriteEffect(n.id) for t in targets for n in ast.walk(t) if isinstance(n, ast.Name)
+        }
         value = self.pure(value)
-        shared = len(targets) > 1 and not all(names.in_state(self.body, one) for one in targets)
+        shared = len(targets) > 1 and not all(symbols.in_state(self.body, one) for one in targets)
         fresh = shared and not isinstance(value, ast.Constant)
         value = self.saved(value) if fresh else self.operand(value, {GUARD, *stores})
         for target in targets:
@@ -238,14 +240,14 @@ class _Order:
                 for one in targets
                 if not isinstance(one, ast.Name)
             )
-            ways = [at for path in paths if (at := names.position(self.body, path))]
-            sharing.note_chained(self.body, ways, node)
+            positions = [at for path in paths if (at := symbols.position(self.body, path))]
+            sharing.note_chained(self.body, positions, node)
         return located(ast.Pass(), node)
 
     def augmented(self, node: ast.AugAssign) -> ast.stmt:
         later = effects_of(self.body, node.value)
         target: ast.expr = node.target
-        if isinstance(target, ast.Name) and Effect(target.id) not in later:
+        if isinstance(target, ast.Name) and WriteEffect(target.id) not in later:
             return edited(node, value=self.pure(node.value))
         target = self.steps(target, later)
         read = edited(target, ctx=ast.Load())
@@ -279,7 +281,7 @@ class _Order:
 
     def pure(self, node: ast.expr) -> ast.expr:
         """Emit the effects of an expression, and return a pure expression for its value."""
-        return standing_for(self._pure(node), node)
+        return substitute_for(self._pure(node), node)
 
     def _pure(self, node: ast.expr) -> ast.expr:
         body = self.body
@@ -347,7 +349,7 @@ class _Order:
         for node in nodes:
             self.emit(node)
         if self.body.errors > errors:
-            raise Skip
+            raise SkipStatement
         return value
 
     def call(self, node: ast.expr) -> ast.expr:
@@ -380,17 +382,17 @@ class _Order:
             node = edited(node, func=self._looked_up(node.func, later))
         return self._with_operands(node, set())
 
-    def _looked_up(self, lookup: ast.Subscript, later: set[Effect]) -> ast.Subscript:
+    def _looked_up(self, lookup: ast.Subscript, later: set[WriteEffect]) -> ast.Subscript:
         """A function in a constant table. A missing key fails before the arguments have effects."""
         lookup = edited(lookup, slice=self.operand(lookup.slice, later))
         table = getattr(self.body.meaning(lookup.value), "value", None)
         if later and type(table) is dict:
             keys = self.body.new_name(lookup.value)
-            self.body.names[keys.id] = Constant(dict.fromkeys(table, 0))
+            self.body.names[keys.id] = LoadTimeConstant(dict.fromkeys(table, 0))
             self.saved(edited(lookup, value=keys))
         return lookup
 
-    def _with_operands(self, node: ast.expr, later: set[Effect]) -> ast.expr:
+    def _with_operands(self, node: ast.expr, later: set[WriteEffect]) -> ast.expr:
         old = _operands(node)
         pairs = zip(node.keys, node.values, strict=True) if isinstance(node, ast.Dict) else ()
         stars = {one: located(ast.Starred(one, ast.Load()), one) for key, one in pairs if not key}
@@ -398,18 +400,18 @@ class _Order:
         new = dict(zip(old, made, strict=True))
         return _replaced(node, new | {one: cast(ast.Starred, new[one]).value for one in stars})
 
-    def operands(self, nodes: Sequence[ast.expr], later: set[Effect]) -> list[ast.expr]:
+    def operands(self, nodes: Sequence[ast.expr], later: set[WriteEffect]) -> list[ast.expr]:
         each = [effects_of(self.body, node) for node in nodes]
         return [self.operand(node, later.union(*each[i + 1 :])) for i, node in enumerate(nodes)]
 
-    def operand(self, node: ast.expr, later: set[Effect]) -> ast.expr:
+    def operand(self, node: ast.expr, later: set[WriteEffect]) -> ast.expr:
         """A pure expression that keeps its value during the later effects."""
         node = self.pure(node)
         match node:
             case _ if not later:
                 return node
             case ast.Name():
-                return self.saved(node) if Effect(node.id) in later else node
+                return self.saved(node) if WriteEffect(node.id) in later else node
             case (
                 ast.Constant() | ast.Lambda() | ast.Call(func=ast.Name(id="set" | "empty"), args=[])
             ):
@@ -420,7 +422,7 @@ class _Order:
                 return self._with_operands(node, later)
         return node if self.body.meaning(node) is not None else self.saved(node)
 
-    def path(self, node: ast.expr, later: set[Effect]) -> ast.expr:
+    def path(self, node: ast.expr, later: set[WriteEffect]) -> ast.expr:
         """A receiver or a container. It stays a path, so the effects must leave it in its place."""
         body = self.body
         if body.is_call_of(node, declarations.choose):
@@ -450,14 +452,14 @@ class _Order:
 
     def _facts(self, root: object) -> Facts:
         found = self.body.names.get(root) if isinstance(root, str) else None
-        return self.body.unit[Aliases].facts.get(getattr(found, "name", ""), frozenset())
+        return self.body.unit[AliasTable].facts.get(getattr(found, "name", ""), frozenset())
 
     def _refuse(self, path: ast.expr) -> None:
         message = f"{ast.unparse(path)} may be replaced before this statement uses it"
         advice = "compute the operand on a line of its own: `value = ...`"
         self.body.fail(Code.ALIAS, message, path, advice)
 
-    def _is_hidden(self, node: ast.expr, later: set[Effect]) -> bool:
+    def _is_hidden(self, node: ast.expr, later: set[WriteEffect]) -> bool:
         """True if a property or a second name may hide that the effects replace a path."""
         body, (root, depth) = self.body, position_of(node)
         changed = effects.attributes_among(one.root for one in later)
@@ -469,7 +471,7 @@ class _Order:
         computed = isinstance(node, ast.Call) and helper_of(body, node.func) is not None
         return computed or is_property(body, node) or (depth > 0 and (through or named))
 
-    def steps(self, node: ast.expr, later: set[Effect]) -> ast.expr:
+    def steps(self, node: ast.expr, later: set[WriteEffect]) -> ast.expr:
         """A path with its keys and indexes evaluated."""
         match node:
             case ast.Subscript(value=inner, slice=index):

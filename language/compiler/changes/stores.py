@@ -14,8 +14,8 @@ from ...syntax.templates import edited, root_of
 from ..analysis import aliases, narrowing, ordering
 from ..analysis.loop_elements import LoopElements
 from ..checks import sharing
-from ..core import names
-from ..core.alias_facts import RESIZES, UNKNOWN, Aliases, Facts, LocalRoot, Position
+from ..core import symbols
+from ..core.alias_facts import RESIZES, UNKNOWN, AliasTable, Facts, LocalRoot, Position
 from ..core.builder import Builder
 from ..core.typing_rules import describe, join
 from ..dispatch import blocks
@@ -46,54 +46,56 @@ def store(
     `gains` are the facts of the objects that the change puts in; by default, those of the value.
     """
     unit = body.unit
-    if names.in_state(body, target):
-        unit[Aliases].gains = aliases.elements_of(unit, value) if gains is None else gains
+    if symbols.in_state(body, target):
+        unit[AliasTable].gains = aliases.elements_of(unit, value) if gains is None else gains
         try:
             return store_in_state(body, target, value, node)
         finally:
-            unit[Aliases].gains = None
+            unit[AliasTable].gains = None
     root = root_of(target)
     if not isinstance(root, ast.Name) or not isinstance(body.names.get(root.id), Expr):
         body.expression(root)
         advice = "keep it in a local or a state variable"
         body.fail(Code.EFFECT, "only state variables and locals can be changed", target, advice)
-    at = names.position(body, target)
-    at = unit[Aliases].writing if unit[Aliases].writing[:1] == at[:1] else (*at, RESIZES)
+    at = symbols.position(body, target)
+    at = unit[AliasTable].writing if unit[AliasTable].writing[:1] == at[:1] else (*at, RESIZES)
     local = path_aliases.require_own(body, root, max(0, len(at) - 2))
     if gains is None:
         gains = aliases.facts_of(unit, value) - aliases.itself(local.name)
     elif LocalRoot(local.name) in gains:  # One of its own parts may now be there twice.
         gains |= {UNKNOWN}
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     while isinstance(target, ast.Subscript | ast.Attribute):
         ordering.require_fixed(body, value, node)
         value, target = _with_part(block, target, value), target.value
     return [*block.out, _rebound(block, local, value, at, gains)]
 
 
-def _rebound(block: blocks.Block, local: Local, value: Expr, at: Position, gains: Facts) -> Stmt:
+def _rebound(
+    block: blocks.PureBlock, local: Local, value: Expr, at: Position, gains: Facts
+) -> Stmt:
     body, unit = block.body, block.body.unit
     old = unit.type_of(local.name, local.type)
     if isinstance(value.type, SeqType) and value.type.capacity > getattr(old, "capacity", 0):
-        room = blocks.room_for(body, value.type.capacity)
-        value = block.fitted(value, replace(value.type, capacity=room))
+        capacity = blocks.capacity_for(body, value.type.capacity)
+        value = block.fitted(value, replace(value.type, capacity=capacity))
         unit.endless = True
-    unit[Aliases].changes.append((at, (*body.site, block.span)))
+    unit[AliasTable].changes.append((at, (*body.site, block.span)))
     aliases.note_change(unit, at, block.span)
     for turn in unit[LoopElements].around if aliases.roots_in(gains) else ():
         turn.note_gain(at[:1])
     sharing.check_change(body, at, block.node)
-    kept, before = dict(unit[Aliases].facts), unit[Aliases].facts.get(local.name, frozenset())
-    orders = dict(unit[Aliases].orders)
+    kept, before = dict(unit[AliasTable].facts), unit[AliasTable].facts.get(local.name, frozenset())
+    orders = dict(unit[AliasTable].orders)
     made = body.store_local(local.name, value, block.node)
     if unit.flow is not None:  # The change may be one of two, under a test.
         unit.flow[local.name] = join(old, unit.flow[local.name]) or unit.flow[local.name]
-    unit[Aliases].facts = {**kept, local.name: before | aliases.as_element(gains)}
-    unit[Aliases].orders = orders
+    unit[AliasTable].facts = {**kept, local.name: before | aliases.as_element(gains)}
+    unit[AliasTable].orders = orders
     ordering.note_local(unit, local.name, value)
     for name, found in body.names.items():
         if isinstance(found, Local) and (
-            found.name == local.name or found.name in unit[Aliases].stale
+            found.name == local.name or found.name in unit[AliasTable].stale
         ):
             known = body.narrowed.get(name)
             narrowing.forget(body, name)
@@ -101,7 +103,7 @@ def _rebound(block: blocks.Block, local: Local, value: Expr, at: Position, gains
     return made
 
 
-def _with_part(block: blocks.Block, target: ast.Subscript | ast.Attribute, part: Expr) -> Expr:
+def _with_part(block: blocks.PureBlock, target: ast.Subscript | ast.Attribute, part: Expr) -> Expr:
     """The container of a path, with another value at its last step."""
     body = block.body
     whole = read(body, target.value)

@@ -13,12 +13,12 @@ from itertools import product
 from ...base.diagnostics import Code
 from ...declare.computed import parts_of
 from ...ir.capacity import parts
-from ...ir.nodes import Expr, Refinement, Span
+from ...ir.nodes import Expr, Refinement, SourceSpan
 from ...ir.types import DictType, MapType, SeqType, SetType, Type, is_mutable, per_object
 from ...ir.unions import is_tagged
 from ...ir.walk import inner_types
 from ...schema.hashability import ADVICE, freezes
-from ...schema.tables import Feature
+from ...schema.tables import SpecFeature
 from ...syntax.scopes import parents_in
 from ..analysis import class_flow
 from ..analysis.aliases import is_range
@@ -27,14 +27,14 @@ from ..analysis.class_flow import (
     EITHER_SET,
     KEY,
     SCALARS,
-    Boxed,
-    ClassFlow,
-    ClassOrigins,
+    BoxedClass,
+    ClassFlowAnalysis,
+    CollectionOrigins,
     Facts,
 )
 from ..core.alias_facts import GROWS, RESIZES, Position
 from ..core.builder import Builder
-from ..core.context import Skip, Unit
+from ..core.context import CompileUnit, SkipStatement
 from ..dispatch import hooks
 
 _VIEWS = "dict_keys", "dict_values", "dict_items"
@@ -45,25 +45,25 @@ _UNHASHABLE = frozenset(
 )
 
 
-class Uses:
+class CollectionUses:
     """The uses of collections in one round."""
 
     def __init__(self) -> None:
-        self.checks: list[Callable[[ClassFlow], None]] = []
+        self.checks: list[Callable[[ClassFlowAnalysis], None]] = []
         self.has_views = False  # of dicts
         # Puts a list, set or dict into a mixed value.
-        self.boxes_mutable: Span | None = None
+        self.boxes_mutable: SourceSpan | None = None
         # Hashes a whole tuple that may hold a collection.
-        self.hashes_tagged: Span | None = None
+        self.hashes_tagged: SourceSpan | None = None
 
 
-def judge(unit: Unit, root: object) -> None:
+def judge(unit: CompileUnit, root: object) -> None:
     """Note an error for each use that is not allowed."""
-    flow = ClassFlow(
-        root.mapping if isinstance(root, Refinement) else root, unit[ClassOrigins].known
+    flow = ClassFlowAnalysis(
+        root.mapping if isinstance(root, Refinement) else root, unit[CollectionOrigins].known
     )
-    for use in unit[Uses].checks:
-        with contextlib.suppress(Skip):
+    for use in unit[CollectionUses].checks:
+        with contextlib.suppress(SkipStatement):
             use(flow)
 
 
@@ -78,8 +78,8 @@ def _has(kind: Type, wanted: tuple[type, ...]) -> bool:
     return not freezes(kind) and any(_has(one, wanted) for one in inner_types(kind))
 
 
-def _spelling(cls: str | Boxed) -> tuple[bool, str]:
-    return (False, cls.name) if isinstance(cls, Boxed) else (True, cls)
+def _spelling(cls: str | BoxedClass) -> tuple[bool, str]:
+    return (False, cls.name) if isinstance(cls, BoxedClass) else (True, cls)
 
 
 def _has_sequences(left: Type, right: Type) -> bool:
@@ -89,7 +89,7 @@ def _has_sequences(left: Type, right: Type) -> bool:
 def joined(body: Builder, left: Expr, right: Expr, node: ast.expr) -> None:
     """Note `left + right`."""
 
-    def use(flow: ClassFlow) -> None:
+    def use(flow: ClassFlowAnalysis) -> None:
         pairs = product(
             *(sorted(class_flow.outermost(flow.of(one)), key=_spelling) for one in (left, right))
         )
@@ -97,7 +97,7 @@ def joined(body: Builder, left: Expr, right: Expr, node: ast.expr) -> None:
             _require_same(body, one, other, "Python does not join {}", node)
 
     if _has_sequences(left.type, right.type):
-        body.unit[Uses].checks.append(use)
+        body.unit[CollectionUses].checks.append(use)
 
 
 def refuse_in_place(body: Builder, node: ast.AugAssign) -> None:
@@ -111,19 +111,19 @@ def refuse_in_place(body: Builder, node: ast.AugAssign) -> None:
 def rebound(body: Builder, old: Expr, node: ast.AugAssign) -> None:
     """Note a `|=` or its kind that is translated as making a new set."""
 
-    def use(flow: ClassFlow) -> None:
+    def use(flow: ClassFlowAnalysis) -> None:
         if EITHER_SET in class_flow.outermost(flow.of(old)):
             refuse_in_place(body, node)
 
-    if Feature.MIXED in body.shape.resolver.features:
-        body.unit[Uses].checks.append(use)
+    if SpecFeature.MIXED in body.shape.resolver.features:
+        body.unit[CollectionUses].checks.append(use)
 
 
 def compared(body: Builder, left: Expr, right: Expr, node: ast.expr) -> None:
     """Note a comparison."""
     hooks.require_equality(body, left.type, node)
     if _has_sequences(left.type, right.type):
-        body.unit[Uses].checks.append(
+        body.unit[CollectionUses].checks.append(
             lambda flow: _compare(body, flow.of(left), flow.of(right), node)
         )
 
@@ -143,10 +143,10 @@ def refuse_counters(body: Builder, left: Expr, right: Expr, node: ast.expr) -> N
 
 def searched(body: Builder, item: Expr, whole: Expr, node: ast.expr) -> None:
     """Note that an item is compared with the elements of a collection."""
-    if Feature.DICTS in body.shape.resolver.features:
+    if SpecFeature.DICTS in body.shape.resolver.features:
         refuse_counters(body, item, whole, node)
     if any(_has_sequences(item.type, one) for one in inner_types(whole.type)):
-        body.unit[Uses].checks.append(
+        body.unit[CollectionUses].checks.append(
             lambda flow: _compare(body, flow.of(item), class_flow.part(flow.of(whole), EACH), node)
         )
 
@@ -158,9 +158,9 @@ def _compare(body: Builder, left: Facts, right: Facts, node: ast.expr) -> None:
 
 
 def _require_same(
-    body: Builder, one: str | Boxed, other: str | Boxed, message: str, node: ast.expr
+    body: Builder, one: str | BoxedClass, other: str | BoxedClass, message: str, node: ast.expr
 ) -> None:
-    one, other = (name.name if isinstance(name, Boxed) else name for name in (one, other))
+    one, other = (name.name if isinstance(name, BoxedClass) else name for name in (one, other))
     one, other = ("tuple" if name == "NamedTuple" else name for name in (one, other))
     if {one, other} <= _SEQUENCES and (one != other or one == "dict_values"):
         advice = "give both one class, with `list(...)` or `tuple(...)`"
@@ -172,7 +172,7 @@ def _may_lack_hash(kind: Type) -> bool:
     return _has(kind, (SeqType, SetType, DictType, MapType))
 
 
-def _is_builtin(flow: ClassFlow, whole: Expr | None) -> bool:
+def _is_builtin(flow: ClassFlowAnalysis, whole: Expr | None) -> bool:
     return whole is None or not class_flow.outermost(flow.of(whole)).isdisjoint(
         ("set", "frozenset")
     )
@@ -183,13 +183,13 @@ def hashed(
 ) -> None:
     """Note a key, or an element of the set `whole`. A `lookup` takes a set for a frozenset."""
 
-    def use(flow: ClassFlow) -> None:
+    def use(flow: ClassFlowAnalysis) -> None:
         if _is_builtin(flow, whole):
             _require_hash(body, flow.of(item) - ({((), "set")} if lookup else set()), node)
             _note_tagged(body, item.type, flow.of(item), node)
 
     if _may_lack_hash(item.type):
-        body.unit[Uses].checks.append(use)
+        body.unit[CollectionUses].checks.append(use)
 
 
 def all_hashed(body: Builder, items: Expr, node: ast.expr, whole: Expr | None = None) -> None:
@@ -197,32 +197,32 @@ def all_hashed(body: Builder, items: Expr, node: ast.expr, whole: Expr | None = 
     kind = items.type
     step, inner = (KEY, (kind.key,)) if isinstance(kind, DictType) else (EACH, inner_types(kind))
 
-    def use(flow: ClassFlow) -> None:
+    def use(flow: ClassFlowAnalysis) -> None:
         if _is_builtin(flow, whole):
             _require_hash(body, class_flow.part(flow.of(items), step), node)
             for one in inner:
                 _note_tagged(body, one, class_flow.part(flow.of(items), step), node)
 
     if any(map(_may_lack_hash, inner)):
-        body.unit[Uses].checks.append(use)
+        body.unit[CollectionUses].checks.append(use)
 
 
 def _note_tagged(body: Builder, kind: Type, facts: Facts, node: ast.expr) -> None:
     whole = any(map(is_tagged, parts(kind))) and not isinstance(node, ast.Tuple)
-    if whole and any(isinstance(name, Boxed) for _, name in facts):
-        body.unit[Uses].hashes_tagged = body.span(node)
+    if whole and any(isinstance(name, BoxedClass) for _, name in facts):
+        body.unit[CollectionUses].hashes_tagged = body.span(node)
 
 
 def boxed(body: Builder, value: Expr, node: ast.expr) -> None:
     """Note a value that enters a mixed one, and loses its class there. See `identity.py`."""
 
-    def use(flow: ClassFlow) -> None:
+    def use(flow: ClassFlowAnalysis) -> None:
         if any(name in _UNHASHABLE for _, name in flow.of(value)):
-            body.unit[Uses].boxes_mutable = body.span(node)
+            body.unit[CollectionUses].boxes_mutable = body.span(node)
 
     user = parents_in(body.node).get(node) if body.in_function else None
     if _may_lack_hash(value.type) and ast.Compare not in (type(node), type(user)):
-        body.unit[Uses].checks.append(use)
+        body.unit[CollectionUses].checks.append(use)
 
 
 def _require_hash(body: Builder, facts: Facts, node: ast.expr) -> None:
@@ -249,27 +249,27 @@ def indexed(body: Builder, value: Expr, node: ast.expr) -> None:
         advice = f"write `sorted({ast.unparse(node)})`"
         body.fail(Code.TYPE, "this has no elements by position", node, advice)
 
-    def use(flow: ClassFlow) -> None:
+    def use(flow: ClassFlowAnalysis) -> None:
         if "dict_values" in class_flow.outermost(flow.of(value)):
             refuse()
 
     if isinstance(value.type, SetType | DictType):
         refuse()
-    if body.unit[Uses].has_views:
-        body.unit[Uses].checks.append(use)
+    if body.unit[CollectionUses].has_views:
+        body.unit[CollectionUses].checks.append(use)
 
 
 def stored(body: Builder, value: Expr, node: ast.AST) -> None:
     """Note a value that goes into the state."""
 
-    def use(flow: ClassFlow) -> None:
+    def use(flow: ClassFlowAnalysis) -> None:
         if any(name in _VIEWS for _, name in flow.of(value)):
             message = "a view follows later changes of its dict, so it cannot be stored"
             advice = "take a copy: `set(d.keys())` or `sorted(d.values())`"
             body.fail(Code.ALIAS, message, node, advice)
 
-    if body.unit[Uses].has_views:
-        body.unit[Uses].checks.append(use)
+    if body.unit[CollectionUses].has_views:
+        body.unit[CollectionUses].checks.append(use)
 
 
 def recast(body: Builder, at: Position, kind: Type, value: Expr, node: ast.AST) -> None:
@@ -282,7 +282,7 @@ def recast(body: Builder, at: Position, kind: Type, value: Expr, node: ast.AST) 
         message = f"{name} would hold a list in place of a range, which Python tells apart"
         body.fail(Code.TYPE, message, node, f"write `list(range(...))` wherever {name} is set")
 
-    def use(flow: ClassFlow) -> None:
+    def use(flow: ClassFlowAnalysis) -> None:
         new = [one for one in flow.of(value) if one[0] or not in_place]
         for (here, one), (there, other) in product(
             sorted(class_flow.declared(kind), key=str), sorted(new, key=str)
@@ -300,7 +300,7 @@ def recast(body: Builder, at: Position, kind: Type, value: Expr, node: ast.AST) 
 
     plain = not in_place and any(one in _SEQUENCES for _, one in class_flow.declared(kind))
     if inferred or plain:
-        body.unit[Uses].checks.append(use)
+        body.unit[CollectionUses].checks.append(use)
 
 
 def _has_range(body: Builder, name: str, stored: ast.AST) -> bool:

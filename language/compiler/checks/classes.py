@@ -19,7 +19,7 @@ from ..analysis import class_flow
 from ..analysis.class_flow import OWN, Origin
 from ..core.builder import Builder
 from . import class_uses
-from .class_uses import Uses
+from .class_uses import CollectionUses
 
 TRACKED = frozenset({SeqType, SetType, RecordType, DictType, MapType})
 
@@ -63,7 +63,7 @@ def _origin(body: Builder, node: ast.expr) -> Origin:
             return _operands(body, left, right)
         case ast.Call(ast.Attribute(whole, "keys" | "values" | "items" as view)):
             if any(isinstance(one.type, DictType) for one in _operands(body, whole)):
-                body.unit[Uses].has_views = True
+                body.unit[CollectionUses].has_views = True
                 return f"dict_{view}"
         case ast.Call(function):
             return _MAKERS.get(id(getattr(body.meaning(function), "value", None)), "")

@@ -15,21 +15,21 @@ from collections.abc import Iterator
 from functools import cached_property
 from itertools import islice, product
 
-from ...base.diagnostics import Code, Diagnostics
+from ...base.diagnostics import Code, DiagnosticSink
 from ...declare.computed import parts_of
 from ...declare.members import spec_classes
 from ...declare.records import has_identity
-from ...ir.nodes import Span
+from ...ir.nodes import SourceSpan
 from ...ir.types import Type
 from ...schema.hashability import ADVICE
-from ...schema.shape import Shape
-from ..core.alias_facts import Aliases, Root, local_of
+from ...schema.shape import SpecSchema
+from ..core.alias_facts import AliasTable, Root, local_of
 from ..core.builder import Builder
-from ..core.context import Unit
+from ..core.context import CompileUnit
 from ..core.typing_rules import is_table
 from . import sharing
-from .class_uses import Uses
-from .sharing import ConstantObjects, Stores
+from .class_uses import CollectionUses
+from .sharing import ConstantObjects, CopyingStores
 
 _ANEW = "build each value anew: `[[] for _ in ...]`, `copy.deepcopy(...)`, or a line for each"
 _BY_KEY = "keep the object in one place and its key or index in the other, or store a copy"
@@ -39,55 +39,55 @@ _OR_DECLARE = (
 )
 
 
-class Identities:
+class IdentityTests:
     """The forms of the objects that one round compares with `is`."""
 
     def __init__(self) -> None:
-        self.identified: dict[str, Span] = {}
+        self.identified: dict[str, SourceSpan] = {}
 
 
 def note_identity(body: Builder, kind: Type, node: ast.expr) -> None:
     """Note an `is` that compares places."""
-    body.unit[Identities].identified |= dict.fromkeys(sharing.own_forms(kind), body.span(node))
+    body.unit[IdentityTests].identified |= dict.fromkeys(sharing.own_forms(kind), body.span(node))
 
 
-class Ledger:
+class AliasingReport:
     """Collects, by the form of an object, the lines that share, compare and change it."""
 
-    def __init__(self, shape: Shape) -> None:
+    def __init__(self, shape: SpecSchema) -> None:
         self._shape = shape
-        self.start: Unit | None = None  # that of the `@start` methods
-        self._started: dict[tuple[str, str], Span] = {}  # by variable and form
-        self._possible: dict[str, Span] = {}
-        self._evident: dict[str, Span] = {}
-        self._identified: dict[str, Span] = {}
-        self._changed: dict[tuple[Root, str], Span] = {}  # by variable and form
+        self.start: CompileUnit | None = None  # that of the `@start` methods
+        self._started: dict[tuple[str, str], SourceSpan] = {}  # by variable and form
+        self._possible: dict[str, SourceSpan] = {}
+        self._evident: dict[str, SourceSpan] = {}
+        self._identified: dict[str, SourceSpan] = {}
+        self._changed: dict[tuple[Root, str], SourceSpan] = {}  # by variable and form
         self._constants: set[str] = set()  # the classes of which a constant holds objects
-        self._boxed: Span | None = None
-        self._hashed: Span | None = None
+        self._boxed: SourceSpan | None = None
+        self._hashed: SourceSpan | None = None
         self._inferred = shape.unannotated
 
     def note(self, body: Builder) -> None:
         """Take note of a translated unit."""
         unit = body.unit
-        self._boxed = self._boxed or unit[Uses].boxes_mutable
-        self._hashed = self._hashed or unit[Uses].hashes_tagged
-        self._identified |= unit[Identities].identified
+        self._boxed = self._boxed or unit[CollectionUses].boxes_mutable
+        self._hashed = self._hashed or unit[CollectionUses].hashes_tagged
+        self._identified |= unit[IdentityTests].identified
         self._constants |= unit[ConstantObjects].classes
-        for (site, forms, _), token in unit[Stores].tokens.items():
-            if len(unit[Aliases].places.get(token, ())) > 1:
+        for (site, forms, _), token in unit[CopyingStores].tokens.items():
+            if len(unit[AliasTable].places.get(token, ())) > 1:
                 self._possible |= dict.fromkeys(forms, site[-1])
                 evident = sharing.stays_twice(body, token, forms, starting=unit is self.start)
                 self._evident |= dict.fromkeys(forms if evident else (), site[-1])
                 if unit is self.start and (evident or sharing.may_repeat(unit, token)):
                     names = sharing.variables_with(unit, token) & self._inferred
                     self._started |= dict.fromkeys(product(names, forms), site[-1])
-        for at, site in dict(unit[Aliases].changes).items():
+        for at, site in dict(unit[AliasTable].changes).items():
             for end in range(2, len(at) + 1):
                 forms = sharing.forms_changed(body, at[:end])
                 self._changed |= {(at[0], form): site[-1] for form in forms}
 
-    def judge(self, sink: Diagnostics) -> None:
+    def judge(self, sink: DiagnosticSink) -> None:
         """Note an error for the first use that plain Python may answer in another way."""
         if self._boxed and self._hashed and not sink.all():
             message = f"this has no hash in Python if it holds the value of line {self._boxed.line}"
@@ -101,7 +101,7 @@ class Ledger:
             )
             sink.error(Code.ALIAS, message, span, advice if store else _ANEW)
 
-    def _conflicts(self) -> Iterator[tuple[str, Span, Span | None]]:
+    def _conflicts(self) -> Iterator[tuple[str, SourceSpan, SourceSpan | None]]:
         for form, span in sorted(self._identified.items()):
             if form in self._possible or self._starts_shared(form, *self._shape.variables):
                 yield "compares", span, self._possible.get(form)
@@ -141,7 +141,7 @@ class Ledger:
         return Counter(map(id, list(parts_of(every))))
 
 
-def _locals_first(change: tuple[tuple[Root, str], Span]) -> tuple[bool, str, str]:
+def _locals_first(change: tuple[tuple[Root, str], SourceSpan]) -> tuple[bool, str, str]:
     (root, form), _ = change
     return isinstance(root, str), local_of(root) or str(root), form
 

@@ -2,7 +2,7 @@
 
 After `self.a = self.b`, plain Python has one list in two places. Each such store gets a token,
 which stands for the objects that it copied. The token is a root of the locals that may hold them,
-and `Aliases.places` lists their places in the state. A change of such an object is refused if it
+and `AliasTable.places` lists their places in the state. A change of such an object is refused if it
 has two places, and otherwise makes those locals stale.
 
 Keys are not told apart. Objects at one place are told apart by their form: the class, and how
@@ -15,7 +15,7 @@ import ast
 from collections.abc import Iterable, Iterator
 
 from ...base.diagnostics import Code
-from ...ir.nodes import Apply, Expr, Key, Local, Op, Path, Span, Var
+from ...ir.nodes import Apply, Expr, Key, Local, Op, Path, SourceSpan, Var
 from ...ir.types import (
     DictType,
     MapType,
@@ -38,18 +38,18 @@ from ..core.alias_facts import (
     STORED,
     UNKNOWN,
     UNLINKED,
-    Aliases,
+    AliasOfLocal,
+    AliasTable,
+    CopiedObjects,
     Fact,
     Facts,
     LocalRoot,
     Position,
-    SameAs,
-    Token,
     in_variable,
     local_of,
 )
 from ..core.builder import Builder
-from ..core.context import Unit
+from ..core.context import CompileUnit
 from ..core.ir_paths import bare, path_of
 from ..core.typing_rules import has_blank, without_none
 from . import class_uses
@@ -59,14 +59,14 @@ Forms = frozenset[str]
 _ELSEWHERE: Position = (UNKNOWN,)  # a constant, or another key of a place that is listed
 
 
-class Stores:
+class CopyingStores:
     """The stores of one round that have copied an object."""
 
     def __init__(self) -> None:
         # By site, forms and part.
-        self.tokens: dict[tuple[tuple[Span, ...], Forms, int], Token] = {}
+        self.tokens: dict[tuple[tuple[SourceSpan, ...], Forms, int], CopiedObjects] = {}
         # The places of each token, with the number of changes at the store.
-        self.homes: dict[Token, dict[Position, int]] = {}
+        self.homes: dict[CopiedObjects, dict[Position, int]] = {}
         # The new and old forms of the values that were rebuilt.
         self.conversions: set[tuple[Forms, Forms]] = set()
 
@@ -158,16 +158,16 @@ def forms_changed(body: Builder, at: Position) -> Forms:
     return frozenset().union(*(own_forms(kind, declared=in_variable(at)) for kind in kinds))
 
 
-def _with_converted(unit: Unit, forms: Forms) -> Forms:
+def _with_converted(unit: CompileUnit, forms: Forms) -> Forms:
     """Some forms, and those that the same objects had before `converted`."""
-    return forms.union(*(old for new, old in unit[Stores].conversions if new & forms))
+    return forms.union(*(old for new, old in unit[CopyingStores].conversions if new & forms))
 
 
-def _tokens(unit: Unit, forms: Forms) -> list[Token]:
+def _tokens(unit: CompileUnit, forms: Forms) -> list[CopiedObjects]:
     return [
         one
-        for one in unit[Stores].tokens.values()
-        if one.forms & forms and one in unit[Aliases].places
+        for one in unit[CopyingStores].tokens.values()
+        if one.forms & forms and one in unit[AliasTable].places
     ]
 
 
@@ -179,27 +179,27 @@ def _overlap(places: Iterable[Position], others: Iterable[Position]) -> bool:
     return any(_is_within(a, b) or _is_within(b, a) for a in places for b in others)
 
 
-def _give(unit: Unit, token: Token, roots: Facts) -> None:
+def _give(unit: CompileUnit, token: CopiedObjects, roots: Facts) -> None:
     """Add a token to the locals among some roots, and to those that share with them."""
-    for local, facts in unit[Aliases].facts.items():
+    for local, facts in unit[AliasTable].facts.items():
         if LocalRoot(local) in roots or facts & roots:
-            unit[Aliases].facts[local] = facts | {token}
+            unit[AliasTable].facts[local] = facts | {token}
 
 
-def _is_one_object(unit: Unit, roots: Facts, forms: Forms) -> bool:
+def _is_one_object(unit: CompileUnit, roots: Facts, forms: Forms) -> bool:
     """True if some roots are only names of an object, and no collections that it may come from."""
-    names = (root for root in roots if not isinstance(root, Token))
+    names = (root for root in roots if not isinstance(root, CopiedObjects))
     kinds = (unit.types.get(local_of(name)) for name in names)
     return all(kind and own_forms(kind) & forms for kind in kinds)
 
 
-class _Store:
+class _StateWrite:
     """One store into the state. `old` is the place whose contents it replaces, if that is sure."""
 
     def __init__(self, body: Builder, node: ast.AST, old: Position) -> None:
         self.unit, self.old = body.unit, old
         self.site = (*body.site, body.span(node))
-        self.before = dict(body.unit[Aliases].places)
+        self.before = dict(body.unit[AliasTable].places)
         self.parts = 0
         self.stored: Expr | None = None
 
@@ -225,15 +225,15 @@ class _Store:
                 return None
         facts, path = aliases.facts_of(unit, value), aliases.path_of(unit, value)
         self.stored = value
-        ways = aliases.positions(path) if path else []
-        names: set[Fact] = {fact.local for fact in facts if isinstance(fact, SameAs)}
-        names |= {fact for fact in facts if names and isinstance(fact, Token)}
+        places = aliases.positions(path) if path else []
+        names: set[Fact] = {fact.local for fact in facts if isinstance(fact, AliasOfLocal)}
+        names |= {fact for fact in facts if names and isinstance(fact, CopiedObjects)}
         own = facts if SAME in facts else frozenset(names)
-        self.objects(at, own_forms(kind, declared=True), own, ways)
-        return self.objects(at, _inner(kind, declared=True), facts, ways)
+        self.objects(at, own_forms(kind, declared=True), own, places)
+        return self.objects(at, _inner(kind, declared=True), facts, places)
 
     def objects(
-        self, at: Position, forms: Forms, facts: Facts, ways: Iterable[Position] = ()
+        self, at: Position, forms: Forms, facts: Facts, places: Iterable[Position] = ()
     ) -> None:
         """Record that a position gets objects of some forms, which the roots of `facts` hold."""
         unit, roots, here = self.unit, aliases.roots_in(facts), at
@@ -241,50 +241,50 @@ class _Store:
             return
         forms = _with_converted(unit, forms)
         sources = {
-            way
+            place
             for root in roots
             if isinstance(root, str)
-            for way in [way for way in ways if way[0] == root] or [(root,)]
+            for place in [place for place in places if place[0] == root] or [(root,)]
         }
         for token in _tokens(unit, forms):
-            if token in roots or _overlap(unit[Aliases].places[token], sources):
+            if token in roots or _overlap(unit[AliasTable].places[token], sources):
                 moved = here == self.old and here in sources and token in self.before
-                twice = not moved and _overlap(unit[Aliases].places[token], [here])
-                unit[Aliases].places[token] |= {_ELSEWHERE if twice else here}
+                twice = not moved and _overlap(unit[AliasTable].places[token], [here])
+                unit[AliasTable].places[token] |= {_ELSEWHERE if twice else here}
                 again = twice and token in roots and _is_one_object(unit, roots, forms)
-                unit[Stores].homes[token][_ELSEWHERE if again else here] = len(
-                    unit[Aliases].changes
+                unit[CopyingStores].homes[token][_ELSEWHERE if again else here] = len(
+                    unit[AliasTable].changes
                 )
             elif _overlap(self.before.get(token, ()), sources):
-                unit[Aliases].places[token] |= {here}
+                unit[AliasTable].places[token] |= {here}
         sources = {one for one in sources if not (self.old and _is_within(one, self.old))}
         if UNKNOWN in roots or here in sources:
             sources.add(_ELSEWHERE)
         self.parts += 1
-        token = unit[Stores].tokens.setdefault(
-            (self.site, forms, self.parts), Token(len(unit[Stores].tokens), forms)
+        token = unit[CopyingStores].tokens.setdefault(
+            (self.site, forms, self.parts), CopiedObjects(len(unit[CopyingStores].tokens), forms)
         )
-        unit[Stores].homes.setdefault(token, {})[here] = len(unit[Aliases].changes)
+        unit[CopyingStores].homes.setdefault(token, {})[here] = len(unit[AliasTable].changes)
         for turn in unit[loop_elements.LoopElements].around:
             turn.note_store(token, at, self.stored)
         _give(unit, token, roots - {UNKNOWN})
-        unit[Aliases].places[token] = (
-            unit[Aliases].places.get(token, frozenset()) | sources | {here}
+        unit[AliasTable].places[token] = (
+            unit[AliasTable].places.get(token, frozenset()) | sources | {here}
         )
         for local in map(local_of, roots):
             if (
-                local in unit[Aliases].facts
+                local in unit[AliasTable].facts
                 and local in unit.types
                 and own_forms(unit.types[local]) & forms
             ):
-                unit[Aliases].facts[local] |= {STORED}
+                unit[AliasTable].facts[local] |= {STORED}
 
 
 def converted(body: Builder, old: Expr, new: Expr, kind: Type, node: ast.expr) -> Expr:
     """A value that was rebuilt for the type `kind`. To Python it is still the old object."""
     if aliases.is_new(body.unit, old):
         return new
-    body.unit[Stores].conversions.add((own_forms(kind), own_forms(old.type)))
+    body.unit[CopyingStores].conversions.add((own_forms(kind), own_forms(old.type)))
     return aliases.marked(body, new, node, aliases.facts_of(body.unit, old))
 
 
@@ -316,59 +316,59 @@ def note_store(body: Builder, at: Position, kind: Type, value: Expr, node: ast.A
     if not forms_in(kind, declared=True):
         return
     unit, in_place = body.unit, at[-1] in (GROWS, RESIZES)
-    store = _Store(body, node, () if in_place or ITEM in at else at)
+    store = _StateWrite(body, node, () if in_place or ITEM in at else at)
     for token in _tokens(unit, forms_in(kind)) if store.old else ():
-        if gone := {one for one in unit[Aliases].places[token] if _is_within(one, store.old)}:
-            unit[Aliases].places[token] -= gone
+        if gone := {one for one in unit[AliasTable].places[token] if _is_within(one, store.old)}:
+            unit[AliasTable].places[token] -= gone
             _give(unit, token, frozenset(at[:1]))
-    if in_place and (gains := unit[Aliases].gains) is not None:
+    if in_place and (gains := unit[AliasTable].gains) is not None:
         store.objects(at[:-1], _inner(kind, declared=True), gains)
     else:
         store.value(at[:-1] if in_place else at, kind, value)
 
 
-def note_chained(body: Builder, ways: list[Position], node: ast.AST) -> None:
+def note_chained(body: Builder, places: list[Position], node: ast.AST) -> None:
     """Record `self.a = self.b = []`, where the display is translated once for each target."""
-    store = _Store(body, node, ())
-    for at in ways if len(ways) > 1 else ():
+    store = _StateWrite(body, node, ())
+    for at in places if len(places) > 1 else ():
         if in_variable(at):
             for kind in _kinds_at(body, at):
                 store.objects(at, forms_in(kind, declared=True), frozenset({UNKNOWN}))
 
 
-def _give_tokens(unit: Unit, local: str, kind: Type, ways: list[Position]) -> None:
+def _give_tokens(unit: CompileUnit, local: str, kind: Type, places: list[Position]) -> None:
     """Give an element that was removed from some positions the tokens that it had there."""
     for token in _tokens(unit, forms_in(kind)):
-        if _overlap(unit[Aliases].places[token], ways):
-            unit[Aliases].facts[local] |= {token}
-    roots = {way[0] for way in ways}
-    for other, facts in unit[Aliases].facts.items():
+        if _overlap(unit[AliasTable].places[token], places):
+            unit[AliasTable].facts[local] |= {token}
+    roots = {place[0] for place in places}
+    for other, facts in unit[AliasTable].facts.items():
         if other != local and facts & roots and forms_in(unit.types.get(other, kind)):
-            unit[Aliases].facts[other] = facts | {LocalRoot(local)}
+            unit[AliasTable].facts[other] = facts | {LocalRoot(local)}
 
 
-def may_be_twice(unit: Unit, kind: Type) -> bool:
+def may_be_twice(unit: CompileUnit, kind: Type) -> bool:
     """True if the step may have put an object of a type in two places."""
-    return any(len(unit[Aliases].places[token]) > 1 for token in _tokens(unit, own_forms(kind)))
+    return any(len(unit[AliasTable].places[token]) > 1 for token in _tokens(unit, own_forms(kind)))
 
 
-def variables_with(unit: Unit, token: Token) -> set[str]:
+def variables_with(unit: CompileUnit, token: CopiedObjects) -> set[str]:
     """The variables that may hold the objects of a token."""
-    return {str(one[0]) for one in unit[Aliases].places[token] - {_ELSEWHERE}}
+    return {str(one[0]) for one in unit[AliasTable].places[token] - {_ELSEWHERE}}
 
 
-def may_repeat(unit: Unit, token: Token) -> bool:
+def may_repeat(unit: CompileUnit, token: CopiedObjects) -> bool:
     """True if a constant or another key may hold the objects of a token, as in `[[0]] * 3`."""
-    return _ELSEWHERE in unit[Aliases].places[token]
+    return _ELSEWHERE in unit[AliasTable].places[token]
 
 
-def stays_twice(body: Builder, token: Token, forms: Forms, *, starting: bool) -> bool:
+def stays_twice(body: Builder, token: CopiedObjects, forms: Forms, *, starting: bool) -> bool:
     """True if a step leaves objects in two places, unless it may have moved them out of one."""
     unit = body.unit
-    homes = unit[Stores].homes[token]
+    homes = unit[CopyingStores].homes[token]
     losses = [
         (at, index)
-        for index, (at, _) in enumerate(unit[Aliases].changes)
+        for index, (at, _) in enumerate(unit[AliasTable].changes)
         if at[-1] != GROWS and not forms_changed(body, at) & forms
     ]
 
@@ -381,46 +381,52 @@ def stays_twice(body: Builder, token: Token, forms: Forms, *, starting: bool) ->
             later = [at for at in later if ITEM in at or RESIZES in at]
         return not _overlap([place], [at[:-1] if at[-1] == RESIZES else at for at in later])
 
-    return sum(map(keeps, unit[Aliases].places[token])) > 1
+    return sum(map(keeps, unit[AliasTable].places[token])) > 1
 
 
 def holds(body: Builder, local: str, at: Position) -> bool:
     """True if a change in the state may be one of the object that a local was stored from."""
     unit = body.unit
     tokens = _tokens(unit, forms_changed(body, at))
-    own = unit[Aliases].facts.get(local, ())
-    return any(one in own and _overlap(unit[Aliases].places[one], [at]) for one in tokens)
+    own = unit[AliasTable].facts.get(local, ())
+    return any(one in own and _overlap(unit[AliasTable].places[one], [at]) for one in tokens)
 
 
 def check_change(body: Builder, at: Position, node: ast.AST) -> None:
     """Refuse a change in place that plain Python would show in another part of the state."""
     unit = body.unit
-    forms = _with_converted(unit, forms_changed(body, at)) if unit[Stores].tokens else frozenset()
-    held = unit[Aliases].facts.get(local_of(at[0]), frozenset())
+    forms = (
+        _with_converted(unit, forms_changed(body, at))
+        if unit[CopyingStores].tokens
+        else frozenset()
+    )
+    held = unit[AliasTable].facts.get(local_of(at[0]), frozenset())
     for token in _tokens(unit, forms):
         if any(token in turn.apart() for turn in unit[loop_elements.LoopElements].around):
             continue
-        places = unit[Aliases].places[token]
+        places = unit[AliasTable].places[token]
         if token not in held and not any(_is_within(at[:-1], one) for one in places):
             continue
         if len(places) > 1:
             _refuse(
                 body,
-                next(key[0][-1] for key, name in unit[Stores].tokens.items() if name == token),
+                next(
+                    key[0][-1] for key, name in unit[CopyingStores].tokens.items() if name == token
+                ),
                 node,
             )
-        for local, facts in unit[Aliases].facts.items():
+        for local, facts in unit[AliasTable].facts.items():
             kind = unit.types.get(local)
             if (
                 token in facts
                 and LocalRoot(local) != at[0]
                 and (not kind or has_blank(kind) or forms_in(kind) & forms)
             ):
-                unit[Aliases].stale[local] = body.span(node)
-                unit[Aliases].facts[local] = facts | {SAME}
+                unit[AliasTable].stale[local] = body.span(node)
+                unit[AliasTable].facts[local] = facts | {SAME}
 
 
-def _refuse(body: Builder, stored: Span, node: ast.AST) -> None:
+def _refuse(body: Builder, stored: SourceSpan, node: ast.AST) -> None:
     message = (
         f"this changes an object that line {stored.line} may have put in two places: "
         "Python would change both, but the state keeps copies"
@@ -432,14 +438,14 @@ def _refuse(body: Builder, stored: Span, node: ast.AST) -> None:
     body.fail(Code.ALIAS, message, node, advice)
 
 
-def note_taken(unit: Unit, taken: Local, source: Expr) -> None:
+def note_taken(unit: CompileUnit, taken: Local, source: Expr) -> None:
     """Record that a local has an element which was removed from a list."""
     path = aliases.path_of(unit, source)
-    if path is not None and taken.name in unit[Aliases].facts:
+    if path is not None and taken.name in unit[AliasTable].facts:
         others = aliases.roots_in(aliases.facts_of(unit, path)) - {
             at[0] for at in aliases.positions(path)
         }
-        unit[Aliases].facts[taken.name] = aliases.declared(taken.type).union(
+        unit[AliasTable].facts[taken.name] = aliases.declared(taken.type).union(
             others, [UNLINKED], others and [SAME]
         )
         _give_tokens(unit, taken.name, taken.type, aliases.positions(path))

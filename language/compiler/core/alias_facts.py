@@ -9,14 +9,14 @@ from collections.abc import Iterable
 from enum import Enum, auto
 from typing import NamedTuple
 
-from ...ir.nodes import Expr, Span
+from ...ir.nodes import Expr, SourceSpan
 
 
-class Trait(Enum):
+class AliasTrait(Enum):
     """A fact without details."""
 
     SAME = auto()  # the object itself, not only an element, has another name
-    UNLINKED = auto()  # the local may be another path than that of its `Link`, or none
+    UNLINKED = auto()  # the local may be another path than that of its `AliasOfPath`, or none
     FROZEN = auto()  # it cannot be changed in place
     CHANGEABLE = auto()  # it is not known to be a tuple or a frozenset
     STORED = auto()  # the state has taken a copy of it
@@ -27,7 +27,7 @@ class Trait(Enum):
     __hash__ = object.__hash__  # much faster than that of `Enum`
 
 
-SAME, UNLINKED, FROZEN, CHANGEABLE, STORED, DEQUE, VIEW, CONVERTED = Trait
+SAME, UNLINKED, FROZEN, CHANGEABLE, STORED, DEQUE, VIEW, CONVERTED = AliasTrait
 
 
 class LocalRoot(NamedTuple):
@@ -41,28 +41,28 @@ UNKNOWN = LocalRoot("", former=True)
 """A root that never changes: a constant, or another element of the same list."""
 
 
-class Token(NamedTuple):
+class CopiedObjects(NamedTuple):
     """The objects of some forms that one store has copied into the state. See `sharing.py`."""
 
     number: int
     forms: frozenset[str]
 
 
-class SameAs(NamedTuple):
+class AliasOfLocal(NamedTuple):
     """The object itself is that of a local."""
 
     local: LocalRoot
 
 
-class Link(NamedTuple):
-    """The local is exactly the path `Aliases.links[number]`."""
+class AliasOfPath(NamedTuple):
+    """The local is exactly the path `AliasTable.links[number]`."""
 
     number: int
 
 
-Root = str | LocalRoot | Token
+Root = str | LocalRoot | CopiedObjects
 """A string is the name of a variable."""
-Fact = Root | Trait | SameAs | Link
+Fact = Root | AliasTrait | AliasOfLocal | AliasOfPath
 Facts = frozenset[Fact]
 Position = tuple[Root, ...]
 
@@ -72,12 +72,12 @@ ITEM, GROWS, RESIZES = "[]", "+", "*"
 
 def is_link(fact: Fact) -> bool:
     """True for a fact about the path that a local stands for."""
-    return fact is UNLINKED or type(fact) is Link
+    return fact is UNLINKED or type(fact) is AliasOfPath
 
 
 def has_other_name(facts: Iterable[Fact]) -> bool:
     """True if some facts say that the object itself has another name."""
-    return any(fact is SAME or type(fact) is SameAs for fact in facts)
+    return any(fact is SAME or type(fact) is AliasOfLocal for fact in facts)
 
 
 def in_variable(at: Position) -> bool:
@@ -90,7 +90,7 @@ def local_of(root: Fact) -> str:
     return root.name if isinstance(root, LocalRoot) and not root.former else ""
 
 
-class Order(Enum):
+class OrderFact(Enum):
     """A fact about the order of a collection. See `ordering.py`."""
 
     FIXED = auto()
@@ -101,20 +101,20 @@ class Order(Enum):
     __hash__ = object.__hash__
 
 
-class Aliases:
+class AliasTable:
     """The second names and the changes of one round. Branches merge the first three by union."""
 
     def __init__(self) -> None:
         self.facts: dict[str, Facts] = {}  # by local
-        self.orders: dict[str, frozenset[Order]] = {}  # by local
-        self.places: dict[Token, frozenset[Position]] = {}
+        self.orders: dict[str, frozenset[OrderFact]] = {}  # by local
+        self.places: dict[CopiedObjects, frozenset[Position]] = {}
         # The locals whose object was changed since, with the place of that.
-        self.stale: dict[str, Span | None] = {}
+        self.stale: dict[str, SourceSpan | None] = {}
         self.links: list[Expr] = []
-        self.linked: dict[Root, set[Link]] = {}  # those that read a root
+        self.linked: dict[Root, set[AliasOfPath]] = {}  # those that read a root
         self.marks: dict[int, tuple[Expr, Facts]] = {}  # NOTE(marks)
         # All changed positions, with their sites.
-        self.changes: list[tuple[Position, tuple[Span, ...]]] = []
+        self.changes: list[tuple[Position, tuple[SourceSpan, ...]]] = []
         self.removed: set[str] = set()  # the locals that took a `pop`
         self.writing: Position = ()  # the position that the statement at hand changes
         self.gains: Facts | None = None  # the facts of what that statement puts in

@@ -16,31 +16,31 @@ from itertools import count
 from types import CodeType
 from typing import Any, ClassVar, NoReturn
 
-from ...base.diagnostics import Code, Diagnostics
-from ...declare.computed import Computed
+from ...base.diagnostics import Code, DiagnosticSink
+from ...declare.computed import ComputedDefault
 from ...declare.members import AnnotationError, evaluated
 from ...declare.records import has_identity, own_method
 from ...ir.capacity import parts
-from ...ir.nodes import Binder, Expr, Local, Op, Span, Stmt
+from ...ir.nodes import Binder, Expr, Local, Op, SourceSpan, Stmt
 from ...ir.types import RecordType, Type
-from ...schema.shape import Shape
+from ...schema.shape import SpecSchema
 from ...syntax import imports
 from ...syntax.scopes import assigned_names
-from ...syntax.source import SourceFile, Sources
+from ...syntax.source import SourceCache, SourceFile
 from ...syntax.templates import BUILTIN, located
 from ...values.tuples import is_record_class
 from .context import (
-    Constant,
-    Loop,
-    Lost,
-    Matched,
+    AnalysisStates,
+    CompileUnit,
+    LazyIterable,
+    LoadTimeConstant,
+    LoopContext,
     Meaning,
-    Restart,
-    Skip,
-    SpecObject,
-    States,
-    Stream,
-    Unit,
+    OutOfScopeName,
+    PatternMatch,
+    Retranslate,
+    SkipStatement,
+    SpecReference,
 )
 from .typing_rules import is_address, is_table
 
@@ -57,10 +57,10 @@ class Builder(abc.ABC):
 
     in_function: ClassVar[bool] = True  # False for a declaration, which has no `node`
 
-    shape: Shape
-    sources: Sources
-    sink: Diagnostics
-    unit: Unit
+    shape: SpecSchema
+    sources: SourceCache
+    sink: DiagnosticSink
+    unit: CompileUnit
     function: Callable[..., Any]
     owner: type | None
     file: SourceFile
@@ -73,16 +73,18 @@ class Builder(abc.ABC):
     tested: bool = False  # the caller uses only the truth of the result
     # Locals that `sequencing` has introduced, with the expressions that they stand for.
     interim: dict[str, ast.expr] = dataclasses.field(default_factory=dict)
-    stale_at_return: dict[str, Span | None] = dataclasses.field(default_factory=dict)
+    stale_at_return: dict[str, SourceSpan | None] = dataclasses.field(default_factory=dict)
     # For each iterator that is returned as a list: it may fail. None if the caller takes none.
     iterators: list[bool] | None = None
-    site: tuple[Span, ...] = ()  # the calls that lead here
-    loop: Loop | None = None  # the innermost loop with jumps
-    states: States = dataclasses.field(default_factory=States)  # of analyses, for this function
+    site: tuple[SourceSpan, ...] = ()  # the calls that lead here
+    loop: LoopContext | None = None  # the innermost loop with jumps
+    states: AnalysisStates = dataclasses.field(
+        default_factory=AnalysisStates
+    )  # of analyses, for this function
     errors: int = 0  # statements that were given up
     failed: set[str] = dataclasses.field(default_factory=set)  # what those store to, or narrow
 
-    def span(self, node: ast.AST) -> Span:
+    def span(self, node: ast.AST) -> SourceSpan:
         """The place of a node."""
         return self.file.spans.get(node) or self.file.span(node)
 
@@ -95,7 +97,7 @@ class Builder(abc.ABC):
             self.sink.error(code, self.in_source(message), self.span(node), self.in_source(advice))
         if self.unit.lost is not None and self.in_function and self._is_made_up(node):
             self.unit.obscure.add(self.span(node))
-        raise Skip
+        raise SkipStatement
 
     def _is_made_up(self, node: ast.AST) -> bool:
         """True for syntax with an address in it, or a name that is none of the author's."""
@@ -125,7 +127,7 @@ class Builder(abc.ABC):
         text = self.in_source(ast.unparse(node)).replace('"', "'").replace("\\", "")
         return f"`{text}`"
 
-    def global_value(self, name: str) -> Constant | None:
+    def global_value(self, name: str) -> LoadTimeConstant | None:
         """Look a name up in the closure, the module and the builtins."""
         enclosed = name in self.function.__code__.co_freevars
         closure = inspect.getclosurevars(self.function).nonlocals if enclosed else {}
@@ -135,9 +137,9 @@ class Builder(abc.ABC):
             getattr(self.function, "__globals__", {}),
         ):
             if name in scope:
-                return Constant(scope[name])
+                return LoadTimeConstant(scope[name])
         if hasattr(builtins, name):
-            return Constant(getattr(builtins, name))
+            return LoadTimeConstant(getattr(builtins, name))
         return None
 
     def annotation(self, node: ast.expr, *, unbounded: bool = True) -> Type:
@@ -166,7 +168,7 @@ class Builder(abc.ABC):
         new = list(resolver.records.values())[count:] if self.in_function else []
         if any(has_identity(one) or own_method(one, "__call__") for one in new):
             self.sources.effects.clear()  # Effects and exceptions were sought without its methods.
-            raise Restart
+            raise Retranslate
         return kind
 
     def _resolved(self, node: ast.expr, unbounded: bool) -> Type:
@@ -197,17 +199,17 @@ class Builder(abc.ABC):
         """Resolve a name or dotted name. Returns None for any other expression."""
         if isinstance(node, ast.Name):
             if builtin := BUILTIN.get(node):
-                return Constant(builtin)
+                return LoadTimeConstant(builtin)
             if node.id in self.names or node.id in assigned_names(self.node):
                 return self.names.get(node.id)  # As in Python, a name stored to is never a global.
             return self.global_value(node.id)
         if isinstance(node, ast.Attribute):
             base = self.meaning(node.value)
-            if isinstance(base, Constant) and hasattr(base.value, node.attr):
+            if isinstance(base, LoadTimeConstant) and hasattr(base.value, node.attr):
                 found = self.member(base.value, node)
                 if found is None and is_record_class(type(base.value)):
                     return None  # It gets its type from the field.
-                return None if callable(found) and is_table(base.value) else Constant(found)
+                return None if callable(found) and is_table(base.value) else LoadTimeConstant(found)
         return None
 
     def member(self, owner: object, node: ast.Attribute) -> object:
@@ -215,7 +217,7 @@ class Builder(abc.ABC):
         spec, name = self.shape.spec, node.attr
         if isinstance(owner, type) and owner in spec.__mro__:
             given = inspect.getattr_static(spec, name, None)
-            if name in self.shape.parameters or isinstance(given, Computed):
+            if name in self.shape.parameters or isinstance(given, ComputedDefault):
                 message = f"{name} depends on the instance, so it cannot be read through a class"
                 self.fail(Code.NAME, message, node, f"write `self.{name}`")
         return getattr(owner, name)
@@ -225,7 +227,7 @@ class Builder(abc.ABC):
         if not isinstance(node, ast.Call):
             return False
         found = self.meaning(node.func)
-        return isinstance(found, Constant) and found.value is function
+        return isinstance(found, LoadTimeConstant) and found.value is function
 
     def peek(self, node: ast.expr) -> Expr:
         """Translate an expression without using up names."""
@@ -240,13 +242,13 @@ class Builder(abc.ABC):
         names = (f"{stem}{number}" for number in count(1))
         name = next(n for n in names if n not in taken)
         self.interim[name] = node
-        self.names[name] = Lost(node.lineno)  # taken, but without a value yet
+        self.names[name] = OutOfScopeName(node.lineno)  # taken, but without a value yet
         return located(ast.Name(name, ast.Load()), node)
 
     def called(self, node: ast.expr) -> Any:
         """The Python object that an expression calls; None if that is no constant, or no call."""
         found = self.meaning(node.func) if isinstance(node, ast.Call) else None
-        return found.value if isinstance(found, Constant) else None
+        return found.value if isinstance(found, LoadTimeConstant) else None
 
     # --- Requests to the handlers ---
 
@@ -337,7 +339,7 @@ class Builder(abc.ABC):
         """True for a generator, or a call that returns an iterator."""
 
     @abc.abstractmethod
-    def stream(self, node: ast.expr, hint: Type | None = None) -> Stream:
+    def stream(self, node: ast.expr, hint: Type | None = None) -> LazyIterable:
         """The elements of any iterable. A list comprehension is for one who takes them all."""
 
     @abc.abstractmethod
@@ -355,7 +357,7 @@ class Builder(abc.ABC):
         """Binders for the `for ... in ... if ...` parts; the names are bound within the context."""
 
     @abc.abstractmethod
-    def inline_value(self, target: Target, node: ast.Call, *, tested: bool = False) -> Expr:
+    def inline_value(self, target: InlineTarget, node: ast.Call, *, tested: bool = False) -> Expr:
         """A call of a helper that has a value and no effects."""
 
     @abc.abstractmethod
@@ -385,7 +387,7 @@ class Builder(abc.ABC):
         """Translate a loop and the statements after it. True if every way through them jumps."""
 
     @abc.abstractmethod
-    def pattern(self, node: ast.pattern, subject: Expr, source: ast.expr) -> Matched:
+    def pattern(self, node: ast.pattern, subject: Expr, source: ast.expr) -> PatternMatch:
         """Translate a pattern against a subject."""
 
 
@@ -399,12 +401,12 @@ def _compiled(node: ast.expr, path: str) -> CodeType:
 
 
 @dataclasses.dataclass(frozen=True)
-class Target:
+class InlineTarget:
     """A function to inline; for a method, the class that defines it and what it is called on."""
 
     function: Callable[..., Any]
     owner: type | None
-    spec: SpecObject | None
+    spec: SpecReference | None
     bound: bool = dataclasses.field(default=False, kw_only=True)  # a method of a record
     prepare: Callable[[Builder], None] | None = dataclasses.field(default=None, compare=False)
 

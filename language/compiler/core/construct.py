@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from ...evaluation.traps import may_be_unbound
 from ...ir.dicts import is_needed
-from ...ir.nodes import Apply, Binder, Const, Expr, Op, Span
+from ...ir.nodes import Apply, Binder, Const, Expr, Op, SourceSpan
 from ...ir.types import (
     BOOL,
     INT,
@@ -29,7 +29,7 @@ from .typing_rules import most_elements
 LIMIT = INT.high
 
 
-def integer(value: int, span: Span | None = None) -> Const:
+def integer(value: int, span: SourceSpan | None = None) -> Const:
     """An int literal."""
     return Const(IntType(value, value), value, span)
 
@@ -39,7 +39,7 @@ def opaque(expr: Expr) -> Expr:
     return Apply(expr.type, Op.COERCE, (expr,), span=expr.span) if isinstance(expr, Const) else expr
 
 
-def truth(value: bool, span: Span | None = None) -> Const:
+def truth(value: bool, span: SourceSpan | None = None) -> Const:
     """A bool literal."""
     return Const(BOOL, value, span)
 
@@ -54,7 +54,7 @@ def is_false(expr: Expr) -> bool:
     return isinstance(expr, Const) and expr.value is False
 
 
-def negation(expr: Expr, span: Span | None = None) -> Expr:
+def negation(expr: Expr, span: SourceSpan | None = None) -> Expr:
     """Not."""
     if isinstance(expr, Const):
         return truth(not expr.value, span)
@@ -63,7 +63,7 @@ def negation(expr: Expr, span: Span | None = None) -> Expr:
     return Apply(BOOL, Op.NOT, (expr,), span=span)
 
 
-def junction(op: Op, args: Sequence[Expr], span: Span | None = None) -> Expr:
+def junction(op: Op, args: Sequence[Expr], span: SourceSpan | None = None) -> Expr:
     """and, or: flattened, with literals removed."""
     neutral = op is Op.AND
     kept: list[Expr] = []
@@ -94,7 +94,7 @@ def may_trap(expr: Expr) -> bool:
     return not isinstance(expr, Const) and hasattr(expr, "body")
 
 
-def arithmetic(op: Op, args: Sequence[Expr], span: Span | None = None) -> Expr:
+def arithmetic(op: Op, args: Sequence[Expr], span: SourceSpan | None = None) -> Expr:
     """An int operator, with the interval of its result."""
     if all(isinstance(arg, Const) for arg in args):
         folded = _folded(op, [arg.value for arg in args if isinstance(arg, Const)])
@@ -160,7 +160,7 @@ def _interval(op: Op, ranges: list[tuple[int, int]]) -> tuple[int, int]:
     raise TypeError(op)
 
 
-def comparison(op: Op, left: Expr, right: Expr, span: Span | None = None) -> Expr:
+def comparison(op: Op, left: Expr, right: Expr, span: SourceSpan | None = None) -> Expr:
     """eq, lt, le of operands of the same type; ints by their intervals where that decides."""
     if isinstance(left, Const) and isinstance(right, Const):
         a, b = left.value, right.value
@@ -171,14 +171,14 @@ def comparison(op: Op, left: Expr, right: Expr, span: Span | None = None) -> Exp
     return Apply(BOOL, op, (left, right), span=span)
 
 
-def conditional(condition: Expr, then: Expr, orelse: Expr, span: Span | None = None) -> Expr:
+def conditional(condition: Expr, then: Expr, orelse: Expr, span: SourceSpan | None = None) -> Expr:
     """Two arms of the same type."""
     if isinstance(condition, Const):
         return then if condition.value else orelse
     return Apply(then.type, Op.IF, (condition, then, orelse), span=span)
 
 
-def size(collection: Expr, span: Span | None = None) -> Expr:
+def size(collection: Expr, span: SourceSpan | None = None) -> Expr:
     """len(...) of a collection."""
     most = most_elements(collection.type)
     if isinstance(collection, Apply) and collection.op is Op.DOMAIN:
@@ -186,7 +186,7 @@ def size(collection: Expr, span: Span | None = None) -> Expr:
     return Apply(IntType(0, most), Op.SIZE, (collection,), span=span)
 
 
-def domain(element: Type, span: Span | None = None) -> Apply:
+def domain(element: Type, span: SourceSpan | None = None) -> Apply:
     """All values of a type."""
     return Apply(SetType(element), Op.DOMAIN, span=span)
 
@@ -201,12 +201,12 @@ def is_node_domain(expr: Expr) -> bool:
     )
 
 
-def none(kind: OptionType, span: Span | None = None) -> Const:
+def none(kind: OptionType, span: SourceSpan | None = None) -> Const:
     """None, as a value of an option type."""
     return Const(kind, None, span)
 
 
-def tuple_display(items: Sequence[Expr], span: Span | None = None) -> Expr:
+def tuple_display(items: Sequence[Expr], span: SourceSpan | None = None) -> Expr:
     """The tuple of some values."""
     return Apply(tuple_of(item.type for item in items), Op.RECORD, tuple(items), span=span)
 
@@ -252,7 +252,7 @@ def ends(number: Expr) -> tuple[int, int]:
     return number.type.low, number.type.high
 
 
-def string(text: str, span: Span | None) -> Const:
+def string(text: str, span: SourceSpan | None) -> Const:
     """A string literal."""
     return Const(strings([str(text)]), str(text), span)
 

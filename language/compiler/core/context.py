@@ -9,25 +9,25 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
-from ...ir.nodes import Binder, Expr, For, Local, Span, Stmt
+from ...ir.nodes import Binder, Expr, For, Local, SourceSpan, Stmt
 from ...ir.types import ANY_INT, Type
 from .typing_rules import join
 
 
-class Restart(Exception):
+class Retranslate(Exception):
     """A local has got its type, or a function was rewritten, so the unit is translated again."""
 
 
-class Skip(Exception):
+class SkipStatement(Exception):
     """The statement at hand has an error (already noted): go on with the next one."""
 
 
-class TooLarge(Exception):
+class InliningOverflow(Exception):
     """The helpers of a unit take too many copies: nothing more of it is translated."""
 
 
 @dataclasses.dataclass(frozen=True)
-class SpecObject:
+class SpecReference:
     """A name that stands for the spec itself: `self`, or the later state of a step property.
 
     In an assumption it stands for the parameters, and has no `state`.
@@ -38,34 +38,34 @@ class SpecObject:
 
 
 @dataclasses.dataclass(frozen=True)
-class Constant:
+class LoadTimeConstant:
     """A Python object known when the spec is loaded: a class, a function, a module, a number."""
 
     value: Any
 
 
 @dataclasses.dataclass(frozen=True)
-class Lost:
+class OutOfScopeName:
     """A name that a loop or a `case` bound: under CPython it keeps its last value, here none."""
 
     line: int
 
 
-Meaning = Expr | SpecObject | Constant | Lost
+Meaning = Expr | SpecReference | LoadTimeConstant | OutOfScopeName
 
 
-LoopKey = tuple[Span | None, str]
+LoopKey = tuple[SourceSpan | None, str]
 """The place of a loop and the name of its element."""
 
 
 S = TypeVar("S")
 
 
-class Lasting:
+class PersistentAnalysis:
     """The base of a state that an analysis keeps from one round of a unit to the next."""
 
 
-class States(dict[type, Any]):
+class AnalysisStates(dict[type, Any]):
     """The states of analyses, each under its own class. One is made when it is first asked for."""
 
     def __missing__(self, kind: type) -> Any:
@@ -77,7 +77,7 @@ class States(dict[type, Any]):
         def __getitem__(self, kind: type[S]) -> S: ...
 
 
-class Unit(States):
+class CompileUnit(AnalysisStates):
     """State shared by a body and all that is inlined into it: locals with their types.
 
     Local names are unique within a unit. A local has one type, which holds all that is stored to
@@ -91,16 +91,18 @@ class Unit(States):
         self.hints: dict[str, Type] = {}  # what the author says of locals; Python does not check it
         self.followed: dict[str, Type] = {}  # all that was stored, by a round that followed it
         self.flow: dict[str, Type] | None = None  # in that round: what locals hold at this point
-        self.place: Span | None = None  # of the function, for errors without a node
+        self.place: SourceSpan | None = None  # of the function, for errors without a node
         self.is_claim = False  # the unit is a property that ends the search where it is False
         self.is_step = self.too_large = False
-        self.lost: set[Span | None] | None = None  # refused places; None unless addresses are used
+        self.lost: set[SourceSpan | None] | None = (
+            None  # refused places; None unless addresses are used
+        )
         self.routes: list[Expr] = []  # see `encoding.py`
         self.begin()
 
     def begin(self) -> None:
-        """Start a round. The state of an analysis starts anew, unless it is `Lasting`."""
-        for kind in [kind for kind in self if not issubclass(kind, Lasting)]:
+        """Start a round. Each analysis starts anew, unless it is a `PersistentAnalysis`."""
+        for kind in [kind for kind in self if not issubclass(kind, PersistentAnalysis)]:
             del self[kind]
         self.grown: list[str] = []  # a local for each store that widened its type
         self.endless = False  # a type will grow in every round
@@ -108,10 +110,10 @@ class Unit(States):
         self.names: dict[str, int] = {}
         self.stems: dict[str, str] = {}  # of each local, the name or text that the author knows
         self.bound: set[str] = set()  # locals that were stored to, on any way
-        self.blank: dict[str, tuple[Span | str, ...]] = {}  # locals that were only given None
+        self.blank: dict[str, tuple[SourceSpan | str, ...]] = {}  # locals that were only given None
         self.defined: set[str] = set()
         self.outside = 0  # the number of names that were taken before the innermost `Do`
-        self.obscure: set[Span | None] = set()  # of errors about addresses or their syntax
+        self.obscure: set[SourceSpan | None] = set()  # of errors about addresses or their syntax
         self.translated: dict[ast.expr, Expr] = {}  # the latest value of each node
         self.dead = 0  # within how many branches that these parameters rule out
         # The first statements of those that were translated, for their errors, here or before.
@@ -192,7 +194,7 @@ class Unit(States):
 
 
 @dataclass(eq=False)
-class Keywords:
+class KeywordArguments:
     """The arguments that a helper takes as `**fields`. None stands for itself."""
 
     _values: dict[
@@ -200,16 +202,16 @@ class Keywords:
     ]  # Without public attributes, none passes for a method of a dict.
 
 
-class Formula:
+class FloatFormula:
     """A function of ints and of other formulas. No attribute is public, so a spec finds none."""
 
     def __init__(
-        self, function: Callable[..., Any], operands: tuple[Formula | Expr, ...] = ()
+        self, function: Callable[..., Any], operands: tuple[FloatFormula | Expr, ...] = ()
     ) -> None:
         self._function, self._operands = function, operands
 
 
-class Picked(NamedTuple):
+class SelectedElements(NamedTuple):
     """Elements of `whole`, as `value` for each `key` in `keys`."""
 
     whole: ast.expr
@@ -219,14 +221,14 @@ class Picked(NamedTuple):
     of_dict: bool
 
 
-class Listing(NamedTuple):
+class OrderedKeys(NamedTuple):
     """The keys of a variable that keeps them, in their order."""
 
     variable: str
     keys: tuple[Expr, ...]
 
 
-class Stream(NamedTuple):
+class LazyIterable(NamedTuple):
     """A value for each binding of nested binders."""
 
     binders: tuple[Binder, ...]
@@ -234,7 +236,7 @@ class Stream(NamedTuple):
 
 
 @dataclass
-class Doubts:
+class SuspectLoops:
     """The loops that need a check.
 
     `orders`: their rounds may not commute. `guards`: they do, but a false guard in one may hide an
@@ -245,10 +247,10 @@ class Doubts:
     guards: set[LoopKey] = field(default_factory=set)
 
 
-class Verdicts(NamedTuple):
+class LoopOrderVerdicts(NamedTuple):
     """The outcome for the loops over sets in a unit. Statements are given by their identity."""
 
-    doubts: Doubts
+    doubts: SuspectLoops
     checks: dict[int, list[Stmt]]  # by the statement that they precede
     filters: dict[int, Expr]  # by loop: elements whose rounds do nothing need not be permuted
 
@@ -259,7 +261,7 @@ def loop_key(loop: For) -> LoopKey:
 
 
 @dataclasses.dataclass
-class Matched:
+class PatternMatch:
     """A pattern translated: when it matches, what it binds, what it shows of the subject."""
 
     tests: list[Expr]
@@ -268,7 +270,7 @@ class Matched:
 
 
 @dataclass
-class Loop:
+class LoopContext:
     """A loop under translation, with a flag for each way out of it.
 
     `carried` maps the names that are read after a `break` to the locals that take them there.

@@ -11,9 +11,9 @@ from itertools import combinations
 from types import BuiltinFunctionType, FunctionType
 
 from ...base.origin import LANGUAGE_PACKAGE
-from ...declare.plain_classes import admitted
+from ...declare.plain_classes import admit_as_record
 from ...declare.records import confusable
-from ...ir.capacity import MOST, Room, is_wide, parts, room_of
+from ...ir.capacity import MOST, Capacity, capacity_of, is_wide, parts
 from ...ir.dicts import dict_of, has_slots, most_keys
 from ...ir.nodes import Const, Expr
 from ...ir.types import (
@@ -172,8 +172,10 @@ def _dicts(one: Type, other: Type) -> Type | None:
     if key is None or value is None:
         return None
     most = max(most_keys(a), most_keys(b))
-    room = room_of(b) or room_of(a)
-    capacity = None if has_slots(key) and most else Room(most, room.key) if room else most
+    growable = capacity_of(b) or capacity_of(a)
+    capacity = (
+        None if has_slots(key) and most else Capacity(most, growable.key) if growable else most
+    )
     return dict_of(key, value, capacity, *family)
 
 
@@ -263,7 +265,7 @@ def is_object(value: object) -> bool:
     """True for an instance of a dataclass or a plain class of the author's."""
     if isinstance(value, _NO_OBJECTS):
         return False
-    return not type(value).__module__.startswith(LANGUAGE_PACKAGE) and admitted(type(value))
+    return not type(value).__module__.startswith(LANGUAGE_PACKAGE) and admit_as_record(type(value))
 
 
 def is_positional(kind: Type | None) -> bool:

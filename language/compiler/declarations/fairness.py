@@ -4,27 +4,34 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ...base.diagnostics import Code, Diagnostics
-from ...declare.claims import MistakeError, Signature, covered_by, decorator_of, meant, separate_for
+from ...base.diagnostics import Code, DiagnosticSink
+from ...declare.claims import (
+    ActionSignature,
+    BadReferenceError,
+    actions_named,
+    covered_by,
+    decorator_of,
+    separate_for,
+)
 from ...declare.temporal import FairnessDeclaration, fairness_of
 from ...ir.nodes import Action, Fairness, Kind
-from ...syntax.source import Sources
+from ...syntax.source import SourceCache
 
 
 def resolved(
-    spec: type, actions: Sequence[Action], sources: Sources, sink: Diagnostics
+    spec: type, actions: Sequence[Action], sources: SourceCache, sink: DiagnosticSink
 ) -> list[Fairness]:
     """The fairness of a spec class. `actions` includes those that the instance switches off."""
     found = []
     signatures = [
-        Signature(a.name, a.kind, {p.name: p.type for p in a.parameters}) for a in actions
+        ActionSignature(a.name, a.kind, {p.name: p.type for p in a.parameters}) for a in actions
     ]
     for name, (declared, owner) in fairness_of(spec).items():
         span = sources.attribute(owner, name)
         try:
             covered = covered_by(declared, signatures)
             per = separate_for(declared, covered)
-        except MistakeError as mistake:
+        except BadReferenceError as mistake:
             message, advice = mistake.args
             sink.error(Code.DECLARATION, f"{name}: {message}", span, advice)
         else:
@@ -34,7 +41,7 @@ def resolved(
 
 def as_written(name: str, declared: FairnessDeclaration) -> Fairness:
     """A fairness for display, without an instance: kinds of step stand among its actions."""
-    named = map(meant, declared.steps)
+    named = map(actions_named, declared.steps)
     steps = tuple(f"@{decorator_of(one)}" if isinstance(one, Kind) else str(one) for one in named)
     per = None if declared.each else tuple(map(str, declared.per))
     return Fairness(name, declared.strong, steps, per)

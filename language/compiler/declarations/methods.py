@@ -11,9 +11,9 @@ import sys
 import typing
 from typing import Any
 
-from ...base.diagnostics import REDEFINE, Code, Diagnostics
+from ...base.diagnostics import REDEFINE, Code, DiagnosticSink
 from ...declare import declarations, temporal
-from ...syntax.source import SourceFile, Sources
+from ...syntax.source import SourceCache, SourceFile
 from ...syntax.wrappers import is_helper, is_wrapper
 
 _ROLES = (
@@ -36,7 +36,7 @@ _BUILTIN = (
 )
 
 
-def check_methods(owner: type, sources: Sources, sink: Diagnostics) -> None:
+def check_methods(owner: type, sources: SourceCache, sink: DiagnosticSink) -> None:
     """Note the errors of the methods in the body of a spec class."""
     found = sources.class_body(owner)
     if found is None:
@@ -54,7 +54,7 @@ def check_methods(owner: type, sources: Sources, sink: Diagnostics) -> None:
         _check_decorators(owner, node, file, sink)
 
 
-def _check_fairness(owner: type, node: ast.stmt, file: SourceFile, sink: Diagnostics) -> None:
+def _check_fairness(owner: type, node: ast.stmt, file: SourceFile, sink: DiagnosticSink) -> None:
     if not isinstance(node, ast.Expr | ast.Assign):
         return
     for part in getattr(node.value, "elts", [node.value] if isinstance(node, ast.Expr) else []):
@@ -64,7 +64,7 @@ def _check_fairness(owner: type, node: ast.stmt, file: SourceFile, sink: Diagnos
 
 
 def _check_decorators(
-    owner: type, node: ast.FunctionDef, file: SourceFile, sink: Diagnostics
+    owner: type, node: ast.FunctionDef, file: SourceFile, sink: DiagnosticSink
 ) -> None:
     values = [_value(owner, decorator) for decorator in node.decorator_list]
     role = any(value in _ROLES for value in values)

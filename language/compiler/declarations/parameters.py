@@ -11,7 +11,7 @@ from dataclasses import replace
 from ...base.diagnostics import Code
 from ...declare.declarations import require
 from ...ir import dicts
-from ...ir.analysis.definedness import Known, defined
+from ...ir.analysis.definedness import KnownFacts, defined
 from ...ir.analysis.guarded_parameters import drawn_from, to_try
 from ...ir.capacity import is_open, parts
 from ...ir.nodes import Action, Apply, Const, Expr, Op, Parameter, Require, Stmt
@@ -31,11 +31,11 @@ from ...ir.types import (
     is_tuple,
 )
 from ...ir.walk import locals_read
-from ...schema.annotations import scattered
+from ...schema.annotations import sparse_literal_ints
 from ...syntax.imports import global_named
 from ...syntax.scopes import without_docstring
 from ...syntax.wrappers import is_wrapper
-from ..core import names as meanings
+from ..core import symbols
 from ..core.builder import Builder
 from ..core.construct import ends
 from ..core.typing_rules import join
@@ -80,14 +80,14 @@ def _is_present(value: Expr) -> bool:
     """True for an optional value that is never None, and never fails."""
     match value:
         case Apply(op=Op.COERCE, args=(inner,)) if not isinstance(inner.type, OptionType):
-            return defined(value, Known())
+            return defined(value, KnownFacts())
     return isinstance(value, Const) and value.value is not None
 
 
 def _listed(body: Builder, written: ast.expr | None) -> tuple[int, ...]:
     if written is None:
         return ()
-    return scattered(body.file.annotations.get(written) or body._evaluated(written))
+    return sparse_literal_ints(body.file.annotations.get(written) or body._evaluated(written))
 
 
 def literal_guards(body: Builder) -> Iterator[Stmt]:
@@ -135,7 +135,7 @@ def parameter_type(body: Builder, argument: ast.arg, *, gaps: bool) -> Type:
         body.fail(Code.TYPE, f"the parameter {name!r} has no type", argument, advice)
     kind = body.annotation(written, unbounded=False)
     _require_all_shapes(body, written)
-    checked = any(meanings.special_method(body, one, "__post_init__") for one in parts(kind))
+    checked = any(symbols.special_method(body, one, "__post_init__") for one in parts(kind))
     drawn = (ast.unparse(one).startswith(f"{argument.arg} in ") for one in _guards(body))
     if checked and not any(drawn):
         message = "this parameter would take values that `__post_init__` does not allow"

@@ -7,14 +7,14 @@ import math
 from collections.abc import Callable
 from typing import Any, TypeVar
 
-from ...base.diagnostics import Code, Diagnostics
-from ...declare.claims import MistakeError, allowed_by, assumed_by, condition_for
-from ...declare.declarations import Condition, Mark
+from ...base.diagnostics import Code, DiagnosticSink
+from ...declare.claims import BadReferenceError, allowed_by, assumed_by, condition_for
+from ...declare.declarations import Condition, MethodRole
 from ...ir.capacity import has_built_strings
 from ...ir.nodes import Expr, Parameter, Property, PropertyKind
 from ...ir.types import BoolType, EnumType, IntType, NodeType, cardinality
-from ..core.context import Unit
-from .units import Units
+from ..core.context import CompileUnit
+from .units import UnitTranslator
 
 R = TypeVar("R")
 
@@ -22,14 +22,14 @@ MOST_CASES = 256
 
 
 @dataclasses.dataclass(frozen=True)
-class Stated:
+class DeclaredProperty:
     """A property as it was written. `owner` is None for a function outside the spec."""
 
-    builder: Units
+    builder: UnitTranslator
     name: str
     function: Callable[..., Any]
     owner: type | None
-    mark: Mark
+    mark: MethodRole
 
     def translated(self) -> Property | None:
         """The property; None where an error was noted."""
@@ -60,7 +60,7 @@ class Stated:
             ),
         )
 
-    def _parameters(self, unit: Unit, sink: Diagnostics) -> tuple[Parameter, ...]:
+    def _parameters(self, unit: CompileUnit, sink: DiagnosticSink) -> tuple[Parameter, ...]:
         body = self.builder.body(unit, sink, self.function, self.owner)
         arguments = body.node.args.args[1:]
         if [one.arg for one in arguments] == ["after"]:
@@ -99,7 +99,7 @@ class Stated:
     def _resolved(self, resolve: Callable[..., R], *given: object) -> R | None:
         try:
             return resolve(self.builder.shape.spec, *given)
-        except MistakeError as mistake:
+        except BadReferenceError as mistake:
             message, advice = mistake.args
             span = self.builder.sources.attribute(self.owner, self.name) if self.owner else None
             self.builder.sink.error(Code.NAME, f"{self.name}: {message}", span, advice)

@@ -10,12 +10,12 @@ from typing import Any
 from ...base.diagnostics import Code
 from ...ir.nodes import Bind, Binder, Do, Expr, Local, Property, Refinement, SpecIR, Stmt, Var
 from ...ir.walk import locals_bound, rewritten, state_read
-from ...schema.shape import Shape, parameter_attributes
+from ...schema.shape import SpecSchema, parameter_attributes
 from ...syntax.scopes import without_docstring
 from ..core.builder import Builder
-from ..core.context import Constant, SpecObject
+from ..core.context import LoadTimeConstant, SpecReference
 
-Mapping = Callable[[Shape], tuple[Expr, ...]]
+Mapping = Callable[[SpecSchema], tuple[Expr, ...]]
 
 
 def refinement_mapping(body: Builder, abstract: type) -> tuple[dict[str, Any], Mapping]:
@@ -24,7 +24,7 @@ def refinement_mapping(body: Builder, abstract: type) -> tuple[dict[str, Any], M
     match last:
         case ast.Return(value=ast.Call(func=function, args=[], keywords=keywords) as call):
             found = body.meaning(function)
-            if isinstance(found, Constant) and found.value is abstract:
+            if isinstance(found, LoadTimeConstant) and found.value is abstract:
                 given = {k.arg: k.value for k in keywords if k.arg}
                 if len(given) < len(keywords):
                     message, advice = "a mapping names each variable", "write them out"
@@ -60,10 +60,10 @@ def _known(body: Builder, node: ast.expr) -> Any:
             return value
         case ast.Attribute(value=ast.Name(id=name), attr=attribute):
             owner = body.names.get(name)
-            if isinstance(owner, SpecObject) and attribute in body.shape.parameters:
+            if isinstance(owner, SpecReference) and attribute in body.shape.parameters:
                 return body.shape.parameters[attribute]
     found = body.meaning(node)
-    if isinstance(found, Constant):
+    if isinstance(found, LoadTimeConstant):
         return found.value
     body.fail(Code.SUBSET, "a parameter of the abstract spec must be known beforehand", node)
 
@@ -71,7 +71,7 @@ def _known(body: Builder, node: ast.expr) -> Any:
 def _values(
     body: Builder, call: ast.Call, given: dict[str, ast.expr], leading: list[Stmt]
 ) -> Mapping:
-    def mapping(shape: Shape) -> tuple[Expr, ...]:
+    def mapping(shape: SpecSchema) -> tuple[Expr, ...]:
         unknown = set(given) - set(shape.variables) - set(shape.parameters)
         if unknown:
             known = ", ".join([*shape.parameters, *shape.variables])

@@ -11,7 +11,7 @@ from ...ir.types import cardinality
 from ...ir.walk import parts_of
 from ..core import construct
 from ..core.builder import Builder
-from ..core.context import Skip
+from ..core.context import SkipStatement
 
 MOST = 2**16
 """Values of one parameter, at most."""
@@ -71,4 +71,4 @@ def _refuse_reads(body: Builder, root: object, unset: frozenset[str]) -> None:
                 advice = f"write `self.{name} = ...` first, or give it an initial value"
                 span = part.span or body.span(body.node)
                 body.sink.error(Code.NAME, f"{name!r} may have no value here", span, advice)
-                raise Skip
+                raise SkipStatement

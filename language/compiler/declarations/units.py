@@ -7,25 +7,25 @@ from collections.abc import Callable, Sequence
 from itertools import takewhile
 from typing import Any
 
-from ...base.diagnostics import Code, Diagnostics
+from ...base.diagnostics import Code, DiagnosticSink
 from ...declare.computed import shares_object
-from ...declare.members import Method
+from ...declare.members import DeclaredMethod
 from ...evaluation.traps import is_about_order
 from ...ir.analysis.definedness import completes
 from ...ir.dicts import unencoded
 from ...ir.nodes import Action, Apply, Expr, Kind, Local, Parameter, Require, Stmt, Variable
 from ...ir.types import BoolType, IntType, SetType
 from ...ir.walk import find
-from ...schema.tables import Feature
+from ...schema.tables import SpecFeature
 from ...syntax import scopes
 from ...syntax.scopes import assigned_in, assigned_names, without_docstring
 from ..build import visitor
-from ..build.visitor import Visitor
+from ..build.visitor import DispatchingBuilder
 from ..core import construct
 from ..core.builder import Builder
-from ..core.context import Skip, SpecObject, Unit
+from ..core.context import CompileUnit, SkipStatement, SpecReference
 from ..dispatch import hooks
-from ..driver import Driver
+from ..driver import PassManager
 from ..functions import returns
 from ..functions.inlining import open_body, value_of
 from ..variables.local_variables import rebindable
@@ -33,14 +33,18 @@ from . import start_method
 from .parameters import drawing_keys, literal_guards, parameter_type, require_few_values
 
 
-class Units(Driver):
+class UnitTranslator(PassManager):
     """Builds the units of one shaped spec; errors go to the sink."""
 
     def body(
-        self, unit: Unit, sink: Diagnostics, function: Callable[..., Any], owner: type | None
+        self,
+        unit: CompileUnit,
+        sink: DiagnosticSink,
+        function: Callable[..., Any],
+        owner: type | None,
     ) -> Builder:
         """The body of a function with its first parameter bound to the spec."""
-        body = open_body(Visitor, self.shape, self.sources, sink, unit, function, owner)
+        body = open_body(DispatchingBuilder, self.shape, self.sources, sink, unit, function, owner)
         given = body.node.args
         names = [argument.arg for argument in given.args]
         if not names:
@@ -51,7 +55,7 @@ class Units(Driver):
             message = "this kind of parameter is outside the language"
             body.fail(Code.DECLARATION, message, body.node, advice)
         unit.place = body.span(body.node)
-        body.names[names[0]] = SpecObject(after=False)
+        body.names[names[0]] = SpecReference(after=False)
         body.calls = (function,)
         return body
 
@@ -60,9 +64,9 @@ class Units(Driver):
         shape = self.shape.variables[name]
         span = self.sources.attribute(shape.owner, name)
 
-        def build(unit: Unit, sink: Diagnostics) -> Variable:
-            body = visitor.Declared(self.shape, self.sources, sink, unit, span)
-            if Feature.SPECIAL in self.shape.resolver.features and shares_object(
+        def build(unit: CompileUnit, sink: DiagnosticSink) -> Variable:
+            body = visitor.DeclarationBuilder(self.shape, self.sources, sink, unit, span)
+            if SpecFeature.SPECIAL in self.shape.resolver.features and shares_object(
                 shape.initial, [one.initial for one in self.shape.variables.values()]
             ):
                 message = f"{name} starts with an object that is in two places"
@@ -73,13 +77,13 @@ class Units(Driver):
 
         return self.attempt(build)
 
-    def action(self, method: Method) -> Action | None:
+    def action(self, method: DeclaredMethod) -> Action | None:
         """An action; None where an error was noted."""
-        answer = returns.Answer()
+        answer = returns.ActionReturn()
 
-        def build(unit: Unit, sink: Diagnostics) -> Action:
+        def build(unit: CompileUnit, sink: DiagnosticSink) -> Action:
             nonlocal answer
-            answer = unit[returns.Answer]
+            answer = unit[returns.ActionReturn]
             body = self.body(unit, sink, method.function, method.owner)
             body.effects = body.guards = True
             parameters = self.parameters(body, unit, gaps=True)
@@ -93,18 +97,20 @@ class Units(Driver):
         if made is None or never_enabled(made) or (self.followed and not answer.node):
             return made
         try:  # on the finished IR, in which the engines look for the guards
-            body = self.body(Unit(self.ruled_out), self.sink, method.function, method.owner)
+            body = self.body(CompileUnit(self.ruled_out), self.sink, method.function, method.owner)
             if answer.node and any(is_about_order(one.label) for one in find(made, Apply)):
                 # The step would fail even if only its value differs, which CPython allows.
                 message = "an action that returns a value may depend on the order of a set"
                 body.fail(Code.ORDER, message, answer.node, "use `choose` or `sorted`")
             if not self.followed:
                 require_few_values(body, made)
-        except Skip:
+        except SkipStatement:
             return None
         return made
 
-    def parameters(self, body: Builder, unit: Unit, *, gaps: bool = False) -> tuple[Parameter, ...]:
+    def parameters(
+        self, body: Builder, unit: CompileUnit, *, gaps: bool = False
+    ) -> tuple[Parameter, ...]:
         """Bind the typed parameters that follow the spec."""
         found = []
         for argument in body.node.args.args[1:]:
@@ -114,10 +120,10 @@ class Units(Driver):
             found.append(Parameter(name, kind))
         return tuple(found)
 
-    def start(self, methods: Sequence[Method]) -> tuple[Stmt, ...]:
+    def start(self, methods: Sequence[DeclaredMethod]) -> tuple[Stmt, ...]:
         """The body of `start`, where the spec has one."""
 
-        def build(unit: Unit, sink: Diagnostics) -> tuple[Stmt, ...]:
+        def build(unit: CompileUnit, sink: DiagnosticSink) -> tuple[Stmt, ...]:
             out: list[Stmt] = []
             self.ledger.start = unit
             for method in methods:
@@ -146,10 +152,10 @@ class Units(Driver):
         It may take any of the parameters in `given`, by name. `ranks`: it is a part of a ranking.
         """
 
-        def build(unit: Unit, sink: Diagnostics) -> Expr:
+        def build(unit: CompileUnit, sink: DiagnosticSink) -> Expr:
             body = self.body(unit, sink, function, owner)
             first, *later = body.node.args.args
-            body.names[first.arg] = SpecObject(after=False, state=states > 0)
+            body.names[first.arg] = SpecReference(after=False, state=states > 0)
             known = {one.name: Local(one.type, unit.fresh(one.name)) for one in given}
             body.names.update({one.arg: known[one.arg] for one in later if one.arg in known})
             later = [one for one in later if one.arg not in known]
@@ -159,7 +165,7 @@ class Units(Driver):
                 message = f"{function.__name__}() takes {what}"
                 body.fail(Code.DECLARATION, message, body.node)
             for argument in later:
-                body.names[argument.arg] = SpecObject(after=True)
+                body.names[argument.arg] = SpecReference(after=True)
             unit.is_claim = claim
             if claim and not scopes.has_value(body.node):
                 return returns.asserting(body)

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from ...ir.analysis.definedness import FITS
-from ...ir.capacity import Room
+from ...ir.capacity import Capacity
 from ...ir.nodes import (
     Apply,
     Bind,
@@ -28,21 +28,21 @@ from ...ir.signatures import element_type
 from ...ir.types import IntType, SeqType, SetType, Type
 from ..analysis import aliases, ordering
 from ..core import construct
-from ..core.alias_facts import Aliases
+from ..core.alias_facts import AliasTable
 from ..core.builder import Builder
 from ..core.typing_rules import join, most_elements
 
 LONG = 64
-"""A computed list that may be longer than this gets provisional room."""
+"""A computed list that may be longer than this gets provisional capacity."""
 
 
-def room_for(body: Builder, most: int) -> int:
+def capacity_for(body: Builder, most: int) -> int:
     """The capacity of a computed list of at most so many elements."""
-    room = body.shape.resolver.rooms.of("a computed list")
-    return most if most < max(LONG, room) else Room(max(LONG, room), room.key)
+    capacity = body.shape.resolver.capacities.of("a computed list")
+    return most if most < max(LONG, capacity) else Capacity(max(LONG, capacity), capacity.key)
 
 
-class Block:
+class PureBlock:
     """Collects the pure statements that compute the value of one piece of syntax."""
 
     def __init__(self, body: Builder, node: ast.expr) -> None:
@@ -64,8 +64,8 @@ class Block:
         return value if simple else self.local(value)
 
     def set(self, local: Local, value: Expr) -> Stmt:
-        """A statement that stores a value which is known to fit, or outgrows provisional room."""
-        label = "" if isinstance(getattr(local.type, "capacity", 0), Room) else FITS
+        """A statement that stores a value which fits, or outgrows a provisional capacity."""
+        label = "" if isinstance(getattr(local.type, "capacity", 0), Capacity) else FITS
         stored = self.body.coerce(value, local.type, self.node, label)
         return Bind(local.name, local.type, stored, self.span)
 
@@ -164,11 +164,11 @@ class Block:
 
     def collected(self, binders: Sequence[Binder], value: Expr, most: int | None = None) -> Local:
         """The list of a value for each binding."""
-        most = room_for(self.body, construct.rounds_of(binders)) if most is None else most
+        most = capacity_for(self.body, construct.rounds_of(binders)) if most is None else most
         made = self.empty(value.type, most)
         self.loop(binders, self.set(made, self.joined(made, self.listed(value))))
         aliases.note_alias(self.body.unit, made.name, self.listed(value))
-        self.body.unit[Aliases].facts[made.name] |= aliases.repeated(self.body.unit, value)
+        self.body.unit[AliasTable].facts[made.name] |= aliases.repeated(self.body.unit, value)
         if ordering.any_loose(self.body.unit, binders):
             ordering.loosen(self.body.unit, made.name)
         return made

@@ -9,22 +9,31 @@ from enum import Enum
 from typing import Any, NoReturn, TypeVar
 
 from ...base.hooks import hook
-from ...ir.analysis.commutativity import Rounds
-from ...ir.analysis.definedness import Known
-from ...ir.nodes import Assign, Binder, Expr, For, Local, Op, Span, Stmt, Var
+from ...ir.analysis.commutativity import LoopIterations
+from ...ir.analysis.definedness import KnownFacts
+from ...ir.nodes import Assign, Binder, Expr, For, Local, Op, SourceSpan, Stmt, Var
 from ...ir.types import RecordType, Type, UnionType
 from ...ir.unions import family, is_mixed, variant_for
 from ...ir.walk import parts_of
-from ...schema.shape import Shape
-from ...schema.tables import Feature
+from ...schema.shape import SpecSchema
+from ...schema.tables import SpecFeature
 from ...syntax import imports
 from ...syntax.forms import HEAP_FUNCTIONS, appends_to_source
-from ...syntax.nodes import Attempt, Comprehending
+from ...syntax.nodes import CallInTry, Comprehending
 from ..analysis import loop_elements
-from ..core import names as meanings
+from ..core import symbols
 from ..core.alias_facts import Facts
-from ..core.builder import Builder, Closure, Target
-from ..core.context import Constant, Doubts, Keywords, Listing, Matched, Meaning, Unit, Verdicts
+from ..core.builder import Builder, Closure, InlineTarget
+from ..core.context import (
+    CompileUnit,
+    KeywordArguments,
+    LoadTimeConstant,
+    LoopOrderVerdicts,
+    Meaning,
+    OrderedKeys,
+    PatternMatch,
+    SuspectLoops,
+)
 from ..core.typing_rules import has_default, typed_dict, without_none
 from . import blocks
 
@@ -36,11 +45,11 @@ def _with_addresses(body: Builder) -> bool:
 
 
 def _has_special_methods(body: Builder) -> bool:
-    return Feature.SPECIAL in body.shape.resolver.features
+    return SpecFeature.SPECIAL in body.shape.resolver.features
 
 
 def _has_chains(body: Builder) -> bool:
-    return Feature.CHAINS in body.shape.resolver.features
+    return SpecFeature.CHAINS in body.shape.resolver.features
 
 
 def _reads_default_dict(_: Builder, root: object) -> bool:
@@ -61,13 +70,13 @@ def _may_know_keys(body: Builder, node: ast.Call | ast.BinOp) -> bool:
     else:
         parts = [node, getattr(node.func, "value", node), *node.args[:1]]
     for one in parts:
-        if type(getattr(body.names.get(getattr(one, "id", "")), "value", None)) is Keywords:
+        if type(getattr(body.names.get(getattr(one, "id", "")), "value", None)) is KeywordArguments:
             return True
         if isinstance(one, ast.Call) and (
             getattr(one.func, "attr", "") == "_asdict" or body.called(one) in (asdict, astuple)
         ):
             return True
-    return meanings.has_typed_dicts(body)
+    return symbols.has_typed_dicts(body)
 
 
 def _may_be_record(_: Builder, node: ast.Dict, expected: Type | None) -> bool:
@@ -226,7 +235,7 @@ def insert_defaults(body: Builder, root: N) -> N:
 
 
 @hook("exceptions")
-def call_in_try(body: Builder, node: Attempt) -> list[Stmt]:
+def call_in_try(body: Builder, node: CallInTry) -> list[Stmt]:
     """Inline a helper whose exceptions are caught."""
 
 
@@ -237,14 +246,14 @@ def unused_result(body: Builder, kind: Type) -> Expr:
 
 @hook(
     "floats",
-    when=lambda body, node: any(meanings.is_real(body, x) for x in (node.left, *node.comparators)),
+    when=lambda body, node: any(symbols.is_real(body, x) for x in (node.left, *node.comparators)),
 )
 def compare_floats(body: Builder, node: ast.Compare) -> Expr | None:
     """A comparison with a float; None for any other, and for those that `quotients.py` makes."""
     return None
 
 
-@hook("floats", when=lambda body, _, value: meanings.is_real(body, value))
+@hook("floats", when=lambda body, _, value: symbols.is_real(body, value))
 def name_float(body: Builder, target: ast.Name, value: ast.expr) -> list[Stmt] | None:
     """`rate = bad / total`. None unless the value is a float, and the name has no other."""
     return None
@@ -258,7 +267,7 @@ def has_partial_domain(function: object) -> bool:
 
 @hook(
     "floats",
-    when=lambda body, _, left, right: any(meanings.is_quotient(body, x) for x in (left, right)),
+    when=lambda body, _, left, right: any(symbols.is_quotient(body, x) for x in (left, right)),
 )
 def compared_operands(
     body: Builder, op: ast.cmpop, left: ast.expr, right: ast.expr
@@ -267,7 +276,7 @@ def compared_operands(
     return body.expression(left), body.expression(right)
 
 
-@hook("floats", when=lambda body, node: any(meanings.is_real(body, one) for one in node.args))
+@hook("floats", when=lambda body, node: any(symbols.is_real(body, one) for one in node.args))
 def truncated(body: Builder, node: ast.Call) -> Expr | None:
     """`int(x)` of a float."""
     return None
@@ -286,19 +295,19 @@ def sum_of_floats(
 
 
 @hook("generators")
-def list_generator(body: Builder, target: Target, node: ast.Call) -> Expr:
+def list_generator(body: Builder, target: InlineTarget, node: ast.Call) -> Expr:
     """A call of a generator whose elements are all taken."""
 
 
 @hook("generators")
 def take_iterator(
-    body: Builder, target: Target, node: ast.Call, made: Expr, *, may_fail: bool
+    body: Builder, target: InlineTarget, node: ast.Call, made: Expr, *, may_fail: bool
 ) -> Expr:
     """The list for a helper's iterator. Refuses a caller that could tell them apart."""
 
 
 @hook("generators")
-def search_generator(body: Builder, node: ast.Call, target: Target, *, stop: bool) -> Expr:
+def search_generator(body: Builder, node: ast.Call, target: InlineTarget, *, stop: bool) -> Expr:
     """`any` over a generator, which stops at True, or `all`."""
 
 
@@ -315,7 +324,7 @@ def heap_method(body: Builder, node: ast.Call) -> ast.Call | None:
 
 @hook("library.heaps")
 def changed_heap(
-    block: blocks.Block, old: Expr, name: str, node: ast.Call
+    block: blocks.PureBlock, old: Expr, name: str, node: ast.Call
 ) -> tuple[Expr, Expr | None]:
     """The new list, and the element that was popped."""
 
@@ -327,7 +336,7 @@ def has_key_order(body: Builder, name: str, node: ast.expr, root: object) -> boo
 
 @hook("insertion_order")
 def rekeying(
-    shape: Shape, name: str, units: Sequence[object], listings: set[Listing]
+    shape: SpecSchema, name: str, units: Sequence[object], listings: set[OrderedKeys]
 ) -> Assign | None:
     """A store that may add a key to a variable, or remove one."""
 
@@ -337,13 +346,13 @@ def ordered_keys(body: Builder, whole: Expr, node: ast.expr) -> Expr | None:
     """The keys of a dict in order. None if that is unknown, or comes from a set."""
 
 
-@hook("introspection", when=lambda body, node: meanings.subject_of(body, node.value))
+@hook("introspection", when=lambda body, node: symbols.subject_of(body, node.value))
 def class_name(body: Builder, node: ast.Attribute) -> Expr | None:
     """`type(x).__name__`; None for the name of anything else."""
     return None
 
 
-@hook("introspection", when=lambda body, node: meanings.subject_of(body, node.slice))
+@hook("introspection", when=lambda body, node: symbols.subject_of(body, node.slice))
 def entry_for_class(body: Builder, node: ast.Subscript) -> Expr | None:
     """`TABLE[type(x)]`, or the same of a display of constants; None for other subscripts."""
     return None
@@ -366,7 +375,7 @@ def name_iterator(body: Builder, source: ast.expr) -> None:
 
 @hook(
     "iterators",
-    when=lambda body, node: meanings.endless_function(body, node.iter) or appends_to_source(node),
+    when=lambda body, node: symbols.endless_function(body, node.iter) or appends_to_source(node),
 )
 def as_while(body: Builder, node: ast.For, emit: Callable[[ast.stmt], None]) -> ast.stmt | None:
     """A loop over an endless iterator, or over a list that it appends to, as a `while`."""
@@ -474,14 +483,14 @@ def operator_from_table(body: Builder, node: ast.Call) -> Expr | None:
 
 
 @hook("order_trials")
-def try_orders(body: Builder, root: N, doubts: Doubts) -> N:
+def try_orders(body: Builder, root: N, doubts: SuspectLoops) -> N:
     """A unit with the checks."""
 
 
 @hook("patterns")
 def base_class_pattern(
     body: Builder, node: ast.MatchClass, subject: Expr, source: ast.expr
-) -> Matched:
+) -> PatternMatch:
     """A pattern of a class with subclasses."""
 
 
@@ -601,7 +610,7 @@ def tabulated(
 
 
 @hook("tabulation")
-def constant_at(block: blocks.Block, index: Expr, values: list[Any], kind: Type) -> Expr:
+def constant_at(block: blocks.PureBlock, index: Expr, values: list[Any], kind: Type) -> Expr:
     """The constant at an index that is known to be valid."""
 
 
@@ -610,14 +619,14 @@ def unrolled(body: Builder, loop: For, flags: Collection[str], node: ast.While) 
     """The rounds of a loop over `range(n)`, which ends by setting one of the flags."""
 
 
-@hook("worklists", when=lambda body, node: meanings.whiles(body, node))
+@hook("worklists", when=lambda body, node: symbols.whiles(body, node))
 def computes_closure(body: Builder, node: ast.Call | ast.For) -> bool:
     """True for the `pop`, or an inner loop, of a closure computation."""
     return False
 
 
 @hook("worklists")
-def any_element(block: blocks.Block, source: Expr, loop: Span) -> Local:
+def any_element(block: blocks.PureBlock, source: Expr, loop: SourceSpan) -> Local:
     """An element of a collection. The `while` at a place will be tried with each."""
 
 
@@ -638,7 +647,7 @@ def sliced(body: Builder, items: Expr, cut: ast.Slice, node: ast.expr) -> Expr:
 
 @hook("slicing")
 def spliced(
-    block: blocks.Block, items: Expr, cut: ast.expr, value: ast.expr | None
+    block: blocks.PureBlock, items: Expr, cut: ast.expr, value: ast.expr | None
 ) -> tuple[Expr, Facts]:
     """A sequence after `items[cut] = value` or `del items[cut]`, and the facts of what is new."""
 
@@ -660,7 +669,11 @@ def member_attribute(body: Builder, member: Expr, node: ast.Attribute) -> Expr:
 
 @hook("long_loops")
 def extrapolate(
-    unit: Unit, loop: ast.For, names: Mapping[str, Meaning], before: dict[str, Type], left: int
+    unit: CompileUnit,
+    loop: ast.For,
+    names: Mapping[str, Meaning],
+    before: dict[str, Type],
+    left: int,
 ) -> Callable[[dict[str, Type]], bool]:
     """Extend the ranges of locals by the rounds that are left. The result tests each later pass."""
 
@@ -681,10 +694,10 @@ def check_dict_loops(body: Builder, root: object) -> None:
 def judge_ties(
     body: Builder,
     loop: For,
-    rounds: Rounds,
+    rounds: LoopIterations,
     carried: frozenset[str],
-    known: Known,
-    verdicts: Verdicts,
+    known: KnownFacts,
+    verdicts: LoopOrderVerdicts,
 ) -> None:
     """Judge a loop over a set whose rounds may not commute, or may hide each other's failures."""
 
@@ -697,7 +710,7 @@ def as_display(body: Builder, node: ast.Call | ast.BinOp) -> ast.expr | None:
 
 @hook(
     "library.typed_dicts",
-    when=lambda body, node: type(node) is ast.Expr and meanings.has_typed_dicts(body),
+    when=lambda body, node: type(node) is ast.Expr and symbols.has_typed_dicts(body),
 )
 def as_stores(body: Builder, node: ast.stmt) -> ast.stmt:
     """`x.update(a=1, b=2)` of a TypedDict as `x["a"], x["b"] = 1, 2`."""
@@ -727,7 +740,9 @@ def spread_keywords(body: Builder, node: ast.Call) -> ast.Call:
 
 
 @hook("library.typed_dicts")
-def gathered_keywords(body: Builder, given: dict[str, ast.expr], out: list[Stmt]) -> Constant:
+def gathered_keywords(
+    body: Builder, given: dict[str, ast.expr], out: list[Stmt]
+) -> LoadTimeConstant:
     """Evaluate the arguments for `**fields`."""
 
 

@@ -6,8 +6,8 @@ import ast
 from typing import Any, NoReturn
 
 from ...base.diagnostics import Code
-from ...syntax.facts import Note
-from ..core import names
+from ...syntax.facts import SyntaxFact
+from ..core import symbols
 from ..core.builder import Builder
 from . import hooks
 
@@ -34,7 +34,7 @@ _MODULES = {
 }
 _FLOATS = "floats round, and a spec computes exactly"
 
-OBJECTION = Note[str]()
+OBJECTION = SyntaxFact[str]()
 """The reason why the managers of a `with` could not be written out."""
 
 
@@ -54,7 +54,7 @@ def refuse_call(body: Builder, function: Any, node: ast.Call) -> None:
 
 
 def _try_infinity(body: Builder, node: ast.expr) -> None:
-    if body.in_function and names.infinity_sign(body, node):
+    if body.in_function and symbols.infinity_sign(body, node):
         hooks.revise_infinity(body, node)
 
 

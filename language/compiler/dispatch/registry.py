@@ -57,7 +57,7 @@ def claimant(key: object) -> str | None:
     return _CLAIMANTS.get(f"{name}.{member}") or _CLAIMANTS.get(name) or _CLAIMANTS.get(module)
 
 
-class Table(Generic[K, V]):
+class HandlerTable(Generic[K, V]):
     """Handlers by key. A key has one handler, so the order of registration means nothing."""
 
     def __init__(self) -> None:
@@ -88,11 +88,11 @@ class Table(Generic[K, V]):
             return self._entries.get(key)
         return found
 
-    def inherited(self: Table[type, V], cls: type) -> V | None:
+    def inherited(self: HandlerTable[type, V], cls: type) -> V | None:
         """The handler of a class, or else of its nearest base."""
         return self._entries.get(cls) or next(filter(None, map(self.get, cls.__mro__)), None)
 
-    def members(self: Table[tuple[type, M], V], cls: type, member: M) -> Iterator[V]:
+    def members(self: HandlerTable[tuple[type, M], V], cls: type, member: M) -> Iterator[V]:
         """The handlers of a method or an operator: that of a class, then those of its bases."""
         return filter(None, (self.get((base, member)) for base in cls.__mro__))
 

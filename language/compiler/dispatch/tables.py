@@ -24,13 +24,13 @@ from ...ir.types import (
     is_string,
 )
 from ...runtime.collections import Bag
-from ..core import construct, names
+from ..core import construct, symbols
 from ..core.alias_facts import Facts
 from ..core.builder import Builder, Result
-from ..core.context import Matched, Stream
+from ..core.context import LazyIterable, PatternMatch
 from ..core.typing_rules import is_positional
 from . import blocks
-from .registry import Table
+from .registry import HandlerTable
 
 Function = Callable[[Builder, ast.Call, Type | None], Expr | None]
 Method = Callable[[Builder, Expr, str, ast.Call], Expr | None]
@@ -40,7 +40,7 @@ Outcome = tuple[list[Stmt], Expr | None]
 DictChange = Callable[[Builder, Expr, ast.expr, ast.Call], Outcome | None]
 
 
-class Changed(NamedTuple):
+class MutationResult(NamedTuple):
     """A collection after a change, the value of the call, and the facts of its new elements."""
 
     new: Expr
@@ -48,37 +48,41 @@ class Changed(NamedTuple):
     gains: Facts = frozenset()
 
 
-class InPlace(NamedTuple):
+class MutatingMethod(NamedTuple):
     """A method that changes a list or a set, and the numbers of arguments that it takes."""
 
     counts: range
-    compute: Callable[[blocks.Block, Expr, str, ast.Call], Changed]
+    compute: Callable[[blocks.PureBlock, Expr, str, ast.Call], MutationResult]
     of_deques: bool = False
 
 
-EXPRESSIONS: Table[type, Callable[[Builder, Any, Type | None], Expr]] = Table()
+EXPRESSIONS: HandlerTable[type, Callable[[Builder, Any, Type | None], Expr]] = HandlerTable()
 """By the class of the node. The last argument is the type that the context expects."""
-STATEMENTS: Table[type, Callable[[Builder, Any], list[Stmt]]] = Table()
+STATEMENTS: HandlerTable[type, Callable[[Builder, Any], list[Stmt]]] = HandlerTable()
 """By the class of the node, for a statement that does not jump."""
-BRANCHES: Table[type, Branch] = Table()
+BRANCHES: HandlerTable[type, Branch] = HandlerTable()
 """The same for one that may jump. It also translates the rest of its block, as `block` does."""
-FUNCTIONS: Table[Any, Function] = Table()
+FUNCTIONS: HandlerTable[Any, Function] = HandlerTable()
 """Calls with a value, by the Python function. `signatures.py` has the decorators for it."""
-PROCEDURES: Table[Any, Callable[[Builder, ast.Call], list[Stmt]]] = Table()
+PROCEDURES: HandlerTable[Any, Callable[[Builder, ast.Call], list[Stmt]]] = HandlerTable()
 """Calls as statements, by the Python function."""
-ITERATORS: Table[Any, Callable[[blocks.Block, ast.Call], Stream]] = Table()
+ITERATORS: HandlerTable[Any, Callable[[blocks.PureBlock, ast.Call], LazyIterable]] = HandlerTable()
 """Calls that return an iterator, by the Python function."""
-METHODS: Table[tuple[type, str], Method] = Table()
+METHODS: HandlerTable[tuple[type, str], Method] = HandlerTable()
 """Methods that change nothing, by the `python_class` of the receiver and their name."""
-CHANGES: Table[tuple[type, str], InPlace] = Table()
+CHANGES: HandlerTable[tuple[type, str], MutatingMethod] = HandlerTable()
 """Methods that change a `list` or a `set`, in the same way."""
-DICT_CHANGES: Table[tuple[type, str], DictChange] = Table()
+DICT_CHANGES: HandlerTable[tuple[type, str], DictChange] = HandlerTable()
 """Methods that change a dict, in the same way. They get the dict, and the syntax of its path."""
-OPERATORS: Table[tuple[type, type], Operator] = Table()
+OPERATORS: HandlerTable[tuple[type, type], Operator] = HandlerTable()
 """Binary operators and `in`, by the `operand_class` of either operand and the class of the sign."""
-SIGNS: Table[tuple[type, type], Callable[[Builder, Expr, ast.UnaryOp], Expr]] = Table()
+SIGNS: HandlerTable[tuple[type, type], Callable[[Builder, Expr, ast.UnaryOp], Expr]] = (
+    HandlerTable()
+)
 """Unary operators of what is no int, in the same way."""
-PATTERNS: Table[type, Callable[[Builder, Any, Expr, ast.expr], Matched | None]] = Table()
+PATTERNS: HandlerTable[type, Callable[[Builder, Any, Expr, ast.expr], PatternMatch | None]] = (
+    HandlerTable()
+)
 """By the class of the pattern. They get the subject and its syntax."""
 
 _CLASSES: dict[type, type] = {
@@ -108,7 +112,7 @@ def operand_class(body: Builder, value: Expr) -> type:
     """The class under which the operators of a value are listed."""
     if construct.may_be_infinite(value):
         return float
-    if names.is_flag(body, value):
+    if symbols.is_flag(body, value):
         return Flag
     return int if isinstance(value.type, BoolType) else python_class(value.type)
 

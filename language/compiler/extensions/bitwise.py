@@ -13,7 +13,7 @@ from ...ir.types import BOOL, INT, IntType, SeqType, SetType
 from ..core import construct
 from ..core.builder import Builder
 from ..dispatch.tables import OPERATORS
-from ..values.arithmetic import Steps, is_number
+from ..values.arithmetic import IntExprBuilder, is_number
 
 _BITWISE = (ast.BitAnd, ast.BitOr, ast.BitXor)
 _REPEATED = (ast.Pow, ast.LShift, ast.RShift)
@@ -32,7 +32,7 @@ def _binary(
         left, right = body.require_int(left, node), body.require_int(right, node)
     if kind is ast.MatMult:
         body.fail(Code.TYPE, "ints have no such operator", node)
-    steps = Steps(body, node)
+    steps = IntExprBuilder(body, node)
     left, right = steps.held(left), steps.held(right)
     if kind in _BITWISE:
         return steps.result((_logical if truths else _bitwise)(steps, kind, left, right))
@@ -43,7 +43,7 @@ def _binary(
     return steps.result(_repeated(steps, left, op, construct.integer(2), count))
 
 
-def _repeated(steps: Steps, start: Expr, op: Op, factor: Expr, count: Expr) -> Expr:
+def _repeated(steps: IntExprBuilder, start: Expr, op: Op, factor: Expr, count: Expr) -> Expr:
     """`start`, multiplied or divided by `factor` `count` times."""
     # After 64 rounds a value has overflowed or is 0, 1 or -1: only the parity still matters.
     if construct.ends(count)[1] > _BITS:
@@ -72,13 +72,13 @@ def _repeated(steps: Steps, start: Expr, op: Op, factor: Expr, count: Expr) -> E
     return value
 
 
-def _logical(steps: Steps, kind: type, left: Expr, right: Expr) -> Expr:
+def _logical(steps: IntExprBuilder, kind: type, left: Expr, right: Expr) -> Expr:
     if kind is ast.BitXor:
         return construct.negation(steps.apply(Op.EQ, left, right), steps.span)
     return construct.junction(Op.AND if kind is ast.BitAnd else Op.OR, [left, right], steps.span)
 
 
-def _bitwise(steps: Steps, kind: type, left: Expr, right: Expr) -> Expr:
+def _bitwise(steps: IntExprBuilder, kind: type, left: Expr, right: Expr) -> Expr:
     """`&`, and from it `|` and `^`: sums of parts that share no bit."""
     if isinstance(left, Const):
         left, right = right, left
@@ -102,7 +102,7 @@ def _width(number: Expr) -> int:
     return max(1, *(end.bit_length() for end in construct.ends(number)))
 
 
-def _masked(steps: Steps, number: Expr, mask: int) -> Expr:
+def _masked(steps: IntExprBuilder, number: Expr, mask: int) -> Expr:
     """`number & mask`: a quotient and a remainder for each run of ones in the mask."""
     if mask < 0:
         return steps.apply(Op.SUB, number, _masked(steps, number, ~mask))
@@ -114,7 +114,7 @@ def _masked(steps: Steps, number: Expr, mask: int) -> Expr:
     return total
 
 
-def _common_bits(steps: Steps, left: Expr, right: Expr) -> Expr:
+def _common_bits(steps: IntExprBuilder, left: Expr, right: Expr) -> Expr:
     """`left & right`, bit by bit, in two's complement."""
     pair = left, right
     unsigned = [_width(one) for one in pair if construct.ends(one)[0] >= 0]

@@ -12,7 +12,7 @@ from ...syntax import imports
 from ...syntax.desugaring import CODE_NAME
 from ...syntax.scopes import assigned_names
 from ..core.builder import Builder, Closure
-from ..core.context import Constant
+from ..core.context import LoadTimeConstant
 from ..dispatch import blocks, hooks
 from ..dispatch.tables import STATEMENTS
 from ..values import arguments
@@ -41,10 +41,10 @@ def define(body: Builder, node: ast.FunctionDef) -> list[Stmt]:
         message = f"{node.name}() reads {name!r}, which a comprehension around a call binds too"
         body.fail(Code.NAME, message, node, "use another name in the comprehension")
     cells = dict(zip(outer.__code__.co_freevars, outer.__closure__ or (), strict=True))
-    closure = tuple(cells.get(name, CellType(imports.Unassigned)) for name in code.co_freevars)
+    closure = tuple(cells.get(name, CellType(imports.UnassignedLocal)) for name in code.co_freevars)
     made: Any = FunctionType(code, outer.__globals__, node.name, tuple(defaults), closure)
     made.enclosing = body
-    body.names[node.name] = Constant(made)
+    body.names[node.name] = LoadTimeConstant(made)
     return []
 
 
@@ -89,7 +89,7 @@ def call_lambda(body: Builder, closure: Closure, node: ast.Call) -> Expr:
         body.fail(
             Code.SUBSET, "a function with a `try` cannot call a lambda", node, "pass its value"
         )
-    block, owner = blocks.Block(body, node), closure.owner
+    block, owner = blocks.PureBlock(body, node), closure.owner
     values = [block.let(body.expression(one)) for one in node.args]
     known = owner.narrowed  # The helper may have changed the state since.
     owner.narrowed = {key: kind for key, kind in known.items() if key.isidentifier()}

@@ -26,7 +26,7 @@ def branched(
     function: ast.FunctionDef, variables: tuple[str, ...], strings: frozenset[str]
 ) -> ast.FunctionDef:
     """A method of a spec without computed names. `strings` are those that the program names."""
-    brancher = _Brancher(variables, strings)
+    brancher = _GetattrRewriter(variables, strings)
     made: ast.FunctionDef = brancher.visit(cloned(function))
     return ast.fix_missing_locations(made) if brancher.changed else function
 
@@ -43,7 +43,7 @@ def _pattern(text: ast.expr) -> str:
     return ".*"
 
 
-class _Brancher(ast.NodeTransformer):
+class _GetattrRewriter(ast.NodeTransformer):
     def __init__(self, variables: tuple[str, ...], strings: frozenset[str]) -> None:
         self.variables, self.strings, self.changed = variables, strings, False
 
@@ -152,7 +152,7 @@ def by_name(function: ast.FunctionDef, helpers: tuple[str, ...]) -> ast.Function
 @EXPRESSIONS.entry(KnownName)
 def known_name(body: Builder, node: KnownName, _: Type | None) -> Expr:
     """The name of a method for `getattr`."""
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     text = block.let(body.expression(node.value))
     tests = [block.equal(text, body.constant(one, node)) for one in node.names]
     block.require(construct.junction(Op.OR, tests), NO_METHOD)

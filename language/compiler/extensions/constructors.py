@@ -16,16 +16,16 @@ from ...ir.types import RecordType
 from ...syntax import scopes
 from ...syntax.templates import cloned, edited, located
 from ..analysis import aliases
-from ..core.alias_facts import Aliases
-from ..core.builder import Builder, Intrinsic, Target
-from ..core.context import Constant
+from ..core.alias_facts import AliasTable
+from ..core.builder import Builder, InlineTarget, Intrinsic
+from ..core.context import LoadTimeConstant
 from ..dispatch import blocks, hooks
 from ..variables import revisions
 
 _ASSEMBLE = "_assemble_"
 
 
-class Assembler(Intrinsic):
+class RawConstructor(Intrinsic):
     """Stands for a function that makes a record of its fields, without the author's code."""
 
     def __init__(self, kind: RecordType) -> None:
@@ -44,7 +44,9 @@ def _moved(body: Builder, node: ast.expr) -> Expr:
     if not (isinstance(local, Local) and aliases.holds_live(value.type)):
         return value
     own = aliases.itself(local.name)
-    if any(own & facts for name, facts in body.unit[Aliases].facts.items() if name != local.name):
+    if any(
+        own & facts for name, facts in body.unit[AliasTable].facts.items() if name != local.name
+    ):
         return value
     return aliases.marked(body, value, node, aliases.facts_of(body.unit, value) - own)
 
@@ -54,7 +56,7 @@ def run(
     body: Builder, kind: RecordType, method: Any, given: Mapping[str, Expr], node: ast.Call
 ) -> Expr:
     """The record after a call of a method, before which only the `given` fields have values."""
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     held = {_local(n): body.bind_local(n, v, block.out, node) for n, v in given.items()}
 
     def prepare(child: Builder) -> None:
@@ -69,10 +71,10 @@ def run(
             message = f"here some fields of {kind.name} may have no value"
             child.fail(Code.NAME, message, made, f"set every field first in {method.__name__}")
         child.node = revisions.latest(body.unit, made)
-        child.names |= {**held, _ASSEMBLE: Constant(Assembler(kind))}
+        child.names |= {**held, _ASSEMBLE: LoadTimeConstant(RawConstructor(kind))}
 
     call = edited(node, args=[located(ast.Constant(0), node), *node.args])  # in place of `self`
-    target = Target(method, None, None, prepare=prepare)
+    target = InlineTarget(method, None, None, prepare=prepare)
     return block.done(body.inline_value(target, call))
 
 

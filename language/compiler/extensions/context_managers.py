@@ -12,7 +12,7 @@ from itertools import takewhile
 from typing import Any
 
 from ...syntax import imports, rewrites, wrappers
-from ...syntax.facts import Note
+from ...syntax.facts import SyntaxFact
 from ...syntax.forms import keep_text
 from ...syntax.scopes import assigned_in
 from ...syntax.templates import cloned
@@ -22,7 +22,7 @@ from ..dispatch import refusals
 _NO_METHOD = "it needs a @contextmanager method of the spec, in the same file"
 _JUMPS = ast.Return, ast.Break, ast.Continue
 
-_MANAGERS = Note[list[Any]]()
+_MANAGERS = SyntaxFact[list[Any]]()
 """The context managers that were written out in a function."""
 
 
@@ -34,14 +34,14 @@ def opened(
     members = (one for owner in spec.__mro__ for one in vars(owner).values())
     if not any(function is one or function is wrappers.generator_of(one) for one in members):
         return node
-    opener = _Opener(function, spec, source)
+    opener = _WithInliner(function, spec, source)
     made = cloned(node)
     opener.generic_visit(made)
     _MANAGERS.set(made, opener.used)
     return ast.fix_missing_locations(made)
 
 
-class _Opener(ast.NodeTransformer):
+class _WithInliner(ast.NodeTransformer):
     def __init__(self, function: Any, spec: type, source: Callable[[Any], ast.FunctionDef]) -> None:
         self.code, self.spec, self.source = function.__code__, spec, source
         self.used: list[Any] = []

@@ -19,15 +19,14 @@ from ...ir.nodes import Expr
 from ...ir.types import Type
 from ...runtime.collections import Seq, Set
 from ...syntax import scopes
-from ...syntax.facts import Note
+from ...syntax.facts import SyntaxFact
 from ...syntax.scopes import assigned_in, parents_in
 from ...syntax.templates import cloned, edited, located, noted, written
 from ..analysis import aliases, callees
 from ..analysis.effects import effects_of, own_effects
-from ..analysis.ordering import Orders
-from ..core import construct
-from ..core import names as meanings
-from ..core.builder import Builder, Target
+from ..analysis.ordering import OrderTracker
+from ..core import construct, symbols
+from ..core.builder import Builder, InlineTarget
 from ..dispatch import blocks, hooks
 from ..dispatch.tables import EXPRESSIONS
 from ..functions import inlining
@@ -38,11 +37,11 @@ _TAKING_ALL = list, tuple, set, frozenset, dict, deque, sorted, sum, min, max, S
 _READING = *_TAKING_ALL, all, any, next, Counter
 _METHODS = "difference", "difference_update", "extend", "symmetric_difference", "union", "update"
 
-_DELEGATES = Note[bool]()
+_DELEGATES = SyntaxFact[bool]()
 """A loop or a call stands for `yield from`."""
 
 
-class Wanted(ast.expr):
+class YieldCondition(ast.expr):
     """The caller's test of a yielded value."""
 
     _fields = ("value",)
@@ -50,13 +49,13 @@ class Wanted(ast.expr):
     test: Callable[[Expr], Expr]
 
 
-@EXPRESSIONS.entry(Wanted)
-def wanted(body: Builder, node: Wanted, expected: Type | None) -> Expr:
+@EXPRESSIONS.entry(YieldCondition)
+def wanted(body: Builder, node: YieldCondition, expected: Type | None) -> Expr:
     """Translate the caller's test."""
     return node.test(body.expression(node.value))
 
 
-class _Rewriter(ast.NodeTransformer):
+class _YieldRewriter(ast.NodeTransformer):
     """Replaces each `yield` by statements on the local `item`, and gives each `return` a value."""
 
     def __init__(self, child: Builder, item: ast.Name, then: ast.stmt, end: ast.expr) -> None:
@@ -105,7 +104,7 @@ class _Rewriter(ast.NodeTransformer):
 
 
 def _inlined(
-    body: Builder, target: Target, node: ast.Call, test: Callable[[Expr], Expr] | None
+    body: Builder, target: InlineTarget, node: ast.Call, test: Callable[[Expr], Expr] | None
 ) -> Expr:
     """The list of the elements, or with a test, whether one of them passes it."""
     if own_effects(body, node) or (target.function in body.calls and not _is_delegated(body, node)):
@@ -117,28 +116,30 @@ def _inlined(
     then: ast.stmt = ast.Expr(ast.Call(ast.Attribute(found, "append", ast.Load()), [item], []))
     first = [ast.Assign([edited(found, ctx=ast.Store())], ast.List([], ast.Load()))]
     if test is not None:
-        asked = edited(Wanted.__new__(Wanted), value=item, test=test)
+        asked = edited(YieldCondition.__new__(YieldCondition), value=item, test=test)
         first, then = [], ast.If(asked, [ast.Return(ast.Constant(True))], [])
     end, made = at if test else found, cloned(child.node)
-    _Rewriter(child, item, then, end).generic_visit(made)
+    _YieldRewriter(child, item, then, end).generic_visit(made)
     child.node = located(edited(made, body=[*first, *made.body, ast.Return(end)], returns=None), at)
     return inlining.value_of_call(body, child, target, node)
 
 
 def _is_delegated(body: Builder, node: ast.Call) -> bool:
-    """True for the call in a `yield from`, which `_Rewriter` has replaced."""
+    """True for the call in a `yield from`, which `_YieldRewriter` has replaced."""
     return bool(_DELEGATES.get(parents_in(body.node).get(members.AS_WRITTEN.get(node) or node)))
 
 
 @hooks.list_generator.register
-def listed(body: Builder, target: Target, node: ast.Call) -> Expr:
+def listed(body: Builder, target: InlineTarget, node: ast.Call) -> Expr:
     """A call of a generator whose elements are all taken."""
     made = _inlined(body, target, node, None)
     return taken(body, target, node, made, may_fail=True)
 
 
 @hooks.take_iterator.register
-def taken(body: Builder, target: Target, node: ast.Call, made: Expr, *, may_fail: bool) -> Expr:
+def taken(
+    body: Builder, target: InlineTarget, node: ast.Call, made: Expr, *, may_fail: bool
+) -> Expr:
     """The list for a helper's iterator. Refuses a caller that could tell them apart."""
     streams.IS_ITERATOR.set(node, True)
     written: ast.expr = members.AS_WRITTEN.get(node) or node  # of a record's method
@@ -161,9 +162,9 @@ def taken(body: Builder, target: Target, node: ast.Call, made: Expr, *, may_fail
         body.fail(Code.SUBSET, message, node, f"run it first: `list({ast.unparse(written)})`")
     if not may_fail:
         return made
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     local = block.local(made)
-    body.unit[Orders].ahead.add(local.name)
+    body.unit[OrderTracker].ahead.add(local.name)
     return block.done(local)
 
 
@@ -206,15 +207,15 @@ def _takes_all(body: Builder, node: ast.AST, items: Expr) -> bool:
 
 
 @hooks.search_generator.register
-def searched(body: Builder, node: ast.Call, target: Target, *, stop: bool) -> Expr:
+def searched(body: Builder, node: ast.Call, target: InlineTarget, *, stop: bool) -> Expr:
     """`any` over a generator, which stops at True, or `all`."""
     items = cast(ast.GeneratorExp, node.args[0])
     first, *others = items.generators
     source = cast(ast.Call, first.iter)
 
     def test(value: Expr) -> Expr:
-        names, block = dict(body.names), blocks.Block(body, source)
-        only = edited(first, iter=meanings.named(body, block.done(block.listed(value)), source))
+        names, block = dict(body.names), blocks.PureBlock(body, source)
+        only = edited(first, iter=symbols.named(body, block.done(block.listed(value)), source))
         asked = edited(node, args=[edited(items, generators=[only, *others])])
         made, body.names = body.condition(asked), names
         return made if stop else construct.negation(made)
@@ -226,9 +227,9 @@ def searched(body: Builder, node: ast.Call, target: Target, *, stop: bool) -> Ex
 @hooks.in_generator.register
 def compared(body: Builder, node: ast.Compare) -> Expr:
     """`x in generator()`, which stops at the first match."""
-    block, left = blocks.Block(body, node), node.left
+    block, left = blocks.PureBlock(body, node), node.left
     if not scopes.is_none(left):
-        left = meanings.named(body, block.let(body.expression(left)), left)
+        left = symbols.named(body, block.let(body.expression(left)), left)
     test = written("any(_each == X for _each in G)", node, X=left, G=node.comparators[0])
     found = body.condition(test)
     return block.done(found if isinstance(node.ops[0], ast.In) else construct.negation(found))

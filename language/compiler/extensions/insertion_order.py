@@ -16,15 +16,15 @@ from ...ir.capacity import has_built_strings, parts
 from ...ir.nodes import Apply, Assign, Bind, Binder, Const, Expr, For, Key, Local, Op, Var
 from ...ir.types import EnumType, NodeType, SeqType
 from ...ir.walk import find
-from ...schema.shape import Shape
-from ...symmetry.order_dependence import permuted
+from ...schema.shape import SpecSchema
+from ...symmetry.order_dependence import symmetric_sorts
 from ...syntax.scopes import own_statements, parents_in
 from ...syntax.templates import edited, located, written
 from ...values.domains import values_of
 from ..analysis import effects, ordering
-from ..core import construct, ir_paths, names
+from ..core import construct, ir_paths, symbols
 from ..core.builder import Builder
-from ..core.context import Listing
+from ..core.context import OrderedKeys
 from ..core.typing_rules import is_blank
 from ..dispatch import blocks, hooks
 from ..values import key_orders
@@ -45,7 +45,7 @@ def is_known(body: Builder, name: str, node: ast.expr, root: object) -> bool:
 
 @hooks.rekeying.register
 def rekeying(
-    shape: Shape, name: str, units: Sequence[object], listings: set[Listing]
+    shape: SpecSchema, name: str, units: Sequence[object], listings: set[OrderedKeys]
 ) -> Assign | None:
     """A store that may add a key to a variable, or remove one."""
     for root in units:
@@ -63,7 +63,7 @@ def ordered_keys(body: Builder, whole: Expr, node: ast.expr) -> Expr | None:
     name, key = whole.name, dicts.type_of(whole).key
     listed = body.shape.universe.key_orders[name] = list(body.shape.variables[name].initial)
     items = tuple(body.plain_value(one, key, node) for one in listed)
-    body.unit[key_orders.Keyed].listings.add(Listing(name, items))
+    body.unit[key_orders.DictOrderUses].listings.add(OrderedKeys(name, items))
     return Apply(SeqType(key, len(items)), Op.SEQ, items, label=f"the keys of {name}")
 
 
@@ -74,9 +74,9 @@ def _inserted_keys(body: Builder, node: ast.expr) -> Expr | None:
     inserted = body.expression(log)
     if ordering.is_loose(body.unit, inserted) or is_blank(inserted.type):
         return None
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     whole, named = (
-        names.named(body, block.let(one), node) for one in (body.expression(node), inserted)
+        symbols.named(body, block.let(one), node) for one in (body.expression(node), inserted)
     )
     # The value of a store may read the dict when its key is logged, but not yet there.
     form = "[_key for _at, _key in enumerate(L) if _key not in L[:_at] and _key in D]"
@@ -206,7 +206,9 @@ def _only_reads(use: ast.AST, parents: Mapping[ast.AST, ast.AST], defaults: bool
 def _takes_nodes(root: object) -> bool:
     """True if a unit loops over interchangeable nodes. Keeping that order would cost symmetry."""
     binders = (loop.binder for loop in find(root, For))
-    return any(permuted(one.type) and construct.is_node_domain(one.source) for one in binders)
+    return any(
+        symmetric_sorts(one.type) and construct.is_node_domain(one.source) for one in binders
+    )
 
 
 def _starts_in_order(body: Builder, name: str) -> bool:
@@ -250,7 +252,7 @@ def _is_ordered(node: ast.expr | None, scope: dict[str, object]) -> bool:
     return False
 
 
-def _keeps_keys(shape: Shape, store: Assign, root: object, listings: set[Listing]) -> bool:
+def _keeps_keys(shape: SpecSchema, store: Assign, root: object, listings: set[OrderedKeys]) -> bool:
     """True if a store to a plain dict neither adds nor removes a key."""
     variable, steps = shape.variables[store.place.var], store.place.steps
     if len(steps) != 1 or not isinstance(steps[0], Key) or dicts.is_absent(store.value):
@@ -277,7 +279,7 @@ def _keeps_keys(shape: Shape, store: Assign, root: object, listings: set[Listing
         or (
             isinstance(one, Apply)
             and one.op is Op.SEQ
-            and Listing(whole.name, one.args) in listings
+            and OrderedKeys(whole.name, one.args) in listings
         )
         for one in sources
     )

@@ -8,18 +8,18 @@ from enum import Enum
 from types import NoneType
 
 from ...base.diagnostics import Code
-from ...ir.capacity import Strings
+from ...ir.capacity import StringFact
 from ...ir.nodes import Apply, Expr, Op
 from ...ir.types import BOOL, EnumType, OptionType, Type, UnionType, is_string
 from ...ir.unions import INFINITY
 from ...syntax import scopes
 from ...syntax.templates import located
-from ...values.mutable_records import original
+from ...values.mutable_records import original_class
 from ...values.tuples import field_names, is_record_class
 from ..analysis import aliases
-from ..core import construct, names
+from ..core import construct, symbols
 from ..core.builder import Builder
-from ..core.context import Constant, SpecObject
+from ..core.context import LoadTimeConstant, SpecReference
 from ..core.typing_rules import describe
 from ..dispatch import blocks, hooks
 from ..dispatch.tables import FUNCTIONS
@@ -32,7 +32,7 @@ Cases = dict[type, Expr]
 @hooks.same_class.register
 def same(body: Builder, left: ast.expr, right: ast.expr, node: ast.expr) -> Expr:
     """The test that two expressions give one class."""
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     one, other = _written(block, left), _written(block, right)
     both = [construct.junction(Op.AND, [one[cls], other[cls]]) for cls in one if cls in other]
     return block.done(construct.junction(Op.OR, both, block.span))
@@ -41,16 +41,16 @@ def same(body: Builder, left: ast.expr, right: ast.expr, node: ast.expr) -> Expr
 @hooks.class_name.register
 def class_name(body: Builder, node: ast.Attribute) -> Expr | None:
     """`type(x).__name__`; None for the name of anything else."""
-    if names.subject_of(body, node.value) is None:
+    if symbols.subject_of(body, node.value) is None:
         return None
-    body.shape.resolver.rooms.learn(Strings.BUILT)
+    body.shape.resolver.capacities.learn(StringFact.BUILT)
     return by_class(body, node.value, lambda cls: body.constant(cls.__name__, node))
 
 
 @hooks.by_class.register
 def by_class(body: Builder, node: ast.expr, use: Callable[[type], Expr]) -> Expr:
     """Apply `use` to the class that `type(x)` gives."""
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     (first, _), *others = _written(block, node).items()
     result = use(first)
     for cls, test in others:
@@ -61,9 +61,9 @@ def by_class(body: Builder, node: ast.expr, use: Callable[[type], Expr]) -> Expr
 @hooks.entry_for_class.register
 def entry_for_class(body: Builder, node: ast.Subscript) -> Expr | None:
     """`TABLE[type(x)]`, or the same of a display of constants; None for other subscripts."""
-    if names.subject_of(body, node.slice) is None:
+    if symbols.subject_of(body, node.slice) is None:
         return None
-    table = names.constant_named(body, node.value)
+    table = symbols.constant_named(body, node.value)
     if isinstance(shown := node.value, ast.Dict):
         keys = [key and getattr(body.meaning(key), "value", None) for key in shown.keys]
         values = [one.value for one in shown.values if isinstance(one, ast.Constant)]
@@ -84,7 +84,7 @@ def entry_for_class(body: Builder, node: ast.Subscript) -> Expr | None:
 @FUNCTIONS.entry(hasattr, getattr)
 def _attribute(body: Builder, node: ast.Call, expected: Type | None) -> Expr | None:
     """`hasattr(x, "field")` or `getattr(x, "field", default)`, of records."""
-    if not node.args or isinstance(body.meaning(node.args[0]), SpecObject):
+    if not node.args or isinstance(body.meaning(node.args[0]), SpecReference):
         return None
     function = body.called(node)
     match node.args:
@@ -95,7 +95,7 @@ def _attribute(body: Builder, node: ast.Call, expected: Type | None) -> Expr | N
         case _:
             advice = "write `x.field`, or keep the values in a dict"
             body.fail(Code.SUBSET, "this takes a record and a literal name", node, advice)
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     value = block.let(body.expression(subject))
     tests = []
     for cls, test in _cases(body, value, subject).items():
@@ -109,10 +109,10 @@ def _attribute(body: Builder, node: ast.Call, expected: Type | None) -> Expr | N
         return block.done(has)
     default = rest[0] if rest else None
     if default and not isinstance(default, ast.Constant):
-        default = names.named(body, block.let(body.expression(default)), node)
-    read: ast.expr = ast.Attribute(names.named(body, value, node), name, ast.Load())
+        default = symbols.named(body, block.let(body.expression(default)), node)
+    read: ast.expr = ast.Attribute(symbols.named(body, value, node), name, ast.Load())
     if default:
-        read = ast.IfExp(names.named(body, has, node), read, default) if tests else default
+        read = ast.IfExp(symbols.named(body, has, node), read, default) if tests else default
     made = body.expression(located(read, node))
     if aliases.holds_live(made.type) or aliases.may_be_live(made.type):
         advice = f"write `{ast.unparse(subject)}.{name}` under a test with `hasattr`"
@@ -120,17 +120,17 @@ def _attribute(body: Builder, node: ast.Call, expected: Type | None) -> Expr | N
     return block.done(made)
 
 
-def _written(block: blocks.Block, node: ast.expr) -> Cases:
+def _written(block: blocks.PureBlock, node: ast.expr) -> Cases:
     body = block.body
-    if subject := names.subject_of(body, node):
+    if subject := symbols.subject_of(body, node):
         if scopes.is_none(subject):
             return {NoneType: construct.truth(True)}
         return _cases(body, block.let(body.expression(subject)), subject)
     found = body.meaning(node)
-    if not (isinstance(found, Constant) and isinstance(found.value, type)):
+    if not (isinstance(found, LoadTimeConstant) and isinstance(found.value, type)):
         advice = f"write `isinstance(x, {ast.unparse(node)})` for a union"
         body.fail(Code.TYPE, f"{ast.unparse(node)} is not a class", node, advice)
-    return {original(found.value): construct.truth(True)}
+    return {original_class(found.value): construct.truth(True)}
 
 
 def _cases(body: Builder, value: Expr, node: ast.expr) -> Cases:
@@ -143,7 +143,7 @@ def _cases(body: Builder, value: Expr, node: ast.expr) -> Cases:
         return {NoneType: absent, **guarded}
     cases: Cases = {}
     for one in kind.variants if isinstance(kind, UnionType) else (kind,):
-        cls = names.class_of(body, one)
+        cls = symbols.class_of(body, one)
         if cls is None or one == INFINITY or getattr(one, "spelled", "") in ("plain", "TypedDict"):
             advice = f"write `isinstance({ast.unparse(node)}, ...)`, or test for None"
             body.fail(Code.TYPE, f"a record is needed, this is {describe(kind)}", node, advice)
@@ -157,8 +157,8 @@ def _type(body: Builder, node: ast.Call, expected: Type | None) -> Expr | None:
     if len(node.args) == 1:
         member = body.expression(node.args[0])
         if isinstance(member.type, EnumType) and not is_string(member.type):
-            every = enumerations.listed(body, names.class_of(body, member.type), node)
+            every = enumerations.listed(body, symbols.class_of(body, member.type), node)
             return eager_operands.after(body, [member], every)
-    if names.subject_of(body, node):
+    if symbols.subject_of(body, node):
         return hooks.by_class(body, node, lambda cls: body.constant(cls, node))
     return None

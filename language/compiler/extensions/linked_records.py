@@ -7,7 +7,7 @@ import ast
 from ...ir.nodes import Apply, Const, Expr, Op
 from ...ir.types import BOOL, OptionType, RecordType, SeqType, Type, class_name
 from ...schema.recursive_records import is_end
-from ...schema.tables import Feature
+from ...schema.tables import SpecFeature
 from ..core import construct
 from ..core.builder import Builder
 from ..core.typing_rules import without_none
@@ -21,7 +21,7 @@ def _inner(kind: Type) -> Type:
 @hooks.outermost_level.register
 def outermost(body: Builder, value: Expr, node: ast.expr) -> Expr:
     """A chain in its outermost type. Any other value is returned as it is."""
-    if Feature.CHAINS not in body.shape.resolver.features:
+    if SpecFeature.CHAINS not in body.shape.resolver.features:
         return value
     whole = body.shape.resolver.record_types.get(class_name(_inner(value.type)))
     return value if whole is None else converted(body, value, whole, node)
@@ -39,7 +39,7 @@ def converted(body: Builder, value: Expr, target: Type, node: ast.expr) -> Expr:
 
 
 def _moved(body: Builder, value: Expr, target: Type, node: ast.expr) -> Expr:
-    block, old = blocks.Block(body, node), value.type
+    block, old = blocks.PureBlock(body, node), value.type
     if is_end(_inner(old)) or (isinstance(value, Const) and value.value is None):
         return construct.none(OptionType(target))
     if isinstance(old, OptionType):

@@ -13,7 +13,7 @@ from collections.abc import Callable, Mapping
 from ...ir.nodes import Local
 from ...ir.types import IntType
 from ...syntax.scopes import assigned_in
-from ..core.context import Meaning, Unit
+from ..core.context import CompileUnit, Meaning
 from ..dispatch import hooks
 from ..variables import widening
 
@@ -23,16 +23,22 @@ TRIES = 4
 
 @hooks.extrapolate.register
 def extrapolate(
-    unit: Unit, loop: ast.For, names: Mapping[str, Meaning], before: widening.Types, left: int
+    unit: CompileUnit,
+    loop: ast.For,
+    names: Mapping[str, Meaning],
+    before: widening.Types,
+    left: int,
 ) -> Callable[[widening.Types], bool]:
     """Extend the ranges of the locals that a loop only adds to."""
-    return _Steady(unit, before, _summed(loop, names), left).still
+    return _LinearGrowth(unit, before, _summed(loop, names), left).still
 
 
-class _Steady:
+class _LinearGrowth:
     """Locals that are taken to grow by no more than `growth` in each of the rounds left."""
 
-    def __init__(self, unit: Unit, before: widening.Types, summed: set[str], left: int) -> None:
+    def __init__(
+        self, unit: CompileUnit, before: widening.Types, summed: set[str], left: int
+    ) -> None:
         assert unit.flow is not None
         self.unit = unit
         self.left = left

@@ -15,15 +15,15 @@ from typing import cast
 from ...base.diagnostics import Code
 from ...evaluation.traps import TIE
 from ...ir import walk
-from ...ir.analysis.commutativity import Rounds, Touched, is_key_of
-from ...ir.analysis.definedness import Known
-from ...ir.analysis.order_conditions import Claim, claim_of
+from ...ir.analysis.commutativity import AccessSet, LoopIterations, is_key_of
+from ...ir.analysis.definedness import KnownFacts
+from ...ir.analysis.order_conditions import CommuteCondition, commute_condition
 from ...ir.nodes import Apply, Assign, Bind, Change, Do, Expr, For, If, Local, Mutate, Op, Stmt
 from ...ir.types import SeqType
-from ..analysis.ordering import Orders
+from ..analysis.ordering import OrderTracker
 from ..core import construct
 from ..core.builder import Builder
-from ..core.context import Doubts, Verdicts, loop_key
+from ..core.context import LoopOrderVerdicts, SuspectLoops, loop_key
 from ..core.ir_paths import store_of
 from ..dispatch import blocks, hooks
 from ..passes import set_loops
@@ -33,10 +33,10 @@ from ..passes import set_loops
 def judge(
     body: Builder,
     loop: For,
-    rounds: Rounds,
+    rounds: LoopIterations,
     carried: frozenset[str],
-    known: Known,
-    verdicts: Verdicts,
+    known: KnownFacts,
+    verdicts: LoopOrderVerdicts,
 ) -> None:
     """Give a loop its checks for ties, leave it to the trials of order, or refuse it."""
     found = _judge(body, loop, rounds, carried, known, verdicts.doubts)
@@ -44,18 +44,23 @@ def judge(
         verdicts.checks[id(stmt)] += before
     if found is None:
         verdicts.doubts.orders.add(loop_key(loop))
-        if (claim := claim_of(loop, carried, known)) and claim.tests:
+        if (claim := commute_condition(loop, carried, known)) and claim.tests:
             test = construct.junction(Op.AND, claim.tests)
             verdicts.filters[id(loop)] = _preparing(body, claim)(test)
 
 
 def _judge(
-    body: Builder, loop: For, rounds: Rounds, carried: frozenset[str], known: Known, doubts: Doubts
+    body: Builder,
+    loop: For,
+    rounds: LoopIterations,
+    carried: frozenset[str],
+    known: KnownFacts,
+    doubts: SuspectLoops,
 ) -> list[tuple[Stmt, list[Stmt]]] | None:
     """The checks to put before statements of a loop. None if it has to be tried in every order."""
-    source, _ = body.unit[Orders].loose_loops[loop_key(loop)]
+    source, _ = body.unit[OrderTracker].loose_loops[loop_key(loop)]
     trouble = rounds.trouble()
-    claim = claim_of(loop, carried, known) if trouble and trouble.name else None
+    claim = commute_condition(loop, carried, known) if trouble and trouble.name else None
     if claim is not None and _picks(loop, claim, rounds):
         return [(loop, _watched(body, loop, claim, source))]
     checks: list[tuple[Stmt, list[Stmt]]] = []
@@ -78,7 +83,7 @@ def _judge(
 
 
 def _refuse(body: Builder, loop: For, name: str) -> None:
-    source, span = body.unit[Orders].loose_loops[loop_key(loop)]
+    source, span = body.unit[OrderTracker].loose_loops[loop_key(loop)]
     name, text = re.sub(r"_\d+$", "", name), ast.unparse(source)
     name = "the way out of this loop" if name in ("kept", "broken", "returned") else name
     message = f"{name} may depend on the order of Python's own sets and dicts, which is not fixed"
@@ -89,7 +94,7 @@ def _refuse(body: Builder, loop: For, name: str) -> None:
     body.sink.error(Code.ORDER, message, span, advice)
 
 
-def _is_unconditional(touched: Touched, loop: For) -> bool:
+def _is_unconditional(touched: AccessSet, loop: For) -> bool:
     """True if every round changes the same place, and none looks at it."""
     stops = set_loops.stops_of(loop)
     return not touched.reads and all(
@@ -99,7 +104,7 @@ def _is_unconditional(touched: Touched, loop: For) -> bool:
     )
 
 
-def _picks(loop: For, claim: Claim, rounds: Rounds) -> bool:
+def _picks(loop: For, claim: CommuteCondition, rounds: LoopIterations) -> bool:
     """True if a loop is there to pick one element, so that a tie shows its order."""
     if claim.same or not claim.tests:
         return bool(claim.same)
@@ -115,7 +120,7 @@ def _picks(loop: For, claim: Claim, rounds: Rounds) -> bool:
     return bool(held) or all(map(_is_only_stored, changed))
 
 
-def _wears_out(touched: Touched, rounds: Rounds) -> bool:
+def _wears_out(touched: AccessSet, rounds: LoopIterations) -> bool:
     """True if a round that succeeds as the first one may fail after others."""
     repeats = isinstance(rounds.loop.binder.source.type, SeqType)
     if touched.reads and touched.writes and (repeats or set_loops.changes_bag(rounds.loop)):
@@ -127,7 +132,7 @@ def _wears_out(touched: Touched, rounds: Rounds) -> bool:
     return bool(taking)
 
 
-def _is_only_stored(touched: Touched) -> bool:
+def _is_only_stored(touched: AccessSet) -> bool:
     """True if rounds overwrite a whole variable or local under a test, and never read it."""
     plain = (one.form == "store" and one.guards and not one.steps for one in touched.writes)
     return all(plain) and not touched.reads
@@ -137,12 +142,12 @@ def _agreeing(
     body: Builder, loop: For, name: str, source: ast.expr
 ) -> Iterator[tuple[Stmt, list[Stmt]]]:
     """Checks that all rounds which store to a name store the same value."""
-    first, stored = blocks.Block(body, source), None
+    first, stored = blocks.PureBlock(body, source), None
     for stmt in walk.statements_of(loop.body):
         if isinstance(stmt, Assign | Bind) and store_of(stmt)[0] == name:
             kind = stmt.type if isinstance(stmt, Bind) else stmt.place.type
             stored = stored or first.empty(kind, 1)
-            block = blocks.Block(body, source)
+            block = blocks.PureBlock(body, source)
             block.span = loop.span or block.span
             value = block.let(block.listed(stmt.value))
             unset = construct.calculated(Op.EQ, construct.size(stored), 0)
@@ -153,7 +158,7 @@ def _agreeing(
     yield loop, first.out
 
 
-def _preparing(body: Builder, claim: Claim) -> Callable[[Expr], Expr]:
+def _preparing(body: Builder, claim: CommuteCondition) -> Callable[[Expr], Expr]:
     """A function that gives a part of a claim the locals that it reads."""
     names = {one.name: body.unit.fresh(one.name) for one in claim.binds}
 
@@ -166,9 +171,9 @@ def _preparing(body: Builder, claim: Claim) -> Callable[[Expr], Expr]:
     return prepared
 
 
-def _watched(body: Builder, loop: For, claim: Claim, source: ast.expr) -> list[Stmt]:
+def _watched(body: Builder, loop: For, claim: CommuteCondition, source: ast.expr) -> list[Stmt]:
     """Statements that trap unless a claim holds of the elements."""
-    block = blocks.Block(body, source)
+    block = blocks.PureBlock(body, source)
     block.span = loop.span or block.span
     prepared = _preparing(body, claim)
     binder = construct.where(loop.binder, prepared(construct.junction(Op.AND, claim.tests)))

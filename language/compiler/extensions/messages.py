@@ -11,7 +11,7 @@ from ...ir.nodes import Bind, Const, Expr, Local, Stmt, Var
 from ...ir.types import BoolType, IntType, is_string
 from ...syntax.templates import edited, located
 from ..core.builder import Builder
-from ..core.context import Constant, SpecObject
+from ..core.context import LoadTimeConstant, SpecReference
 from ..dispatch import hooks
 from ..functions import assertions
 from ..values import eager_operands
@@ -79,7 +79,7 @@ def _parts(body: Builder, node: ast.expr) -> list[ast.expr] | None:
             for one in ast.walk(body.node)
         ):
             return []
-    return [] if isinstance(body.meaning(node), Constant | SpecObject) else None
+    return [] if isinstance(body.meaning(node), LoadTimeConstant | SpecReference) else None
 
 
 def _converts(body: Builder, node: ast.expr) -> bool:

@@ -110,7 +110,7 @@ def by_variant(
     body: Builder, value: Expr, able: list[RecordType], use: Callable[[Expr], Expr], node: ast.expr
 ) -> Expr:
     """Apply `use` to the content of a mixed value. Variants that are not `able` trap."""
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     value = block.let(value)
     arms = [construct.opened(value, one) for one in able]
     block.require(construct.junction(Op.OR, [test for test, _ in arms]), OTHER_TYPE)
@@ -142,7 +142,7 @@ def taken(body: Builder, value: Expr, like: Type) -> Expr:
     """A mixed value as its collection of the family of a type, if it has one."""
     if not (family(like) and (box := variant_for(value.type, like))):
         return value
-    block = blocks.Block(body, ast.Constant(None))
+    block = blocks.PureBlock(body, ast.Constant(None))
     block.span = replace(value.span or block.span)  # NOTE(marks)
     test, inner = construct.opened(value, box)
     block.require(test, OTHER_TYPE)
@@ -239,7 +239,7 @@ def prepared(body: Builder, value: Expr, target: Type, node: ast.expr) -> Expr:
 def order(body: Builder, op: Op, left: Expr, right: Expr, node: ast.expr) -> Expr:
     """`<` or `<=` of two values of one union. Both must be of one plain type, or numbers."""
     assert isinstance(left.type, UnionType)
-    block, variants = blocks.Block(body, node), left.type.variants
+    block, variants = blocks.PureBlock(body, node), left.type.variants
     left, right = block.let(left), block.let(right)
     alike = []
     result: Expr = construct.truth(False)

@@ -30,7 +30,9 @@ def box(function: ast.FunctionDef, name: str) -> None:
         first.annotation = ast.Subscript(ast.Name("list", ast.Load()), first.annotation, ast.Load())
     for one in ast.walk(function):
         keep_text(one)
-    function.body = [one if one is first else _Boxed(name).visit(one) for one in function.body]
+    function.body = [
+        one if one is first else _NonlocalBoxer(name).visit(one) for one in function.body
+    ]
     ast.fix_missing_locations(function)
 
 
@@ -52,7 +54,7 @@ def _binds(node: ast.AST, name: str) -> bool:
     return getattr(node, "name", None) == name
 
 
-class _Boxed(ast.NodeTransformer):
+class _NonlocalBoxer(ast.NodeTransformer):
     def __init__(self, name: str) -> None:
         self.name = name
 

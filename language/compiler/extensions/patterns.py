@@ -10,10 +10,9 @@ from ...ir.types import SeqType, UnionType
 from ...ir.unions import variant_for
 from ...syntax.templates import written
 from ..analysis.narrowing import CONTRADICTION, classes_of, narrow_to
-from ..core import construct
-from ..core import names as meanings
+from ..core import construct, symbols
 from ..core.builder import Builder
-from ..core.context import Matched
+from ..core.context import PatternMatch
 from ..core.typing_rules import BLANK_LIST, describe, is_positional, typed_dict
 from ..dispatch import hooks
 from ..dispatch.tables import PATTERNS
@@ -21,7 +20,9 @@ from ..values import tuples, unions
 
 
 @PATTERNS.entry(ast.MatchSequence)
-def sequence(body: Builder, node: ast.MatchSequence, subject: Expr, source: ast.expr) -> Matched:
+def sequence(
+    body: Builder, node: ast.MatchSequence, subject: Expr, source: ast.expr
+) -> PatternMatch:
     """A pattern such as `[a, *rest]`."""
     tests, inner = unions.opened_option(body, subject, node)
     shown = None if inner is subject else inner.type
@@ -37,7 +38,7 @@ def sequence(body: Builder, node: ast.MatchSequence, subject: Expr, source: ast.
         wanted = star is not None and ast.unparse(node.patterns[star]) != "*_"
         items = tuples.gathered(body, inner, count, star, source if wanted else None)
         if len(items) != count:
-            return Matched([construct.truth(False)], {}, CONTRADICTION)
+            return PatternMatch([construct.truth(False)], {}, CONTRADICTION)
     else:
         body.fail(Code.TYPE, f"{describe(subject.type)} is not a tuple or a list", node)
     names: dict[str, Expr] = {}
@@ -47,20 +48,20 @@ def sequence(body: Builder, node: ast.MatchSequence, subject: Expr, source: ast.
             return matched
         tests.extend(matched.tests)
         names.update(matched.names)
-    return Matched(tests, names, shown)
+    return PatternMatch(tests, names, shown)
 
 
 @PATTERNS.entry(ast.MatchMapping)
 def mapping(
     body: Builder, node: ast.MatchMapping, subject: Expr, source: ast.expr
-) -> Matched | None:
+) -> PatternMatch | None:
     """A pattern such as `{"key": value}`, without `**rest`."""
     if node.rest:
         return None
     tests, inner = unions.opened_option(body, subject, node)
     if not (typed_dict(inner.type) or getattr(inner.type, "family", "") == "dict"):
         body.fail(Code.TYPE, f"{describe(subject.type)} is not a plain dict", node)
-    whole, names = meanings.named(body, inner, source), {}
+    whole, names = symbols.named(body, inner, source), {}
     for key, inside in zip(node.keys, node.patterns, strict=True):
         there = body.condition(written("K in D", key, K=key, D=whole))
         matched = body.pattern(
@@ -70,17 +71,19 @@ def mapping(
             return matched
         tests += [there, *matched.tests]
         names.update(matched.names)
-    return Matched(tests, names, None if inner is subject else inner.type)
+    return PatternMatch(tests, names, None if inner is subject else inner.type)
 
 
 @hooks.base_class_pattern.register
-def base_class(body: Builder, node: ast.MatchClass, subject: Expr, source: ast.expr) -> Matched:
+def base_class(
+    body: Builder, node: ast.MatchClass, subject: Expr, source: ast.expr
+) -> PatternMatch:
     """A pattern of a class with subclasses."""
     tests, inner = unions.opened_option(body, subject, node)
     named = classes_of(body, node.cls)
     able = [one for one in getattr(inner.type, "variants", [inner.type]) if one in named]
     if not able:
-        return Matched([construct.truth(False)], {}, CONTRADICTION)
+        return PatternMatch([construct.truth(False)], {}, CONTRADICTION)
     kind = able[0] if len(able) == 1 else UnionType(tuple(able))
     if kind != inner.type:
         tests.append(construct.junction(Op.OR, [construct.opened(inner, one)[0] for one in able]))
@@ -96,4 +99,4 @@ def base_class(body: Builder, node: ast.MatchClass, subject: Expr, source: ast.e
         matched = body.pattern(inside, body.field_of(inner, attribute), source)
         tests += matched.tests
         names.update(matched.names)
-    return Matched(tests, names, kind)
+    return PatternMatch(tests, names, kind)

@@ -13,19 +13,19 @@ from ...inference.variables import result_hint
 from ...ir.nodes import Expr, Stmt, TrapKind
 from ...ir.types import BOOL, IntType, OptionType, RecordType, SetType, Type, tuple_of
 from ...syntax import scopes
-from ...syntax.nodes import TooDeep
+from ...syntax.nodes import RecursionCutoff
 from ...syntax.templates import edited, located
 from ..analysis import aliases, callees
-from ..analysis.callees import Inlined
+from ..analysis.callees import InlinedHelpers
 from ..analysis.effects import effects_of
 from ..core import construct
 from ..core.builder import Builder
-from ..core.context import Skip
+from ..core.context import SkipStatement
 from ..core.typing_rules import BLANK_LIST
 from ..dispatch import hooks
 from ..dispatch.tables import STATEMENTS
 from ..functions import assertions
-from ..values.eager_operands import Claims
+from ..values.eager_operands import RetainedChecks
 
 RECURSION_LIMIT, DEEPEST = 6, 20
 """The default `recursion_limit`, and the largest."""
@@ -38,8 +38,8 @@ MOST_COPIES = 400
 def enter(body: Builder, child: Builder, node: ast.Call) -> None:
     """Count a recursive call, and cut it off if it is beyond the limit."""
     shape, name = body.shape, child.node.name
-    if body.unit[Inlined].recursive > MOST_COPIES:  # It has been reported.
-        raise Skip
+    if body.unit[InlinedHelpers].recursive > MOST_COPIES:  # It has been reported.
+        raise SkipStatement
     if child.function.__code__.co_name == "<lambda>":
         body.fail(Code.RECURSION, "a lambda calls itself", node, f"write `def {name}(...):`")
     usual = getattr(shape.spec, "recursion_limit", RECURSION_LIMIT)
@@ -48,8 +48,8 @@ def enter(body: Builder, child: Builder, node: ast.Call) -> None:
         message = f"recursion_limit must be a constant from 1 to {DEEPEST}"
         advice = "write `recursion_limit = 10` in the class, without a type"
         body.fail(Code.DECLARATION, message, node, advice)
-    body.unit[Inlined].recursive += 1
-    if body.unit[Inlined].recursive > MOST_COPIES:
+    body.unit[InlinedHelpers].recursive += 1
+    if body.unit[InlinedHelpers].recursive > MOST_COPIES:
         message = f"{name} calls itself, and {limit} levels take over {MOST_COPIES} copies of it"
         advice = (
             "write a loop, or in the class the depth that the calls really reach, "
@@ -58,14 +58,14 @@ def enter(body: Builder, child: Builder, node: ast.Call) -> None:
         body.fail(Code.RECURSION, message, node, advice)
     shape.while_limits[child.file.path, child.node.lineno] = limit
     if body.calls.count(child.function) >= limit:
-        child.node = edited(child.node, body=[located(TooDeep(), child.node)])
+        child.node = edited(child.node, body=[located(RecursionCutoff(), child.node)])
 
 
-@STATEMENTS.entry(TooDeep)
-def trap(body: Builder, node: TooDeep) -> list[Stmt]:
+@STATEMENTS.entry(RecursionCutoff)
+def trap(body: Builder, node: RecursionCutoff) -> list[Stmt]:
     """The check that fails in a call beyond the limit."""
     label = f"{body.shape.while_limits[body.file.path, node.lineno]}{CALLS}{body.node.name}"
-    body.unit[Claims].assertions += 1
+    body.unit[RetainedChecks].assertions += 1
     return [assertions.check(body, construct.truth(False), node, TrapKind.LIMIT, label)]
 
 

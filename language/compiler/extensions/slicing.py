@@ -21,7 +21,7 @@ from ..dispatch.tables import OPERATORS
 from ..values import slices, streams, tuples
 
 
-def _end(block: blocks.Block, node: ast.expr | None) -> Expr | None:
+def _end(block: blocks.PureBlock, node: ast.expr | None) -> Expr | None:
     if node is None or scopes.is_none(node):
         return None
     return block.let(block.body.end_expression(node))
@@ -30,7 +30,7 @@ def _end(block: blocks.Block, node: ast.expr | None) -> Expr | None:
 @hooks.sliced.register
 def sliced(body: Builder, items: Expr, cut: ast.Slice, node: ast.expr) -> Expr:
     """`items[a:b:c]`."""
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     made = _sliced(block, block.let(items), cut)
     frozen = aliases.facts_of(body.unit, items) & {FROZEN}
     return aliases.copy_of(body, block.done(_like(made, items)), node, frozen)
@@ -42,7 +42,7 @@ def _like(made: Expr, items: Expr) -> Expr:
     return replace(made, type=replace(made.type, spelled=getattr(items.type, "spelled", "")))
 
 
-def _sliced(block: blocks.Block, items: Expr, cut: ast.Slice) -> Expr:
+def _sliced(block: blocks.PureBlock, items: Expr, cut: ast.Slice) -> Expr:
     first, last, step = (_end(block, end) for end in (cut.lower, cut.upper, cut.step))
     step = step or integer(1)
     calculated = construct.calculated
@@ -71,7 +71,7 @@ def _sliced(block: blocks.Block, items: Expr, cut: ast.Slice) -> Expr:
 
 @hooks.spliced.register
 def spliced(
-    block: blocks.Block, items: Expr, cut: ast.expr, value: ast.expr | None
+    block: blocks.PureBlock, items: Expr, cut: ast.expr, value: ast.expr | None
 ) -> tuple[Expr, Facts]:
     """A sequence after `items[cut] = value` or `del items[cut]`, and the facts of what is new."""
     body = block.body
@@ -91,7 +91,7 @@ def spliced(
     return block.within(block.joined(*parts), most), gains
 
 
-def _strided(block: blocks.Block, items: Expr, cut: ast.Slice, new: Expr | None) -> Expr:
+def _strided(block: blocks.PureBlock, items: Expr, cut: ast.Slice, new: Expr | None) -> Expr:
     if new is not None and cut.step and not isinstance(_end(block, cut.step), Const):
         message = "the step of an assigned slice must be a constant"
         block.body.fail(Code.SUBSET, message, cut.step, "write a loop over `range(a, b, step)`")
@@ -102,7 +102,7 @@ def _strided(block: blocks.Block, items: Expr, cut: ast.Slice, new: Expr | None)
         kept = construct.where(binder, construct.negation(inside))
         return block.collected([kept], block.at(items, at))
     block.require(block.equal(size(hit), size(new)), "a slice of another length")
-    inner = blocks.Block(block.body, block.node)
+    inner = blocks.PureBlock(block.body, block.node)
     other = inner.done(inner.at(new, slices.first_index(inner, hit, at)))
     return block.collected([binder], block.either(inside, other, block.at(items, at)))
 
@@ -123,7 +123,7 @@ def _times(
 
 def repeated(body: Builder, items: Expr, times: Expr, node: ast.expr) -> Expr:
     """`items * times`."""
-    block, element = blocks.Block(body, node), element_type(items.type)
+    block, element = blocks.PureBlock(body, node), element_type(items.type)
     facts = aliases.facts_of(body.unit, items) & {FROZEN}
     empty = isinstance(items, Apply) and items.op is Op.SEQ and all(map(_is_none, items.args))
     facts |= {UNKNOWN} if aliases.holds_live(element) and not empty else set()

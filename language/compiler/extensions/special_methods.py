@@ -12,7 +12,7 @@ from ...declare.records import ORDERS, compares_fields, options_of, own_method
 from ...ir.capacity import parts
 from ...ir.nodes import Expr, Op
 from ...ir.types import BOOL, IntType, RecordType, Type, is_tuple
-from ...schema.tables import Feature
+from ...schema.tables import SpecFeature
 from ...syntax import scopes
 from ...syntax.imports import global_named
 from ...syntax.scopes import assigned_names, own_statements
@@ -22,10 +22,9 @@ from ...values.tuples import field_names
 from ..analysis import aliases
 from ..analysis.effects import effects_of, record_methods
 from ..changes import path_aliases
-from ..core import construct
-from ..core import names as meanings
-from ..core.builder import Builder, Target
-from ..core.context import SpecObject
+from ..core import construct, symbols
+from ..core.builder import Builder, InlineTarget
+from ..core.context import SpecReference
 from ..dispatch import blocks, hooks
 from ..values import members, none_checks
 
@@ -47,9 +46,9 @@ def call(
     body: Builder, base: Expr, name: str, node: ast.expr, *args: Expr | ast.expr
 ) -> Expr | None:
     """The result of a special method; None if the value has none."""
-    if not meanings.special_method(body, base.type, name):
+    if not symbols.special_method(body, base.type, name):
         return None
-    given = [one if isinstance(one, ast.expr) else meanings.named(body, one, node) for one in args]
+    given = [one if isinstance(one, ast.expr) else symbols.named(body, one, node) for one in args]
     function = located(ast.Attribute(node, name, ast.Load()), node)
     return members.use(body, base, function, located(ast.Call(function, given, []), node))
 
@@ -68,9 +67,9 @@ def binary(
 ) -> Expr | None:
     """An operator that one of the operands defines."""
     name = _OPERATORS[type(operator)]
-    if left.type == right.type or not meanings.special_method(body, right.type, f"__r{name}__"):
+    if left.type == right.type or not symbols.special_method(body, right.type, f"__r{name}__"):
         return call(body, left, f"__{name}__", node, right)
-    if meanings.special_method(
+    if symbols.special_method(
         body, left.type, f"__{name}__"
     ):  # Their bases decide which one Python calls.
         return None
@@ -82,7 +81,7 @@ def length(body: Builder, value: Expr, node: ast.expr) -> Expr | None:
     """The result of `__len__`, which must not be negative."""
     if (found := call(body, value, "__len__", node)) is None:
         return None
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     size = block.let(body.require_int(found, node))
     block.require(construct.calculated(Op.LE, 0, size), "__len__")
     return block.done(size)
@@ -95,10 +94,10 @@ def comparison(
     """`<`, `<=`, `>` or `>=` of two records of a class that defines it."""
     own, reflected = _ORDERS[type(operator)]
     if left.type != right.type or not any(
-        meanings.special_method(body, left.type, one) for one in ORDERS
+        symbols.special_method(body, left.type, one) for one in ORDERS
     ):
         return None
-    cls = meanings.class_of(body, left.type)
+    cls = symbols.class_of(body, left.type)
     if getattr(cls, own) is getattr(object, own):
         own, left, right = reflected, right, left
     if made := call(body, left, own, node, right):
@@ -123,9 +122,9 @@ def comparison(
 def sort_key(body: Builder, value: Expr, op: Op, node: ast.expr) -> Expr:
     """The fields that order a record with `__lt__` or `compare=False`; else the value itself."""
     kind = value.type
-    if type(kind) is not RecordType or Feature.SPECIAL not in body.shape.resolver.features:
+    if type(kind) is not RecordType or SpecFeature.SPECIAL not in body.shape.resolver.features:
         return value
-    cls = meanings.class_of(body, kind)
+    cls = symbols.class_of(body, kind)
     if any(own_method(cls, one) for one in ORDERS):
         names = _compared(body, cls) if op is Op.LT or "__le__" in vars(cls) else []
         if not names or not all(map(kind.field, names)):
@@ -197,27 +196,27 @@ def has_computed_order(body: Builder, kind: Type) -> bool:
     """True for a record that its own methods order by more than its fields."""
     if not (
         isinstance(kind, RecordType)
-        and any(meanings.special_method(body, kind, one) for one in ORDERS)
+        and any(symbols.special_method(body, kind, one) for one in ORDERS)
     ):
         return False
-    names = _compared(body, meanings.class_of(body, kind))
+    names = _compared(body, symbols.class_of(body, kind))
     return not (names and all(map(kind.field, names)))
 
 
 @hooks.computed_key.register
 def computed_key(body: Builder, value: Expr, node: ast.expr) -> Expr | None:
     """The int, or tuple of ints, that `__lt__` computes of a record; None if it does otherwise."""
-    if (found := _written_key(body, meanings.class_of(body, value.type))) is None:
+    if (found := _written_key(body, symbols.class_of(body, value.type))) is None:
         return None
 
     def prepare(child: Builder) -> None:
         only = located(ast.Return(found[0]), found[0])
         child.node = edited(child.node, body=[only], returns=None)
 
-    target = Target(
-        meanings.special_method(body, value.type, "__lt__"), None, None, prepare=prepare
+    target = InlineTarget(
+        symbols.special_method(body, value.type, "__lt__"), None, None, prepare=prepare
     )
-    named = meanings.named(body, value, node)
+    named = symbols.named(body, value, node)
     key = body.inline_value(target, located(ast.Call(node, [named, named], []), node))
     items = construct.fields_of(key) if is_tuple(key.type) else [key]
     return key if all(isinstance(one.type, IntType) for one in items) else None
@@ -227,9 +226,9 @@ def computed_key(body: Builder, value: Expr, node: ast.expr) -> Expr | None:
 def require_equal_ties(body: Builder, kind: Type, node: ast.expr) -> None:
     """Refuse keys that can tie and yet differ. `nlargest` and `nsmallest` are not stable then."""
     for cls in (
-        meanings.class_of(body, one)
+        symbols.class_of(body, one)
         for one in parts(kind)
-        if meanings.special_method(body, one, "__lt__")
+        if symbols.special_method(body, one, "__lt__")
     ):
         if set(_compared(body, cls)) != set(field_names(cls)) or not compares_fields(cls):
             message = f"the order of ties in {cls.__name__}.__lt__ depends on the layout of a heap"
@@ -240,7 +239,7 @@ def require_equal_ties(body: Builder, kind: Type, node: ast.expr) -> None:
 def require_equality(body: Builder, kind: Type, node: ast.expr) -> None:
     """Refuse to compare values with a record in them whose `==` is not that of its fields."""
     for part in parts(kind):
-        if type(part) is RecordType and not compares_fields(meanings.class_of(body, part)):
+        if type(part) is RecordType and not compares_fields(symbols.class_of(body, part)):
             message = f"`==` of {part.name} does not compare all of its fields"
             body.fail(Code.TYPE, message, node, "compare the fields, or make it a plain @dataclass")
 
@@ -276,7 +275,7 @@ def as_call(body: Builder, node: ast.stmt) -> ast.stmt:
     if name.startswith("__i") and not isinstance(whole, ast.Name):
         _refuse_property(body, whole)
         # The result is stored again, and the state keeps a copy.
-        at = meanings.position(body, path_aliases.followed(body, edited(whole, ctx=ast.Load())))
+        at = symbols.position(body, path_aliases.followed(body, edited(whole, ctx=ast.Load())))
         if at:
             aliases.note_change(body.unit, at, body.span(node))
     function = ast.Attribute(edited(whole, ctx=ast.Load()), name, ast.Load())
@@ -301,9 +300,9 @@ def _refuse_property(body: Builder, target: ast.expr) -> None:
     if not isinstance(target, ast.Attribute):
         return
     owner: Any = body.shape.spec
-    if not isinstance(body.meaning(target.value), SpecObject):
+    if not isinstance(body.meaning(target.value), SpecReference):
         kind = body.peek(target.value).type
-        owner = meanings.class_of(body, getattr(kind, "inner", kind))
+        owner = symbols.class_of(body, getattr(kind, "inner", kind))
     if isinstance(inspect.getattr_static(owner, target.attr, None), property):
         advice = f"give it a name first: `item = {ast.unparse(target)}`"
         body.fail(Code.EFFECT, f"this assigns to the property {target.attr}", target, advice)
@@ -318,7 +317,7 @@ def _of(body: Builder, whole: ast.expr, name: str) -> Any:
     if not record_methods(body, name):
         return None
     kind = body.peek(edited(whole, ctx=ast.Load())).type
-    return meanings.special_method(body, getattr(kind, "inner", kind), name)
+    return symbols.special_method(body, getattr(kind, "inner", kind), name)
 
 
 def _returns_self(function: ast.FunctionDef) -> bool:

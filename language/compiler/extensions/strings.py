@@ -13,7 +13,7 @@ from ...ir.nodes import Expr, Op
 from ...ir.signatures import element_type
 from ...ir.types import Type, is_string, is_tuple
 from ..analysis import class_flow
-from ..analysis.class_flow import ClassFlow
+from ..analysis.class_flow import ClassFlowAnalysis
 from ..checks import class_uses
 from ..core import construct
 from ..core.builder import Builder
@@ -26,7 +26,7 @@ from ..values import none_checks, streams
 @hooks.apply_to_scalars.register
 def applied(body: Builder, node: ast.expr, function: Callable[..., Any], *values: Expr) -> Expr:
     """A function of scalars and tuples of scalars."""
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     for one in values:
         _note_formatted(body, one, node)
     held = [block.let(one) for one in values]
@@ -89,7 +89,7 @@ def _method(body: Builder, text: Expr, name: str, node: ast.Call) -> Expr:
 
 
 def _joined(body: Builder, separator: Expr, node: ast.Call) -> Expr:
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     separator, items = block.let(separator), block.let(streams.sequence(body, node.args[0]))
     if not is_string(element_type(items.type)):
         advice = f"write `map(str, {ast.unparse(node.args[0])})`"
@@ -146,10 +146,10 @@ def _bits(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr:
 def _note_formatted(body: Builder, value: Expr, node: ast.expr) -> None:
     """Note a value that becomes part of a string."""
 
-    def use(flow: ClassFlow) -> None:
+    def use(flow: ClassFlowAnalysis) -> None:
         if "NamedTuple" in class_flow.outermost(flow.of(value)):
             message = "a NamedTuple cannot be part of a string"
             body.fail(Code.SUBSET, message, node, "name its fields")
 
     if is_tuple(value.type):
-        body.unit[class_uses.Uses].checks.append(use)
+        body.unit[class_uses.CollectionUses].checks.append(use)

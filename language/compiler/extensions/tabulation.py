@@ -1,7 +1,7 @@
 """Operations on strings. CPython computes each for all values of its operands, in advance.
 
-The result is a decision tree. An int without bounds gets provisional room, and a new string joins
-`str` when it is first stored (see `ir/capacity.py`).
+The result is a decision tree. An int without bounds gets provisional capacity, and a new string
+joins `str` when it is first stored (see `ir/capacity.py`).
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from typing import Any, NamedTuple
 
 from ...base.diagnostics import Code
 from ...evaluation.traps import OTHER_TYPE
-from ...ir.capacity import Room, Strings, parts
+from ...ir.capacity import Capacity, StringFact, parts
 from ...ir.nodes import Apply, Const, Expr, If, Op
 from ...ir.types import (
     BOOL,
@@ -42,7 +42,7 @@ MOST = 4096
 MANY = 256
 """Combinations, at most, of a `+` of strings that gets its full table at once."""
 FEW = 64
-"""Values, at most, of an int that needs no provisional room."""
+"""Values, at most, of an int that needs no provisional capacity."""
 
 _FAILS = object()
 _ADVICE = (
@@ -51,7 +51,7 @@ _ADVICE = (
 )
 
 
-class _Operand(NamedTuple):
+class _TabulatedOperand(NamedTuple):
     """The values of an operand, and the test that it is one of the first so many."""
 
     values: Sequence[Any]
@@ -68,13 +68,13 @@ def tabulated(
     advice: str = _ADVICE,
 ) -> Expr:
     """The result of a pure function of Python on scalars."""
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     operands = [_operand(block, block.let(value)) for value in values]
     count = math.prod(len(one.values) for one in operands)
     if function is operator.add and all(is_string(one.type) for one in values):
-        rooms = body.shape.resolver.rooms
-        rooms.used.add(Strings.JOINED)
-        if MANY < count <= MOST * FEW and Strings.JOINED not in rooms.sizes:
+        capacities = body.shape.resolver.capacities
+        capacities.used.add(StringFact.JOINED)
+        if MANY < count <= MOST * FEW and StringFact.JOINED not in capacities.sizes:
             return block.done(_joined(block, operands))
     if count > most:
         message = f"these operands have {count:,} combinations, and {most:,} is the limit"
@@ -85,19 +85,19 @@ def tabulated(
     kind = hooks.type_of_constants(body, good, node)
     if any(map(is_string, parts(kind))):
         resolver = body.shape.resolver
-        resolver.rooms.learn(Strings.BUILT)
+        resolver.capacities.learn(StringFact.BUILT)
         texts = [set(one.values) for one in operands if isinstance(one.values[-1], str)]
         if is_string(kind) and not any(one >= resolver.texts() for one in texts):
             usual = (all(type(one) is not int or one >= 0 for one in row) for row in rows)
             if len(made := set(itertools.compress(results, usual)) - {_FAILS}) <= FEW:
-                resolver.rooms.related.add(frozenset(made))
-    return block.done(_Tree(block, kind, good[0]).of(operands, results))
+                resolver.capacities.related.add(frozenset(made))
+    return block.done(_DecisionTree(block, kind, good[0]).of(operands, results))
 
 
-def _joined(block: blocks.Block, operands: list[_Operand]) -> Expr:
+def _joined(block: blocks.PureBlock, operands: list[_TabulatedOperand]) -> Expr:
     """`a + b`, where that is a part of a known string. Any other result asks for the full table."""
     resolver = block.body.shape.resolver
-    resolver.rooms.learn(Strings.BUILT)
+    resolver.capacities.learn(StringFact.BUILT)
     known = {
         text[a:b]
         for text in resolver.texts()
@@ -107,20 +107,22 @@ def _joined(block: blocks.Block, operands: list[_Operand]) -> Expr:
     sums = (a + b for a, b in itertools.product(*(one.values for one in operands)))
     results = [one if one in known else None for one in sums]
     kind = strings(one or "" for one in results)
-    found = block.let(_Tree(block, OptionType(kind), None).of(operands, results))
+    found = block.let(_DecisionTree(block, OptionType(kind), None).of(operands, results))
     missing = block.body.require_int(Apply(BOOL, Op.IS_NONE, (found,)), block.node)
-    block.local(Apply(IntType(0, Room(0, Strings.JOINED)), Op.COERCE, (missing,), span=block.span))
+    block.local(
+        Apply(IntType(0, Capacity(0, StringFact.JOINED)), Op.COERCE, (missing,), span=block.span)
+    )
     return Apply(kind, Op.NARROW, (found,), span=block.span)
 
 
 @hooks.constant_at.register
-def selected(block: blocks.Block, index: Expr, values: list[Any], kind: Type) -> Expr:
+def selected(block: blocks.PureBlock, index: Expr, values: list[Any], kind: Type) -> Expr:
     """The constant at an index that is known to be valid."""
-    operand = _Operand(values, lambda at: construct.calculated(Op.LT, index, at))
-    return _Tree(block, kind, values[0]).of([operand], values)
+    operand = _TabulatedOperand(values, lambda at: construct.calculated(Op.LT, index, at))
+    return _DecisionTree(block, kind, values[0]).of([operand], values)
 
 
-def _result(block: blocks.Block, function: Callable[..., Any], row: Sequence[Any]) -> Any:
+def _result(block: blocks.PureBlock, function: Callable[..., Any], row: Sequence[Any]) -> Any:
     try:
         return function(*row)
     except (TypeError, LookupError, ValueError, AttributeError, OverflowError) as error:
@@ -130,14 +132,14 @@ def _result(block: blocks.Block, function: Callable[..., Any], row: Sequence[Any
         block.body.fail(Code.TYPE, message, block.node)
 
 
-def _operand(block: blocks.Block, value: Expr) -> _Operand:
+def _operand(block: blocks.PureBlock, value: Expr) -> _TabulatedOperand:
     universe, kind = block.body.shape.universe, value.type
     match kind:
         case BoolType():
-            return _Operand([False, True], lambda _: construct.negation(value))
+            return _TabulatedOperand([False, True], lambda _: construct.negation(value))
         case IntType(low, high):
             if high - low >= FEW:
-                room = block.body.shape.resolver.rooms.of("a tabulated int")
+                capacity = block.body.shape.resolver.capacities.of("a tabulated int")
                 size = construct.calculated(
                     Op.MAX,
                     value,
@@ -146,21 +148,25 @@ def _operand(block: blocks.Block, value: Expr) -> _Operand:
                 block.local(
                     block.body.coerce(
                         size,
-                        IntType(0, room),
+                        IntType(0, capacity),
                         block.node,
                         "the table of an operation on an int",
                     )
                 )
-                low, high = max(low, -room), min(high, +room)
+                low, high = max(low, -capacity), min(high, +capacity)
             numbers = range(low, max(low, high) + 1)
-            return _Operand(numbers, lambda at: construct.calculated(Op.LT, value, numbers[at]))
+            return _TabulatedOperand(
+                numbers, lambda at: construct.calculated(Op.LT, value, numbers[at])
+            )
         case EnumType(name, names):
             names = (str(value.value),) if isinstance(value, Const) else names
             found = names if is_string(kind) else [universe.member(name, one) for one in names]
-            return _Operand(found, lambda at: Apply(BOOL, Op.LT, (value, Const(kind, names[at]))))
+            return _TabulatedOperand(
+                found, lambda at: Apply(BOOL, Op.LT, (value, Const(kind, names[at])))
+            )
         case NodeType(sort):
             nodes = universe.nodes[sort.name]
-            return _Operand(
+            return _TabulatedOperand(
                 nodes, lambda at: construct.calculated(Op.LT, node_order.rank(block, value), at)
             )
         case UnionType(variants) if all(map(is_variant, variants)):
@@ -173,11 +179,11 @@ def _operand(block: blocks.Block, value: Expr) -> _Operand:
             return _either(block, cases)
         case OptionType(inner):
             absent = Apply(BOOL, Op.IS_NONE, (value,))
-            guarded = blocks.Block(block.body, block.node)
+            guarded = blocks.PureBlock(block.body, block.node)
             rest = _operand(guarded, Apply(inner, Op.NARROW, (value,), span=block.span))
             if guarded.out:
                 block.out.append(If(construct.negation(absent), tuple(guarded.out)))
-            return _Operand(
+            return _TabulatedOperand(
                 [None, *rest.values],
                 lambda at: (
                     absent if at == 1 else construct.junction(Op.OR, [absent, rest.before(at - 1)])
@@ -187,12 +193,12 @@ def _operand(block: blocks.Block, value: Expr) -> _Operand:
     block.body.fail(Code.SUBSET, message, block.node, 'keep the parts in a tuple: `("w", n)`')
 
 
-def _either(block: blocks.Block, cases: list[tuple[Expr, Expr]]) -> _Operand:
+def _either(block: blocks.PureBlock, cases: list[tuple[Expr, Expr]]) -> _TabulatedOperand:
     """An operand that is one of several values, each under its test."""
     tests: list[Expr] = []
     values: list[Any] = []
     for count, (test, value) in enumerate(cases):
-        guarded = blocks.Block(block.body, block.node)
+        guarded = blocks.PureBlock(block.body, block.node)
         own, earlier = _operand(guarded, value), [one for one, _ in cases[:count]]
         if guarded.out:
             block.out.append(If(test, tuple(guarded.out)))
@@ -200,17 +206,17 @@ def _either(block: blocks.Block, cases: list[tuple[Expr, Expr]]) -> _Operand:
         for at in range(len(own.values)):
             inside = [construct.junction(Op.AND, [test, own.before(at)])] if at else []
             tests.append(construct.junction(Op.OR, earlier + inside))
-    return _Operand(values, tests.__getitem__)
+    return _TabulatedOperand(values, tests.__getitem__)
 
 
-class _Tree(NamedTuple):
+class _DecisionTree(NamedTuple):
     """Builds the decisions. `sample` is any value of the type `kind`."""
 
-    block: blocks.Block
+    block: blocks.PureBlock
     kind: Type
     sample: Any
 
-    def of(self, operands: Sequence[_Operand], results: list[Any], first: int = 0) -> Expr:
+    def of(self, operands: Sequence[_TabulatedOperand], results: list[Any], first: int = 0) -> Expr:
         """Select among the results for the values of the first operand from `first` on."""
         if all(one == results[0] for one in results):
             return self._leaf(results[0])

@@ -16,7 +16,7 @@ from ..core.builder import Builder
 from ..core.typing_rules import most_elements
 from ..dispatch import hooks
 
-MOST_WAYS = 128
+MOST_PATHS = 128
 DEEPEST = 24
 
 Block = tuple[Stmt, ...]
@@ -25,8 +25,8 @@ Block = tuple[Stmt, ...]
 @hooks.unrolled.register
 def unrolled(body: Builder, loop: For, flags: Collection[str], node: ast.While) -> Block:
     """The rounds of a loop over `range(n)`, which ends by setting one of the flags."""
-    rounds, ways = most_elements(loop.binder.source.type), _ways(loop.body, flags)
-    most = max(n for n in range(DEEPEST + 2) if ways**n <= MOST_WAYS)
+    rounds, paths = most_elements(loop.binder.source.type), _paths(loop.body, flags)
+    most = max(n for n in range(DEEPEST + 2) if paths**n <= MOST_PATHS)
     if rounds > most:
         advice = "take one round in each step: write `if` for `while`"
         if most > 1:
@@ -50,7 +50,7 @@ def _followed(block: Block, later: Block, flags: Collection[str]) -> Block:
     return (*block, *later)
 
 
-def _ways(block: Block, flags: Collection[str]) -> int:
+def _paths(block: Block, flags: Collection[str]) -> int:
     """The number of copies that a round needs of the next one."""
     count = 1
     for stmt in block:
@@ -58,8 +58,8 @@ def _ways(block: Block, flags: Collection[str]) -> int:
             case Bind(name) if name in flags:
                 return 0
             case If() if has_choice((stmt,)) or not locals_bound(stmt).isdisjoint(flags):
-                count *= _ways(stmt.then, flags) + _ways(stmt.orelse, flags)
+                count *= _paths(stmt.then, flags) + _paths(stmt.orelse, flags)
             case For(binder, inner) if has_choice(inner):
-                rounds = min(most_elements(binder.source.type), MOST_WAYS)
-                count *= sum(_ways(inner, flags) ** n for n in range(rounds + 1))
+                rounds = min(most_elements(binder.source.type), MOST_PATHS)
+                count *= sum(_paths(inner, flags) ** n for n in range(rounds + 1))
     return count

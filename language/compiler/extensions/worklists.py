@@ -14,8 +14,19 @@ from functools import partial
 from typing import Any, cast
 
 from ...base.diagnostics import Code
-from ...ir.analysis.definedness import Known, defined
-from ...ir.nodes import Apply, Bind, Binder, Comprehension, Expr, Local, Op, Span, Stmt, TrapKind
+from ...ir.analysis.definedness import KnownFacts, defined
+from ...ir.nodes import (
+    Apply,
+    Bind,
+    Binder,
+    Comprehension,
+    Expr,
+    Local,
+    Op,
+    SourceSpan,
+    Stmt,
+    TrapKind,
+)
 from ...ir.types import SeqType, SetType
 from ...ir.walk import locals_bound, rewritten
 from ...syntax import scopes
@@ -23,11 +34,10 @@ from ...syntax.scopes import assigned_in, own_statements, parents_in
 from ...syntax.templates import cloned
 from ..analysis import aliases
 from ..analysis.effects import effects_of
-from ..analysis.ordering import Orders
+from ..analysis.ordering import OrderTracker
 from ..changes import loop_sources
-from ..core import construct
-from ..core import names as meanings
-from ..core.alias_facts import Aliases, has_other_name
+from ..core import construct, symbols
+from ..core.alias_facts import AliasTable, has_other_name
 from ..core.builder import Builder
 from ..dispatch import blocks, hooks
 from ..passes import early_stops
@@ -36,12 +46,12 @@ from ..passes import early_stops
 @hooks.computes_closure.register
 def ignores_order(body: Builder, node: ast.Call | ast.For) -> bool:
     """True for the `pop`, or an inner loop, of a closure computation."""
-    for loop in meanings.whiles(body, node):
+    for loop in symbols.whiles(body, node):
         grown = {found[0] for one in ast.walk(loop) if (found := _growth(one))}
         driver = _driver(loop.test)
         if loop.orelse or not driver or len(grown - {driver}) != 1:
             continue
-        closure = _Closure(body, loop, driver, min(grown - {driver}))
+        closure = _WorklistLoop(body, loop, driver, min(grown - {driver}))
         marks = getattr(body.names.get(closure.seen), "type", None)
         if not isinstance(marks, SetType):  # A list would record the order.
             continue
@@ -52,16 +62,16 @@ def ignores_order(body: Builder, node: ast.Call | ast.For) -> bool:
 
 
 @hooks.any_element.register
-def any_of(block: blocks.Block, source: Expr, loop: Span) -> Local:
+def any_of(block: blocks.PureBlock, source: Expr, loop: SourceSpan) -> Local:
     """An element of a collection. The `while` at a place will be tried with each."""
     binder, item = block.each(source)
     found, key = block.empty(item.type, 1), (block.span, binder.name)
     block.loop([binder], block.set(found, block.listed(item)))
-    block.body.unit[Orders].picks[key], block.body.unit[Orders].drained[key] = "", loop
+    block.body.unit[OrderTracker].picks[key], block.body.unit[OrderTracker].drained[key] = "", loop
     return block.local(block.at(found, construct.integer(0), "the worklist"))
 
 
-def _checked(closure: _Closure, loop: ast.For | ast.While) -> list[Stmt]:
+def _checked(closure: _WorklistLoop, loop: ast.For | ast.While) -> list[Stmt]:
     """Refuse a translated loop in which a mark of one round may hide an exception of another.
 
     Returns the statements that have to precede it.
@@ -77,7 +87,7 @@ def _checked(closure: _Closure, loop: ast.For | ast.While) -> list[Stmt]:
 def _may_fail(body: Builder, node: ast.expr) -> bool:
     match node:
         case _ if node in body.unit.translated:
-            return not defined(body.unit.translated[node], Known())
+            return not defined(body.unit.translated[node], KnownFacts())
         case ast.UnaryOp(ast.Not(), operand):
             return _may_fail(body, operand)
         case ast.Compare(left, [ast.NotIn()], [right]):
@@ -87,7 +97,7 @@ def _may_fail(body: Builder, node: ast.expr) -> bool:
     return not isinstance(node, ast.Name | ast.Constant)
 
 
-class _Onward(ast.NodeTransformer):
+class _ReturnRewriter(ast.NodeTransformer):
     def visit_Return(self, node: ast.Return) -> ast.stmt:
         return ast.copy_location(ast.Continue(), node)
 
@@ -95,7 +105,7 @@ class _Onward(ast.NodeTransformer):
 def _rehearsal(body: Builder, loop: ast.For | ast.While, grown: set[str]) -> list[Stmt]:
     """A search on copies and without its `return`, which may hide a failure of another order."""
     unit = body.unit
-    made = tuple(body.translate_loop(_Onward().visit(cloned(loop)), (), None)[0])
+    made = tuple(body.translate_loop(_ReturnRewriter().visit(cloned(loop)), (), None)[0])
     names = {name: unit.fresh(name) for name in sorted(locals_bound(made))}
     out: list[Stmt] = []
     for name in sorted(grown):
@@ -149,7 +159,7 @@ def _adds_to_both(first: ast.stmt, second: ast.stmt, operand: set[str], *, singl
 
 def _is_private(body: Builder, name: str) -> bool:
     """True if a collection can be reached only by this name, and only from this function."""
-    local, known = body.names.get(name), body.unit[Aliases].facts
+    local, known = body.names.get(name), body.unit[AliasTable].facts
     if not isinstance(local, Local) or name not in assigned_in(body.node.body):
         return False
     inner = [n for n in parents_in(body.node) if isinstance(n, ast.FunctionDef | ast.Lambda)]
@@ -175,7 +185,7 @@ def _conjuncts(test: ast.expr, outcome: bool = True) -> list[ast.expr]:
     return [test if outcome else ast.UnaryOp(ast.Not(), test)]
 
 
-class _Closure:
+class _WorklistLoop:
     """One loop. `known` is always the names that the current round has bound so far."""
 
     def __init__(self, body: Builder, loop: ast.While, driver: str, seen: str) -> None:

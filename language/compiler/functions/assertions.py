@@ -14,7 +14,7 @@ from ...ir.walk import rewritten
 from ..analysis.effects import effects_of
 from ..core import construct
 from ..core.builder import Builder
-from ..core.context import SpecObject
+from ..core.context import SpecReference
 
 _NO_RESULT = Const(BOOL, False)
 
@@ -33,7 +33,7 @@ def is_logged(body: Builder, node: ast.Call) -> bool:
         return False
     match node.func:
         case ast.Attribute(ast.Attribute(ast.Name(owner), held)) if (
-            isinstance(body.names.get(owner), SpecObject) and held not in body.shape.variables
+            isinstance(body.names.get(owner), SpecReference) and held not in body.shape.variables
         ):
             logger = inspect.getattr_static(body.shape.spec, held, None)
             return logs(getattr(logger, name, None), name)

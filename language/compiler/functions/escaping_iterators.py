@@ -11,7 +11,7 @@ from ...ir.walk import find, state_read
 from ...syntax import idioms
 from ...syntax.scopes import assigned_in, parents_in
 from ..analysis import aliases, effects
-from ..analysis.effects import OfSpec, effects_of
+from ..analysis.effects import SpecAttribute, effects_of
 from ..core.alias_facts import Root
 from ..core.builder import Builder
 from ..dispatch import hooks
@@ -32,7 +32,7 @@ def iterator(
         return None
     items = body.listed(node)
     changed = {one.root for one in effects_of(body, call)} - {None}
-    if not all(isinstance(root, OfSpec) for root in changed) or _updates_locals(child.node):
+    if not all(isinstance(root, SpecAttribute) for root in changed) or _updates_locals(child.node):
         return None
     read: set[Root] = set(state_read(items))
     for local in find(items, Local):

@@ -9,25 +9,32 @@ from collections.abc import Callable, Mapping
 from functools import lru_cache
 from typing import Any
 
-from ...base.diagnostics import Code, Diagnostics
+from ...base.diagnostics import Code, DiagnosticSink
 from ...ir.analysis.guarded_parameters import parameter_of
 from ...ir.dicts import is_needed
 from ...ir.nodes import Apply, Const, Do, Expr, Local, Op, Stmt, Var
 from ...ir.types import ANY_INT, BOOL, OptionType, SeqType, Type
 from ...ir.walk import state_written
-from ...schema.shape import Shape
-from ...schema.tables import Feature
+from ...schema.shape import SpecSchema
+from ...schema.tables import SpecFeature
 from ...syntax import scopes
 from ...syntax.scopes import assigned_names, is_none
-from ...syntax.source import SourceError, Sources, WrapperError
+from ...syntax.source import SourceCache, SourceError, WrapperError
 from ...syntax.wrappers import is_helper
 from ..analysis import aliases, callees, narrowing
-from ..analysis.callees import Inlined
+from ..analysis.callees import InlinedHelpers
 from ..analysis.class_flow import keep_class
 from ..analysis.effects import effects_of
-from ..core.alias_facts import Aliases, has_other_name, in_variable
-from ..core.builder import Builder, Closure, Target
-from ..core.context import Constant, Meaning, Skip, SpecObject, TooLarge, Unit
+from ..core.alias_facts import AliasTable, has_other_name, in_variable
+from ..core.builder import Builder, Closure, InlineTarget
+from ..core.context import (
+    CompileUnit,
+    InliningOverflow,
+    LoadTimeConstant,
+    Meaning,
+    SkipStatement,
+    SpecReference,
+)
 from ..dispatch import hooks
 from ..values import tuples
 from ..variables import optionals, revisions
@@ -40,17 +47,17 @@ MOST_INLINED = 10_000
 
 
 def child_body(
-    body: Builder, target: Target, node: ast.Call, *, generator: bool = False
+    body: Builder, target: InlineTarget, node: ast.Call, *, generator: bool = False
 ) -> Builder:
     """A body for an inlined function, without its parameters bound yet."""
     if len(set(body.calls)) > MAX_DEPTH:
         message = f"helpers call each other more than {MAX_DEPTH} deep"
         body.fail(Code.RECURSION, message, node, "write some of them into their callers")
-    body.unit[Inlined].copies += 1
-    if body.unit[Inlined].copies > MOST_INLINED:
+    body.unit[InlinedHelpers].copies += 1
+    if body.unit[InlinedHelpers].copies > MOST_INLINED:
         name = (*body.calls, target.function)[:2][-1].__name__
         message = f"the calls in {name}() take over {MOST_INLINED:,} copies of helpers to compile"
-        raise TooLarge(message, (*body.site, body.span(node))[0])
+        raise InliningOverflow(message, (*body.site, body.span(node))[0])
     child = open_body(
         type(body),
         body.shape,
@@ -73,7 +80,7 @@ def child_body(
 
 
 @lru_cache(maxsize=4096)
-def _arguments(target: Target, node: ast.Call) -> Mapping[str, Any]:
+def _arguments(target: InlineTarget, node: ast.Call) -> Mapping[str, Any]:
     """The argument or default for each parameter. Raises TypeError."""
     keywords = {k.arg: k.value for k in node.keywords if k.arg}
     leading: list[Any] = [] if target.spec is None else [target.spec]
@@ -89,7 +96,7 @@ def _arguments(target: Target, node: ast.Call) -> Mapping[str, Any]:
 
 
 def bind_arguments(
-    body: Builder, child: Builder, target: Target, node: ast.Call, *, by_value: bool
+    body: Builder, child: Builder, target: InlineTarget, node: ast.Call, *, by_value: bool
 ) -> list[Stmt]:
     """Bind the parameters of an inlined function; returns the `Bind`s that come first."""
     hooks.request_addresses(child, node)
@@ -133,7 +140,7 @@ def _argument(
     rebound: bool,
     node: ast.Call,
 ) -> Meaning:
-    if isinstance(argument, SpecObject):
+    if isinstance(argument, SpecReference):
         return argument
     if argument is None or is_none(argument):
         said = None if annotation is None else child.hint(annotation)
@@ -145,25 +152,25 @@ def _argument(
         # Only the annotation gives an empty default its type.
         blank = annotation is not None and type(argument) in (frozenset, tuple) and not argument
         if not (rebound or blank):
-            return Constant(argument)
+            return LoadTimeConstant(argument)
         hint = None if annotation is None else child.hint(annotation)
         if not (rebound or isinstance(hint, SeqType) or type(argument) is frozenset):
-            return Constant(argument)  # `Iterable[Vote]` gives `()` no element type.
+            return LoadTimeConstant(argument)  # `Iterable[Vote]` gives `()` no element type.
         return child.bind_local(name, body.constant(argument, node, hint), binds, node)
     assert isinstance(argument, ast.expr)
     if isinstance(argument, ast.Lambda) and not rebound and not argument.args.defaults:
-        return Constant(Closure(argument, body))
+        return LoadTimeConstant(Closure(argument, body))
     if (
         isinstance(argument, ast.Attribute)
         and not rebound
         and is_helper(getattr(body.shape.spec, argument.attr, None))
         and callees.method_of(body, argument)
     ):
-        return Constant(Closure(argument, body))
+        return LoadTimeConstant(Closure(argument, body))
     found = body.meaning(argument)
-    if isinstance(found, SpecObject):
+    if isinstance(found, SpecReference):
         return found
-    if isinstance(found, Constant) and isinstance(
+    if isinstance(found, LoadTimeConstant) and isinstance(
         found.value, type | types.FunctionType | types.BuiltinFunctionType | Closure
     ):
         return found
@@ -198,7 +205,9 @@ def _is_path(expr: Expr) -> bool:
     return isinstance(expr, Var | Local | Const)
 
 
-def inline_value(body: Builder, target: Target, node: ast.Call, *, tested: bool = False) -> Expr:
+def inline_value(
+    body: Builder, target: InlineTarget, node: ast.Call, *, tested: bool = False
+) -> Expr:
     """A call of a helper that has a value and no effects."""
     if inspect.isgeneratorfunction(target.function):
         return hooks.list_generator(body, target, node)
@@ -212,7 +221,7 @@ def inline_value(body: Builder, target: Target, node: ast.Call, *, tested: bool 
     return made
 
 
-def value_of_call(body: Builder, child: Builder, target: Target, node: ast.Call) -> Expr:
+def value_of_call(body: Builder, child: Builder, target: InlineTarget, node: ast.Call) -> Expr:
     """Bind the arguments of a helper without effects, and translate it."""
     unit = body.unit
     outside, unit.outside = unit.outside, len(unit.names)
@@ -255,7 +264,7 @@ def _return_type(child: Builder) -> Type | None:
     return None if ANY_INT in (kind, getattr(kind, "inner", None)) else kind
 
 
-def inline_procedure(body: Builder, target: Target, node: ast.Call) -> list[Stmt]:
+def inline_procedure(body: Builder, target: InlineTarget, node: ast.Call) -> list[Stmt]:
     """A call of a helper for its effects."""
     child = child_body(body, target, node)
     child.effects, child.guards = body.effects, body.guards
@@ -266,7 +275,7 @@ def inline_procedure(body: Builder, target: Target, node: ast.Call) -> list[Stmt
 
 
 def inline_effects(
-    body: Builder, target: Target, node: ast.Call, *, tested: bool = False
+    body: Builder, target: InlineTarget, node: ast.Call, *, tested: bool = False
 ) -> tuple[list[Stmt], Expr]:
     """A call of a helper for both its effects and its value."""
     child = child_body(body, target, node)
@@ -286,19 +295,19 @@ def inline_effects(
 
 def _returned(body: Builder, child: Builder, statements: list[Stmt]) -> None:
     """Drop the caller's facts about everything that a helper has changed."""
-    body.unit[Aliases].stale.update(child.stale_at_return)
-    if any(not in_variable(at) for at, _ in body.unit[Aliases].changes):
+    body.unit[AliasTable].stale.update(child.stale_at_return)
+    if any(not in_variable(at) for at, _ in body.unit[AliasTable].changes):
         known = body.narrowed.items()
         body.narrowed = {key: kind for key, kind in known if not aliases.is_inside_local(body, key)}
     for variable in state_written(statements):
         narrowing.forget_variable(body, variable)
 
 
-def property_value(body: Builder, spec: SpecObject, node: ast.Attribute) -> Expr:
+def property_value(body: Builder, spec: SpecReference, node: ast.Attribute) -> Expr:
     """Inline a `@property` of the spec."""
     owner = next(one for one in body.shape.spec.__mro__ if node.attr in vars(one))
     call = ast.copy_location(ast.Call(node, [], []), node)
-    return inline_value(body, Target(vars(owner)[node.attr].fget, owner, spec), call)
+    return inline_value(body, InlineTarget(vars(owner)[node.attr].fget, owner, spec), call)
 
 
 def capture(child: Builder) -> None:
@@ -313,10 +322,10 @@ def capture(child: Builder) -> None:
 
 def open_body(
     make: type[Builder],
-    shape: Shape,
-    sources: Sources,
-    sink: Diagnostics,
-    unit: Unit,
+    shape: SpecSchema,
+    sources: SourceCache,
+    sink: DiagnosticSink,
+    unit: CompileUnit,
     function: Callable[..., Any],
     owner: type | None,
     caller: tuple[Builder, ast.AST] | None = None,
@@ -329,7 +338,7 @@ def open_body(
     except WrapperError as error:
         if all(one.span != error.span for one in sink.all()):  # It may wrap several functions.
             sink.error(Code.SUBSET, str(error), error.span, error.advice)
-        raise Skip from None
+        raise SkipStatement from None
     except SourceError as error:
         own = sources.attribute(owner, function.__name__) if owner else None
         span = caller[0].span(caller[1]) if caller else own
@@ -337,9 +346,9 @@ def open_body(
             sink.error(Code.SUBSET, "async is outside the language", span)
         else:
             sink.error(Code.SOURCE, str(error), span, "write the function in a file of its own")
-        raise Skip from None
+        raise SkipStatement from None
     body = make(shape, sources, sink, unit, function, owner, file, revisions.latest(unit, node))
-    if Feature.MAXLEN in shape.resolver.features:
+    if SpecFeature.MAXLEN in shape.resolver.features:
         hooks.require_direct_deques(body)
     if function.__code__.co_flags & inspect.CO_GENERATOR and not generator:
         found = next(n for n in ast.walk(node) if isinstance(n, ast.Yield | ast.YieldFrom))

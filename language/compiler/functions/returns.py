@@ -11,23 +11,23 @@ from ...ir.nodes import Bind, Const, Do, Local, Stmt
 from ...ir.types import BOOL, OptionType, Type
 from ...ir.walk import rewritten
 from ...syntax import scopes
-from ...syntax.nodes import Abandon, TooDeep
+from ...syntax.nodes import ExceptionExit, RecursionCutoff
 from ...syntax.scopes import is_none, own_statements
 from ...syntax.templates import located
-from ..analysis.callees import Inlined
+from ..analysis.callees import InlinedHelpers
 from ..core import construct
-from ..core.alias_facts import Aliases
+from ..core.alias_facts import AliasTable
 from ..core.builder import Builder
-from ..core.context import Skip
+from ..core.context import SkipStatement
 from ..dispatch import hooks
-from ..values.eager_operands import Claims
+from ..values.eager_operands import RetainedChecks
 from . import assertions, searches
 
 _UNUSED = Const(BOOL, False)
 """The result of a helper that has raised, until its type is known."""
 
 
-class Answer:
+class ActionReturn:
     """The `return` with which an action gives a value, if it has one. The IR drops the value."""
 
     def __init__(self) -> None:
@@ -36,11 +36,11 @@ class Answer:
 
 def leave(body: Builder, node: ast.Return, result: str | None) -> list[Stmt]:
     """Translate `return`. `result` is the local for its value, if the caller uses that."""
-    body.stale_at_return.update(body.unit[Aliases].stale)
+    body.stale_at_return.update(body.unit[AliasTable].stale)
     value = node.value or located(ast.Constant(None), node)
     out: list[Stmt] = []
     result = body.loop.result if body.loop else result
-    if result is not None and isinstance(node, Abandon):
+    if result is not None and isinstance(node, ExceptionExit):
         out.append(Bind(result, BOOL, _UNUSED))
     elif result is not None:
         if is_none(value) and len(body.calls) == 1:
@@ -53,7 +53,7 @@ def leave(body: Builder, node: ast.Return, result: str | None) -> list[Stmt]:
         out.append(body.store_local(result, made, value))
     elif not is_none(value):
         if len(body.calls) == 1:
-            body.unit[Answer].node = node
+            body.unit[ActionReturn].node = node
         made = (body.condition if isinstance(value, ast.BoolOp) else body.expression)(value)
         out.append(Bind(body.unit.fresh("unused"), made.type, made, made.span))
     return [*out, *returned(body, node)]
@@ -80,7 +80,9 @@ def returning(body: Builder, nodes: Sequence[ast.stmt], expected: Type | None) -
     names, narrowed, grown = dict(body.names), dict(body.narrowed), len(unit.grown)
     taken, ruled_out, bound = dict(unit.names), set(unit.ruled_out), set(unit.bound)
     made, ended = body.block(nodes, result)
-    once = body.effects or unit[Inlined].recursive  # Recursion would repeat it at each level.
+    once = (
+        body.effects or unit[InlinedHelpers].recursive
+    )  # Recursion would repeat it at each level.
     if set(unit.grown[grown:]) == {result} and not once and not body.sink.all():
         # Nothing has read the result yet, so repeating this helper saves a round of the unit.
         del unit.grown[grown:]
@@ -88,7 +90,7 @@ def returning(body: Builder, nodes: Sequence[ast.stmt], expected: Type | None) -
         unit.bound = bound
         made, ended = body.block(nodes, result)
     if body.errors:
-        raise Skip
+        raise SkipStatement
     if not ended:
         message = f"{function.name}() does not return a value on every way through"
         advice = "end it with `return ...`, or with `assert False` if the end is never reached"
@@ -96,9 +98,9 @@ def returning(body: Builder, nodes: Sequence[ast.stmt], expected: Type | None) -
     kind, block = unit.type_of(result, expected or BOOL), tuple(made)
     own = own_statements(function)
     raises = function.returns is not None and result not in unit.bound
-    if expected is None and (raises or any(isinstance(one, TooDeep) for one in own)):
+    if expected is None and (raises or any(isinstance(one, RecursionCutoff) for one in own)):
         kind = hooks.declared_result(body)
-    if any(isinstance(one, Abandon) for one in own):
+    if any(isinstance(one, ExceptionExit) for one in own):
 
         def filled(one: Bind) -> Bind:
             return (
@@ -127,9 +129,9 @@ def _implicit_return(function: ast.FunctionDef) -> ast.stmt:
 
 def asserting(body: Builder) -> Do:
     """The value of an invariant that returns nothing: True, unless one of its assertions fails."""
-    count = body.unit[Claims].assertions
+    count = body.unit[RetainedChecks].assertions
     made, _ = body.block(body.node.body, None)
-    if body.unit[Claims].assertions == count and not body.errors:
+    if body.unit[RetainedChecks].assertions == count and not body.errors:
         message = f"{body.node.name}() neither returns nor asserts anything"
         body.fail(Code.EFFECT, message, body.node, "write `return ...` or `assert ...`")
     return Do(BOOL, tuple(made), construct.truth(True), body.span(body.node))

@@ -34,7 +34,7 @@ from ...ir.nodes import (
     Op,
     Path,
     Refinement,
-    Span,
+    SourceSpan,
     Stmt,
     Var,
 )
@@ -54,7 +54,7 @@ from ...ir.types import (
 )
 from ...ir.unions import content, family, is_mixed, variant_for
 from ...ir.walk import mapped, parts_of
-from ...schema.tables import Feature
+from ...schema.tables import SpecFeature
 from ..changes import dict_loops
 from ..core import construct
 from ..core.builder import Builder
@@ -67,12 +67,12 @@ N = TypeVar("N")
 
 def encoded(body: Builder, root: N, *, remember: bool = True) -> N:
     """Encode the dicts of a translated unit."""
-    if body.unit[dict_loops.Walks].dicts:
+    if body.unit[dict_loops.IteratedDicts].dicts:
         hooks.check_dict_loops(body, root)
     root = hooks.insert_defaults(body, root)
     if body.sink.all():
         return root
-    encoder = Encoder(body)
+    encoder = DictEncoder(body)
     made: N
     if isinstance(root, Refinement):
         return replace(root, mapping=encoder.visit(root.mapping))
@@ -82,12 +82,12 @@ def encoded(body: Builder, root: N, *, remember: bool = True) -> N:
     return made
 
 
-class Encoder:
+class DictEncoder:
     """Apart from `visit`, methods take operands that are encoded already."""
 
     def __init__(self, body: Builder) -> None:
         self.body = body
-        self.span: Span | None = None
+        self.span: SourceSpan | None = None
         self.literals: dict[int, tuple[Expr, list[tuple[Expr, Expr]]]] = {}  # by identity
 
     def visit(self, node: Any) -> Any:
@@ -96,7 +96,7 @@ class Encoder:
         old, node = node, mapped(node, self.visit)
         self.span = getattr(node, "span", None) or self.span
         if isinstance(node, Assign | Mutate):
-            return Store(self, node).statements()
+            return DictWrite(self, node).statements()
         if not isinstance(node, Apply):
             return node
         if node.op is Op.COERCE and not coercible(node.args[0].type, node.type):
@@ -373,7 +373,7 @@ class Encoder:
             case _, OptionType(wanted):
                 return self.convert(self.convert(value, wanted, label), target)
             case UnionType(), _ if variant := variant_for(value.type, target):
-                block = blocks.Block(self.body, ast.Constant(None))
+                block = blocks.PureBlock(self.body, ast.Constant(None))
                 block.span = self.span or block.span
                 test, inner = construct.opened(value, variant)
                 block.require(test, OTHER_TYPE)
@@ -461,7 +461,7 @@ def changes_ordered_dict(body: Builder, root: object) -> bool:
 
     The analyses of loops must see such a unit encoded, as its stores at two keys do not commute.
     """
-    if Feature.DICTS not in body.shape.resolver.features or root is None:
+    if SpecFeature.DICTS not in body.shape.resolver.features or root is None:
         return False
     for node in parts_of(root.mapping if isinstance(root, Refinement) else root):
         if type(node) is Apply and node.op is Op.WITH and dicts.is_ordered(node.type):
@@ -473,10 +473,10 @@ def changes_ordered_dict(body: Builder, root: object) -> bool:
     return False
 
 
-class Store:
+class DictWrite:
     """A store or a change below a dict, as a store of the outermost dict."""
 
-    def __init__(self, encoder: Encoder, stmt: Assign | Mutate) -> None:
+    def __init__(self, encoder: DictEncoder, stmt: Assign | Mutate) -> None:
         self.make = encoder
         self.stmt = stmt
         self.out: list[Stmt] = []

@@ -15,9 +15,9 @@ from ...ir.nodes import Action, Apply, Bind, Comprehension, Expr, Fold, Op, Refi
 from ...ir.types import BOOL, OptionType, is_subtype
 from ...ir.walk import mapped, rewritten
 from ...symmetry.order_dependence import doubtful_stops
-from ..analysis.ordering import Orders
+from ..analysis.ordering import OrderTracker
 from ..core import construct
-from ..core.context import Unit
+from ..core.context import CompileUnit
 
 N = TypeVar("N")
 _FAILING = {
@@ -30,20 +30,20 @@ _FAILING = {
 }
 
 
-def checked(unit: Unit, root: N) -> N:
+def checked(unit: CompileUnit, root: N) -> N:
     """A translated unit with the tests."""
-    loose = unit[Orders].loose_binders
+    loose = unit[OrderTracker].loose_binders
     trees: tuple[Any, ...] = root.mapping if isinstance(root, Refinement) else (root,)
     bodies = (tree.body if isinstance(tree, Action) else tree for tree in trees)
     doubtful = {id(one) for body in bodies for one in doubtful_stops(body, loose, unit.is_claim)}
 
     def visit(node: Any) -> Any:
         made = mapped(node, visit)
-        if isinstance(made, Bind) and made.name in unit[Orders].ahead:
+        if isinstance(made, Bind) and made.name in unit[OrderTracker].ahead:
             return rewritten(made, Apply | Comprehension, lambda one: hidden(one, AHEAD))
         return _tested(made, loose) if id(node) in doubtful else made
 
-    return cast(N, visit(root)) if doubtful or unit[Orders].ahead else root
+    return cast(N, visit(root)) if doubtful or unit[OrderTracker].ahead else root
 
 
 def _tested(search: Comprehension, loose: set[str]) -> Expr:

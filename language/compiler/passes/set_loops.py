@@ -12,8 +12,8 @@ from typing import Any, TypeVar, cast
 
 from ...evaluation.traps import may_overflow
 from ...ir import walk
-from ...ir.analysis.commutativity import Rounds, Touched
-from ...ir.analysis.definedness import FITS, Known
+from ...ir.analysis.commutativity import AccessSet, LoopIterations
+from ...ir.analysis.definedness import FITS, KnownFacts
 from ...ir.capacity import is_open
 from ...ir.nodes import (
     Action,
@@ -40,27 +40,27 @@ from ...ir.nodes import (
 from ...ir.types import BOOL, INT, BagType, DictType, SetType, strings
 from ...symmetry.order_dependence import loops_in
 from ..analysis import aliases
-from ..analysis.ordering import Orders
+from ..analysis.ordering import OrderTracker
 from ..core import construct
 from ..core.builder import Builder
-from ..core.context import Doubts, Verdicts, loop_key
+from ..core.context import LoopOrderVerdicts, SuspectLoops, loop_key
 from ..core.ir_paths import bare
 from ..dispatch import hooks
 
 N = TypeVar("N")
 
 
-def judged(body: Builder, root: N, doubts: Doubts) -> N:
+def judged(body: Builder, root: N, doubts: SuspectLoops) -> N:
     """A translated unit with its checks for ties. Other loops become doubts, or errors."""
-    loose = body.unit[Orders].loose_loops
-    verdicts = Verdicts(doubts, defaultdict(list), {})
+    loose = body.unit[OrderTracker].loose_loops
+    verdicts = LoopOrderVerdicts(doubts, defaultdict(list), {})
     trees: tuple[Any, ...] = root.mapping if isinstance(root, Refinement) else (root,)
     for tree in trees:
         for loop, carried, known in loops_in(tree.body if isinstance(tree, Action) else tree):
             if loop_key(loop) not in loose:
                 continue
-            filled = body.unit[Orders].filled_loosely[loop_key(loop)]
-            rounds = Rounds(_simplified(loop, filled), carried, known)
+            filled = body.unit[OrderTracker].filled_loosely[loop_key(loop)]
+            rounds = LoopIterations(_simplified(loop, filled), carried, known)
             rounds.touched = dict(
                 part for one in rounds.touched.items() for part in _by_field(*one)
             )
@@ -78,7 +78,7 @@ def judged(body: Builder, root: N, doubts: Doubts) -> N:
     return cast(N, visit(root)) if checks or filters else root
 
 
-def may_hide(loop: For, carried: frozenset[str], known: Known) -> bool:
+def may_hide(loop: For, carried: frozenset[str], known: KnownFacts) -> bool:
     """True if one round may disable the step, and another may fail other than for lack of room."""
     if all(construct.is_true(not_disabling(one)) for one in walk.statements_of(loop.body)):
         return False
@@ -90,10 +90,10 @@ def may_hide(loop: For, carried: frozenset[str], known: Known) -> bool:
         wide = node.op is Op.COERCE and node.type == INT and may_overflow(node.args[0])
         return replace(node, label=FITS) if wide else node
 
-    return Rounds(walk.rewritten(loop, Apply | Mutate, roomy), carried, known).may_fail()
+    return LoopIterations(walk.rewritten(loop, Apply | Mutate, roomy), carried, known).may_fail()
 
 
-def _by_field(name: str, touched: Touched) -> Iterator[tuple[str, Touched]]:
+def _by_field(name: str, touched: AccessSet) -> Iterator[tuple[str, AccessSet]]:
     """Split the accesses to a variable by the first step that is a string in every change."""
     for at in range(min((len(one.keys) for one in touched.writes), default=0)):
         fields = [_field(one.keys, at) for one in touched.writes]
@@ -101,7 +101,7 @@ def _by_field(name: str, touched: Touched) -> Iterator[tuple[str, Touched]]:
             for field in dict.fromkeys(fields):
                 reads = [one for one in touched.reads if _field(one[0], at) in (None, field)]
                 writes = [one for one in touched.writes if _field(one.keys, at) == field]
-                yield f"{field!r} in {name}", Touched(reads, writes)
+                yield f"{field!r} in {name}", AccessSet(reads, writes)
             return
     yield name, touched
 
@@ -112,7 +112,7 @@ def _field(keys: tuple[Expr, ...], at: int) -> str | None:
 
 
 def _simplified(loop: For, filled: frozenset[str]) -> For:
-    """The loop in terms that `Rounds` knows. The result is not well-typed.
+    """The loop in terms that `LoopIterations` knows. The result is not well-typed.
 
     Indexes and fields are keys. The element is an entry of a set. Appending to a local in
     `filled` is a union, because that list is loose afterwards.

@@ -57,7 +57,7 @@ def _exclusive(
 ) -> Expr | None:
     if not (isinstance(left.type, SetType) and isinstance(right.type, SetType)):
         return None
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     left, right = block.let(left), block.let(right)
     ours = body.binary(ast.Sub(), left, right, node)
     theirs = body.binary(ast.Sub(), right, left, node)

@@ -10,7 +10,7 @@ from ...ir import dicts
 from ...ir.nodes import Apply, Expr, Op, Stmt
 from ...ir.types import DictType, MapType, SetType, Type, is_subtype
 from ...syntax import idioms, scopes
-from ...syntax.nodes import WANT, Want, want_of
+from ...syntax.nodes import WANT, AddressMode, want_of
 from ...syntax.scopes import parents_in
 from ...syntax.templates import written
 from ..analysis import aliases, callees, narrowing
@@ -18,9 +18,9 @@ from ..analysis.aliases import facts_of, marked, roots_in
 from ..changes import dict_changes, stores
 from ..checks import sharing
 from ..core import construct
-from ..core.alias_facts import FROZEN, SAME, VIEW, Aliases
+from ..core.alias_facts import FROZEN, SAME, VIEW, AliasTable
 from ..core.builder import Builder
-from ..core.names import label_of
+from ..core.symbols import label_of
 from ..core.typing_rules import VIEWS, is_blank_dict, with_none
 from ..dispatch.tables import DICT_CHANGES, FUNCTIONS, METHODS, Outcome
 from ..values import dict_making, dict_reads, eager_operands
@@ -49,7 +49,7 @@ def _pop(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> Outc
     out += stores.store(body, entry, dicts.absent(kind.value), node)
     if all(aliases.is_new(body.unit, one) for one in defaults):
         sharing.note_taken(body.unit, taken, whole)
-        body.unit[Aliases].stale.pop(taken.name, None)
+        body.unit[AliasTable].stale.pop(taken.name, None)
     return out, taken
 
 
@@ -157,9 +157,9 @@ def _views(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr | None:
         else "{_item for _item in D.items()}"
     )
     listed = written(form, node, D=cast(ast.Attribute, node.func).value)
-    if want_of(node) is Want.ELEMENTS:
-        WANT.set(listed, Want.OUTER)
-        WANT.set(listed.elt, Want.ADDRESS)
+    if want_of(node) is AddressMode.ELEMENTS:
+        WANT.set(listed, AddressMode.OUTER)
+        WANT.set(listed.elt, AddressMode.ADDRESS)
     return _view(body, base, body.expression(listed), node)
 
 

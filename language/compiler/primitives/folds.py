@@ -24,7 +24,7 @@ from ...ir.unions import INFINITY, content, family
 from ...syntax.templates import edited
 from ..analysis import aliases, callees
 from ..checks import class_uses
-from ..core import construct, names
+from ..core import construct, symbols
 from ..core.builder import Builder
 from ..core.typing_rules import describe, is_counter, is_positional
 from ..dispatch import blocks, hooks
@@ -48,7 +48,7 @@ def _length(body: Builder, collection: Expr, node: ast.Call) -> Expr:
         return eager_operands.after(
             body, [collection], construct.integer(len(construct.fields_of(collection)))
         )
-    if is_string(collection.type) or names.is_flag(body, collection):
+    if is_string(collection.type) or symbols.is_flag(body, collection):
         return hooks.apply_to_scalars(body, node, len, collection)
     if isinstance(collection.type, DictType):
         return dicts.size(collection, body.span(node))
@@ -104,7 +104,7 @@ def _sum_from(body: Builder, node: ast.Call) -> Expr:
     found = arguments.given(body, node, "iterable", "start=")
     start = body.expression(found["start"])
     if isinstance(start.type, SeqType):
-        block = blocks.Block(body, node)
+        block = blocks.PureBlock(body, node)
         rows = body.stream(found["iterable"])
         if isinstance(rows.value.type, SetType | DictType):
             message = f"Python does not join a list and a {describe(rows.value.type)}"
@@ -127,7 +127,7 @@ def _sum_from(body: Builder, node: ast.Call) -> Expr:
 @FUNCTIONS.entry(len)
 def _len(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
     if len(node.args) == 1 and isinstance(node.args[0], ast.ListComp):
-        return blocks.Block(body, node).count(streams.evaluated(body, node.args[0]).binders)
+        return blocks.PureBlock(body, node).count(streams.evaluated(body, node.args[0]).binders)
     arguments.refuse_keywords(body, node)
     (argument,) = arguments.exactly(body, node, 1)
     return _length(body, none_checks.operand(body, argument), node)

@@ -14,11 +14,11 @@ from ..core.builder import Builder
 from ..core.construct import calculated, integer, size
 from ..core.typing_rules import most_elements
 from ..dispatch import blocks, hooks
-from ..dispatch.tables import CHANGES, METHODS, Changed, InPlace
+from ..dispatch.tables import CHANGES, METHODS, MutatingMethod, MutationResult
 from ..values import arguments, selection, slices, streams, tuples
 
 
-def _popped(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> Changed:
+def _popped(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutationResult:
     body = block.body
     loose = ordering.is_loose(body.unit, old) and not hooks.computes_closure(body, node)
     at_end = all(ast.unparse(one) in ("0", "-1") for one in node.args)
@@ -39,10 +39,10 @@ def _popped(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> Change
         index, new = integer(0), block.drop(old, integer(1))
     taken = aliases.bind_removed(body, block.at(old, index), block.out, node)
     sharing.note_taken(body.unit, taken, old)
-    return Changed(new, taken)
+    return MutationResult(new, taken)
 
 
-def _position(block: blocks.Block, items: Expr, node: ast.Call) -> Expr:
+def _position(block: blocks.PureBlock, items: Expr, node: ast.Call) -> Expr:
     ordering.require_fixed(block.body, items, node)
     wanted = arguments.item(block.body, node.args[0], arguments.element_hint(items))
     ends = [block.body.int_expression(end) for end in node.args[1:]]
@@ -53,7 +53,7 @@ def _position(block: blocks.Block, items: Expr, node: ast.Call) -> Expr:
     return calculated(Op.ADD, skipped, slices.first_index(block, part, wanted))
 
 
-def _extended(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> Changed:
+def _extended(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutationResult:
     body = block.body
     if name == "extendleft":
         ordering.require_fixed(body, old, node)
@@ -61,62 +61,62 @@ def _extended(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> Chan
     streams.require_apart(body, node.args[0], more, old)
     gains = aliases.elements_of(body.unit, more)
     parts = (old, more) if name == "extend" else (slices.backwards(block, more), old)
-    return Changed(block.joined(*parts), gains=gains)
+    return MutationResult(block.joined(*parts), gains=gains)
 
 
-def _added(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> Changed:
+def _added(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutationResult:
     body = block.body
     if name != "append":
         ordering.require_fixed(body, old, node)
     more = block.listed(arguments.item(body, node.args[-1], arguments.element_hint(old)))
     gains = aliases.elements_of(body.unit, more)
     if name != "insert":
-        return Changed(
+        return MutationResult(
             block.joined(old, more) if name == "append" else block.joined(more, old), gains=gains
         )
     at = block.let(body.int_expression(node.args[0]))
     whole = block.joined(block.take(old, at), more, block.drop(old, at))
-    return Changed(block.within(whole, most_elements(old.type) + 1), gains=gains)
+    return MutationResult(block.within(whole, most_elements(old.type) + 1), gains=gains)
 
 
-def _cleared(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> Changed:
-    return Changed(Apply(old.type, Op.SEQ, span=block.span))
+def _cleared(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutationResult:
+    return MutationResult(Apply(old.type, Op.SEQ, span=block.span))
 
 
-def _reversed(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> Changed:
+def _reversed(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutationResult:
     ordering.require_fixed(block.body, old, node)
-    return Changed(slices.backwards(block, old))
+    return MutationResult(slices.backwards(block, old))
 
 
-def _sorted(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> Changed:
-    return Changed(selection.in_order(block, streams.over(block, old), node))
+def _sorted(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutationResult:
+    return MutationResult(selection.in_order(block, streams.over(block, old), node))
 
 
-def _removed(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> Changed:
+def _removed(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutationResult:
     item = arguments.item(block.body, node.args[0], arguments.element_hint(old))
-    return Changed(slices.with_item(block, old, slices.first_index(block, old, item), None))
+    return MutationResult(slices.with_item(block, old, slices.first_index(block, old, item), None))
 
 
-def _rotated(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> Changed:
+def _rotated(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutationResult:
     ordering.require_fixed(block.body, old, node)
     steps = block.body.int_expression(node.args[0]) if node.args else integer(1)
     at = block.let(calculated(Op.MOD, calculated(Op.NEG, steps), calculated(Op.MAX, size(old), 1)))
     whole = block.joined(block.drop(old, at), block.take(old, at))
-    return Changed(block.within(whole, most_elements(old.type)))
+    return MutationResult(block.within(whole, most_elements(old.type)))
 
 
-CHANGES.add((list, "append"), InPlace(range(1, 2), _added))
-CHANGES.add((list, "appendleft"), InPlace(range(1, 2), _added, of_deques=True))
-CHANGES.add((list, "clear"), InPlace(range(1), _cleared))
-CHANGES.add((list, "extend"), InPlace(range(1, 2), _extended))
-CHANGES.add((list, "extendleft"), InPlace(range(1, 2), _extended, of_deques=True))
-CHANGES.add((list, "insert"), InPlace(range(2, 3), _added))
-CHANGES.add((list, "pop"), InPlace(range(2), _popped))
-CHANGES.add((list, "popleft"), InPlace(range(1), _popped, of_deques=True))
-CHANGES.add((list, "remove"), InPlace(range(1, 2), _removed))
-CHANGES.add((list, "reverse"), InPlace(range(1), _reversed))
-CHANGES.add((list, "rotate"), InPlace(range(2), _rotated, of_deques=True))
-CHANGES.add((list, "sort"), InPlace(range(1), _sorted))
+CHANGES.add((list, "append"), MutatingMethod(range(1, 2), _added))
+CHANGES.add((list, "appendleft"), MutatingMethod(range(1, 2), _added, of_deques=True))
+CHANGES.add((list, "clear"), MutatingMethod(range(1), _cleared))
+CHANGES.add((list, "extend"), MutatingMethod(range(1, 2), _extended))
+CHANGES.add((list, "extendleft"), MutatingMethod(range(1, 2), _extended, of_deques=True))
+CHANGES.add((list, "insert"), MutatingMethod(range(2, 3), _added))
+CHANGES.add((list, "pop"), MutatingMethod(range(2), _popped))
+CHANGES.add((list, "popleft"), MutatingMethod(range(1), _popped, of_deques=True))
+CHANGES.add((list, "remove"), MutatingMethod(range(1, 2), _removed))
+CHANGES.add((list, "reverse"), MutatingMethod(range(1), _reversed))
+CHANGES.add((list, "rotate"), MutatingMethod(range(2), _rotated, of_deques=True))
+CHANGES.add((list, "sort"), MutatingMethod(range(1), _sorted))
 
 
 @METHODS.entry((list, "copy"))
@@ -127,7 +127,7 @@ def _copy(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr:
 
 @METHODS.entry((list, "count"), (tuple, "count"))
 def _count(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr:
-    block, base = blocks.Block(body, node), tuples.as_sequence(body, base, node)
+    block, base = blocks.PureBlock(body, node), tuples.as_sequence(body, base, node)
     arguments.require_count(body, node, name, range(1, 2))
     binder, one = block.each(base)
     wanted = block.let(arguments.item(body, node.args[0], arguments.element_hint(base)))
@@ -136,6 +136,6 @@ def _count(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr:
 
 @METHODS.entry((list, "index"), (tuple, "index"))
 def _index(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr:
-    block, base = blocks.Block(body, node), tuples.as_sequence(body, base, node)
+    block, base = blocks.PureBlock(body, node), tuples.as_sequence(body, base, node)
     arguments.require_count(body, node, name, range(1, 4))
     return block.done(_position(block, block.let(base), node))

@@ -13,7 +13,7 @@ from ..dispatch import hooks
 from ..dispatch.tables import FUNCTIONS
 from ..functions.signatures import primitive, without_keywords
 from ..values import arguments, enumerations, none_checks
-from ..values.arithmetic import Steps
+from ..values.arithmetic import IntExprBuilder
 
 
 @without_keywords(bool)
@@ -40,7 +40,7 @@ def _int(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
 
 @primitive(abs, IntType)
 def _abs(body: Builder, node: ast.Call, number: Expr) -> Expr:
-    steps = Steps(body, node)
+    steps = IntExprBuilder(body, node)
     number = steps.held(number)
     larger = steps.apply(Op.MAX, number, steps.apply(Op.NEG, number))
     return steps.result(steps.apply(Op.MAX, larger, 0))  # tells the type that it is not negative
@@ -53,7 +53,7 @@ def _pow(body: Builder, node: ast.Call, base: Expr, exponent: Expr) -> Expr:
 
 @primitive(divmod, IntType, IntType)
 def _divmod(body: Builder, node: ast.Call, *numbers: Expr) -> Expr:
-    steps = Steps(body, node)
+    steps = IntExprBuilder(body, node)
     operands = [steps.held(one) for one in numbers]
     both = [steps.apply(op, *operands) for op in (Op.FLOORDIV, Op.MOD)]
     return steps.result(construct.tuple_display(both, steps.span))

@@ -13,14 +13,14 @@ from ...syntax.forms import SET_FUNCTIONS
 from ...syntax.templates import edited, written
 from ..analysis import aliases, callees, ordering
 from ..checks import class_uses
-from ..core import construct, names
+from ..core import construct, symbols
 from ..core.alias_facts import DEQUE, FROZEN
 from ..core.builder import Builder
 from ..core.construct import integer
-from ..core.context import Stream
+from ..core.context import LazyIterable
 from ..core.typing_rules import BLANK_SET
 from ..dispatch import blocks
-from ..dispatch.tables import CHANGES, FUNCTIONS, METHODS, Changed, InPlace
+from ..dispatch.tables import CHANGES, FUNCTIONS, METHODS, MutatingMethod, MutationResult
 from ..functions.signatures import without_keywords
 from ..values import arguments, initial, ranges, streams
 from ..values.arguments import ANY_COUNT
@@ -52,7 +52,7 @@ _OPERATORS: dict[str, ast.operator] = {
 }
 
 
-def _combined(block: blocks.Block, result: Expr, name: str, node: ast.Call) -> Expr:
+def _combined(block: blocks.PureBlock, result: Expr, name: str, node: ast.Call) -> Expr:
     body = block.body
     for given in node.args:
         if isinstance(given, ast.Starred) and name != "symmetric_difference":
@@ -69,9 +69,9 @@ def _combined(block: blocks.Block, result: Expr, name: str, node: ast.Call) -> E
     return result
 
 
-def _common(block: blocks.Block, first: Expr, sets: Stream) -> Expr:
+def _common(block: blocks.PureBlock, first: Expr, sets: LazyIterable) -> Expr:
     made = block.local(first)
-    other = as_set(block.body, names.named(block.body, sets.value, block.node))
+    other = as_set(block.body, symbols.named(block.body, sets.value, block.node))
     both = block.body.binary(ast.BitAnd(), made, other, block.node)
     block.loop(sets.binders, block.set(made, both))
     return made
@@ -83,12 +83,12 @@ def _unbound(body: Builder, node: ast.Call, expected: Type | None) -> Expr | Non
     if not node.args:
         return None
     function = body.called(node)
-    block, (first, *others) = blocks.Block(body, node), node.args
+    block, (first, *others) = blocks.PureBlock(body, node), node.args
     name, owner = function.__name__, function.__objclass__.__name__
     if isinstance(first, ast.Starred):
         sets = block.let(body.listed(first.value))
         base = block.local(block.at(sets, integer(0), "the list of arguments"))
-        others.insert(0, edited(first, value=names.named(body, sets, node)))
+        others.insert(0, edited(first, value=symbols.named(body, sets, node)))
     else:
         base = block.local(body.expression(first))
     spelled = getattr(base.type, "spelled", "")
@@ -105,43 +105,45 @@ def _unbound(body: Builder, node: ast.Call, expected: Type | None) -> Expr | Non
     return ordering.marked(body.unit, made, loose=True)
 
 
-def _popped(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> Changed:
+def _popped(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutationResult:
     text = ast.unparse(cast(ast.Attribute, node.func).value)
     advice = f"take any element: `x = choose({text})`, then `{text}.remove(x)`"
     block.body.fail(Code.ORDER, "a set has no first element to pop", node, advice)
 
 
-def _cleared(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> Changed:
-    return Changed(Apply(old.type, Op.SET, span=block.span))
+def _cleared(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutationResult:
+    return MutationResult(Apply(old.type, Op.SET, span=block.span))
 
 
-def _updated(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> Changed:
+def _updated(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutationResult:
     body = block.body
     for given in node.args:
         if body.is_lazy(given) and ordering.is_loose(body.unit, old):
             streams.require_apart(body, given, as_set(body, given), old)
-    return Changed(_combined(block, old, name.removesuffix("_update"), node))
+    return MutationResult(_combined(block, old, name.removesuffix("_update"), node))
 
 
-def _with_one(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> Changed:
+def _with_one(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutationResult:
     body = block.body
     one = arguments.item(body, node.args[0], arguments.element_hint(old))
     class_uses.hashed(body, one, node.args[0], old, lookup=name != "add")
     single = ranges.sized(body, Apply(SetType(one.type), Op.SET, (one,), span=block.span))
     if name == "remove":
         block.require(body.ordered(Op.LE, single, old, node), "set")
-    return Changed(body.binary(ast.BitOr() if name == "add" else ast.Sub(), old, single, node))
+    return MutationResult(
+        body.binary(ast.BitOr() if name == "add" else ast.Sub(), old, single, node)
+    )
 
 
-CHANGES.add((set, "add"), InPlace(range(1, 2), _with_one))
-CHANGES.add((set, "clear"), InPlace(range(1), _cleared))
-CHANGES.add((set, "difference_update"), InPlace(ANY_COUNT, _updated))
-CHANGES.add((set, "discard"), InPlace(range(1, 2), _with_one))
-CHANGES.add((set, "intersection_update"), InPlace(ANY_COUNT, _updated))
-CHANGES.add((set, "pop"), InPlace(range(1), _popped))
-CHANGES.add((set, "remove"), InPlace(range(1, 2), _with_one))
-CHANGES.add((set, "symmetric_difference_update"), InPlace(range(1, 2), _updated))
-CHANGES.add((set, "update"), InPlace(ANY_COUNT, _updated))
+CHANGES.add((set, "add"), MutatingMethod(range(1, 2), _with_one))
+CHANGES.add((set, "clear"), MutatingMethod(range(1), _cleared))
+CHANGES.add((set, "difference_update"), MutatingMethod(ANY_COUNT, _updated))
+CHANGES.add((set, "discard"), MutatingMethod(range(1, 2), _with_one))
+CHANGES.add((set, "intersection_update"), MutatingMethod(ANY_COUNT, _updated))
+CHANGES.add((set, "pop"), MutatingMethod(range(1), _popped))
+CHANGES.add((set, "remove"), MutatingMethod(range(1, 2), _with_one))
+CHANGES.add((set, "symmetric_difference_update"), MutatingMethod(range(1, 2), _updated))
+CHANGES.add((set, "update"), MutatingMethod(ANY_COUNT, _updated))
 
 
 @METHODS.entry((set, "copy"))
@@ -158,7 +160,10 @@ def _copy(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr:
     (set, "union"), (set, "intersection"), (set, "difference"), (set, "symmetric_difference")
 )
 def _operation(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr:
-    block, frozen = blocks.Block(body, node), aliases.facts_of(body.unit, base) & {FROZEN, DEQUE}
+    block, frozen = (
+        blocks.PureBlock(body, node),
+        aliases.facts_of(body.unit, base) & {FROZEN, DEQUE},
+    )
     arguments.require_count(body, node, name, range(1, 2) if name[0] == "s" else ANY_COUNT)
     made = aliases.copy_of(body, block.done(_combined(block, base, name, node)), node, frozen)
     return ordering.marked(
@@ -169,10 +174,10 @@ def _operation(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr:
 @METHODS.entry((set, "issubset"), (set, "issuperset"), (set, "isdisjoint"))
 def _relation(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr:
     arguments.require_count(body, node, name, range(1, 2))
-    block, (given,) = blocks.Block(body, node), node.args
+    block, (given,) = blocks.PureBlock(body, node), node.args
     if name != "issubset" and callees.generator_called(body, given):
         form = f"all(_each {'not in' if name == 'isdisjoint' else 'in'} S for _each in G)"
-        whole = names.named(body, block.let(base), node)
+        whole = symbols.named(body, block.let(base), node)
         return block.done(body.condition(written(form, node, S=whole, G=given)))
     other = as_set(body, given)
     class_uses.all_hashed(body, other, given, base)

@@ -9,7 +9,7 @@ from ...base.diagnostics import Code
 from ...declare import declarations
 from ...ir.nodes import Apply, Expr, Op, Require, Stmt
 from ...ir.types import BOOL, DictType, MapType, Type
-from ...schema.tables import Feature
+from ...schema.tables import SpecFeature
 from ..analysis import aliases
 from ..analysis.narrowing import learn
 from ..core import construct
@@ -45,7 +45,7 @@ def _is_quorum(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
     if join(subset.type, nodes.type) is None:
         message = f"{describe(subset.type)} is not part of {describe(nodes.type)}"
         body.fail(Code.TYPE, message, node)
-    if Feature.MIXED in body.shape.resolver.features:
+    if SpecFeature.MIXED in body.shape.resolver.features:
         subset, nodes = body.unify(subset, nodes, node)
     return Apply(BOOL, Op.QUORUM, (subset, nodes), span=body.span(node))
 

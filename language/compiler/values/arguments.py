@@ -13,10 +13,9 @@ from ...ir.types import Type
 from ...syntax import scopes
 from ...syntax.templates import located
 from ..analysis import narrowing, ordering
-from ..core import construct
-from ..core import names as meanings
+from ..core import construct, symbols
 from ..core.builder import Builder
-from ..core.context import Constant
+from ..core.context import LoadTimeConstant
 from ..core.typing_rules import describe, is_blank, with_none
 from . import constants
 
@@ -58,7 +57,7 @@ def applied(
         if isinstance(function, ast.Lambda):
             result = _lambda(body, function, values)
         else:
-            args: list[ast.expr] = [meanings.named(body, one, function) for one in values]
+            args: list[ast.expr] = [symbols.named(body, one, function) for one in values]
             result = located(_called(body, function, args), function)
         made = (body.condition if tested else body.expression)(result)
         ordering.require_fixed(body, made, function)
@@ -98,15 +97,15 @@ def _called(body: Builder, function: ast.expr, args: list[ast.expr]) -> ast.expr
             return ast.Subscript(mapping, args[0], ast.Load())
         case ast.Attribute(value=items, attr="__contains__"), _:
             return ast.Compare(args[0], [ast.In()], [items])
-        case ast.Call(_, [inner, *first], keywords), Constant(functools.partial) if all(
+        case ast.Call(_, [inner, *first], keywords), LoadTimeConstant(functools.partial) if all(
             map(_is_plain, [*first, *(one.value for one in keywords)])
         ):
             return ast.Call(inner, [*first, *args], keywords)
         case ast.Attribute(value=mapping, attr="get"), _ if constants.covers(body, mapping, args):
             return ast.Subscript(mapping, args[0], ast.Load())
-        case ast.Call(args=keys), Constant(operator.itemgetter):
+        case ast.Call(args=keys), LoadTimeConstant(operator.itemgetter):
             parts = [ast.Subscript(args[0], key, ast.Load()) for key in keys]
-        case ast.Call(args=keys), Constant(operator.attrgetter):
+        case ast.Call(args=keys), LoadTimeConstant(operator.attrgetter):
             for key in keys:
                 parts.append(args[0])
                 for name in str(getattr(key, "value", "")).split("."):

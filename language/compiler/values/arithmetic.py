@@ -10,7 +10,7 @@ from ..core import construct
 from ..core.builder import Builder
 
 
-class Steps:
+class IntExprBuilder:
     """Builds an int expression whose operands are evaluated once, in order."""
 
     def __init__(self, body: Builder, node: ast.expr) -> None:

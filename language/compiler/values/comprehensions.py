@@ -25,8 +25,7 @@ from ...ir.unions import NUMBERS
 from ...syntax import scopes
 from ..analysis import aliases, narrowing, ordering
 from ..analysis.narrowing import learn
-from ..core import construct
-from ..core import names as meanings
+from ..core import construct, symbols
 from ..core.builder import Builder
 from ..core.typing_rules import BLANK_SET, describe, is_blank, most_elements
 from ..dispatch import blocks, hooks
@@ -60,7 +59,7 @@ def source_of(body: Builder, node: ast.expr) -> Expr:
         return construct.domain(expr.type.key, body.span(node))
     if isinstance(expr.type, SetType | SeqType | BagType):
         return expr
-    if is_string(expr.type) or meanings.is_flag(body, expr):
+    if is_string(expr.type) or symbols.is_flag(body, expr):
         return hooks.apply_to_scalars(body, node, list, expr)
     hooks.refuse_mixed(body, expr, node)
     body.fail(Code.TYPE, f"{describe(expr.type)} is not a collection to run over", node)
@@ -69,7 +68,7 @@ def source_of(body: Builder, node: ast.expr) -> Expr:
 def as_set(body: Builder, node: ast.expr) -> Expr:
     """The distinct elements of a collection, or the keys of a map: `Set(x)`, `{*x}`."""
     if isinstance(node, ast.ListComp) or body.is_lazy(node):
-        return blocks.Block(body, node).gathered(*body.stream(node))
+        return blocks.PureBlock(body, node).gathered(*body.stream(node))
     source = source_of(body, node)
     if isinstance(source.type, SetType):
         return source
@@ -151,7 +150,7 @@ def _map_view(body: Builder, generator: ast.comprehension) -> tuple[Expr, tuple[
     match generator.iter:
         case ast.Call(
             func=ast.Attribute(value=inner, attr="keys" | "values" | "items" as method), args=[]
-        ) if not meanings.constant_named(body, inner):
+        ) if not symbols.constant_named(body, inner):
             base = body.expression(inner)
             if isinstance(base.type, MapType | DictType):
                 return key_orders.keys(body, base, inner), (method, base)

@@ -13,7 +13,7 @@ from ...declare.records import has_identity, own_method
 from ...ir.nodes import Expr
 from ...ir.types import EnumType, is_string
 from ..checks.sharing import ConstantObjects
-from ..core import names
+from ..core import symbols
 from ..core.builder import Builder
 from ..core.typing_rules import COLLECTIONS, is_object
 from ..dispatch import hooks
@@ -49,12 +49,12 @@ def declaration(name: str, value: Any) -> str:
 def refuse_change(body: Builder, target: ast.expr) -> None:
     """Refuse a change of a constant or of a part of one."""
     root = target
-    while names.constant_named(body, root) is None:
+    while symbols.constant_named(body, root) is None:
         if not isinstance(root, ast.Subscript | ast.Attribute):
             return
         root = root.value
     name = ast.unparse(root).rpartition(".")[2]
-    line = declaration(name.lower(), names.constant_named(body, root))
+    line = declaration(name.lower(), symbols.constant_named(body, root))
     advice = f"make it a variable, with a type in the class body: `{line}`"
     body.fail(Code.EFFECT, f"{name} is a constant: it is not part of the state", target, advice)
 
@@ -63,7 +63,7 @@ def subscript(body: Builder, node: ast.Subscript) -> Expr | None:
     """`TABLE["name"]`, whose entries need no common type. None for any other subscript."""
     if not isinstance(node.slice, ast.Constant):
         return None
-    whole = names.constant_named(body, node.value)
+    whole = symbols.constant_named(body, node.value)
     if isinstance(whole, Mapping) and whole.get(node.slice.value) is not None:
         return body.constant(whole[node.slice.value], node)
     return None
@@ -71,7 +71,7 @@ def subscript(body: Builder, node: ast.Subscript) -> Expr | None:
 
 def covers(body: Builder, node: ast.expr, keys: Sequence[ast.expr]) -> bool:
     """True for a constant dict that has every string which a single key can be."""
-    if not isinstance(whole := names.constant_named(body, node), Mapping) or len(keys) != 1:
+    if not isinstance(whole := symbols.constant_named(body, node), Mapping) or len(keys) != 1:
         return False
     kind = body.expression(keys[0]).type
     return isinstance(kind, EnumType) and is_string(kind) and set(kind.members) <= set(whole)
@@ -83,7 +83,7 @@ def in_order(body: Builder, node: ast.expr) -> Expr | None:
     match node:
         case ast.Call(ast.Attribute(inner, "keys" | "values" | "items" as name), [], []):
             view, whole = name, inner
-    value = names.constant_named(body, whole)
+    value = symbols.constant_named(body, whole)
     if not isinstance(value, Mapping) or isinstance(value, defaultdict) or not value:
         return None
     return hooks.constant_table(body, list(getattr(value, view)()), node)

@@ -20,15 +20,15 @@ from ...ir.nodes import Apply, Bind, Binder, Do, Expr, For, If, Local, Op, Stmt
 from ...ir.types import INT, DictType, IntType, MapType, OptionType, Type, cardinality, is_subtype
 from ...ir.unions import variant_for
 from ...ir.walk import locals_read
-from ...runtime.frozen import Each, Empty
+from ...runtime.frozen import EmptyCollection, UniformMap
 from ...schema import union_annotations
-from ...schema.dict_annotations import growing
-from ...schema.tables import Feature
+from ...schema.dict_annotations import unbounded_dict
+from ...schema.tables import SpecFeature
 from ...syntax import scopes
 from ...syntax.templates import written
 from ..analysis import aliases, narrowing, ordering
 from ..core import construct
-from ..core.alias_facts import Aliases
+from ..core.alias_facts import AliasTable
 from ..core.builder import Builder
 from ..core.typing_rules import (
     BLANK_LIST,
@@ -54,9 +54,11 @@ def wanted_type(expected: Type | None) -> DictType | None:
 
 def empty_dict(body: Builder, expected: Type | None) -> Expr:
     """An empty dict, of the expected keys and values if there are any."""
-    body.shape.resolver.features.add(Feature.DICTS)
+    body.shape.resolver.features.add(SpecFeature.DICTS)
     hint = wanted_type(expected)
-    kind = dicts.blank() if hint is None else growing(body.shape.resolver, hint.key, hint.value)
+    kind = (
+        dicts.blank() if hint is None else unbounded_dict(body.shape.resolver, hint.key, hint.value)
+    )
     return dicts.empty(kind)
 
 
@@ -127,7 +129,7 @@ def gathered(
         count = dicts.item(result, key, "", span)
         value = construct.arithmetic(Op.ADD, [count, construct.integer(1)], span)
     gains = aliases.repeated(body.unit, value)
-    body.unit[Aliases].facts[result.name] = aliases.elements_of(body.unit, start) | gains
+    body.unit[AliasTable].facts[result.name] = aliases.elements_of(body.unit, start) | gains
     value = body.coerce(value, kind.value, node)
     step: Stmt = Bind(result.name, kind, dicts.stored(result, key, value, span), span)
     for binder in reversed(binders):
@@ -143,7 +145,7 @@ def comprehended(
     """A dict comprehension that may leave keys out. Its names are bound."""
     hint = wanted_type(expected)
     value = value_for(body, node.value, None if hint is None else hint.value)
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     loose = (one for one in binders if ordering.is_loose(body.unit, one.source))
     varies = locals_read(value) & {one.name for one in binders}
     if varies and not all(is_key_of(key, Local(one.type, one.name)) for one in loose):
@@ -194,14 +196,14 @@ def each(body: Builder, value: Expr, kind: DictType, node: ast.expr) -> Expr:
 
 def plain(body: Builder, value: Any, kind: DictType, node: ast.expr) -> Expr:
     """A Python dict as an expression of a type."""
-    body.shape.resolver.features.add(Feature.DICTS)
+    body.shape.resolver.features.add(SpecFeature.DICTS)
     for part in parts(kind):
         if isinstance(part, DictType) and part.family == "defaultdict":
             body.plain_value(part.default, part.value, node)  # for its errors
-    if isinstance(value, Each):
+    if isinstance(value, UniformMap):
         made = each(body, body.plain_value(value.value, kind.value, node), kind, node)
         return body.coerce(made, kind, node)
-    if isinstance(value, Empty):
+    if isinstance(value, EmptyCollection):
         return dicts.empty(kind)
     if not isinstance(value, Mapping) or family_of(value)[0] != kind.family:
         advice = "write `{}`, and for absent keys `.get(key, 0)` or `.setdefault(key, set())`"

@@ -20,26 +20,26 @@ from ...ir.types import (
     is_subtype,
     is_tuple,
 )
-from ...schema.dict_annotations import growing
-from ...schema.tables import Feature
+from ...schema.dict_annotations import unbounded_dict
+from ...schema.tables import SpecFeature
 from ...syntax import scopes
-from ...syntax.facts import Note
+from ...syntax.facts import SyntaxFact
 from ...syntax.templates import written
 from ..analysis import narrowing
 from ..checks import class_uses
-from ..core import construct, names
+from ..core import construct, symbols
 from ..core.builder import Builder
 from ..core.typing_rules import describe, is_blank_dict, join, with_none
 from ..dispatch import blocks
 from . import eager_operands
 
-PRESENT = Note[bool]()
+PRESENT = SyntaxFact[bool]()
 """The key of a subscript is known to be there."""
 
 
 def as_dict(body: Builder, whole: Expr, node: ast.expr) -> Expr:
     """A dict as it is, and a map as the dict that has every key."""
-    body.shape.resolver.features.add(Feature.DICTS)
+    body.shape.resolver.features.add(SpecFeature.DICTS)
     if isinstance(whole.type, MapType):
         kind = dicts.dict_of(whole.type.key, whole.type.value)
         return Apply(kind, Op.COERCE, (whole,), span=whole.span)
@@ -70,9 +70,9 @@ def key_for(body: Builder, kind: DictType | MapType, node: ast.expr) -> Expr:
 
 def _of_length(body: Builder, key: Expr, length: int, node: ast.expr) -> Expr:
     """A sequence as a tuple of fixed length; None if it has another."""
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     items = "".join(f"K[{at}], " for at in range(length))
-    name = names.named(body, block.let(key), node)
+    name = symbols.named(body, block.let(key), node)
     form = written(f"({items}) if len(K) == {length} else None", node, K=name)
     return block.done(body.expression(form))
 
@@ -89,7 +89,7 @@ def item(body: Builder, whole: Expr, node: ast.Subscript) -> Expr:
         return dicts.known(whole, key)
     if kind.family == "defaultdict" and isinstance(whole, Local) and whole.name in body.unit.types:
         body.unit.store(whole.name, widened(body, kind, key.type, kind.value, node))  # It inserts.
-    return dicts.item(whole, key, names.label_for(body, whole, node.value), body.span(node))
+    return dicts.item(whole, key, symbols.label_for(body, whole, node.value), body.span(node))
 
 
 def contains(body: Builder, whole: Expr, node: ast.expr) -> Expr:
@@ -151,7 +151,7 @@ def of_family(whole: Expr, family: str, default: Any = None) -> Expr:
 
 def widened(body: Builder, kind: DictType, key: Type, value: Type, node: ast.expr) -> DictType:
     """The type of a dict outside the state that has room for one more item."""
-    more = growing(body.shape.resolver, key, value)
+    more = unbounded_dict(body.shape.resolver, key, value)
     found = join(kind, replace(more, family=kind.family, default=kind.default))
     if not isinstance(found, DictType):
         message = f"{describe(kind)} cannot hold {describe(key)}: {describe(value)}"
@@ -159,5 +159,5 @@ def widened(body: Builder, kind: DictType, key: Type, value: Type, node: ast.exp
         if isinstance(kind.value, OptionType) or isinstance(value, OptionType):
             advice = "say its type where it is first set: `d: dict[Node, int | None] = {}`"
         body.fail(Code.TYPE, message, node, advice)
-    more = growing(body.shape.resolver, found.key, found.value)
+    more = unbounded_dict(body.shape.resolver, found.key, found.value)
     return dicts.dict_of(more.key, more.value, more.capacity, kind.family, kind.default)

@@ -8,7 +8,7 @@ from enum import Enum, Flag, IntEnum, IntFlag
 
 from ...base.diagnostics import Code
 from ...declare.members import AnnotationError
-from ...ir.nodes import Apply, Const, Expr, Op, Span
+from ...ir.nodes import Apply, Const, Expr, Op, SourceSpan
 from ...ir.types import BOOL, EnumType, IntType, SeqType, Type, UnionType, is_string
 from ...ir.unions import INFINITY, NUMBERS, is_mixed, is_tagged
 from ...schema.payloads import ADVICE
@@ -92,7 +92,7 @@ def _integers(body: Builder, kind: EnumType) -> list[int] | None:
     return values if all(type(value) is int for value in values) else None
 
 
-def number(member: Expr, numbers: Sequence[int], span: Span | None) -> Expr:
+def number(member: Expr, numbers: Sequence[int], span: SourceSpan | None) -> Expr:
     """The number of a member, of one for each: found by halves."""
     kind = member.type
     assert isinstance(kind, EnumType)

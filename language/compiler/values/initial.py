@@ -28,8 +28,8 @@ from ...ir.types import (
     is_tuple,
 )
 from ...ir.unions import INFINITY, is_mixed
-from ...runtime.frozen import Each, Empty
-from ...schema.recursive_records import is_instance, require_room
+from ...runtime.frozen import EmptyCollection, UniformMap
+from ...schema.recursive_records import is_instance, require_capacity
 from ...values.core import Node
 from ...values.tuples import is_record_class
 from ..analysis import class_flow
@@ -45,7 +45,7 @@ def plain_value(body: Builder, value: Any, kind: Type, node: ast.expr) -> Expr:
         case OptionType(inner):
             if value is None:
                 return construct.none(kind, span)
-            require_room(inner)
+            require_capacity(inner)
             return Apply(kind, Op.COERCE, (plain_value(body, value, inner, node),), span=span)
         case NodeType() if isinstance(value, Node):
             return Const(kind, 0, span)  # A placeholder: no declaration can name a node.
@@ -75,7 +75,7 @@ def plain_value(body: Builder, value: Any, kind: Type, node: ast.expr) -> Expr:
 
 def _map(body: Builder, value: Any, kind: MapType, node: ast.expr) -> Expr:
     span = body.span(node)
-    if isinstance(value, Each):
+    if isinstance(value, UniformMap):
         return Apply(kind, Op.EACH, (plain_value(body, value.value, kind.value, node),), span=span)
     if not isinstance(value, Mapping) or not value:
         body.fail(Code.DECLARATION, "a map starts as each(...)", node, "write each(value)")
@@ -94,7 +94,7 @@ def _map(body: Builder, value: Any, kind: MapType, node: ast.expr) -> Expr:
 def _collection(
     body: Builder, value: Any, kind: SetType | SeqType | BagType, element: Type, node: ast.expr
 ) -> Expr:
-    items = () if isinstance(value, Empty) else value
+    items = () if isinstance(value, EmptyCollection) else value
     if isinstance(items, str) or not hasattr(items, "__iter__"):
         body.fail(Code.DECLARATION, f"{value!r} is not a collection", node, "write `[]` or `set()`")
     most = kind.capacity if getattr(kind, "slides", False) else None
@@ -109,7 +109,7 @@ def _collection(
             body.fail(Code.ORDER, "a set has no order", node, "write `[...]`, or `sorted(...)`")
         items = sorted(items, key=repr)  # Hashes of strings differ from run to run.
     args = tuple(plain_value(body, item, element, node) for item in items)
-    exceeds(len(args), kind.capacity, "a constant")  # asks for more provisional room
+    exceeds(len(args), kind.capacity, "a constant")  # asks for more provisional capacity
     op = {SetType: Op.SET, SeqType: Op.SEQ, BagType: Op.BAG}[type(kind)]
     span = body.span(node)
     if isinstance(kind, SeqType):

@@ -12,21 +12,21 @@ from ...base.diagnostics import Code
 from ...declare.records import options_of, own_method
 from ...ir.nodes import Apply, Expr, Op
 from ...ir.types import BOOL, RecordType, Type, UnionType
-from ...syntax.facts import Note
-from ...syntax.templates import standing_for
-from ..core import construct, names
-from ..core.builder import Builder, Target
-from ..core.context import Constant
+from ...syntax.facts import SyntaxFact
+from ...syntax.templates import substitute_for
+from ..core import construct, symbols
+from ..core.builder import Builder, InlineTarget
+from ..core.context import LoadTimeConstant
 from ..core.typing_rules import without_none
 from . import eager_operands, none_checks
 
-AS_WRITTEN = Note[ast.expr]()
+AS_WRITTEN = SyntaxFact[ast.expr]()
 """The author's syntax of a call of a record's method."""
 
 
 def defined(body: Builder, kind: Type, name: str) -> Any:
     """The author's method, property or constant of that name in a type's class; else None."""
-    cls = names.class_of(body, kind)
+    cls = symbols.class_of(body, kind)
     if cls is None or (isinstance(kind, RecordType) and kind.field(name) is not None):
         return None
     if name in ("_replace", "_asdict", "_make", "_fields"):
@@ -69,7 +69,7 @@ def only_in(body: Builder, union: UnionType, able: list[RecordType], name: str) 
     """True if some variants have an attribute, and reading it of any other raises."""
     others = [one for one in union.variants if one not in able]
     return bool(able) and not any(
-        one.field(name) or hasattr(names.class_of(body, one), known)
+        one.field(name) or hasattr(symbols.class_of(body, one), known)
         for one in others
         for known in (name, "__getattr__")
     )
@@ -93,12 +93,14 @@ def _of_one(body: Builder, base: Expr, node: ast.Attribute, call: ast.Call | Non
     made = ast.Call(node, [*first, *(call.args if call else ())], call.keywords if call else [])
     AS_WRITTEN.set(made, call or node)
     body.names[name] = (
-        Constant(names.class_of(body, base.type)) if isinstance(found, classmethod) else base
+        LoadTimeConstant(symbols.class_of(body, base.type))
+        if isinstance(found, classmethod)
+        else base
     )
     try:
         return body.inline_value(
-            Target(function, None, None),
-            standing_for(ast.copy_location(made, call or node), call or node),
+            InlineTarget(function, None, None),
+            substitute_for(ast.copy_location(made, call or node), call or node),
         )
     finally:
         del body.names[name]
@@ -114,7 +116,7 @@ def with_receiver(call: ast.Call) -> ast.Call:
 
 def require_order(body: Builder, kind: RecordType, node: ast.expr) -> None:
     """Refuse `<` of a dataclass that does not compare its fields."""
-    options = options_of(names.class_of(body, kind))
+    options = options_of(symbols.class_of(body, kind))
     if options is None or not options.order:
         advice = "declare it with `@dataclass(frozen=True, order=True)`" if options else ""
         body.fail(Code.TYPE, f"{kind.name} has no order", node, advice)

@@ -7,7 +7,7 @@ from typing import Any
 
 from ...ir.capacity import NodeOrder
 from ...ir.nodes import Apply, Expr, Op
-from ...ir.types import BOOL, NodeType, Sort
+from ...ir.types import BOOL, NodeSort, NodeType
 from ...runtime.collections import Nodes
 from ..analysis import ordering
 from ..core import construct
@@ -15,13 +15,13 @@ from ..core.builder import Builder
 from ..dispatch import blocks
 
 
-def require_order(body: Builder, sort: Sort) -> None:
+def require_order(body: Builder, sort: NodeSort) -> None:
     """Have the spec translated again with ordered nodes, unless they are ordered already."""
     if not sort.ordered:
-        body.shape.resolver.rooms.learn(NodeOrder(sort.name))
+        body.shape.resolver.capacities.learn(NodeOrder(sort.name))
 
 
-def rank(block: blocks.Block, member: Expr) -> Expr:
+def rank(block: blocks.PureBlock, member: Expr) -> Expr:
     """The number of nodes before a node."""
     assert isinstance(member.type, NodeType)
     require_order(block.body, member.type.sort)
@@ -34,7 +34,7 @@ def members(body: Builder, nodes: Nodes[Any], node: ast.expr) -> Expr:
     every = construct.domain(NodeType(nodes.sort), body.span(node))
     if not nodes.sort.groups:
         return every
-    block, first = blocks.Block(body, node), min(one.index for one in nodes)
+    block, first = blocks.PureBlock(body, node), min(one.index for one in nodes)
     binder, member = block.each(every)
     if first:
         binder = construct.where(binder, construct.calculated(Op.LE, first, rank(block, member)))

@@ -25,11 +25,10 @@ from ...ir.types import (
 )
 from ...ir.unions import is_mixed
 from ...ir.walk import find
-from ...schema.tables import Feature
+from ...schema.tables import SpecFeature
 from ...syntax import scopes
 from ...syntax.templates import edited
-from ..core import construct
-from ..core import names as meanings
+from ..core import construct, symbols
 from ..core.builder import Builder
 from ..core.typing_rules import fits, without_none
 from . import eager_operands
@@ -101,7 +100,7 @@ def before_effects(body: Builder, path: ast.expr, method: str = "") -> list[Stmt
     value = body.peek(edited(path, ctx=ast.Load()))
     value = present(body, value, path) if method else value
     for one in value.type.variants if method and isinstance(value.type, UnionType) else ():
-        if not hasattr(meanings.class_of(body, one), method):
+        if not hasattr(symbols.class_of(body, one), method):
             advice = "compute the arguments on a line of their own"
             body.fail(Code.NONE, f"{one.name} has no method {method!r}", path, advice)
     if not any(one.label.startswith(UNTESTED) for one in find(value, Apply)):
@@ -199,7 +198,7 @@ def stored(body: Builder, value: Expr, target: Type, node: ast.expr, place: str)
         value = present(body, value, node, f"{place} cannot take None from {{}}")
     if fits(value.type, target) or _is_bare_none(body, value):
         return value
-    body.shape.resolver.features.add(Feature.DICTS)  # That pass converts part by part.
+    body.shape.resolver.features.add(SpecFeature.DICTS)  # That pass converts part by part.
     return Apply(target, Op.COERCE, (value,), label=place, span=body.span(node))
 
 

@@ -7,7 +7,7 @@ import math
 from dataclasses import replace
 
 from ...base.diagnostics import Code
-from ...ir.capacity import RANGE, is_wide, parts, room_of
+from ...ir.capacity import RANGE, capacity_of, is_wide, parts
 from ...ir.nodes import Apply, Binder, Comprehension, Const, Expr, Fold, Local, Op
 from ...ir.signatures import natural_type
 from ...ir.types import INT_MAX, IntType, SetType, Type, per_object
@@ -15,7 +15,7 @@ from ..core import construct
 from ..core.builder import Builder
 from ..core.construct import ends
 from ..core.typing_rules import most_elements
-from .arithmetic import Steps
+from .arithmetic import IntExprBuilder
 
 LONGEST = 1_000_000
 """Elements of a range, at most: engines step through one, and never lay it out."""
@@ -25,8 +25,8 @@ _NEAR = 64
 
 
 def span_of(body: Builder, first: Expr, last: Expr, node: ast.expr) -> Expr:
-    """`range(first, last)` as a set. If an end has no bounds, its length gets provisional room."""
-    steps = Steps(body, node)
+    """`range(first, last)` as a set. If an end has no bounds, its capacity is provisional."""
+    steps = IntExprBuilder(body, node)
     low, high = ends(first)
     length = ends(last)[1] - 1 - low
     if length <= LONGEST:
@@ -46,7 +46,7 @@ def span_of(body: Builder, first: Expr, last: Expr, node: ast.expr) -> Expr:
     return steps.result(Comprehension(kind, Fold.SET, (binder,), number, span=steps.span))
 
 
-def _range(steps: Steps, first: Expr, last: Expr) -> Expr:
+def _range(steps: IntExprBuilder, first: Expr, last: Expr) -> Expr:
     # A literal may have the wide type of the place that it was passed to.
     first, last = (
         construct.integer(ends(end)[0]) if isinstance(end, Const) and is_wide(end.type) else end
@@ -57,11 +57,11 @@ def _range(steps: Steps, first: Expr, last: Expr) -> Expr:
     return Apply(kind, Op.RANGE, (first, last), span=steps.span)
 
 
-def _length(steps: Steps, first: Expr, last: Expr) -> Expr:
+def _length(steps: IntExprBuilder, first: Expr, last: Expr) -> Expr:
     count = steps.apply(Op.MAX, last, first)
     if ends(first) != (0, 0):
         count = steps.apply(Op.SUB, count, first)
-    kind = IntType(0, steps.body.shape.resolver.rooms.of(RANGE))
+    kind = IntType(0, steps.body.shape.resolver.capacities.of(RANGE))
     label = f"{RANGE} in line {steps.span.line}"
     return Apply(kind, Op.COERCE, (count,), label=label, span=steps.span)
 
@@ -78,7 +78,7 @@ def sized(body: Builder, value: Expr) -> Expr:
             count = math.prod(most_elements(binder.source.type) for binder in binders)
             return replace(value, type=replace(kind, capacity=count))
         case Apply(op=Op.UNION):  # or the capacity of a local would double in each round of a loop
-            roomy = replace(kind, capacity=body.shape.resolver.room("set", kind.element))
+            roomy = replace(kind, capacity=body.shape.resolver.capacity("set", kind.element))
             label = f"the set in line {value.span.line}" if value.span else "a set"
             return Apply(roomy, Op.COERCE, (value,), label=label, span=value.span)
     return value
@@ -86,4 +86,4 @@ def sized(body: Builder, value: Expr) -> Expr:
 
 @per_object
 def _is_endless(element: Type) -> bool:
-    return any(is_wide(part) or room_of(part) for part in parts(element))
+    return any(is_wide(part) or capacity_of(part) for part in parts(element))

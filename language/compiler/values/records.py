@@ -14,7 +14,7 @@ from ...syntax.idioms import needs_hint
 from ...syntax.scopes import is_none
 from ...syntax.templates import edited
 from ...values.tuples import field_names
-from ..core import names as meanings
+from ..core import symbols
 from ..core.builder import Builder
 from ..core.typing_rules import describe, is_positional
 from ..dispatch import hooks
@@ -72,7 +72,7 @@ def is_argument(cls: type, field: str) -> bool:
 
 def _finished(body: Builder, kind: RecordType, args: dict[str, Expr], node: ast.Call) -> Expr:
     if kind.spelled != "NamedTuple" and (
-        after := meanings.special_method(body, kind, "__post_init__")
+        after := symbols.special_method(body, kind, "__post_init__")
     ):
         return hooks.run_constructor(body, kind, after, args, edited(node, args=[], keywords=[]))
     return Apply(kind, Op.RECORD, tuple(args.values()), span=body.span(node))
@@ -124,7 +124,7 @@ def _replaced(body: Builder, base: Expr, node: ast.Call, named: bool) -> Expr:
     if is_positional(base.type) and not named:
         advice = f"write `{ast.unparse(node.args[0])}._replace(...)`"
         body.fail(Code.CALL, "replace() is for dataclasses", node, advice)
-    cls = meanings.class_of(body, base.type)
+    cls = symbols.class_of(body, base.type)
     if own_method(cls, "__init__") or not all(is_argument(cls, n) for n, _ in base.type.fields):
         message = f"the arguments of {cls.__name__} are not its fields"
         body.fail(Code.CALL, message, node, "call the class")

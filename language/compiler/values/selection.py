@@ -25,23 +25,23 @@ from ...ir.types import (
     is_tuple,
 )
 from ...ir.walk import find
-from ...schema.tables import Feature
-from ...symmetry.order_dependence import permuted
+from ...schema.tables import SpecFeature
+from ...symmetry.order_dependence import symmetric_sorts
 from ...syntax import scopes
 from ...syntax.scopes import parents_in
 from ...syntax.templates import edited
 from ..analysis import aliases, ordering
-from ..analysis.ordering import Orders
+from ..analysis.ordering import OrderTracker
 from ..core import construct
 from ..core.builder import Builder
-from ..core.context import Stream
+from ..core.context import LazyIterable
 from ..core.typing_rules import is_positional
 from ..dispatch import blocks, hooks
 from . import arguments, comprehensions, slices, streams
 
 
 def _key(
-    body: Builder, node: ast.expr | None, at: ast.expr, among: Stream | None = None
+    body: Builder, node: ast.expr | None, at: ast.expr, among: LazyIterable | None = None
 ) -> Callable[[Expr], Expr]:
     def key(value: Expr) -> Expr:
         if node is None or scopes.is_none(node):
@@ -55,13 +55,13 @@ def _key(
     return key
 
 
-def _computed_key(body: Builder, value: Expr, among: Stream, at: ast.expr) -> Expr | None:
+def _computed_key(body: Builder, value: Expr, among: LazyIterable, at: ast.expr) -> Expr | None:
     """The key that `__lt__` computes. It may fail, and Python never calls it for a lone element."""
     if not hooks.has_computed_order(body, value.type):
         return None
     if (key := hooks.computed_key(body, value, at)) is None:
         return None
-    block, zero = blocks.Block(body, at), construct.integer(0)
+    block, zero = blocks.PureBlock(body, at), construct.integer(0)
     several = construct.calculated(Op.LT, 1, construct.size(among.binders[0].source))
     unused = (
         construct.tuple_display([zero] * len(construct.fields_of(key)))
@@ -84,7 +84,7 @@ def _item_key(body: Builder, source: ast.expr, item: Expr) -> Callable[[Expr], E
     return None
 
 
-def _less(block: blocks.Block, left: Expr, right: Expr) -> Expr:
+def _less(block: blocks.PureBlock, left: Expr, right: Expr) -> Expr:
     body, node = block.body, block.node
     if ordering.has_sets(left.type):
         message = "`<` of sets means subset, which does not put them in one order"
@@ -92,7 +92,7 @@ def _less(block: blocks.Block, left: Expr, right: Expr) -> Expr:
     return body.ordered(Op.LT, _numbered(block, left), _numbered(block, right), node)
 
 
-def _numbered(block: blocks.Block, key: Expr) -> Expr:
+def _numbered(block: blocks.PureBlock, key: Expr) -> Expr:
     if is_positional(key.type):
         return construct.tuple_display(
             [_numbered(block, part) for part in construct.fields_of(key)]
@@ -102,14 +102,16 @@ def _numbered(block: blocks.Block, key: Expr) -> Expr:
     return key
 
 
-def _has_no_first(body: Builder, elements: Stream) -> bool:
+def _has_no_first(body: Builder, elements: LazyIterable) -> bool:
     """True if the elements come from a built-in set, or are ordered by interchangeable nodes."""
 
     def unordered(binder: Binder) -> bool:
         source = binder.source
         whole = isinstance(source, Apply) and source.op in (Op.RANGE, Op.DOMAIN)
         counted = whole or ordering.is_counted(body.unit, source)
-        return not isinstance(source.type, SeqType) and (not counted or bool(permuted(binder.type)))
+        return not isinstance(source.type, SeqType) and (
+            not counted or bool(symmetric_sorts(binder.type))
+        )
 
     binders = elements.binders
     return ordering.any_loose(body.unit, binders) or any(map(unordered, binders))
@@ -117,20 +119,20 @@ def _has_no_first(body: Builder, elements: Stream) -> bool:
 
 def sorted_call(body: Builder, node: ast.Call) -> Expr:
     """`sorted(items, key=..., reverse=...)`."""
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     source = arguments.given(body, node, "iterable", "*", "key=", "reverse=")["iterable"]
     made = in_order(block, body.stream(source), node)
     return aliases.copy_of(body, block.done(made), node)
 
 
-def in_order(block: blocks.Block, elements: Stream, node: ast.Call) -> Expr:
+def in_order(block: blocks.PureBlock, elements: LazyIterable, node: ast.Call) -> Expr:
     """The sorted list of some elements, by the keywords of a call."""
     body = block.body
     given = arguments.given(body, edited(node, args=[]), "*", "key=", "reverse=")
     down: Expr = construct.truth(False)
     if "reverse" in given:
         down = block.let(body.condition(given["reverse"]))
-    most = blocks.room_for(body, construct.rounds_of(elements.binders))
+    most = blocks.capacity_for(body, construct.rounds_of(elements.binders))
     unordered = _has_no_first(body, elements)
     if "key" not in given and isinstance(elements.value.type, IntType) and unordered:
         rising = _counted(block, elements, most)
@@ -143,14 +145,14 @@ def in_order(block: blocks.Block, elements: Stream, node: ast.Call) -> Expr:
     made = block.empty(elements.value.type, most)
     if node.args and "key" not in given:
         key = _item_key(body, node.args[0], elements.value) or key
-    inner = blocks.Block(body, node)
+    inner = blocks.PureBlock(body, node)
     item = inner.let(elements.value)
     own = inner.let(key(item))
     binder, other = inner.each(made)
     before = inner.either(down, _less(inner, key(other), own), _less(inner, own, key(other)))
-    if unordered and ("key" in given or Feature.SPECIAL in body.shape.resolver.features):
+    if unordered and ("key" in given or SpecFeature.SPECIAL in body.shape.resolver.features):
         same = inner.equal(key(other), own)
-        if Feature.SPECIAL in body.shape.resolver.features:  # Keys that differ may tie too.
+        if SpecFeature.SPECIAL in body.shape.resolver.features:  # Keys that differ may tie too.
             apart = [_less(inner, key(other), own), _less(inner, own, key(other))]
             same = construct.negation(construct.junction(Op.OR, apart))
         tie = [same, construct.negation(inner.equal(other, item))]
@@ -163,13 +165,13 @@ def in_order(block: blocks.Block, elements: Stream, node: ast.Call) -> Expr:
     return made
 
 
-def _held(block: blocks.Block, elements: Stream) -> Stream:
+def _held(block: blocks.PureBlock, elements: LazyIterable) -> LazyIterable:
     """The same elements, from a collection that can be counted inside a loop over them."""
     items = block.collected(*elements)
     return streams.over(block, items)
 
 
-def _counted(block: blocks.Block, elements: Stream, most: int) -> Expr:
+def _counted(block: blocks.PureBlock, elements: LazyIterable, most: int) -> Expr:
     """Sort ints by counting each, so that no loop depends on the order of nodes."""
     distinct, value = block.each(block.gathered(*elements))
     *outer, last = elements.binders
@@ -192,7 +194,7 @@ def extreme(body: Builder, node: ast.Call, *, largest: bool) -> Expr | None:
         body.unit.names = names
         if not truths and not isinstance(kind, RecordType | SeqType):
             return None
-    block, elements = blocks.Block(body, node), body.stream(given["iterable"])
+    block, elements = blocks.PureBlock(body, node), body.stream(given["iterable"])
     taken = dict(body.unit.names)
     default = _default(block, given.get("default"), elements.value)
     numbers = all(isinstance(one.type, IntType) for one in (elements.value, default) if one)
@@ -219,7 +221,7 @@ def extreme(body: Builder, node: ast.Call, *, largest: bool) -> Expr | None:
         best = block.gathered([construct.where(binder, construct.negation(beaten))], item)
         found = _only(block, best, "max" if largest else "min", tried=_is_of_dict(elements))
     else:
-        found, inner = block.empty(elements.value.type, 1), blocks.Block(body, node)
+        found, inner = block.empty(elements.value.type, 1), blocks.PureBlock(body, node)
         value = inner.let(elements.value)
         better = beats(inner.let(key(value)), key(block.at(found, construct.integer(0))))
         test = construct.junction(Op.OR, [_is_empty(found), better])
@@ -227,10 +229,10 @@ def extreme(body: Builder, node: ast.Call, *, largest: bool) -> Expr | None:
     return _result(block, found, elements, default)
 
 
-def _by_method(block: blocks.Block, elements: Stream, *, largest: bool) -> Local:
+def _by_method(block: blocks.PureBlock, elements: LazyIterable, *, largest: bool) -> Local:
     """A list of the element that `min` or `max` ends with, by the comparisons that Python makes."""
     body, node = block.body, block.node
-    found, inner = block.empty(elements.value.type, 1), blocks.Block(body, node)
+    found, inner = block.empty(elements.value.type, 1), blocks.PureBlock(body, node)
     value, best = inner.let(elements.value), block.at(found, construct.integer(0))
     better = hooks.special_comparison(body, ast.Gt() if largest else ast.Lt(), value, best, node)
     assert better is not None
@@ -242,7 +244,7 @@ def _by_method(block: blocks.Block, elements: Stream, *, largest: bool) -> Local
 def first(body: Builder, node: ast.Call) -> Expr:
     """`next(iterator, default)`."""
     given = arguments.given(body, node, "iterator", "default=")
-    block, source = blocks.Block(body, node), given["iterator"]
+    block, source = blocks.PureBlock(body, node), given["iterator"]
     elements = body.stream(source)
     if not (body.is_lazy(source) or streams.IS_ITERATOR.get(source)):
         advice = f"write `next(iter({ast.unparse(source)}))`"
@@ -268,7 +270,7 @@ def first(body: Builder, node: ast.Call) -> Expr:
     return _result(block, found, elements, default)
 
 
-def _default(block: blocks.Block, node: ast.expr | None, like: Expr) -> Expr | None:
+def _default(block: blocks.PureBlock, node: ast.expr | None, like: Expr) -> Expr | None:
     return None if node is None else block.let(arguments.item(block.body, node, like.type))
 
 
@@ -276,11 +278,13 @@ def _is_empty(items: Expr) -> Expr:
     return construct.calculated(Op.EQ, construct.size(items), 0)
 
 
-def _is_of_dict(elements: Stream) -> bool:
+def _is_of_dict(elements: LazyIterable) -> bool:
     return any(dicts.owner_of(one.source) for one in find(elements.binders, Binder))
 
 
-def _only(block: blocks.Block, candidates: Expr, function: str, *, tried: bool = False) -> Local:
+def _only(
+    block: blocks.PureBlock, candidates: Expr, function: str, *, tried: bool = False
+) -> Local:
     """A list of one of the candidates, if any. Traps if the caller could tell them apart."""
     candidates = block.let(candidates)
     binder, item = block.each(candidates)
@@ -294,7 +298,7 @@ def _only(block: blocks.Block, candidates: Expr, function: str, *, tried: bool =
             )
     block.require(construct.calculated(Op.LE, construct.size(seen), 1), TIE + function)
     if tried and seen is candidates and isinstance(check := block.out[-1], Bind):
-        block.body.unit[Orders].picks[block.span, binder.name] = check.name
+        block.body.unit[OrderTracker].picks[block.span, binder.name] = check.name
     found = block.empty(item.type, 1)
     block.loop([binder], block.set(found, block.listed(item)))
     return found
@@ -323,7 +327,9 @@ def _fields_read(function: ast.FunctionDef, call: ast.expr) -> set[str]:
     return read
 
 
-def _result(block: blocks.Block, found: Local, elements: Stream, default: Expr | None) -> Expr:
+def _result(
+    block: blocks.PureBlock, found: Local, elements: LazyIterable, default: Expr | None
+) -> Expr:
     aliases.note_alias(block.body.unit, found.name, block.listed(elements.value))
     value = block.at(found, construct.integer(0), "the selection")
     return block.done(value if default is None else block.either(_is_empty(found), default, value))
@@ -331,7 +337,7 @@ def _result(block: blocks.Block, found: Local, elements: Stream, default: Expr |
 
 def single(body: Builder, items: Expr, node: ast.expr) -> Expr:
     """A list in an accidental order, with a check that its elements cannot be told apart."""
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     items = block.let(items)
     each = streams.over(block, items)
     distinct = items if aliases.may_be_live(each.value.type) else block.gathered(*each)

@@ -14,14 +14,14 @@ from ..core.typing_rules import most_elements
 from ..dispatch import blocks, hooks
 
 
-def from_front(block: blocks.Block, items: Expr, index: Expr) -> Expr:
+def from_front(block: blocks.PureBlock, items: Expr, index: Expr) -> Expr:
     """An index that is not negative. Traps if there is no such element."""
     index = block.let(index)
     block.local(block.at(items, index))
     return index if construct.bounds(index).low >= 0 else block.let(size(block.take(items, index)))
 
 
-def with_item(block: blocks.Block, items: Expr, index: Expr, item: Expr | None) -> Expr:
+def with_item(block: blocks.PureBlock, items: Expr, index: Expr, item: Expr | None) -> Expr:
     """A sequence with the element at an index replaced, or removed."""
     at = from_front(block, items, index)
     middle = [] if item is None else [block.listed(item)]
@@ -31,7 +31,7 @@ def with_item(block: blocks.Block, items: Expr, index: Expr, item: Expr | None) 
     )
 
 
-def first_index(block: blocks.Block, items: Expr, item: Expr) -> Expr:
+def first_index(block: blocks.PureBlock, items: Expr, item: Expr) -> Expr:
     """`items.index(item)`."""
     item = block.let(item)
     binder, at = block.below(size(items))
@@ -39,7 +39,7 @@ def first_index(block: blocks.Block, items: Expr, item: Expr) -> Expr:
     return block.let(Comprehension(at.type, Fold.MIN, (binder,), at, span=block.span))
 
 
-def backwards(block: blocks.Block, items: Expr) -> Expr:
+def backwards(block: blocks.PureBlock, items: Expr) -> Expr:
     """`items[::-1]`."""
     binder, item = block.each(items)
     made = block.empty(item.type, most_elements(items.type))
@@ -50,7 +50,7 @@ def backwards(block: blocks.Block, items: Expr) -> Expr:
 
 def order(body: Builder, op: Op, left: Expr, right: Expr, node: ast.expr) -> Expr:
     """`<` or `<=` of two sequences: the first difference decides, or else the lengths."""
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     left, right = block.let(left), block.let(right)
     common = block.let(construct.calculated(Op.MIN, size(left), size(right)))
     binder, at = block.below(common)

@@ -11,22 +11,21 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from ...base.diagnostics import Code
-from ...ir.analysis.definedness import Known, defined
+from ...ir.analysis.definedness import KnownFacts, defined
 from ...ir.nodes import Apply, Binder, Comprehension, Const, Do, Expr, Fold, Local, Op, Var
 from ...ir.signatures import element_type
 from ...ir.types import BOOL, BagType, IntType, SeqType, SetType, Type
 from ...ir.walk import find, state_read
-from ...syntax.facts import Note
+from ...syntax.facts import SyntaxFact
 from ..analysis import aliases, class_flow, ordering
-from ..analysis.class_flow import ClassOrigins
-from ..analysis.effects import OfSpec, effects_of, position_of
+from ..analysis.class_flow import CollectionOrigins
+from ..analysis.effects import SpecAttribute, effects_of, position_of
 from ..checks import class_uses
-from ..core import construct
-from ..core import names as meanings
+from ..core import construct, symbols
 from ..core.alias_facts import FROZEN
 from ..core.builder import Builder
 from ..core.construct import size
-from ..core.context import Constant, SpecObject, Stream
+from ..core.context import LazyIterable, LoadTimeConstant, SpecReference
 from ..core.typing_rules import is_blank, is_counter, is_positional, most_elements
 from ..dispatch import blocks
 from ..dispatch.tables import ITERATORS
@@ -34,11 +33,13 @@ from . import arguments
 
 _ARRANGEMENTS = {id(itertools.combinations): math.comb, id(itertools.permutations): math.perm}
 
-IS_ITERATOR = Note[bool]()
+IS_ITERATOR = SyntaxFact[bool]()
 """An expression that is translated as a list is an iterator."""
 
 
-def _maker(body: Builder, node: ast.expr) -> Callable[[blocks.Block, ast.Call], Stream] | None:
+def _maker(
+    body: Builder, node: ast.expr
+) -> Callable[[blocks.PureBlock, ast.Call], LazyIterable] | None:
     if not isinstance(node, ast.Call):
         return None
     if (function := body.called(node)) is not None:
@@ -51,35 +52,35 @@ def is_lazy(body: Builder, node: ast.expr) -> bool:
     return isinstance(node, ast.GeneratorExp) or _maker(body, node) is not None
 
 
-def stream(body: Builder, node: ast.expr, hint: Type | None = None) -> Stream:
+def stream(body: Builder, node: ast.expr, hint: Type | None = None) -> LazyIterable:
     """The elements of any iterable. A list comprehension is for a caller that takes them all."""
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     if isinstance(node, ast.GeneratorExp | ast.ListComp):
         with body.binders_of(node.generators) as binders:
             value = body.expression_hinted(node.elt, hint)
         ordering.require_fixed(body, value, node.elt)
-        return Stream(binders, value)
+        return LazyIterable(binders, value)
     if isinstance(node, ast.Call) and (maker := _maker(body, node)):
         return maker(block, node)
     return over(block, body.source_of(node))
 
 
-def evaluated(body: Builder, node: ast.expr) -> Stream:
+def evaluated(body: Builder, node: ast.expr) -> LazyIterable:
     """Like `stream`, for a caller that may stop early or ignore an element."""
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     made = stream(body, node)
     if isinstance(node, ast.ListComp) and may_fail(made):
         return over(block, block.done(block.collected(*made)))
     if not may_fail(made):
         return made
     binder, value = block.each(block.listed(made.value))
-    return Stream((*made.binders, binder), value)
+    return LazyIterable((*made.binders, binder), value)
 
 
-def over(block: blocks.Block, source: Expr) -> Stream:
+def over(block: blocks.PureBlock, source: Expr) -> LazyIterable:
     """The elements of a collection."""
     binder, value = block.each(source)
-    return Stream((binder,), value)
+    return LazyIterable((binder,), value)
 
 
 def listed(body: Builder, node: ast.expr, expected: Type | None = None) -> Expr:
@@ -89,21 +90,21 @@ def listed(body: Builder, node: ast.expr, expected: Type | None = None) -> Expr:
     if isinstance(node, ast.List) and known:
         return body.translate(node, expected)
     refuse_listing(body, node)
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     made = stream(body, node, hint)
     match made:
         case (Binder(name, _, source, None),), Local(name=same) if name == same:
-            _, origin = body.unit[ClassOrigins].known.get(id(made.value), (None, None))
+            _, origin = body.unit[CollectionOrigins].known.get(id(made.value), (None, None))
             if isinstance(source.type, SeqType) and not isinstance(origin, str):  # as of `tuple(x)`
                 return source
             if isinstance(source.type, BagType) and not isinstance(node, ast.ListComp):
                 advice = "its distinct elements are `Set(...)`"
                 body.fail(Code.TYPE, "a sequence is needed, this is a bag", node, advice)
-    if (ways := _ARRANGEMENTS.get(id(body.called(node)))) and is_positional(made.value.type):
-        most = ways(
+    if (count_of := _ARRANGEMENTS.get(id(body.called(node)))) and is_positional(made.value.type):
+        most = count_of(
             most_elements(made.binders[-1].source.type), len(construct.fields_of(made.value))
         )
-        return block.done(block.collected(*made, blocks.room_for(body, max(1, most))))
+        return block.done(block.collected(*made, blocks.capacity_for(body, max(1, most))))
     return block.done(block.collected(*made))
 
 
@@ -123,7 +124,7 @@ def require_apart(body: Builder, node: ast.expr, source: Expr, changed: Expr) ->
 
 def has(body: Builder, node: ast.expr, wanted: Expr) -> Expr:
     """`wanted in iterator`."""
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     binders, value = stream(body, node)
     same = block.equal(value, block.let(wanted))
     ordering.note_search(body.unit, binders)
@@ -141,7 +142,7 @@ def options(body: Builder, node: ast.expr) -> Expr:
     if inner is not node or isinstance(node, ast.ListComp) or is_lazy(body, node):
         made = stream(body, inner)
         if is_lazy(body, node) or all(_is_set(one.source) for one in made.binders):
-            return blocks.Block(body, node).gathered(*made)
+            return blocks.PureBlock(body, node).gathered(*made)
     return body.source_of(node)
 
 
@@ -149,21 +150,21 @@ def _is_set(source: Expr) -> bool:
     return isinstance(source.type, SetType) and getattr(source, "op", None) is not Op.RANGE
 
 
-def flattened(block: blocks.Block, outer: Stream) -> Stream:
+def flattened(block: blocks.PureBlock, outer: LazyIterable) -> LazyIterable:
     """The elements of each element."""
-    inner = stream(block.body, meanings.named(block.body, outer.value, block.node))
-    return Stream((*outer.binders, *inner.binders), inner.value)
+    inner = stream(block.body, symbols.named(block.body, outer.value, block.node))
+    return LazyIterable((*outer.binders, *inner.binders), inner.value)
 
 
-def counting(block: blocks.Block, count: Expr) -> tuple[Binder, Local]:
+def counting(block: blocks.PureBlock, count: Expr) -> tuple[Binder, Local]:
     """A binder over `range(count)`, for a count that may have no useful bound."""
     if construct.bounds(count).high > blocks.LONG:
-        room = blocks.room_for(block.body, construct.bounds(count).high)
-        count = block.fitted(construct.calculated(Op.MAX, count, 0), IntType(0, room))
+        capacity = blocks.capacity_for(block.body, construct.bounds(count).high)
+        count = block.fitted(construct.calculated(Op.MAX, count, 0), IntType(0, capacity))
     return block.below(count)
 
 
-def once(block: blocks.Block, value: Expr, binders: list[Binder]) -> Expr:
+def once(block: blocks.PureBlock, value: Expr, binders: list[Binder]) -> Expr:
     """Evaluate a value before the binders that follow."""
     root = value
     while isinstance(root, Apply) and root.op in (Op.GET, Op.FIELD, Op.TAKE, Op.DROP):
@@ -178,7 +179,7 @@ def once(block: blocks.Block, value: Expr, binders: list[Binder]) -> Expr:
 
 
 @ITERATORS.entry(enumerate)
-def _enumerate(block: blocks.Block, node: ast.Call) -> Stream:
+def _enumerate(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     given = arguments.given(block.body, node, "iterable", "start=")
     binders: list[Binder] = []
     items = once(block, sequence(block.body, given["iterable"]), binders)
@@ -187,12 +188,12 @@ def _enumerate(block: blocks.Block, node: ast.Call) -> Stream:
     if "start" in given:
         start = once(block, block.body.int_expression(given["start"]), binders)
         number = construct.calculated(Op.ADD, at, start)
-    return Stream((*binders, binder), construct.tuple_display([number, block.at(items, at)]))
+    return LazyIterable((*binders, binder), construct.tuple_display([number, block.at(items, at)]))
 
 
-def may_fail(elements: Stream) -> bool:
+def may_fail(elements: LazyIterable) -> bool:
     """False if no element of a stream can trap."""
-    return not defined(Comprehension(BOOL, Fold.SET, *elements), Known())
+    return not defined(Comprehension(BOOL, Fold.SET, *elements), KnownFacts())
 
 
 def as_tuple(body: Builder, items: Expr, node: ast.expr) -> Expr:
@@ -212,21 +213,21 @@ def spelled(items: Expr, name: str) -> Expr:
 
 def refuse_listing(body: Builder, node: ast.expr) -> None:
     """Refuse to take all elements of an endless iterator."""
-    if meanings.endless_function(body, node):
+    if symbols.endless_function(body, node):
         advice = f"give it an end: `itertools.islice({ast.unparse(node)}, 20)`"
         body.fail(Code.SUBSET, "this iterator has no end, and one is needed here", node, advice)
     if isinstance(node, ast.GeneratorExp | ast.ListComp):
         refuse_listing(body, node.generators[0].iter)
 
 
-def items_of(block: blocks.Block, node: ast.expr, binders: list[Binder]) -> Expr:
+def items_of(block: blocks.PureBlock, node: ast.expr, binders: list[Binder]) -> Expr:
     """The elements of an iterable that Python may read only in part."""
     body = block.body
     refuse_listing(body, node)
     # `reversed` evaluates its sequence at once, and only reads indexes that it has.
     # `merged` refuses whatever may fail later.
     called = body.meaning(node.func) if isinstance(node, ast.Call) else None
-    safe = called in (Constant(reversed), Constant(heapq.merge))
+    safe = called in (LoadTimeConstant(reversed), LoadTimeConstant(heapq.merge))
     if not safe and is_lazy(body, node) and may_fail(stream(body, node)):
         message = "an element of this iterator may fail, and it may not be read to its end"
         body.fail(Code.SUBSET, message, node, f"write `list({ast.unparse(node)})`")
@@ -238,7 +239,7 @@ MOST_FOLDED = 128
 
 
 def folded(
-    block: blocks.Block,
+    block: blocks.PureBlock,
     items: Expr,
     first: Expr,
     step: Callable[[Expr, Expr], Expr],
@@ -260,7 +261,7 @@ def is_elements(body: Builder, node: ast.expr) -> bool:
     """True for a call of `elements()` of a Counter."""
     match node:
         case ast.Call(ast.Attribute(whole, "elements"), [], []):
-            named = isinstance(body.meaning(whole), SpecObject | Constant)
+            named = isinstance(body.meaning(whole), SpecReference | LoadTimeConstant)
             return not named and is_counter(body.expression(whole))
     return False
 
@@ -280,7 +281,7 @@ def is_stable(body: Builder, node: ast.expr, items: Expr, later: Sequence[ast.AS
         return False
     for root in changed:
         found = body.names.get(root) if isinstance(root, str) else None
-        if variable := isinstance(root, OfSpec) and body.shape.variables.get(root.name):
+        if variable := isinstance(root, SpecAttribute) and body.shape.variables.get(root.name):
             shared = (aliases.variables_shared(body.unit, one) for one in find(items, Local))
             if variable.name in set(state_read(items)).union(*shared):
                 return False

@@ -10,7 +10,7 @@ from ...ir.nodes import Apply, Bind, Const, Expr, If, Local, Op, Stmt
 from ...ir.types import INT, OptionType, RecordType, SeqType
 from ...ir.unions import is_mixed, is_tagged
 from ..core import construct
-from ..core.alias_facts import Aliases
+from ..core.alias_facts import AliasTable
 from ..core.builder import Builder
 from ..core.typing_rules import describe, is_address, is_positional
 from ..dispatch import hooks
@@ -56,7 +56,7 @@ def unpack(body: Builder, target: ast.Tuple | ast.List, value: Expr, store: Stor
         pairs = _split(body, target, value)
     for inner, part in pairs:
         # Entries of one type cannot contain each other, so a swap of them is safe.
-        stale = isinstance(part, Local) and part.name in body.unit[Aliases].stale
+        stale = isinstance(part, Local) and part.name in body.unit[AliasTable].stale
         if stale and any(other.type != part.type for _, other in pairs):
             message = "this takes a collection that an earlier target has changed"
             body.fail(Code.ALIAS, message, inner, "write one assignment a line")

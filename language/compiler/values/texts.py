@@ -8,13 +8,13 @@ from collections.abc import Sequence
 from ...base.diagnostics import Code
 from ...ir.nodes import Const, Expr, Op
 from ...ir.types import EnumType, Type, is_string, strings
-from ...syntax.facts import Note
+from ...syntax.facts import SyntaxFact
 from ..core import construct
 from ..core.builder import Builder
 from ..core.typing_rules import without_none
 from . import eager_operands
 
-BUILT = Note[bool]()
+BUILT = SyntaxFact[bool]()
 """A string literal is not one that the author wrote."""
 
 

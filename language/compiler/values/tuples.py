@@ -8,11 +8,11 @@ from dataclasses import replace
 
 from ...base.diagnostics import Code
 from ...evaluation.traps import ARGUMENTS
-from ...ir.nodes import Apply, Bind, Const, Do, Expr, Local, Op, Span
+from ...ir.nodes import Apply, Bind, Const, Do, Expr, Local, Op, SourceSpan
 from ...ir.types import BOOL, IntType, OptionType, RecordType, SeqType, Type, is_tuple
 from ...ir.unions import is_mixed, is_tagged
 from ..analysis import ordering
-from ..core import construct, names
+from ..core import construct, symbols
 from ..core.builder import Builder
 from ..core.typing_rules import BLANK_LIST, describe, fits, is_positional, without_none
 from ..dispatch import blocks
@@ -154,13 +154,13 @@ def _starred(body: Builder, node: ast.Starred) -> Expr:
 
 
 def _spread_out(body: Builder, items: Expr, count: int, node: ast.expr) -> list[ast.expr]:
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     fits, (first, *rest) = spread(items, count, None, block.span)
     block.require(fits, ARGUMENTS)
-    return [names.named(body, one, node) for one in (block.done(first), *rest)]
+    return [symbols.named(body, one, node) for one in (block.done(first), *rest)]
 
 
-def joined(left: Expr, right: Expr, span: Span) -> Expr:
+def joined(left: Expr, right: Expr, span: SourceSpan) -> Expr:
     """`left + right` of two tuples."""
     return construct.tuple_display([*_all_parts(left), *_all_parts(right)], span)
 
@@ -229,7 +229,7 @@ def as_list(sequence: Expr) -> Expr:
 
 
 def spread(
-    sequence: Expr, count: int, star: int | None, span: Span | None
+    sequence: Expr, count: int, star: int | None, span: SourceSpan | None
 ) -> tuple[Expr, list[Expr]]:
     """The test that a sequence fits `count` targets, of which one may be starred, and its parts."""
     kind, number = sequence.type, construct.integer

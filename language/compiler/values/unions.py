@@ -22,7 +22,7 @@ from ...ir.types import (
     is_string,
 )
 from ...ir.unions import BOOLS, is_mixed, is_variant, variant_for
-from ...schema.tables import Feature
+from ...schema.tables import SpecFeature
 from ..core import construct
 from ..core.builder import Builder
 from ..core.typing_rules import is_blank, join, with_none, without_none
@@ -49,7 +49,7 @@ def testable(body: Builder, value: Expr, named: Sequence[RecordType], node: ast.
     """A plain value in a union with the classes that it is tested for."""
     if (
         isinstance(value.type, RecordType | UnionType)
-        or Feature.MIXED not in body.shape.resolver.features
+        or SpecFeature.MIXED not in body.shape.resolver.features
     ):
         return value
     kind = hooks.mixed_type(body, [value.type, *named, INT], node) or hooks.mixed_type(

@@ -25,19 +25,19 @@ from ...ir.types import (
 from ..analysis import aliases, class_flow
 from ..core import construct
 from ..core.builder import Builder
-from ..core.context import Constant, Lasting, Restart
+from ..core.context import LoadTimeConstant, PersistentAnalysis, Retranslate
 from ..core.typing_rules import has_blank, is_blank, join, without_none
 from ..dispatch import blocks
 
 
-class ElementTypes(Lasting):
+class ElementTypes(PersistentAnalysis):
     """The types that later stores have shown, by the place of the empty collection."""
 
     def __init__(self) -> None:
         self.known: dict[object, Type] = {}
 
 
-class Unfilled:
+class UntypedEmptyLocals:
     """The locals of one round that were only given `[]` or `set()`."""
 
     def __init__(self) -> None:
@@ -48,7 +48,7 @@ def converted(body: Builder, value: Expr, target: Type, node: ast.expr) -> Expr:
     """A value with blanks in it, with the element types of the target in their place."""
     if isinstance(value, Local):
         _learn(body, value.name, without_none(target))
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     made = block.done(_converted(block, value, target))
     made = aliases.marked(body, made, node, aliases.facts_of(body.unit, value))
     return class_flow.note_class(body.unit, made, (value,))
@@ -63,20 +63,20 @@ def typed(body: Builder, local: str, value: Expr, node: ast.AST) -> Expr:
     # The numbers in the names of locals change when skipped code comes back.
     key = (*body.site, body.span(node), value.span)
     if key not in unit[ElementTypes].known:
-        unit[Unfilled].locals.setdefault(local, []).append(key)
+        unit[UntypedEmptyLocals].locals.setdefault(local, []).append(key)
         return value
     kind = join(value.type, unit[ElementTypes].known[key]) or value.type
-    return blocks.Block(body, cast(ast.expr, node)).fitted(value, kind)
+    return blocks.PureBlock(body, cast(ast.expr, node)).fitted(value, kind)
 
 
 def _learn(body: Builder, local: str, kind: Type) -> None:
     unit = body.unit
-    if local in unit[Unfilled].locals and not has_blank(kind):
-        unit[ElementTypes].known |= dict.fromkeys(unit[Unfilled].locals[local], kind)
-        raise Restart
+    if local in unit[UntypedEmptyLocals].locals and not has_blank(kind):
+        unit[ElementTypes].known |= dict.fromkeys(unit[UntypedEmptyLocals].locals[local], kind)
+        raise Retranslate
 
 
-def _converted(block: blocks.Block, value: Expr, target: Type) -> Expr:
+def _converted(block: blocks.PureBlock, value: Expr, target: Type) -> Expr:
     span = block.span
     match value.type, target:
         case OptionType(inner), OptionType():
@@ -115,14 +115,14 @@ def never_runs(body: Builder, node: ast.stmt) -> bool:
     match node:
         case ast.For(iter=ast.Name(name), orelse=[]):
             found = body.names.get(name)
-            value = found.value if isinstance(found, Constant) else None
+            value = found.value if isinstance(found, LoadTimeConstant) else None
             return type(value) in (tuple, frozenset) and not value
     return False
 
 
 def explore(body: Builder, node: ast.stmt) -> None:
     """Look for stores below a test that has failed, perhaps for want of an element type."""
-    if isinstance(node, ast.If) and body.unit[Unfilled].locals:
+    if isinstance(node, ast.If) and body.unit[UntypedEmptyLocals].locals:
         sink, body.sink = body.sink, type(body.sink)()
         for arm in (node.body, node.orelse):
             body.block(arm, None)

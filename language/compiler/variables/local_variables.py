@@ -12,9 +12,9 @@ from ...syntax import scopes
 from ...syntax.scopes import assigned_in
 from ..analysis import aliases, narrowing
 from ..analysis.aliases import note_alias
-from ..core import names as meanings
+from ..core import symbols
 from ..core.builder import Builder
-from ..core.context import SpecObject
+from ..core.context import SpecReference
 from ..core.typing_rules import describe, has_blank, is_address
 from ..dispatch import hooks
 from ..values import unions
@@ -27,7 +27,7 @@ def assign_local(body: Builder, target: ast.Name, value: Expr, annotated: Type |
     retyping.release(body, target, value)
     value = retyping.as_source(body, target, value)
     found = body.names.get(target.id)
-    if isinstance(found, SpecObject):
+    if isinstance(found, SpecReference):
         body.fail(Code.SUBSET, f"{target.id!r} stands for the spec", target)
     if not (isinstance(found, Local) and found.name in body.unit.types):
         found = Local(value.type, body.unit.fresh(target.id))
@@ -87,7 +87,7 @@ def rebindable(body: Builder, names: Sequence[str], nodes: Sequence[ast.stmt]) -
         shares = isinstance(found, Apply) and aliases.variables_shared(body.unit, found)
         addressed = isinstance(found, Expr) and aliases.routes_in(body.unit, found.type)
         if isinstance(found, Expr) and is_address(found.type) and name not in stored:
-            found = hooks.objects_at(body, found, meanings.named(body, found, nodes[0]))
+            found = hooks.objects_at(body, found, symbols.named(body, found, nodes[0]))
         if (shares or addressed or name in stored) and isinstance(found, Expr):
             body.names[name] = bind_local(body, name, found, out, nodes[0])
     return out

@@ -9,21 +9,21 @@ from __future__ import annotations
 import ast
 from typing import cast
 
-from ...ir.nodes import Const, Expr, Local, Span, Stmt
+from ...ir.nodes import Const, Expr, Local, SourceSpan, Stmt
 from ...ir.types import BOOL, OptionType, Type
 from ..core import construct
 from ..core.builder import Builder
-from ..core.context import Lasting, Restart
+from ..core.context import PersistentAnalysis, Retranslate
 from ..core.typing_rules import with_none
 
 _UNKNOWN = OptionType(BOOL)
 
 
-class OptionalTypes(Lasting):
+class OptionalTypes(PersistentAnalysis):
     """The types that later stores have shown, by the place of the first None."""
 
     def __init__(self) -> None:
-        self.known: dict[tuple[Span | str, ...], Type] = {}
+        self.known: dict[tuple[SourceSpan | str, ...], Type] = {}
 
 
 def parameter(child: Builder, name: str, out: list[Stmt]) -> Local:
@@ -42,7 +42,7 @@ def typed(body: Builder, local: str, value: Expr, node: ast.expr) -> Expr:
     if not (isinstance(value, Const) and value.type == _UNKNOWN) or local in unit.hints:
         if local in unit.blank:
             unit[OptionalTypes].known[unit.blank[local]] = value.type
-            raise Restart
+            raise Retranslate
         return value
     # The numbers in the names of locals change when skipped code comes back.
     key = (*body.site, body.span(node), getattr(node, "id", ""))

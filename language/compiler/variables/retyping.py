@@ -15,14 +15,14 @@ from ...syntax import idioms
 from ...syntax.scopes import parents_in
 from ...syntax.templates import edited, located
 from ..analysis import aliases
-from ..core import names
+from ..core import symbols
 from ..core.builder import Builder
-from ..core.context import Meaning, Restart
+from ..core.context import Meaning, Retranslate
 from ..core.typing_rules import join
 from .empty_collections import ElementTypes
 
 
-class Released:
+class RetypedNames:
     """The names of a function that were taken from their locals, each with its earlier meaning."""
 
     def __init__(self) -> None:
@@ -40,7 +40,7 @@ def release(body: Builder, target: ast.Name, value: Expr) -> None:
         return
     old = body.unit.type_of(found.name, found.type)
     if aliases.may_be_live(old) and join(old, value.type) is None and _is_top_level(body, target):
-        body.states[Released].names.append((target.id, body.names.pop(target.id)))
+        body.states[RetypedNames].names.append((target.id, body.names.pop(target.id)))
 
 
 def as_source(body: Builder, target: ast.Name, value: Expr) -> Expr:
@@ -56,14 +56,14 @@ def as_source(body: Builder, target: ast.Name, value: Expr) -> Expr:
                 return value
     key = body.site, name
     if key in unit[ElementTypes].known and isinstance(value.type, SetType):
-        return body.listed(names.named(body, value, target))
+        return body.listed(symbols.named(body, value, target))
     old = unit.types.get(found.name) if isinstance(found, Local) else None
     mixed = {type(old), type(value.type)} == {SetType, SeqType} and key not in unit[
         ElementTypes
     ].known
     if mixed and idioms.is_only_iterated(body.node, name):
         unit[ElementTypes].known[key] = value.type
-        raise Restart
+        raise Retranslate
     return value
 
 
@@ -81,4 +81,4 @@ def branched(body: Builder, node: ast.stmt) -> ast.If | None:
 
 
 def _is_variable(body: Builder, node: ast.expr) -> bool:
-    return isinstance(node, ast.Attribute) and len(names.position(body, node)) == 1
+    return isinstance(node, ast.Attribute) and len(symbols.position(body, node)) == 1

@@ -16,30 +16,30 @@ from ...evaluation.traps import UNBOUND
 from ...ir.nodes import Apply, Expr, Op
 from ...ir.types import OptionType
 from ...syntax.dispatch import is_pure
-from ...syntax.facts import Note
+from ...syntax.facts import SyntaxFact
 from ...syntax.forms import TEXT, text_of
 from ...syntax.scopes import assigned_in, own_statements, parents_in
 from ...syntax.templates import edited, located, noted
 from ..core.builder import Builder
-from ..core.context import Lasting, Restart, Unit
-from ..values.eager_operands import Claims
+from ..core.context import CompileUnit, PersistentAnalysis, Retranslate
+from ..values.eager_operands import RetainedChecks
 
-_LATE = Note[str]()
+_LATE = SyntaxFact[str]()
 """A target gives this name its first None, which stands for no value."""
-_POSITION = Note[bool]()
+_POSITION = SyntaxFact[bool]()
 """A subscript only picks a position for `by_position`."""
 
 
-class Revised(Lasting):
+class RewrittenFunctions(PersistentAnalysis):
     """The latest form of each function that was rewritten."""
 
     def __init__(self) -> None:
         self.functions: dict[ast.FunctionDef, ast.FunctionDef] = {}
 
 
-def latest(unit: Unit, function: ast.FunctionDef) -> ast.FunctionDef:
+def latest(unit: CompileUnit, function: ast.FunctionDef) -> ast.FunctionDef:
     """A function with its revisions."""
-    return unit[Revised].functions.get(function, function)
+    return unit[RewrittenFunctions].functions.get(function, function)
 
 
 def restart(body: Builder, changes: dict[ast.AST, ast.AST], *first: ast.stmt) -> NoReturn:
@@ -57,10 +57,10 @@ def restart(body: Builder, changes: dict[ast.AST, ast.AST], *first: ast.stmt) ->
         return made
 
     original = body.sources.function(body.function)[0]
-    body.unit[Revised].functions[original] = edited(
+    body.unit[RewrittenFunctions].functions[original] = edited(
         body.node, body=changed([*first, *body.node.body])
     )
-    raise Restart
+    raise Retranslate
 
 
 def keep_loop_name(body: Builder, name: str) -> None:
@@ -118,9 +118,9 @@ def _refuse(body: Builder, node: ast.Name) -> NoReturn:
 def note_store(body: Builder, local: str, value: Expr, target: ast.expr) -> None:
     """Keep a None of the author's out of a local in which None stands for no value."""
     if isinstance(target, ast.Name) and _LATE.get(target):
-        body.unit[Claims].late[local] = target
-    elif local in body.unit[Claims].late and isinstance(value.type, OptionType):
-        _refuse(body, body.unit[Claims].late[local])
+        body.unit[RetainedChecks].late[local] = target
+    elif local in body.unit[RetainedChecks].late and isinstance(value.type, OptionType):
+        _refuse(body, body.unit[RetainedChecks].late[local])
 
 
 def present(body: Builder, value: Expr, node: ast.Name) -> Expr:
@@ -130,7 +130,7 @@ def present(body: Builder, value: Expr, node: ast.Name) -> Expr:
     if not isinstance(value.type, OptionType):
         return value
     body.unit[
-        Claims
+        RetainedChecks
     ].late_reads += 1  # Like an assertion, the read has to survive constant folding.
     label = UNBOUND + node.id
     return Apply(value.type.inner, Op.NARROW, (value,), label=label, span=body.span(node))

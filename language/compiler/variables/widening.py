@@ -1,6 +1,6 @@
 """Repeats the translation of a loop body until the types of its locals cover every iteration.
 
-While values are followed (`Unit.follow`), each pass is a round.  The rest of a long loop is
+While values are followed (`CompileUnit.follow`), each pass is a round.  The rest of a long loop is
 calculated by the extension `long_loops`.
 """
 
@@ -11,9 +11,9 @@ from collections.abc import Callable, Iterator, Mapping
 
 from ...base.diagnostics import Code
 from ...ir.types import Type
-from ..core.alias_facts import Aliases, is_link
+from ..core.alias_facts import AliasTable, is_link
 from ..core.builder import Builder
-from ..core.context import Meaning, Unit
+from ..core.context import CompileUnit, Meaning
 from ..dispatch import hooks
 
 SHORT = 32
@@ -58,9 +58,9 @@ def passes(body: Builder, loop: ast.For, most: int, names: Mapping[str, Meaning]
             done = STEADY
 
 
-def _shared(unit: Unit, outer: set[str]) -> object:
+def _shared(unit: CompileUnit, outer: set[str]) -> object:
     """The roots and orders of outer locals. In `c = b; b = a`, they move one name a pass."""
-    known = unit[Aliases]
+    known = unit[AliasTable]
     roots = {
         (local, fact)
         for local, facts in known.facts.items()
@@ -74,7 +74,7 @@ def _shared(unit: Unit, outer: set[str]) -> object:
 def _carried(body: Builder, names: Mapping[str, Meaning], outer: set[str]) -> object:
     """A snapshot of the facts that one pass hands to the next: types, names, shared collections."""
     unit = body.unit
-    known = unit[Aliases]
+    known = unit[AliasTable]
     shared = [_of(one, outer) for one in (known.facts, known.orders, known.stale)]
     return len(unit.grown), dict(names), shared, dict(known.places), dict(body.narrowed)
 

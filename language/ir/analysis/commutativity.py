@@ -32,7 +32,7 @@ from ..nodes import (
     Op,
     Path,
     Require,
-    Span,
+    SourceSpan,
     Stmt,
     Var,
 )
@@ -49,7 +49,7 @@ from ..types import (
     strings,
 )
 from ..walk import conjuncts, locals_bound, parts_of, state_written
-from .definedness import Known, binder_defined, defined, has_value, number
+from .definedness import KnownFacts, binder_defined, defined, has_value, number
 
 Keys = tuple[Expr, ...]
 
@@ -69,11 +69,11 @@ _COMMUTING = {*_GATHERED.values(), "remove"}
 
 
 @dataclass(frozen=True)
-class Write:
+class LoopWrite:
     """A change of a place. `form` names what is done to it, `value` is with what.
 
     `steps` says which steps of the place are keys. `guards` are the conditions under which it
-    happens. `room`: the variable has been found to have room for one more, up to this number.
+    happens. `below`: the variable has been found to have room for one more, up to this number.
     `steady`: no order makes it fail. `start`: the old value of a key that a dict lacks.
     """
 
@@ -81,27 +81,27 @@ class Write:
     form: str
     value: Expr | None
     guards: tuple[Expr, ...]
-    span: Span | None
+    span: SourceSpan | None
     steps: tuple[bool, ...] = ()
-    room: Expr | None = None
+    below: Expr | None = None
     steady: bool = True
     start: Expr | None = None
 
 
 @dataclass
-class Touched:
+class AccessSet:
     """The accesses of a round to one variable or local."""
 
-    reads: list[tuple[Keys, Span | None]] = field(default_factory=list)
-    writes: list[Write] = field(default_factory=list)
+    reads: list[tuple[Keys, SourceSpan | None]] = field(default_factory=list)
+    writes: list[LoopWrite] = field(default_factory=list)
 
-    def by_field(self) -> list[Touched]:
+    def by_field(self) -> list[AccessSet]:
         """Split the accesses into groups that are disjoint, because they name different fields."""
         keys = [*(keys for keys, _ in self.reads), *(write.keys for write in self.writes)]
-        for column in () if any(w.room for w in self.writes) else zip(*keys, strict=False):
+        for column in () if any(w.below for w in self.writes) else zip(*keys, strict=False):
             names = [key.value for key in column if isinstance(key, Const) and is_string(key.type)]
             if len(names) == len(keys) and len(set(names)) > 1:
-                groups = {name: Touched() for name in names}
+                groups = {name: AccessSet() for name in names}
                 for name, read in zip(names, self.reads, strict=False):
                     groups[name].reads.append(read)
                 for name, write in zip(names[len(self.reads) :], self.writes, strict=True):
@@ -111,7 +111,7 @@ class Touched:
 
 
 @dataclass(frozen=True)
-class Trouble:
+class OrderConflict:
     """An access to `name` that may make the order of rounds matter, with its position.
 
     `kept`: it gets the element of one round, in preference to those of others, or the elements in
@@ -119,24 +119,24 @@ class Trouble:
     """
 
     name: str
-    span: Span | None
+    span: SourceSpan | None
     kept: bool = False
     surely: bool = False
 
 
-class Rounds:
+class LoopIterations:
     """The rounds of one loop. `carried`: locals that a round leaves to the next, or behind."""
 
-    def __init__(self, loop: For, carried: frozenset[str], known: Known) -> None:
+    def __init__(self, loop: For, carried: frozenset[str], known: KnownFacts) -> None:
         self.loop = loop
         self.element = Local(loop.binder.type, loop.binder.name)
         self.carried = carried
         self.inner = locals_bound(loop.body) | {loop.binder.name}
         self._changed = state_written(loop.body)
-        self.touched: dict[str, Touched] = {}
+        self.touched: dict[str, AccessSet] = {}
         self._guards: tuple[Expr, ...] = ()
         self._cuts = False  # a round may end the whole step
-        self._fails: list[Span | None] = []  # where one round may fail, and another not
+        self._fails: list[SourceSpan | None] = []  # where one round may fail, and another not
         self._always = loop.binder.condition is None  # every round comes here, or fails before
         start = known.behind(loop.body)
         if loop.binder.condition is not None:
@@ -145,7 +145,7 @@ class Rounds:
             self._guards = (bare.plain(loop.binder.condition),)
         self._block(loop.body, start.within(loop.binder))
 
-    def trouble(self) -> Trouble | None:
+    def trouble(self) -> OrderConflict | None:
         """The obstacle to reordering the rounds, or None if they commute."""
         found = [
             self._named(name, touched)
@@ -157,7 +157,7 @@ class Rounds:
             # Where an element is kept, there is something to write instead.
             return max(found, key=lambda trouble: (trouble.surely, trouble.kept))
         if self._cuts and self._fails:
-            return Trouble("", self._fails[0])
+            return OrderConflict("", self._fails[0])
         return None
 
     def may_fail(self) -> bool:
@@ -166,10 +166,10 @@ class Rounds:
 
     # --- The verdict ---
 
-    def _is_own(self, touched: Touched) -> bool:
+    def _is_own(self, touched: AccessSet) -> bool:
         """True if different rounds access disjoint entries."""
-        rooms = {write.room for write in touched.writes}
-        if len(rooms) > 1:
+        limits = {write.below for write in touched.writes}
+        if len(limits) > 1:
             return False
         keys = [*(keys for keys, _ in touched.reads), *(write.keys for write in touched.writes)]
         depth = min(map(len, keys))
@@ -178,9 +178,9 @@ class Rounds:
             for i in range(depth)
         )
 
-    def _commutes(self, touched: Touched) -> bool:
+    def _commutes(self, touched: AccessSet) -> bool:
         writes = touched.writes
-        if touched.reads or len({(write.room, write.start) for write in writes}) > 1:
+        if touched.reads or len({(write.below, write.start) for write in writes}) > 1:
             return False
         first = writes[0]
         if all(self._same(first, write) for write in writes):
@@ -188,10 +188,10 @@ class Rounds:
         if any(write.form != first.form for write in writes) or first.form not in _COMMUTING:
             return False
         return all(write.steady for write in writes) and (
-            first.form != "sum" or _one_way([write.value for write in writes])
+            first.form != "sum" or _is_monotonic([write.value for write in writes])
         )
 
-    def _same(self, one: Write, other: Write) -> bool:
+    def _same(self, one: LoopWrite, other: LoopWrite) -> bool:
         """True if two changes are identical in every round, except perhaps for their keys."""
         alike = (one.form, one.value, one.steps) == (other.form, other.value, other.steps)
         return alike and (one.value is None or self._is_fixed(one.value))
@@ -205,24 +205,24 @@ class Rounds:
             for part in parts_of(expr)
         )
 
-    def _named(self, name: str, touched: Touched) -> Trouble:
+    def _named(self, name: str, touched: AccessSet) -> OrderConflict:
         kept = [write for write in touched.writes if self._keeps_one(write)]
         if not kept:
-            return Trouble(name, touched.writes[0].span)
+            return OrderConflict(name, touched.writes[0].span)
         whole = self.loop.binder.source
         everybody = isinstance(whole, Apply) and whole.op is Op.DOMAIN
         write = next((one for one in kept if self._happens(one, name)), None)
         if write is None or not everybody:
-            return Trouble(name, kept[0].span, kept=True)
-        return Trouble(name, write.span, kept=True, surely=True)
+            return OrderConflict(name, kept[0].span, kept=True)
+        return OrderConflict(name, write.span, kept=True, surely=True)
 
-    def _keeps_one(self, write: Write) -> bool:
+    def _keeps_one(self, write: LoopWrite) -> bool:
         """True if a change stores the element itself, other than in the element's own entry."""
         if self.element in write.keys:
             return False
         return write.form in ("store", "append") and _tells(write.value, self.element)
 
-    def _happens(self, write: Write, name: str) -> bool:
+    def _happens(self, write: LoopWrite, name: str) -> bool:
         """True if a change happens regardless of the element."""
         others = self.inner - {name}
         return not any(
@@ -231,23 +231,23 @@ class Rounds:
 
     # --- What a round does ---
 
-    def _block(self, body: Sequence[Stmt], known: Known) -> Known:
+    def _block(self, body: Sequence[Stmt], known: KnownFacts) -> KnownFacts:
         position = 0
         while position < len(body):
             stmt = body[position]
             following = body[position + 1] if position + 1 < len(body) else None
             if isinstance(stmt, Require) and isinstance(following, Mutate):
-                room = self._room(stmt.condition, following, known)
-                if room is not None:
+                below = self._guarded_size(stmt.condition, following, known)
+                if below is not None:
                     self._cuts = True
-                    known = self._mutate(following, known, room)
+                    known = self._mutate(following, known, below)
                     position += 2
                     continue
             known = self._statement(stmt, known)
             position += 1
         return known
 
-    def _statement(self, stmt: Stmt, known: Known) -> Known:
+    def _statement(self, stmt: Stmt, known: KnownFacts) -> KnownFacts:
         match stmt:
             case Assign(place, value):
                 keys = self._place(place, known)
@@ -274,10 +274,10 @@ class Rounds:
                 self._cuts = True
                 if binder.name in self.carried:
                     chosen = Local(binder.type, binder.name)
-                    self._note(binder.name, Write((), "store", chosen, self._guards, stmt.span))
+                    self._note(binder.name, LoopWrite((), "store", chosen, self._guards, stmt.span))
                 return known.without([binder.name])
 
-    def _if(self, stmt: If, known: Known) -> Known:
+    def _if(self, stmt: If, known: KnownFacts) -> KnownFacts:
         if self._extreme(stmt, known):
             return known.behind(stmt.then)
         self._read(stmt.condition, known)
@@ -291,7 +291,7 @@ class Rounds:
         self._guards, self._always = before
         return known.behind((*stmt.then, *stmt.orelse))
 
-    def _extreme(self, stmt: If, known: Known) -> bool:
+    def _extreme(self, stmt: If, known: KnownFacts) -> bool:
         """`if ... and value > best: best = value` keeps the largest: note that, if it is one."""
         keys: Keys = ()
         kept: Assign | Bind
@@ -315,10 +315,10 @@ class Rounds:
             self._read(part, known)
         steps = (True,) * len(keys)
         form = "max" if rises else "min"
-        self._note(name, Write(keys, form, known.plain(value), self._guards, kept.span, steps))
+        self._note(name, LoopWrite(keys, form, known.plain(value), self._guards, kept.span, steps))
         return True
 
-    def _for(self, binder: Binder, body: tuple[Stmt, ...], known: Known) -> Known:
+    def _for(self, binder: Binder, body: tuple[Stmt, ...], known: KnownFacts) -> KnownFacts:
         self._binder(binder, known)
         known = known.behind(body)
         before, self._always = self._always, False
@@ -326,17 +326,18 @@ class Rounds:
         self._always = before
         return known
 
-    def _mutate(self, stmt: Mutate, known: Known, room: Expr | None) -> Known:
+    def _mutate(self, stmt: Mutate, known: KnownFacts, below: Expr | None) -> KnownFacts:
         keys = self._place(stmt.place, known)
         for arg in stmt.args:
             self._read(arg, known)
         form = _CHANGED.get(stmt.change, stmt.change.value)
         value = known.plain(stmt.args[0]) if stmt.args else None
-        if not _has_room(stmt, room, known):
+        if not _fits(stmt, below, known):
             self._fails.append(stmt.span)
         steps = _steps(stmt.place)
         self._note(
-            f"self.{stmt.place.var}", Write(keys, form, value, self._guards, stmt.span, steps, room)
+            f"self.{stmt.place.var}",
+            LoopWrite(keys, form, value, self._guards, stmt.span, steps, below),
         )
         return known.changed(stmt.place.var)
 
@@ -345,8 +346,8 @@ class Rounds:
         name: str,
         keys: Keys,
         value: Expr,
-        known: Known,
-        span: Span | None,
+        known: KnownFacts,
+        span: SourceSpan | None,
         steps: tuple[bool, ...],
     ) -> None:
         """A value is stored: a new one, or the old one with something more."""
@@ -359,24 +360,26 @@ class Rounds:
         entry = isinstance(bare, Apply) and bare.op is Op.WITH and all(steps)
         if entry and isinstance(bare, Apply) and self._is_old(bare.args[0], name, keys, known):
             _, key, inner = bare.args
-            self._look(key, known)
+            self._note_reads(key, known)
             self._store(name, (*keys, known.plain(key)), inner, known, span, (*steps, True))
             return
         bare, start = _defaulted(bare)
         more = self._gathered(bare, name, keys, known) if all(steps) else None
         if more is None or not isinstance(bare, Apply):
-            self._look(value, known)
-            write = Write(keys, "store", known.plain(value), self._guards, span, steps)
+            self._note_reads(value, known)
+            write = LoopWrite(keys, "store", known.plain(value), self._guards, span, steps)
         else:
-            self._look(more, known)
+            self._note_reads(more, known)
             # Of `old or more`, the rest is looked at only where the rounds before have not decided.
             steady = bare.op not in (Op.AND, Op.OR) or defined(more, known)
             step = _step(bare.op, known.plain(more), bounded)
             form = _GATHERED[bare.op]
-            write = Write(keys, form, step, self._guards, span, steps, steady=steady, start=start)
+            write = LoopWrite(
+                keys, form, step, self._guards, span, steps, steady=steady, start=start
+            )
         self._note(name, write)
 
-    def _gathered(self, value: Expr, name: str, keys: Keys, known: Known) -> Expr | None:
+    def _gathered(self, value: Expr, name: str, keys: Keys, known: KnownFacts) -> Expr | None:
         """The operand that a value accumulates onto the place's old value, if it has that form."""
         if not (isinstance(value, Apply) and value.op in _GATHERED):
             return None
@@ -388,14 +391,14 @@ class Rounds:
             return None
         return replace(value, args=tuple(others)) if len(others) > 1 else others[0]
 
-    def _is_old(self, expr: Expr, name: str, keys: Keys, known: Known) -> bool:
+    def _is_old(self, expr: Expr, name: str, keys: Keys, known: KnownFacts) -> bool:
         """True if an expression is the old value of the place."""
         while isinstance(expr, Apply) and expr.op is Op.COERCE:
             expr = expr.args[0]
         root, found = _entry(expr)
         return _name(root) == name and tuple(map(known.plain, found)) == keys
 
-    def _place(self, place: Path, known: Known) -> Keys:
+    def _place(self, place: Path, known: KnownFacts) -> Keys:
         """The keys of a place, up to where it enters a sequence."""
         keys: list[Expr] = []
         inside = False
@@ -415,12 +418,12 @@ class Rounds:
 
     # --- What a round reads ---
 
-    def _read(self, expr: Expr, known: Known) -> None:
+    def _read(self, expr: Expr, known: KnownFacts) -> None:
         if not self._is_sure(expr, known):
             self._fails.append(expr.span)
-        self._look(expr, known)
+        self._note_reads(expr, known)
 
-    def _is_sure(self, expr: Expr, known: Known) -> bool:
+    def _is_sure(self, expr: Expr, known: KnownFacts) -> bool:
         """True if an expression cannot trap, or traps in all rounds alike."""
         if defined(expr, known):
             return True
@@ -436,68 +439,68 @@ class Rounds:
             and all(self._is_sure(arg, known) for arg in expr.args)
         )
 
-    def _look(self, expr: Expr, known: Known) -> None:
+    def _note_reads(self, expr: Expr, known: KnownFacts) -> None:
         match expr:
             case _ if isinstance(expr, Var | Local) or _is_step(expr):
                 root, keys = _entry(expr)
                 for key in keys:
-                    self._look(key, known)
+                    self._note_reads(key, known)
                 name = _name(root)
                 if name is None:
-                    self._look(root, known)
+                    self._note_reads(root, known)
                 elif isinstance(root, Var) or name in self.carried:
                     plain = tuple(map(known.plain, keys))
                     self._of(name).reads.append((plain, expr.span))
             case Apply(args=args):
                 for arg in args:
-                    self._look(arg, known)
+                    self._note_reads(arg, known)
             case Comprehension(binders=binders, body=body, default=default):
                 if default is not None:
-                    self._look(default, known)
+                    self._note_reads(default, known)
                 for binder in binders:
-                    self._look(binder.source, known)
+                    self._note_reads(binder.source, known)
                     known = known.without([binder.name])
                     if binder.condition is not None:
-                        self._look(binder.condition, known)
-                self._look(body, known)
+                        self._note_reads(binder.condition, known)
+                self._note_reads(body, known)
             case Do(_, body, result):
-                self._look(result, self._pure(body, known))
+                self._note_reads(result, self._pure(body, known))
 
-    def _pure(self, body: Iterable[Stmt], known: Known) -> Known:
+    def _pure(self, body: Iterable[Stmt], known: KnownFacts) -> KnownFacts:
         for stmt in body:
             match stmt:
                 case Bind(name, _, value):
-                    self._look(value, known)
+                    self._note_reads(value, known)
                     known = known.bound(name, value)
                 case If(condition, then, orelse):
-                    self._look(condition, known)
+                    self._note_reads(condition, known)
                     for arm in (then, orelse):
                         self._pure(arm, known)
                     known = known.behind((*then, *orelse))
                 case For(binder, inner):
-                    self._look(binder.source, known)
+                    self._note_reads(binder.source, known)
                     known = known.behind(inner).without([binder.name])
                     if binder.condition is not None:
-                        self._look(binder.condition, known)
+                        self._note_reads(binder.condition, known)
                     self._pure(inner, known)
         return known
 
-    def _binder(self, binder: Binder, known: Known) -> None:
+    def _binder(self, binder: Binder, known: KnownFacts) -> None:
         if not binder_defined(binder, known):
             self._fails.append(binder.source.span)
-        self._look(binder.source, known)
+        self._note_reads(binder.source, known)
         if binder.condition is not None:
-            self._look(binder.condition, known.without([binder.name]))
+            self._note_reads(binder.condition, known.without([binder.name]))
 
-    def _of(self, name: str) -> Touched:
-        return self.touched.setdefault(name, Touched())
+    def _of(self, name: str) -> AccessSet:
+        return self.touched.setdefault(name, AccessSet())
 
-    def _note(self, name: str, write: Write) -> None:
+    def _note(self, name: str, write: LoopWrite) -> None:
         self._of(name).writes.append(write)
 
     # --- Room for one more ---
 
-    def _room(self, test: Expr, stmt: Mutate, known: Known) -> Expr | None:
+    def _guarded_size(self, test: Expr, stmt: Mutate, known: KnownFacts) -> Expr | None:
         """The limit, where a guard asks for room for what is put in next.
 
         Then the order does not matter: either all that is put in has room, or some has not. What is
@@ -604,14 +607,14 @@ def _step(op: Op, value: Expr, bounded: bool) -> Expr:
     return Apply(IntType(-value.type.high, -value.type.low), Op.NEG, (value,))
 
 
-def _one_way(steps: Iterable[Expr | None]) -> bool:
+def _is_monotonic(steps: Iterable[Expr | None]) -> bool:
     """True if a sum is monotonic, so that its final value shows any overflow."""
     kinds = [step.type for step in steps if step is not None]
     ints = [kind for kind in kinds if isinstance(kind, IntType)]
     return all(kind.low >= 0 for kind in ints) or all(kind.high <= 0 for kind in ints)
 
 
-def _asks_for(test: Expr, stmt: Mutate, known: Known) -> bool:
+def _asks_for(test: Expr, stmt: Mutate, known: KnownFacts) -> bool:
     """True if a test checks membership of the element that is about to be added."""
     match test:
         case Apply(op=Op.CONTAINS, args=(place, element)):
@@ -620,14 +623,14 @@ def _asks_for(test: Expr, stmt: Mutate, known: Known) -> bool:
     return False
 
 
-def _is_at(expr: Expr, place: Path, known: Known) -> bool:
+def _is_at(expr: Expr, place: Path, known: KnownFacts) -> bool:
     root, keys = _entry(expr)
     if not (isinstance(root, Var) and root.name == place.var and _is_entry(place)):
         return False
     return list(map(known.plain, keys)) == list(map(known.plain, _keys(place)))
 
 
-def _counts(measure: Expr, place: Path, known: Known) -> bool:
+def _counts(measure: Expr, place: Path, known: KnownFacts) -> bool:
     """True if a number grows by one for each element added to a place."""
     match known.plain(measure):
         case Apply(op=Op.SIZE, args=(inner,)):
@@ -644,14 +647,14 @@ def _counts(measure: Expr, place: Path, known: Known) -> bool:
     return False
 
 
-def _has_room(stmt: Mutate, room: Expr | None, known: Known) -> bool:
+def _fits(stmt: Mutate, below: Expr | None, known: KnownFacts) -> bool:
     """True if an in-place change cannot trap."""
     limit = _limit(stmt.place.type)
     match stmt.change:
         case Change.DISCARD | Change.CLEAR:
             return True
         case Change.ADD | Change.APPEND if not isinstance(stmt.place.type, BagType):
-            return limit is None or (room is not None and known.at_most(room, number(limit)))
+            return limit is None or (below is not None and known.at_most(below, number(limit)))
         case Change.UNITE:
             return limit is None
     return False

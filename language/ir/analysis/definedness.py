@@ -47,7 +47,7 @@ _LARGE = 400  # nodes of a local's value that is still looked into
 
 
 @dataclass(frozen=True)
-class Known:
+class KnownFacts:
     """The facts that hold at a program point.
 
     `kinds`: unions with the name of a record, and whether they are that one; options with '' that
@@ -59,7 +59,7 @@ class Known:
     order: tuple[tuple[Expr, int, Expr, Reads], ...] = ()
     values: dict[str, tuple[Expr, Reads]] = field(default_factory=dict)
 
-    def after(self, test: Expr, truth: bool) -> Known:
+    def after(self, test: Expr, truth: bool) -> KnownFacts:
         """Add the facts that follow from the outcome of a test."""
         match test:
             case Apply(op=Op.NOT, args=(inner,)):
@@ -79,11 +79,11 @@ class Known:
                 return self._ordered(_ordered(op, self.plain(left), self.plain(right), truth))
         return self
 
-    def _is(self, value: Expr, name: str, truth: bool) -> Known:
+    def _is(self, value: Expr, name: str, truth: bool) -> KnownFacts:
         plain = self.plain(value)
         return replace(self, kinds=(*self.kinds, (plain, name, truth, reads(plain))))
 
-    def _ordered(self, more: Iterable[tuple[Expr, int, Expr]]) -> Known:
+    def _ordered(self, more: Iterable[tuple[Expr, int, Expr]]) -> KnownFacts:
         facts = ((a, gap, b, reads(a) | reads(b)) for a, gap, b in more)
         return replace(self, order=(*self.order, *facts))
 
@@ -103,7 +103,7 @@ class Known:
                         return own == name
         return None
 
-    def within(self, binder: Binder) -> Known:
+    def within(self, binder: Binder) -> KnownFacts:
         """Add the facts about a binder's name, including its condition."""
         known = self.without([binder.name])
         name = Local(binder.type, binder.name)
@@ -115,7 +115,7 @@ class Known:
                 known = known._is(dicts.slot(whole, name), "", True)
         return known if binder.condition is None else known.after(binder.condition, True)
 
-    def bound(self, name: str, value: Expr) -> Known:
+    def bound(self, name: str, value: Expr) -> KnownFacts:
         """Record the value of a local."""
         plain = self.plain(value)
         known, read = self.without([name]), reads(plain)
@@ -123,10 +123,10 @@ class Known:
             return known
         return replace(known, values={**known.values, name: (plain, read)})
 
-    def without(self, names: Iterable[str]) -> Known:
+    def without(self, names: Iterable[str]) -> KnownFacts:
         """Drop the facts that mention these locals."""
         gone = frozenset(names)
-        return Known(
+        return KnownFacts(
             tuple(fact for fact in self.kinds if gone.isdisjoint(fact[-1])),
             tuple(fact for fact in self.order if gone.isdisjoint(fact[-1])),
             {
@@ -136,11 +136,11 @@ class Known:
             },
         )
 
-    def changed(self, variable: str) -> Known:
+    def changed(self, variable: str) -> KnownFacts:
         """Drop the facts that mention a state variable."""
         return self.without([f"self.{variable}"])
 
-    def behind(self, body: tuple[Stmt, ...]) -> Known:
+    def behind(self, body: tuple[Stmt, ...]) -> KnownFacts:
         """Keep the facts that survive any number of runs of some statements."""
         return self.without(
             [*locals_bound(body), *(f"self.{name}" for name in state_written(body))]
@@ -196,7 +196,7 @@ class Known:
         return False
 
 
-def defined(expr: Expr, known: Known) -> bool:
+def defined(expr: Expr, known: KnownFacts) -> bool:
     """True if an expression provably cannot trap."""
     match expr:
         case Const() | Local() | Var():
@@ -230,7 +230,7 @@ def defined(expr: Expr, known: Known) -> bool:
             return after is not None and defined(result, after)
 
 
-def binder_defined(binder: Binder, known: Known) -> bool:
+def binder_defined(binder: Binder, known: KnownFacts) -> bool:
     """True if neither the source nor the condition of a binder can trap."""
     if not defined(binder.source, known):
         return False
@@ -240,10 +240,10 @@ def binder_defined(binder: Binder, known: Known) -> bool:
 
 def completes(body: Iterable[Stmt]) -> bool:
     """True if the statements of a step provably cannot trap."""
-    return _run(body, Known()) is not None
+    return _run(body, KnownFacts()) is not None
 
 
-def _run(body: Iterable[Stmt], known: Known) -> Known | None:
+def _run(body: Iterable[Stmt], known: KnownFacts) -> KnownFacts | None:
     """The facts after statements, or None if one may trap."""
     for stmt in body:
         match stmt:
@@ -277,7 +277,7 @@ def _run(body: Iterable[Stmt], known: Known) -> Known | None:
     return known
 
 
-def has_value(expr: Apply, known: Known) -> bool:
+def has_value(expr: Apply, known: KnownFacts) -> bool:
     """True if the operator itself cannot trap, given defined operands."""
     match expr.op:
         case Op.NARROW:
@@ -298,7 +298,7 @@ def has_value(expr: Apply, known: Known) -> bool:
     return True
 
 
-def _is_narrow(value: Expr, wanted: Type, known: Known) -> bool:
+def _is_narrow(value: Expr, wanted: Type, known: KnownFacts) -> bool:
     """True if an option is known not to be None, or a union to be the wanted record."""
     if isinstance(value, Apply) and value.op is Op.COERCE and value.args[0].type == wanted:
         return True
@@ -311,7 +311,7 @@ def _is_narrow(value: Expr, wanted: Type, known: Known) -> bool:
     )
 
 
-def _is_there(sequence: Expr, index: Expr, known: Known) -> bool:
+def _is_there(sequence: Expr, index: Expr, known: KnownFacts) -> bool:
     kind = sequence.type
     assert isinstance(kind, SeqType)
     size = Apply(ANY_INT, Op.SIZE, (sequence,))
@@ -320,7 +320,7 @@ def _is_there(sequence: Expr, index: Expr, known: Known) -> bool:
     return isinstance(index, Const) and known.at_most(number(-int(index.value or 0)), size)
 
 
-def fitting(value: Expr, given: Type, wanted: Type, known: Known) -> bool:
+def fitting(value: Expr, given: Type, wanted: Type, known: KnownFacts) -> bool:
     """True if a plain value provably belongs to the wanted type."""
     match value:
         case Apply(op=Op.IF, args=(test, then, orelse)):

@@ -38,7 +38,7 @@ from ..types import (
     is_subtype,
 )
 from ..walk import conjuncts, locals_read, substituted
-from .definedness import Known, defined, number
+from .definedness import KnownFacts, defined, number
 
 _FEW = 64
 """Values of a later parameter, at most, that a supply may depend on."""
@@ -48,7 +48,7 @@ Step = Expr | Bind
 
 
 @dataclass(frozen=True)
-class Supply:
+class ParameterCandidates:
     """The candidates for a parameter. If `values` traps, the action does so for `probe`.
 
     Without a probe, or if that traps too, the action traps for any value.
@@ -58,17 +58,17 @@ class Supply:
     probe: Expr | None = None
 
 
-def supply(action: Action, depth: int) -> Supply | None:
+def candidates_of(action: Action, depth: int) -> ParameterCandidates | None:
     """The supply of a parameter, in terms of the state and earlier parameters; None if none."""
     parameter, *later = action.parameters[depth:]
-    found = _Search(parameter, later).through(action)
+    found = _GuardScanner(parameter, later).through(action)
     few = [one for one in later if not is_open(one.type) and cardinality(one.type) <= _FEW]
     if found is not None or not few:
         return found
-    found = _Search(parameter, [one for one in later if one not in few]).through(action)
-    if found is None or not defined(found.values, Known()):
+    found = _GuardScanner(parameter, [one for one in later if one not in few]).through(action)
+    if found is None or not defined(found.values, KnownFacts()):
         return None
-    return Supply(_for_any(found.values, few))
+    return ParameterCandidates(_for_any(found.values, few))
 
 
 def _for_any(values: Expr, others: Sequence[Parameter]) -> Expr:
@@ -86,7 +86,7 @@ def _for_any(values: Expr, others: Sequence[Parameter]) -> Expr:
     return Comprehension(SetType(element.type), Fold.SET, binders, element)
 
 
-class _Search:
+class _GuardScanner:
     """Reads the guards in order. `before` has those that can run before the parameter is bound."""
 
     def __init__(self, parameter: Parameter, later: Sequence[Parameter]) -> None:
@@ -96,20 +96,20 @@ class _Search:
         self.ends: dict[bool, Expr] = {}  # the first value, and under True the last
         self.probe: Expr | None = None
         self.skipped = 0  # other guards: after one of them, a trap may be out of reach
-        self.known = Known()  # from `before` alone
+        self.known = KnownFacts()  # from `before` alone
 
-    def through(self, action: Action) -> Supply | None:
-        passed = Known()
+    def through(self, action: Action) -> ParameterCandidates | None:
+        passed = KnownFacts()
         for step in _steps(action):
             value = step.value if isinstance(step, Bind) else step
             if self._is_free(value) and self._is_exact(value):
                 self.before.append(step)
                 self.known = _after(self.known, step)
             elif not isinstance(step, Bind) and (values := self._listed(step)) is not None:
-                return Supply(self._guarded_set(values), self.probe)
+                return ParameterCandidates(self._guarded_set(values), self.probe)
             elif not isinstance(step, Bind) and self._note_end(step):
                 if len(self.ends) == 2:
-                    return Supply(self._guarded_range(), self.probe)
+                    return ParameterCandidates(self._guarded_range(), self.probe)
             elif defined(value, passed):
                 self.skipped += 1
                 self.unbound |= {step.name} if isinstance(step, Bind) else set()
@@ -260,7 +260,7 @@ def _steps(action: Action) -> Iterator[Step]:
             return
 
 
-def _after(known: Known, step: Step) -> Known:
+def _after(known: KnownFacts, step: Step) -> KnownFacts:
     return known.bound(step.name, step.value) if isinstance(step, Bind) else known.after(step, True)
 
 

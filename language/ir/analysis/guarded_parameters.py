@@ -13,8 +13,8 @@ from ..capacity import is_open
 from ..nodes import Action, Apply, Bind, Expr, Local, Op, Parameter, Require, Stmt
 from ..types import BagType, IntType, RecordType, SeqType, SetType, Type, UnionType, cardinality
 from ..walk import conjuncts, locals_read
-from .definedness import Known, defined
-from .guard_values import supply
+from .definedness import KnownFacts, defined
+from .guard_values import candidates_of
 
 FEW = 4096
 """Values of a type that are tried, unless the first guard of all says better."""
@@ -39,13 +39,13 @@ def drawn_from(action: Action, depth: int) -> Expr | None:
     """
     source, parameter = required_source(action, depth), action.parameters[depth]
     if source is None and is_open(parameter.type):
-        found = supply(action, depth)
+        found = candidates_of(action, depth)
         return None if found is None else found.values
     if source is not None or cardinality(parameter.type) <= FEW:
         return source
-    known = Known()
+    known = KnownFacts()
     for condition in guards(action.body):
-        source = drawn(condition, parameter)
+        source = source_collection(condition, parameter)
         if source is not None and _is_known(source, action, depth) and defined(source, known):
             return source
         if not defined(condition, known):
@@ -68,7 +68,7 @@ def to_try(action: Action) -> int:
     return count
 
 
-def leading(action: Action) -> int:
+def leading_guards(action: Action) -> int:
     """The number of statements that must stay first, because parameters are drawn from them."""
     kinds = (Require, Bind) if any(is_open(one.type) for one in action.parameters) else Require
     return sum(1 for _ in takewhile(lambda stmt: isinstance(stmt, kinds), action.body))
@@ -85,7 +85,7 @@ def guards(body: Iterable[Stmt]) -> Iterator[Expr]:
         yield from conjuncts(stmt.condition)
 
 
-def drawn(condition: Expr, parameter: Parameter) -> Expr | None:
+def source_collection(condition: Expr, parameter: Parameter) -> Expr | None:
     """The collection that has each value of a parameter for which a condition is true."""
     source = membership(condition, parameter)
     if source is not None:

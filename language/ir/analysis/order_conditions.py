@@ -1,7 +1,8 @@
 """Loops that depend on the order of their elements only if these differ in some way.
 
 `for n in nodes: if leads(n): leader = n` finds the one leader, whatever the order, as long as there
-is one. A `Claim` says what has to be so of the elements; an engine can watch it in every state.
+is one. A `CommuteCondition` says what has to be so of the elements; an engine can watch it in every
+state.
 """
 
 from __future__ import annotations
@@ -10,11 +11,11 @@ from dataclasses import dataclass, replace
 
 from ..nodes import Apply, Assign, Bind, Expr, For, If, Key, Local, Op, Stmt, Var
 from ..walk import conjuncts, locals_bound, parts_of, state_written
-from .definedness import Known, defined
+from .definedness import KnownFacts, defined
 
 
 @dataclass(frozen=True)
-class Claim:
+class CommuteCondition:
     """Any two elements of which all `tests` are true, and that agree in `same`, agree in `alike`.
 
     `binds` come before: they set the locals that the expressions read.
@@ -30,7 +31,9 @@ class Claim:
         return (*self.tests, *self.same, *self.alike)
 
 
-def claim_of(loop: For, carried: frozenset[str], known: Known) -> Claim | None:
+def commute_condition(
+    loop: For, carried: frozenset[str], known: KnownFacts
+) -> CommuteCondition | None:
     """A condition under which a loop's iterations commute, or None if none is found.
 
     The loop has to have the form `for x in ...: if condition: ...`, perhaps with locals set before,
@@ -40,7 +43,9 @@ def claim_of(loop: For, carried: frozenset[str], known: Known) -> Claim | None:
     if loop.binder.condition is not None:
         return None
     bound = locals_bound(loop.body)
-    changed = _Changed(state_written(loop.body), bound & carried, bound | {loop.binder.name})
+    changed = _LoopCarriedState(
+        state_written(loop.body), bound & carried, bound | {loop.binder.name}
+    )
     inner = known.behind(loop.body).within(loop.binder)
     binds: list[Bind] = []
     for stmt in first:
@@ -60,7 +65,7 @@ def claim_of(loop: For, carried: frozenset[str], known: Known) -> Claim | None:
     tests = tuple(test for test in condition if not changed.read_by(test))
     held = tuple(test for test in condition if changed.read_by(test))
     # All rounds but one do nothing, if there is only one such element.
-    alone = Claim(tuple(binds), tests, (), (Local(loop.binder.type, loop.binder.name),))
+    alone = CommuteCondition(tuple(binds), tests, (), (Local(loop.binder.type, loop.binder.name),))
     claim = _of_store(body, held, alone, changed) or (alone if tests else None)
     after = known.behind(loop.body).within(loop.binder)
     for bind in binds:
@@ -70,7 +75,7 @@ def claim_of(loop: For, carried: frozenset[str], known: Known) -> Claim | None:
     return claim
 
 
-def _all_defined(claim: Claim, known: Known) -> bool:
+def _all_defined(claim: CommuteCondition, known: KnownFacts) -> bool:
     """True if the claim can be evaluated in every state that reaches the loop."""
     for test in claim.tests:
         if not defined(test, known):
@@ -80,7 +85,7 @@ def _all_defined(claim: Claim, known: Known) -> bool:
 
 
 @dataclass(frozen=True)
-class _Changed:
+class _LoopCarriedState:
     """The variables and locals (`names`) that one iteration changes for the next.
 
     `bound` has all locals that an iteration sets.
@@ -100,8 +105,11 @@ class _Changed:
 
 
 def _of_store(
-    body: tuple[Stmt, ...], held: tuple[Expr, ...], alone: Claim, changed: _Changed
-) -> Claim | None:
+    body: tuple[Stmt, ...],
+    held: tuple[Expr, ...],
+    alone: CommuteCondition,
+    changed: _LoopCarriedState,
+) -> CommuteCondition | None:
     """The claim for a round that only stores a value: those for one place have to be alike.
 
     `held` are the tests that read what is stored there.

@@ -46,7 +46,7 @@ from ..nodes import (
     Var,
     Variable,
 )
-from ..sexpr import Atom, Form, IRSyntaxError, Node, error, read, unquoted
+from ..sexpr import IRSyntaxError, Node, SexprAtom, SexprList, error, read, unquoted
 from ..signatures import IllTypedError, element_type, natural_fold_type, natural_type
 from ..type_text import PrintedDefault
 from ..types import (
@@ -56,12 +56,12 @@ from ..types import (
     EnumType,
     IntType,
     MapType,
+    NodeSort,
     NodeType,
     OptionType,
     RecordType,
     SeqType,
     SetType,
-    Sort,
     Type,
     UnionType,
     is_string,
@@ -81,20 +81,20 @@ DIGITS = 4000
 
 def parse_ir(text: str) -> SpecIR:
     """The spec in a text; raises IRSyntaxError with the line and column of what is wrong."""
-    return _Spec().read(read(text))
+    return _SpecParser().read(read(text))
 
 
 # --- Reading forms -------------------------------------------------------------------------------
 
 
 def _items(node: Node, what: str) -> tuple[Node, ...]:
-    if isinstance(node, Atom):
+    if isinstance(node, SexprAtom):
         raise error(f"{what} is needed here, in parentheses, not {node.text!r}", node)
     return node.items
 
 
 def _word(node: Node, what: str) -> str:
-    if isinstance(node, Form):
+    if isinstance(node, SexprList):
         raise error(f"{what} is needed here, not a list", node)
     return node.text
 
@@ -140,12 +140,12 @@ def _exactly(node: Node, items: Sequence[Node], least: int, most: int | None = N
 # --- Declarations --------------------------------------------------------------------------------
 
 
-class _Spec:
+class _SpecParser:
     """Reads one spec: its declarations in order, so a name is declared before it is used."""
 
     def __init__(self) -> None:
         self.name = ""
-        self.sorts: dict[str, Sort] = {}
+        self.sorts: dict[str, NodeSort] = {}
         self.types: dict[str, EnumType | RecordType] = {}
         self.variables: dict[str, Variable] = {}
         self.start: tuple[Stmt, ...] = ()
@@ -198,7 +198,7 @@ class _Spec:
         if ordered and _name(parts[2]) != "ordered":
             raise error("only 'ordered' may follow the size", parts[2])
         _new(name, self.sorts, parts[0])
-        self.sorts[name] = Sort(name, _number(parts[1]), ordered)
+        self.sorts[name] = NodeSort(name, _number(parts[1]), ordered)
 
     def _enum(self, node: Node, parts: Sequence[Node]) -> None:
         _exactly(node, parts, 2, len(parts) + 2)
@@ -224,23 +224,23 @@ class _Spec:
         name = _name(parts[0])
         _new(name, self.variables, parts[0])
         durability = _member(Durability, parts[2]) if len(parts) == 4 else Durability.PLAIN
-        initial = _Body(self).expr(parts[-1], {})
+        initial = _BodyParser(self).expr(parts[-1], {})
         self.variables[name] = Variable(name, self.type(parts[1]), initial, durability)
 
     def _start(self, node: Node, parts: Sequence[Node]) -> None:
-        self.start = _Body(self).statements(parts, {})
+        self.start = _BodyParser(self).statements(parts, {})
 
     def _action(self, node: Node, parts: Sequence[Node]) -> None:
         _exactly(node, parts, 3, len(parts) + 3)
         kind = _member(Kind, parts[1])
         scope = dict(map(self._typed, _items(parts[2], "a list of parameters")))
         parameters = tuple(Parameter(name, kind) for name, kind in scope.items())
-        body = _Body(self).statements(parts[3:], scope)
+        body = _BodyParser(self).statements(parts[3:], scope)
         self.actions.append(Action(_name(parts[0]), kind, parameters, body))
 
     def _constraint(self, node: Node, parts: Sequence[Node]) -> None:
         _exactly(node, parts, 1)
-        self.constraint = _Body(self).expr(parts[0], {})
+        self.constraint = _BodyParser(self).expr(parts[0], {})
 
     def _property(self, node: Node, parts: Sequence[Node]) -> None:
         _exactly(node, parts, 3, 9)
@@ -255,39 +255,43 @@ class _Spec:
                 case "by", names:
                     options["by"] = tuple(map(_name, names))
                 case "when", [condition]:
-                    options["when"] = _Body(self).expr(condition, dict(scope))
+                    options["when"] = _BodyParser(self).expr(condition, dict(scope))
                 case "assuming", names:
                     options["fairness"] = tuple(map(_name, names))
                 case "ranking", values:
-                    options["ranking"] = tuple(_Body(self).expr(one, dict(scope)) for one in values)
+                    options["ranking"] = tuple(
+                        _BodyParser(self).expr(one, dict(scope)) for one in values
+                    )
                 case "faults_stop", []:
                     options["faults_stop"] = True
                 case "once", [name, condition]:
-                    options.update(once_name=_name(name), once=_Body(self).expr(condition, {}))
+                    options.update(
+                        once_name=_name(name), once=_BodyParser(self).expr(condition, {})
+                    )
                 case _:
                     raise error(f"an option such as {wanted} is needed here", part)
-        predicate = _Body(self).expr(parts[-1], scope)
+        predicate = _BodyParser(self).expr(parts[-1], scope)
         kind = _member(PropertyKind, parts[1])
         self.properties.append(Property(_name(parts[0]), kind, predicate, **options))
 
     def _fairness(self, node: Node, parts: Sequence[Node]) -> None:
         _exactly(node, parts, 2, len(parts) + 2)
         strong = _head(node, "a declaration")[0] == "strong_fairness"
-        each = isinstance(parts[1], Atom) and parts[1].text == "each"
+        each = isinstance(parts[1], SexprAtom) and parts[1].text == "each"
         per = None if each else tuple(map(_name, _items(parts[1], "a list of parameters")))
         self.fairness.append(Fairness(_name(parts[0]), strong, tuple(map(_name, parts[2:])), per))
 
     def _refinement(self, node: Node, parts: Sequence[Node]) -> None:
         _exactly(node, parts, 2, len(parts) + 2)
-        abstract = _Spec().read(parts[1])
-        mapping = tuple(_Body(self).expr(part, {}) for part in parts[2:])
+        abstract = _SpecParser().read(parts[1])
+        mapping = tuple(_BodyParser(self).expr(part, {}) for part in parts[2:])
         self.refinements.append(Refinement(_name(parts[0]), abstract, mapping))
 
     # --- Types ---
 
     def type(self, node: Node) -> Type:
         """The type that a node stands for."""
-        if isinstance(node, Atom):
+        if isinstance(node, SexprAtom):
             return BOOL if node.text == "bool" else self._known(node, _name(node))
         word, parts = _head(node, "a type")
         match word, len(parts):
@@ -336,7 +340,7 @@ class _Spec:
             raise error(f"a variant is a record, and {kind.name!r} is not", node)
         return kind
 
-    def constant(self, node: Atom) -> Const:
+    def constant(self, node: SexprAtom) -> Const:
         """`Vote::YES`."""
         name, _, member = node.text.partition("::")
         kind = self._known(node, name)
@@ -357,15 +361,15 @@ def _capacity(parts: Sequence[Node]) -> int | None:
 # --- Bodies --------------------------------------------------------------------------------------
 
 
-class _Body:
+class _BodyParser:
     """Reads expressions and statements. A scope maps the locals seen so far to their types."""
 
-    def __init__(self, spec: _Spec) -> None:
+    def __init__(self, spec: _SpecParser) -> None:
         self.spec = spec
 
     def expr(self, node: Node, scope: Scope) -> Expr:
         """The expression that a node stands for."""
-        if isinstance(node, Atom):
+        if isinstance(node, SexprAtom):
             return self._atom(node, scope)
         word, parts = _head(node, "an expression")
         if word == "const":
@@ -381,7 +385,7 @@ class _Body:
             return self._comprehension(node, parts, scope)
         return self._apply(node, parts, scope)
 
-    def _atom(self, node: Atom, scope: Scope) -> Expr:
+    def _atom(self, node: SexprAtom, scope: Scope) -> Expr:
         text = node.text
         if text in ("#true", "#false"):
             return Const(BOOL, text == "#true")
@@ -406,18 +410,18 @@ class _Body:
     def _annotation(self, parts: Sequence[Node]) -> tuple[Type | None, Sequence[Node]]:
         """The type in front of the arguments, if there is one, and the rest."""
         match parts:
-            case [Atom(":"), kind, *rest]:
+            case [SexprAtom(":"), kind, *rest]:
                 return self.spec.type(kind), rest
-            case [Atom(text, line, column), *rest] if text.startswith(":"):
-                return self.spec.type(Atom(text[1:], line, column + 1)), rest
+            case [SexprAtom(text, line, column), *rest] if text.startswith(":"):
+                return self.spec.type(SexprAtom(text[1:], line, column + 1)), rest
         return None, parts
 
-    def _apply(self, node: Form, parts: Sequence[Node], scope: Scope) -> Apply:
+    def _apply(self, node: SexprList, parts: Sequence[Node], scope: Scope) -> Apply:
         op = _member(Op, node.items[0])
         declared, parts = self._annotation(parts)
         label = name = ""
         match parts:
-            case [Atom(text), *rest] if text.startswith("@"):
+            case [SexprAtom(text), *rest] if text.startswith("@"):
                 label, parts = unquoted(text[1:]), rest
         if op in (Op.FIELD, Op.IS, Op.CHECK):
             if not parts:
@@ -429,10 +433,10 @@ class _Body:
         )
         return Apply(kind, op, args, name, label)
 
-    def _comprehension(self, node: Form, parts: Sequence[Node], scope: Scope) -> Comprehension:
+    def _comprehension(self, node: SexprList, parts: Sequence[Node], scope: Scope) -> Comprehension:
         word = node.items[0]
-        assert isinstance(word, Atom)
-        fold = _member(Fold, Atom(word.text.removeprefix("fold."), word.line, word.column))
+        assert isinstance(word, SexprAtom)
+        fold = _member(Fold, SexprAtom(word.text.removeprefix("fold."), word.line, word.column))
         declared, parts = self._annotation(parts)
         _exactly(node, parts, 2, 3)
         inner = dict(scope)
@@ -498,7 +502,7 @@ class _Body:
             case "choose", 1:
                 return Choose(self._binder(parts[0], scope))
             case _, count if count and word.endswith("!"):
-                assert isinstance(node, Form)
+                assert isinstance(node, SexprList)
                 change = _member(Change, node.items[0], "!")
                 place = self._place(parts[0], scope)
                 return Mutate(change, place, tuple(self.expr(part, scope) for part in parts[1:]))
@@ -511,7 +515,7 @@ class _Body:
         return self.statements(parts, scope)
 
     def _place(self, node: Node, scope: Scope) -> Path:
-        if isinstance(node, Atom):
+        if isinstance(node, SexprAtom):
             variable = self._variable(node)
             return Path(variable.name, (), variable.type)
         word, parts = _head(node, "a place")

@@ -57,7 +57,7 @@ from ..nodes import (
     Var,
     Variable,
 )
-from ..sexpr import Atom, Form, Node, form, quoted, write
+from ..sexpr import Node, SexprAtom, SexprList, form, quoted, write
 from ..signatures import natural_fold_type, natural_type
 from ..type_text import string_word, type_node
 from ..types import STRUCTURAL, BoolType, EnumType, IntType, NodeType, RecordType, Type
@@ -72,7 +72,7 @@ def print_ir(spec: SpecIR) -> str:
 # --- Declarations --------------------------------------------------------------------------------
 
 
-def _spec(spec: SpecIR) -> Form:
+def _spec(spec: SpecIR) -> SexprList:
     items: list[Node] = []
     for sort in spec.sorts:
         order = ["ordered"] if sort.ordered else []
@@ -98,27 +98,27 @@ def _definitions(spec: SpecIR) -> list[EnumType | RecordType]:
     return sorted(named, key=lambda kind: isinstance(kind, RecordType))
 
 
-def _definition(kind: EnumType | RecordType) -> Form:
+def _definition(kind: EnumType | RecordType) -> SexprList:
     if isinstance(kind, EnumType):
         return form("enum", quoted(kind.name), *map(quoted, kind.members))
     fields = [form(quoted(name), type_node(inner)) for name, inner in kind.fields]
     return form("record", quoted(kind.name), *fields)
 
 
-def _variable(variable: Variable) -> Form:
+def _variable(variable: Variable) -> SexprList:
     plain = variable.durability is Durability.PLAIN
     durability = [] if plain else [variable.durability.value]
     value = _expr(variable.initial)
     return form("variable", quoted(variable.name), type_node(variable.type), *durability, value)
 
 
-def _action(action: Action) -> Form:
+def _action(action: Action) -> SexprList:
     parameters = [form(quoted(item.name), type_node(item.type)) for item in action.parameters]
     body = _statements(action.body)
     return form("action", quoted(action.name), action.kind.value, form(*parameters), *body)
 
 
-def _property(item: Property) -> Form:
+def _property(item: Property) -> SexprList:
     by = [form("by", *map(quoted, item.by))] if item.by else []
     when = [form("when", _expr(item.when))] if item.when is not None else []
     parameters = [form(quoted(one.name), type_node(one.type)) for one in item.parameters]
@@ -131,13 +131,13 @@ def _property(item: Property) -> Form:
     return form("property", quoted(item.name), item.kind.value, *options, _expr(item.predicate))
 
 
-def _fairness(item: Fairness) -> Form:
+def _fairness(item: Fairness) -> SexprList:
     per = "each" if item.per is None else form(*map(quoted, item.per))
     word = "strong_fairness" if item.strong else "weak_fairness"
     return form(word, quoted(item.name), per, *map(quoted, item.actions))
 
 
-def _refinement(item: Refinement) -> Form:
+def _refinement(item: Refinement) -> SexprList:
     mapping = [_expr(expr) for expr in item.mapping]
     return form("refinement", quoted(item.name), _spec(item.abstract), *mapping)
 
@@ -150,15 +150,15 @@ def _expr(expr: Expr) -> Node:
         case Const():
             return _constant(expr)
         case Local(_, name):
-            return Atom(quoted(name))
+            return SexprAtom(quoted(name))
         case Var(_, name, after):
-            return Atom(f"{'after' if after else 'self'}.{name}")
+            return SexprAtom(f"{'after' if after else 'self'}.{name}")
         case Apply():
             kinds = [arg.type for arg in expr.args]
             natural = natural_type(expr.op, kinds, expr.name)
             notes = _annotation(expr.type, natural)
-            notes += [Atom(f"@{quoted(expr.label)}")] if expr.label else []
-            notes += [Atom(quoted(expr.name))] if expr.name else []
+            notes += [SexprAtom(f"@{quoted(expr.label)}")] if expr.label else []
+            notes += [SexprAtom(quoted(expr.name))] if expr.name else []
             return form(expr.op.value, *notes, *map(_expr, expr.args))
         case Comprehension():
             return _comprehension(expr)
@@ -173,25 +173,25 @@ def _annotation(declared: Type, natural: Type | None) -> list[Node]:
     if declared == natural:
         return []
     kind = type_node(declared)
-    return [Atom(f":{kind.text}")] if isinstance(kind, Atom) else [Atom(":"), kind]
+    return [SexprAtom(f":{kind.text}")] if isinstance(kind, SexprAtom) else [SexprAtom(":"), kind]
 
 
 def _constant(expr: Const) -> Node:
     match expr.type, expr.value:
         case BoolType(), value:
-            return Atom("#true" if value else "#false")
+            return SexprAtom("#true" if value else "#false")
         case EnumType("str"), str(text):
             return form("const", string_word(text), type_node(expr.type))
         case EnumType(name), value:
-            return Atom(f"{name}::{value}")
+            return SexprAtom(f"{name}::{value}")
         case IntType(low, high), value if low == high:
-            return Atom(str(value))
+            return SexprAtom(str(value))
         case IntType() | NodeType(), value:
             return form("const", str(value), type_node(expr.type))
     return form("none", type_node(expr.type))
 
 
-def _comprehension(expr: Comprehension) -> Form:
+def _comprehension(expr: Comprehension) -> SexprList:
     sources = [binder.source.type for binder in expr.binders]
     default = None if expr.default is None else expr.default.type
     natural = natural_fold_type(expr.fold, sources, expr.body.type, default)
@@ -201,7 +201,7 @@ def _comprehension(expr: Comprehension) -> Form:
     return form(f"fold.{expr.fold.value}", *notes, binders, _expr(expr.body), *ending)
 
 
-def _binder(binder: Binder) -> Form:
+def _binder(binder: Binder) -> SexprList:
     condition = [] if binder.condition is None else [_expr(binder.condition)]
     return form(quoted(binder.name), _expr(binder.source), *condition)
 
@@ -213,7 +213,7 @@ def _statements(body: Iterable[Stmt]) -> list[Node]:
     return [_statement(stmt) for stmt in body]
 
 
-def _statement(stmt: Stmt) -> Form:
+def _statement(stmt: Stmt) -> SexprList:
     match stmt:
         case Assign(place, value):
             return form("assign", _place(place), _expr(value))
@@ -223,7 +223,7 @@ def _statement(stmt: Stmt) -> Form:
             notes = _annotation(kind, value.type)
             return form("bind", quoted(name), *notes, _expr(value))
         case Require(condition, beyond=beyond):
-            notes = [Atom(quoted(beyond))] if beyond else []
+            notes = [SexprAtom(quoted(beyond))] if beyond else []
             return form("require", _expr(condition), *notes)
         case If(condition, then, orelse):
             arms = [form("then", *_statements(then))]
@@ -240,7 +240,7 @@ def _statement(stmt: Stmt) -> Form:
 def _place(place: Path) -> Node:
     variable = f"self.{place.var}"
     if not place.steps:
-        return Atom(variable)
+        return SexprAtom(variable)
     steps = [
         form("key", _expr(step.key)) if isinstance(step, Key) else form("index", _expr(step.index))
         for step in place.steps

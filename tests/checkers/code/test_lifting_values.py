@@ -11,7 +11,7 @@ from quorate.checkers.code.lifting.chain import RefinementChain
 from quorate.checkers.code.lifting.engine import TraceLifter
 from quorate.language import Node, Nodes, Spec, action, invariant, refines, require
 from quorate.language.instance import instantiate
-from quorate.language.retries import with_room
+from quorate.language.retries import with_capacity
 from quorate.traces.trace import Trace, TraceMeta
 
 
@@ -81,7 +81,7 @@ def test_plain_values_are_followed_while_their_room_grows():
         meta = TraceMeta("book", property="short", property_kind="always")
         return Trace(tuple(v.name for v in book.ir.variables), tuple(states), tuple(labels), meta)
 
-    lifting = TraceLifter(with_room(book, written), RefinementChain(desk, book, ["book"]))
+    lifting = TraceLifter(with_capacity(book, written), RefinementChain(desk, book, ["book"]))
     lifted = lifting.find(TraceMeta("desk"), max_states=100)
     assert not isinstance(lifted, str), lifted
     assert lifted.follows == tuple(step // 2 for step in range(19))

@@ -34,8 +34,8 @@ from quorate.language import (
     within,
 )
 from quorate.language.declare.temporal import left_out_of
-from quorate.language.evaluation.evaluator import Evaluator
-from quorate.language.ir.bounds import lifted
+from quorate.language.evaluation.evaluator import IREvaluator
+from quorate.language.ir.bounds import without_bounds
 from quorate.language.ir.verifier import verify
 from quorate.tests.reference_progress import Answer, Runs
 from quorate.tests.reference_search import reference_search
@@ -79,7 +79,7 @@ def test_both_bounds_agree_about_deadlocks_and_waits(by_within: bool, end: int, 
     for partial_order in (False, True):
         found = explore(instance, properties=[], deadlock=True, partial_order=partial_order)
         assert found.verdict is (Verdict.VIOLATED if stuck else Verdict.HOLDS)
-    unbounded = Evaluator(lifted(instance.ir), instance.universe)
+    unbounded = IREvaluator(without_bounds(instance.ir), instance.universe)
     assert len(reference_search(instance.reference(), unbounded=unbounded).deadlocks) == stuck
     if not stuck:
         found = explore(instance)

@@ -22,7 +22,7 @@ from quorate.language import (
     invariant,
     require,
 )
-from quorate.language.evaluation.evaluator import Evaluator
+from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.ir.nodes import Stmt
 from quorate.language.values.core import State
 from quorate.language.values.labels import Transition
@@ -66,7 +66,7 @@ class Walk(Spec):
         return all(self.steps[walker] == 2 for walker in self.resting)
 
 
-class Follower(Evaluator):
+class Follower(IREvaluator):
     """The dumb twin: writes down the first lines of the statements that a step runs."""
 
     counts: Counter[int]

@@ -19,7 +19,7 @@ from quorate.checkers.specs.symbolic.induction import prove
 from quorate.language import Instance, SpecErrors
 from quorate.language.ir.capacity import RoomLimitError
 from quorate.language.ir.nodes import Property
-from quorate.language.retries import with_room
+from quorate.language.retries import with_capacity
 from quorate.support.errors import UsageError
 from quorate.tests.depth import by_depth
 from quorate.tests.generated.dicts import dict_source
@@ -88,8 +88,10 @@ def test_engines_say_what_python_does(seed: int) -> None:
         return
     ACCEPTED[seed] = True
     try:
-        item = with_room(instance, lambda: lasting(instance))
-        found = with_room(instance, lambda: reference_search(instance.reference(), [item], MOST))
+        item = with_capacity(instance, lambda: lasting(instance))
+        found = with_capacity(
+            instance, lambda: reference_search(instance.reference(), [item], MOST)
+        )
     except RoomLimitError:
         return
     if instance.provisional:

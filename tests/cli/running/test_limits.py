@@ -9,7 +9,7 @@ import pytest
 
 from quorate.checkers.specs import capacity
 from quorate.checkers.specs.explorer import explore
-from quorate.language.ir.capacity import OutOfRoom, Room
+from quorate.language.ir.capacity import Capacity, OutOfCapacity
 from quorate.tests.generated.sources import instance_of
 
 SPEC = """
@@ -151,7 +151,7 @@ def test_attempts_with_more_room_share_the_time_limit(monkeypatch) -> None:
     def engine(instance, time_limit):
         given.append(time_limit)
         if len(given) == 1:
-            raise OutOfRoom(Room(4, "list"), 5)
+            raise OutOfCapacity(Capacity(4, "list"), 5)
         return explore(instance, properties=())
 
     engine(instance_of(SPEC), time_limit=100)

@@ -12,12 +12,12 @@ from quorate.language.ir.types import (
     EnumType,
     IntType,
     MapType,
+    NodeSort,
     NodeType,
     OptionType,
     RecordType,
     SeqType,
     SetType,
-    Sort,
     Type,
     UnionType,
     cardinality,
@@ -60,7 +60,7 @@ class Choice:
 class Pool:
     """The types that a spec's values have. `scalars` are small enough to enumerate."""
 
-    sorts: tuple[Sort, ...]
+    sorts: tuple[NodeSort, ...]
     scalars: tuple[Type, ...]
     collections: tuple[Type, ...]
 
@@ -76,8 +76,8 @@ class Pool:
 
 def draw_pool(choice: Choice) -> Pool:
     """One of each kind of type at least, small and different from spec to spec."""
-    peers = Sort("peers", 1 + choice.below(3))
-    ranks = Sort("ranks", 1 + choice.below(2), ordered=True)
+    peers = NodeSort("peers", 1 + choice.below(3))
+    ranks = NodeSort("ranks", 1 + choice.below(2), ordered=True)
     colour = EnumType("Colour", ("RED", "GREEN", "BLUE")[: 2 + choice.below(2)])
     low = -choice.below(3)
     small = IntType(low, low + 1 + choice.below(3))
@@ -90,7 +90,9 @@ def draw_pool(choice: Choice) -> Pool:
     return Pool((peers, ranks), scalars, tuple(_collections(choice, scalars)))
 
 
-def _records(choice: Choice, basic: list[Type], peers: Sort, small: IntType) -> list[RecordType]:
+def _records(
+    choice: Choice, basic: list[Type], peers: NodeSort, small: IntType
+) -> list[RecordType]:
     word = (("flag", choice.pick(basic)), ("maybe", OptionType(choice.pick(basic))))
     return [
         RecordType("Ack", ()),

@@ -17,10 +17,10 @@ from quorate.harness.sessions import (
     UnorderedNetwork,
 )
 from quorate.language import Node
-from quorate.language.ir.types import Sort
+from quorate.language.ir.types import NodeSort
 from quorate.language.values.core import FrozenBag
 
-SITES = Sort("sites", 2)
+SITES = NodeSort("sites", 2)
 A, B = (Node(SITES, index) for index in range(2))
 FROM_A = {"sender": A, "to": B}
 

@@ -13,7 +13,7 @@ from quorate.cli.catalog import registry
 from quorate.harness.adapter import StepRefused
 from quorate.harness.replay import replay
 from quorate.language import Instance
-from quorate.language.evaluation.evaluator import Evaluator
+from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.ir.nodes import Const, Fairness, Kind, Property, PropertyKind
 from quorate.language.ir.types import BOOL
 from quorate.language.values.labels import Label
@@ -122,7 +122,7 @@ def test_the_heartbeat_timer_is_a_step_of_the_spec_for_each_peer(heartbeats, out
     never = Property("never", PropertyKind.EVENTUALLY, Const(BOOL, False), fairness=("fair",))
     fair = Fairness("fair", False, deliveries, None)
     ir = replace(instance.ir, fairness=(fair,), properties=(never,))
-    spec = Evaluator(ir, instance.universe)
+    spec = IREvaluator(ir, instance.universe)
     states, labels, kind = [*spec.initial_states()], [], Kind.TIMEOUT
     while step := next((s for s in spec.successors(states[-1]) if s.label.kind is kind), None):
         states, labels, kind = [*states, step.target], [*labels, step.label], Kind.DELIVER

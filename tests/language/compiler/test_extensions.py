@@ -9,7 +9,7 @@ import pytest
 
 from quorate.cli.catalog.registry import manifests
 from quorate.language import SpecErrors
-from quorate.language.base.hooks import Hook, load
+from quorate.language.base.hooks import ExtensionHook, load
 from quorate.language.compiler import extensions
 from quorate.language.compiler.core import construct
 from quorate.language.compiler.dispatch import hooks, registry, tables
@@ -26,8 +26,10 @@ NAMES = [
     *(one.name for one in pkgutil.iter_modules(extensions.__path__) if one.name != "library"),
     *(f"library.{one.name}" for one in pkgutil.iter_modules(library.__path__)),
 ]
-HOOKS = [one for one in (*vars(hooks).values(), *vars(rewrites).values()) if type(one) is Hook]
-TABLES = [one for one in vars(tables).values() if type(one) is registry.Table]
+HOOKS = [
+    one for one in (*vars(hooks).values(), *vars(rewrites).values()) if type(one) is ExtensionHook
+]
+TABLES = [one for one in vars(tables).values() if type(one) is registry.HandlerTable]
 
 LOADED = f"""
 import sys
@@ -92,7 +94,7 @@ def test_a_translation_cannot_depend_on_the_extensions_that_earlier_ones_have_lo
     for table in TABLES:
         for key in list(table):
             extension = home(table.get(key))
-            made_by_one = key in (nodes.KnownName, nodes.TooDeep)
+            made_by_one = key in (nodes.KnownName, nodes.RecursionCutoff)
             own_syntax = isinstance(key, type) and (home(key) or made_by_one)
             assert extension in (None, registry.claimant(key)) or own_syntax, key
 
@@ -106,7 +108,7 @@ def test_a_construct_is_refused_without_its_extension(monkeypatch):
 
 
 def test_a_built_in_function_is_one_entry_for_each_signature(monkeypatch):
-    monkeypatch.setattr(signatures, "FUNCTIONS", table := registry.Table())
+    monkeypatch.setattr(signatures, "FUNCTIONS", table := registry.HandlerTable())
     monkeypatch.setattr(signatures, "_OVERLOADS", type(signatures._OVERLOADS)(dict))
     signatures.primitive(math.ulp, IntType)(lambda body, node, x: construct.integer(41))
     signatures.primitive(math.ulp, SetType)(lambda body, node, x: construct.integer(42))

@@ -7,9 +7,9 @@ import pytest
 from quorate.checkers.result import Verdict
 from quorate.checkers.specs.explorer import explore
 from quorate.language import Instance, SpecErrors
-from quorate.language.retries import with_room
+from quorate.language.retries import with_capacity
 from quorate.language.tla.layout import lines
-from quorate.language.tla.terms import Call, Name
+from quorate.language.tla.terms import TlaCall, TlaName
 from quorate.tests.generated.plain_lists import assert_as_python, instance
 from quorate.tests.generated.sources import instance_of
 from quorate.tests.reference_search import reference_search
@@ -75,7 +75,7 @@ def spec(variables: str, step: str) -> Instance:
 
 def reached(made: Instance) -> set[str]:
     """The values of the first variable, on which the reference and the evaluator agree."""
-    found = with_room(made, lambda: reference_search(made.reference()).states)
+    found = with_capacity(made, lambda: reference_search(made.reference()).states)
     assert set(found) == set(reference_search(made.evaluator()).states)
     return {str(state[0]) for state in found}
 
@@ -152,7 +152,9 @@ def test_assert_never_is_a_claim() -> None:
 @pytest.mark.parametrize("part", ["a ", "well-", "x"])
 def test_the_export_keeps_a_long_string_on_one_line(part: str) -> None:
     text = f'"{part * 99}"'
-    assert any(text in line for line in lines(Call("Assert", (Name("FALSE"), Name(text))), 60))
+    assert any(
+        text in line for line in lines(TlaCall("Assert", (TlaName("FALSE"), TlaName(text))), 60)
+    )
 
 
 def test_a_parameter_runs_over_a_constant_range() -> None:

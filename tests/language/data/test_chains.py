@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from quorate.language import SpecErrors
-from quorate.language.ir.capacity import OutOfRoom, RoomLimitError
+from quorate.language.ir.capacity import OutOfCapacity, RoomLimitError
 from quorate.language.ir.verifier import verify
 from quorate.tests.generated.chains import step
 from quorate.tests.generated.sources import instance_of
@@ -62,7 +62,7 @@ def test_generated_steps_on_chains_are_those_of_cpython(seed: int) -> None:
     while True:
         try:
             return require_agreement(made)
-        except OutOfRoom as short:
+        except OutOfCapacity as short:
             made.grow(short)
 
 
@@ -73,7 +73,7 @@ def test_a_chain_gets_room_up_to_the_limit(semantics: str) -> None:
     while True:
         try:
             state = next(iter(getattr(made, semantics)().successors(state))).target
-        except OutOfRoom as short:
+        except OutOfCapacity as short:
             try:
                 made.grow(short)
             except RoomLimitError:

@@ -17,7 +17,7 @@ from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.text.printer import print_ir
 from quorate.language.ir.types import BOOL, IntType, OptionType
 from quorate.language.symmetry.order_dependence import dependences
-from quorate.language.tla.module import Checked, write_module
+from quorate.language.tla.module import TlcChecks, write_module
 from quorate.language.values.core import order_key
 from quorate.language.values.domains import values_of
 from quorate.tests.generated.sources import instance_of
@@ -118,5 +118,5 @@ def test_dicts_keep_symmetry_unless_the_order_may_show(old: str, new: str, symme
 @pytest.mark.parametrize("source", [CLOCKS, JOBS.replace("= {}", "= each(None)")], ids=range(2))
 def test_tlc_counts_the_same(source: str) -> None:
     made = instance_of(source)
-    counts = tlc.counted_by_tlc(write_module(made.ir, Checked(())), tlc.tlc_command(), 600)
+    counts = tlc.counted_by_tlc(write_module(made.ir, TlcChecks(())), tlc.tlc_command(), 600)
     assert counts[0] == reference_search(made.evaluator()).distinct

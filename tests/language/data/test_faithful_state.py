@@ -7,7 +7,7 @@ from textwrap import indent
 import pytest
 
 from quorate.language import Instance, SpecErrors
-from quorate.language.retries import with_room
+from quorate.language.retries import with_capacity
 from quorate.support.errors import UsageError
 from quorate.tests.generated.sources import instance_of
 
@@ -35,7 +35,7 @@ def made(members: str, body: str = "pass", before: str = "", **given: int) -> In
 
 def differs(instance: Instance) -> bool:
     reference = instance.reference()
-    with_room(instance, lambda: instance.reference().successors(*reference.initial_states()))
+    with_capacity(instance, lambda: instance.reference().successors(*reference.initial_states()))
     return bool(instance.difference)
 
 

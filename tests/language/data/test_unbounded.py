@@ -14,7 +14,7 @@ from quorate.checkers.specs.symbolic import bmc, induction
 from quorate.language import Instance, SpecErrors
 from quorate.language.ir import capacity
 from quorate.language.ir.verifier import verify
-from quorate.language.retries import with_room
+from quorate.language.retries import with_capacity
 from quorate.language.values.labels import Trap
 from quorate.tests.generated.sources import instance_of
 
@@ -66,7 +66,7 @@ def test_arithmetic_is_that_of_python(text: str, kind: str) -> None:
     state = f"out: int = 0\na: {kind} = 0\nb: {kind} = 0"
     made = instance(state, f"a = self.a\nb = self.b\nself.out = {text}")
     for a, b in [(-9, -4), (-1, 8), (0, 0), (7, -9), (6, 3)]:
-        (step,) = with_room(made, lambda a=a, b=b: made.evaluator().successors((0, a, b)))
+        (step,) = with_capacity(made, lambda a=a, b=b: made.evaluator().successors((0, a, b)))
         assert step.target[0] == eval(text, {"a": a, "b": b})
 
 

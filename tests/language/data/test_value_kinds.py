@@ -14,8 +14,8 @@ from quorate.checkers.specs.explorer import explore
 from quorate.language import Instance, SpecErrors, string_survey
 from quorate.language.compiler.extensions import tabulation
 from quorate.language.evaluation.traps import ARGUMENTS, NO_METHOD, OTHER_TYPE
-from quorate.language.ir.capacity import OutOfRoom, Strings
-from quorate.language.retries import with_room
+from quorate.language.ir.capacity import OutOfCapacity, StringFact
+from quorate.language.retries import with_capacity
 from quorate.language.values.labels import Trap
 from quorate.tests.generated.plain_lists import ACTION, assert_twin_agrees, first_steps
 from quorate.tests.generated.sources import instance_of
@@ -124,7 +124,7 @@ def assert_kind_agrees(made: Instance) -> None:
     """The steps do what plain Python does, and their values survive a trace file and a log."""
     try:
         assert_twin_agrees(made)
-    except OutOfRoom as short:
+    except OutOfCapacity as short:
         made.grow(short)
         return assert_kind_agrees(made)
     (start,), steps = made.reference().initial_states(), CompiledActions(made.ir, made.universe)
@@ -206,7 +206,7 @@ def test_a_loop_that_fills_an_ordered_dict_is_not_symmetric() -> None:
 
 def test_edited_text_is_learnt_in_one_go() -> None:
     made = spec("str = 'ab'", "require(len(V) < 4); V = V[:i] + 'k' + V[i:]; assert V != 'kabk'")
-    with pytest.raises(OutOfRoom) as short:
+    with pytest.raises(OutOfCapacity) as short:
         first_steps(made.evaluator())
     made.grow(short.value)
     assert "akkb" in getattr(made.ir.variable("v").type, "members", ())
@@ -225,5 +225,5 @@ def test_text_beyond_the_survey_needs_no_full_table(monkeypatch: pytest.MonkeyPa
             states = {step.target for one in states for step in reference.successors(one)}
         return {one[made.ir.variables.index(made.ir.variable("v"))] for one in states}
 
-    assert with_room(made, texts) == {"kkab", "kakb", "kabk", "akkb", "akbk", "abkk"}
-    assert Strings.JOINED not in made.shape.resolver.rooms.sizes
+    assert with_capacity(made, texts) == {"kkab", "kakb", "kabk", "akkb", "akbk", "abkk"}
+    assert StringFact.JOINED not in made.shape.resolver.capacities.sizes

@@ -28,7 +28,7 @@ from quorate.language import (
     within,
 )
 from quorate.language.base.diagnostics import SpecErrors
-from quorate.language.evaluation.expressions import Expressions, Frame
+from quorate.language.evaluation.expressions import EvaluationFrame, ExpressionEvaluator
 from quorate.language.ir.nodes import Fairness
 from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.text.printer import print_ir
@@ -146,12 +146,12 @@ def test_the_text_of_the_ir_keeps_everything():
 @pytest.mark.parametrize(("spec", "waiting"), [(Lock, 36), (Other, 54)])
 def test_cases_and_the_evaluator_agree_with_cpython(spec, waiting):
     instance = instantiate(spec)
-    value = Expressions(instance.universe).value
+    value = ExpressionEvaluator(instance.universe).value
     cases = progress.cases(instance.ir.properties[1], instance.universe)
     for semantics in (instance.reference(), instance.evaluator()):
         asked = []
         for state, (arguments, goal, when) in product(STATES, cases):
-            frame = Frame({"phase": state[0], "crashed": state[1]}, None, {})
+            frame = EvaluationFrame({"phase": state[0], "crashed": state[1]}, None, {})
             assert semantics.holds("served", state, arguments=arguments) == value(goal, frame)
             asked.append(semantics.demands("served", state, arguments=arguments))
             assert asked[-1] == value(when, frame)

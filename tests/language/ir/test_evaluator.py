@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from quorate.language.evaluation.evaluator import Evaluator
+from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.ir.nodes import Kind, TrapKind
 from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.types import (
@@ -14,11 +14,11 @@ from quorate.language.ir.types import (
     BagType,
     IntType,
     MapType,
+    NodeSort,
     OptionType,
     RecordType,
     SeqType,
     SetType,
-    Sort,
     Type,
     UnionType,
     cardinality,
@@ -38,7 +38,7 @@ DECLARATIONS = """
   (record Word (flag bool))
   (record Pair (left (int 0 3)) (right (int 0 3)))
 """
-PEERS = [Node(Sort("peers", 3), index) for index in range(3)]
+PEERS = [Node(NodeSort("peers", 3), index) for index in range(3)]
 SEQ = "(seq :(seq (int 0 9) 4) 5 6 7)"
 BAG = "(bag :(bag (int 0 9) 3) 5 5 6)"
 MAP = "(fold.map ((k (domain :(set (int 0 2))))) (mul k 2))"
@@ -50,10 +50,10 @@ TOTAL = f"""
 PING = "(coerce :(union Ack Ping) (record :Ack))"
 
 
-def evaluator(*declarations: str) -> Evaluator:
+def evaluator(*declarations: str) -> IREvaluator:
     spec = parse_ir(f"(spec s {DECLARATIONS} {' '.join(declarations)})")
     assert list(map(str, verify(spec))) == []
-    return Evaluator(spec)
+    return IREvaluator(spec)
 
 
 def value(expr: str, kind: str | None = None) -> Any:

@@ -10,7 +10,7 @@ from functools import cache
 
 import pytest
 
-from quorate.language.evaluation.evaluator import Evaluator
+from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.ir import nodes, types
 from quorate.language.ir.nodes import Change, Fold, Op, PropertyKind, SpecIR, TrapKind
 from quorate.tests.generated.ir.specs import random_spec
@@ -63,7 +63,7 @@ def test_the_same_seed_gives_the_same_spec() -> None:
 
 
 def explored(spec: SpecIR) -> tuple[int, TrapKind | None]:
-    found = reference_search(Evaluator(spec), spec.properties, max_states=40)
+    found = reference_search(IREvaluator(spec), spec.properties, max_states=40)
     return found.distinct, None if found.trap is None else found.trap.kind
 
 

@@ -37,11 +37,11 @@ from quorate.language.ir.types import (
     BOOL,
     EnumType,
     IntType,
+    NodeSort,
     NodeType,
     OptionType,
     RecordType,
     SetType,
-    Sort,
     Type,
     UnionType,
 )
@@ -61,7 +61,7 @@ BASE = parse_ir("""
   (action act internal ((who (node peers))) (add! self.seen who))
   (property fine always #true))
 """)
-PEER = NodeType(Sort("peers", 2))
+PEER = NodeType(NodeSort("peers", 2))
 WHO = Local(PEER, "who")
 FLAG = Path("flag", (), BOOL)
 
@@ -133,14 +133,14 @@ BROKEN: dict[str, tuple[SpecIR, str]] = {
         "two parameters are called 'who'",
     ),
     "1: two sorts of a name": (
-        replace(BASE, sorts=(*BASE.sorts, Sort("peers", 5))),
+        replace(BASE, sorts=(*BASE.sorts, NodeSort("peers", 5))),
         "two sorts are called 'peers'",
     ),
     "2: two definitions of a record": (
         with_variable_type(RecordType("A", (("x", RecordType("A", ())),))),
         "two types are called 'A'",
     ),
-    "2: an unknown sort": (with_variable_type(NodeType(Sort("peers", 9))), "not a sort"),
+    "2: an unknown sort": (with_variable_type(NodeType(NodeSort("peers", 9))), "not a sort"),
     "2: an interval upside down": (with_variable_type(IntType(3, 0)), "not an integer interval"),
     "2: an option of an option": (
         with_variable_type(OptionType(OptionType(BOOL))),
@@ -314,7 +314,7 @@ def test_refinements() -> None:
     bad = replace(item.abstract, actions=item.abstract.actions * 2)
     message = messages(replace(REFINED, refinements=(replace(item, abstract=bad),)))
     assert "refinement count: spec abstract: two actions" in message
-    strange = replace(item.abstract, sorts=(Sort("others", 1),))
+    strange = replace(item.abstract, sorts=(NodeSort("others", 1),))
     message = messages(replace(REFINED, refinements=(replace(item, abstract=strange),)))
     assert "nodes of its own: 'others'" in message
 

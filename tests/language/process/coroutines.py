@@ -12,8 +12,8 @@ from collections import defaultdict
 from collections.abc import Mapping
 from itertools import product
 
-from quorate.language.base.failures import Disabled
-from quorate.language.declare.declarations import Run, require, running
+from quorate.language.base.failures import ActionDisabled
+from quorate.language.declare.declarations import StepContext, require, running
 from quorate.language.values.labels import Trap
 
 FAILS = "fails"
@@ -70,7 +70,7 @@ class World:
         if self.coroutines[who].cr_frame is None or (
             waiting and waiting.until and not waiting.until()
         ):
-            raise Disabled
+            raise ActionDisabled
         with contextlib.suppress(StopIteration):
             self.points[who] = self.coroutines[who].send(None)
 
@@ -111,13 +111,13 @@ def real_graph(make, instances, primed, variables):
                         require(False)
                     return among[left.pop(0)]
 
-                with running(run := Run(choose)):
+                with running(run := StepContext(choose)):
                     try:
                         world.step(who)
                     finally:
                         require(not run.stopped)  # A `finally` that waits cannot undo a guard.
             return world.visible(), world.whole(), []
-        except Disabled:
+        except ActionDisabled:
             return None, None, options
         except Exception:  # noqa: BLE001 - the spec's own failure
             return FAILS, None, []

@@ -10,7 +10,7 @@ import pytest
 from quorate.benchmarks import tlc
 from quorate.checkers.specs.explorer import explore
 from quorate.language import instantiate
-from quorate.language.tla.module import Checked, write_module
+from quorate.language.tla.module import TlcChecks, write_module
 from quorate.tests.depth import when_deep
 from quorate.tests.language.process.locks import Bakery, FastMutex, Peterson
 
@@ -53,5 +53,5 @@ def test_tlc_counts_so_on_the_pluscal(spec, parameters, counts, tmp_path):
 @pytest.mark.skipif(not COMMAND, reason=tlc.HOW)
 @pytest.mark.parametrize(("spec", "parameters", "counts"), SMALL)
 def test_tlc_counts_so_on_the_export(spec, parameters, counts):
-    module = write_module(instantiate(spec, parameters).ir, Checked(["exclusive"]))
+    module = write_module(instantiate(spec, parameters).ir, TlcChecks(["exclusive"]))
     assert tlc.counted_by_tlc(module, COMMAND, 600) == counts

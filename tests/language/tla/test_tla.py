@@ -36,9 +36,9 @@ from quorate.language import (
     require,
 )
 from quorate.language import Node as Member
-from quorate.language.evaluation.evaluator import Evaluator
+from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.ir.text.parser import parse_ir
-from quorate.language.tla.module import Checked, Module, write_module
+from quorate.language.tla.module import TlaModule, TlcChecks, write_module
 from quorate.support.errors import UsageError
 from quorate.tests.depth import by_depth
 from quorate.tests.generated.ir.specs import random_spec
@@ -77,10 +77,10 @@ COUNTER = """
 """
 
 
-def module(body: str = "", predicate: str = "#true") -> Module:
+def module(body: str = "", predicate: str = "#true") -> TlaModule:
     """The module of a small spec with this body of an action, and this predicate."""
     text = COUNTER.format(body=body, predicate=predicate)
-    return write_module(parse_ir(text), Checked(("P",)))
+    return write_module(parse_ir(text), TlcChecks(("P",)))
 
 
 def definition(text: str, name: str) -> str:
@@ -92,7 +92,7 @@ def definition(text: str, name: str) -> str:
 @pytest.mark.parametrize("name", CASES)
 def test_modules_are_as_recorded(name: str, request: pytest.FixtureRequest) -> None:
     ir = CASES[name].ir
-    made = write_module(ir, Checked([item.name for item in ir.properties], symmetry=True))
+    made = write_module(ir, TlcChecks([item.name for item in ir.properties], symmetry=True))
     for text, suffix in ((made.text, "tla"), (made.configuration, "cfg")):
         path = GOLDEN / f"{name}.{suffix}"
         if request.config.getoption("--update"):
@@ -220,7 +220,7 @@ class Rounds(Spec):
 
 
 def test_only_a_truth_is_compared_with_true() -> None:
-    made = write_module(instantiate(Rounds, {"nodes": 2}).ir, Checked(()))
+    made = write_module(instantiate(Rounds, {"nodes": 2}).ir, TlcChecks(()))
     assert "= TRUE" not in definition(made.text, "send")
     assert "] = TRUE" not in definition(made.text, "flip")
 
@@ -234,7 +234,7 @@ class Ticks(Spec):
 
 
 def test_no_string_has_a_backtick() -> None:
-    made = write_module(instantiate(Ticks, {}).ir, Checked(()))
+    made = write_module(instantiate(Ticks, {}).ir, TlcChecks(()))
     assert "Assert(" in made.text
     assert "`" not in made.text
 
@@ -260,7 +260,7 @@ ODD = """
 
 
 def test_no_name_or_number_means_something_else_there() -> None:
-    made = write_module(parse_ir(ODD), Checked(("SYMMETRY",)))
+    made = write_module(parse_ir(ODD), TlcChecks(("SYMMETRY",)))
     assert made.name == "Sequences_2"  # the tools would read theirs, or this one as theirs
     assert "CONSTANTS VIEW_2" in made.text
     assert "VARIABLES INIT_2, last, Head_2, WF, fair, x_WF_2, pair" in made.text
@@ -287,7 +287,7 @@ def test_a_bound_name_is_not_that_of_a_later_definition() -> None:
       (variable n (int 0 1) 0)
       (action act internal ((level IN)) (choose (IN (range 0 2))) (assign self.n IN)))
     """
-    made = write_module(parse_ir(text), Checked(()))
+    made = write_module(parse_ir(text), TlcChecks(()))
     assert definition(made.text, "IN_2") == '{"LOW", "HIGH"}'  # for the parameters in Next
     assert definition(made.text, "act") == "\\E IN_3 \\in 0 .. 1 : n' = IN_3"
 
@@ -302,7 +302,7 @@ def test_a_step_property_does_not_begin_as_a_function() -> None:
     text = COUNTER.format(body="", predicate="#true").replace(
         "(property P always #true)", "(property P step (contains self.log self.n))"
     )
-    made = write_module(parse_ir(text), Checked(("P",)))
+    made = write_module(parse_ir(text), TlcChecks(("P",)))
     assert definition(made.text, "P") == "[][(n \\in Range(log))]_vars"
 
 
@@ -329,11 +329,11 @@ def syntax_errors(text: str) -> list[str]:
     return list(errors(parser.parse(text.encode()).root_node))
 
 
-def exported(name: str) -> Module:
+def exported(name: str) -> TlaModule:
     model = find(name)
     settings = settle(model)
     ir = build(model, settings.parameters, settings.flaws).ir
-    return write_module(ir, Checked(()))
+    return write_module(ir, TlcChecks(()))
 
 
 @pytest.mark.parametrize("name", MODELS)
@@ -357,7 +357,7 @@ def test_a_module_is_the_same_in_every_process(tmp_path: Path) -> None:
 def test_the_syntax_of_anything_is_right() -> None:
     for seed in range(8):
         try:
-            made = write_module(random_spec(seed, fuel=120), Checked(()))
+            made = write_module(random_spec(seed, fuel=120), TlcChecks(()))
         except UsageError as error:
             assert "`choose` in a loop" in str(error)  # noqa: PT017 - one refusal is known
             continue
@@ -388,15 +388,15 @@ def test_tlc_counts_the_same_for_anything() -> None:
     assert command is not None
     rounds = instantiate(Rounds, {"nodes": 2})
     found = reference_search(rounds.evaluator())
-    made = write_module(rounds.ir, Checked(()))
+    made = write_module(rounds.ir, TlcChecks(()))
     assert tlc.counted_by_tlc(made, command, 600)[:2] == (found.distinct, found.generated)
     compared = 0
     for seed in range(60):
         ir = random_spec(seed)
-        found = reference_search(Evaluator(ir), max_states=100)
+        found = reference_search(IREvaluator(ir), max_states=100)
         if found.trap is None and found.complete and found.distinct > 2:
             try:
-                made = write_module(ir, Checked(()))
+                made = write_module(ir, TlcChecks(()))
             except UsageError:
                 continue
             assert tlc.counted_by_tlc(made, command, 600)[:2] == (found.distinct, found.generated)

@@ -19,7 +19,7 @@ import pytest
 from quorate.benchmarks import tlc
 from quorate.checkers.result import Verdict
 from quorate.checkers.specs.explorer import explore
-from quorate.language.evaluation.expressions import Expressions, Frame
+from quorate.language.evaluation.expressions import EvaluationFrame, ExpressionEvaluator
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import (
     Action,
@@ -36,7 +36,7 @@ from quorate.language.ir.nodes import (
 )
 from quorate.language.ir.signatures import IllTypedError
 from quorate.language.ir.types import BOOL, IntType, SetType
-from quorate.language.tla.module import Checked, write_module
+from quorate.language.tla.module import TlcChecks, write_module
 from quorate.language.values.labels import Trapped
 from quorate.language.values.universe import Universe
 from quorate.tests.generated.ir.expressions import natural
@@ -99,7 +99,9 @@ def drawn(seed: int) -> tuple[Expr, dict[str, int]]:
 def meant(expr: Expr, values: Mapping[str, int]) -> int | None:
     """The value that the spec gives it; None where there is none, as for a division by zero."""
     try:
-        value: int = Expressions(Universe({}, {}, {})).value(expr, Frame(dict(values), None, {}))
+        value: int = ExpressionEvaluator(Universe({}, {}, {})).value(
+            expr, EvaluationFrame(dict(values), None, {})
+        )
     except Trapped:
         return None
     return value
@@ -110,7 +112,7 @@ def exported(expr: Expr) -> str:
     zero = Const(IntType(0, 0), 0)
     claim = Property("P", PropertyKind.ALWAYS, natural(Op.EQ, expr, zero))
     variables = tuple(Variable(name, SMALL, zero) for name in NAMES)
-    return write_module(SpecIR("Sums", (), variables, (), properties=(claim,)), Checked(())).text
+    return write_module(SpecIR("Sums", (), variables, (), properties=(claim,)), TlcChecks(())).text
 
 
 # -- the parser -----------------------------------------------------------------------------------

@@ -13,7 +13,7 @@ from quorate.cli.catalog.registry import find
 from quorate.cli.catalog.settings import settle
 from quorate.cli.commands.export import export_model
 from quorate.language.tla import enabled_values
-from quorate.language.tla.module import Checked, Module, write_module
+from quorate.language.tla.module import TlaModule, TlcChecks, write_module
 from quorate.tests.generated.ir.progress import HEAD, progress_instance
 from quorate.tests.generated.sources import instance_of
 from quorate.tests.reference_progress import Answer, Runs
@@ -60,8 +60,8 @@ POST = f"""{HEAD}
 """
 
 
-def post(*checked: str) -> Module:
-    return write_module(instance_of(POST).ir, Checked(checked, symmetry=True))
+def post(*checked: str) -> TlaModule:
+    return write_module(instance_of(POST).ir, TlcChecks(checked, symmetry=True))
 
 
 def test_fairness_and_claims_read_as_one_would_write_them() -> None:
@@ -114,7 +114,7 @@ def test_an_incomplete_list_of_values_is_said(monkeypatch: pytest.MonkeyPatch) -
 @pytest.mark.parametrize("seed", range(4))
 def test_the_syntax_of_generated_claims_is_right(seed: int) -> None:
     ir = progress_instance(seed, claims=12).ir
-    assert syntax_errors(write_module(ir, Checked([p.name for p in ir.properties])).text) == []
+    assert syntax_errors(write_module(ir, TlcChecks([p.name for p in ir.properties])).text) == []
 
 
 def test_only_the_same_verdict_counts_as_agreement() -> None:
@@ -136,7 +136,7 @@ def test_tlc_judges_generated_claims_as_the_twin_does(seed: int) -> None:
     answers = Runs(instance).answers()
 
     def holds(*names: str) -> bool:
-        module = write_module(instance.ir, Checked(names, symmetry=True))
+        module = write_module(instance.ir, TlcChecks(names, symmetry=True))
         return tlc.progress_by_tlc(module, tlc.tlc_command() or [], 60)
 
     assert holds(*(name for name in answers if answers[name] in (Answer.HOLDS, Answer.EMPTY)))

@@ -11,7 +11,7 @@ from quorate.checkers.specs.explorer import explore
 from quorate.cli.catalog import registry
 from quorate.cli.catalog.manifest import InstanceEntry
 from quorate.language import action, instantiate, require
-from quorate.language.base.failures import Disabled
+from quorate.language.base.failures import ActionDisabled
 from quorate.models.leader_election.ring import Message, Process, RingLeaderElection
 
 MODEL = registry.find("ring-leader-election")
@@ -66,7 +66,7 @@ def test_a_lower_number_goes_no_further_and_an_own_one_is_not_passed_on() -> Non
     spec, (a, b, c) = ring(4, 7, 5)
     spec.start_election(a, b)
     for refused in (spec.pass_on, lambda message, _: spec.win(message)):
-        with pytest.raises(Disabled):
+        with pytest.raises(ActionDisabled):
             refused(Message(4, b), c)
 
 

@@ -7,7 +7,7 @@ from quorate.checkers.result import Verdict
 from quorate.checkers.specs.explorer import explore
 from quorate.invariants.chubby import served
 from quorate.language import deliver, instantiate, request, require, timeout, weak_fairness
-from quorate.language.tla.module import Checked, write_module
+from quorate.language.tla.module import TlcChecks, write_module
 from quorate.models.locks.chubby import Chubby
 from quorate.models.locks.service import Client
 
@@ -58,5 +58,7 @@ def test_waiters_are_served_if_holders_release(spec, holds):
 @pytest.mark.skipif(tlc.tlc_command() is None, reason=tlc.HOW)
 @CASES
 def test_tlc_agrees(spec, holds):
-    module = write_module(instantiate(spec, SIZES, (), {"served": served}).ir, Checked(["served"]))
+    module = write_module(
+        instantiate(spec, SIZES, (), {"served": served}).ir, TlcChecks(["served"])
+    )
     assert tlc.progress_by_tlc(module, tlc.tlc_command(), 300) is holds

@@ -8,7 +8,7 @@ from quorate.checkers.specs.explorer import explore
 from quorate.cli.catalog import registry
 from quorate.cli.catalog.manifest import InstanceEntry
 from quorate.cli.running.instances import build
-from quorate.language.base.failures import Disabled
+from quorate.language.base.failures import ActionDisabled
 from quorate.models.locks.distributed import DistributedLock, Locked, Transfer
 
 MODEL = registry.find("distributed-lock")
@@ -42,9 +42,9 @@ def test_the_lock_goes_round_and_an_old_transfer_is_refused() -> None:
     assert not any(spec.held.values())
     spec.accept(Transfer(1, b))
     spec.grant(b, a, 3)
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.accept(Transfer(1, b))
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.grant(b, a, 3)
     spec.accept(Transfer(3, a))
     assert (spec.held[a], spec.held[b]) == (True, False)

@@ -10,7 +10,7 @@ import pytest
 from quorate.checkers.specs.explorer import explore
 from quorate.cli.catalog import registry
 from quorate.language import deliver, instantiate, request, require
-from quorate.language.base.failures import Disabled
+from quorate.language.base.failures import ActionDisabled
 from quorate.models.locks.service import Client, Lease, LockService, Release, Write
 
 MODEL = registry.find("lock-service")
@@ -76,17 +76,17 @@ def test_the_storage_refuses_an_old_token_and_the_service_an_old_release() -> No
     spec.grant(a, 1)
     spec.receive_lease(Lease(1, a))
     spec.write(a)
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.grant(b, 2)
     spec.expire(Lease(1, a))
     spec.grant(b, 2)
     spec.receive_lease(Lease(2, b))
     spec.write(b)
     spec.accept_write(Write(2, b))
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.accept_write(Write(1, a))
     spec.release(a)
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.receive_release(Release(1, a))
     assert (spec.accepted, spec.last, spec.locked) == ({Write(2, b)}, 2, True)
 

@@ -9,7 +9,7 @@ import pytest
 
 from quorate.invariants.raft import committed_on_majority, leader_completeness
 from quorate.language import Node
-from quorate.language.base.failures import Disabled
+from quorate.language.base.failures import ActionDisabled
 from quorate.models.raft.spec import (
     AppendEntries,
     AppendEntriesReply,
@@ -101,7 +101,7 @@ def test_a_crash_leaves_what_is_durable() -> None:
     elect(spec, a, b)
     spec.client_request(a, next(iter(spec.values)))
     spec.crash_node(a)
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.send_heartbeat(a, b)
     spec.restart_node(a)
     assert (spec.current_term[a], spec.voted_for[a], len(spec.log[a])) == (1, a, 1)
@@ -121,19 +121,19 @@ def test_where_only_acknowledgements_are_late_nothing_begins_before_the_rest_arr
         lambda: spec.send_heartbeat(a, c),
     ]
     for begin in beginnings:
-        with pytest.raises(Disabled):
+        with pytest.raises(ActionDisabled):
             begin()
     spec.receive_append_entries(in_flight(spec.network, AppendEntries, b))
     late = in_flight(spec.network, AppendEntriesReply, a)
     spec.time_out(c)
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.receive_append_entries_reply(late)
 
 
 def test_a_full_network_sends_nothing_new() -> None:
     spec, (a, b, _) = cluster(max_messages=2)
     spec.time_out(a)
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.time_out(b)
 
 

@@ -11,7 +11,7 @@ from quorate.checkers.specs.explorer import explore
 from quorate.cli.catalog import registry
 from quorate.cli.running.instances import build
 from quorate.language import Node, deliver, instantiate, require
-from quorate.language.base.failures import Disabled
+from quorate.language.base.failures import ActionDisabled
 from quorate.models.raft.election import Leader, RaftElection, Term, Vote
 
 MODEL = registry.find("raft-election")
@@ -47,15 +47,15 @@ def test_a_majority_elects_and_nobody_votes_twice() -> None:
     a, b, c = spec.servers
     spec.time_out(a, 1)
     spec.time_out(b, 1)
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.become_leader(a)
     spec.vote(c, a, 1)
     spec.restart_server(c)
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.vote(c, b, 1)
     spec.become_leader(a)
     assert spec.leaders == {Leader(1, a)}
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.become_leader(b)
     spec.time_out(b, 2)
     spec.see_term(c, 2)

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from quorate.language import Node
-from quorate.language.base.failures import Disabled
+from quorate.language.base.failures import ActionDisabled
 from quorate.models.raft.full import RaftFull
 from quorate.models.raft.membership import Membership
 from quorate.models.raft.reads import Call, Confirmation, Reads
@@ -96,7 +96,7 @@ def test_a_restart_knows_what_its_snapshot_has_executed() -> None:
     spec.restart_node(a)
     assert spec.executed[a][value] == 1
     lead(spec, a)
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.client_request(a, value)
 
 

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from quorate.language import Node
-from quorate.language.base.failures import Disabled
+from quorate.language.base.failures import ActionDisabled
 from quorate.models.raft.membership import Membership, RaftMembership
 from quorate.models.raft.spec import (
     Role,
@@ -42,9 +42,9 @@ def test_a_configuration_counts_from_the_log_on_and_the_next_waits_for_its_commi
     spec.remove_server(a, c, one)
     assert spec.configuration(a) == [{a, b}]
     assert spec.configuration(b) == [{a, b, c}]
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.remove_server(a, b, two)
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.send_entries(a, c)
     replicate(spec, a, b)
     assert spec.commit_index[a] == 2
@@ -56,7 +56,7 @@ def test_a_change_waits_for_an_entry_of_the_term() -> None:
     """Ongaro, raft-dev, 10 July 2015; joint changes do not."""
     spec, (a, b, c), (_, one, _, _) = cluster()
     campaign(spec, a, b)
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.remove_server(a, c, one)
     joint, (d, e, f), (_, two, three, _) = cluster(membership=Membership.JOINT)
     campaign(joint, d, e)
@@ -66,7 +66,7 @@ def test_a_change_waits_for_an_entry_of_the_term() -> None:
 
 def test_a_new_server_hears_at_once_and_counts() -> None:
     spec, (a, b, c), (_, one, *_) = leading(newcomers=1)
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.time_out(c)
     spec.add_server(a, c, one)
     assert spec.next_index[a][c] == 2
@@ -80,7 +80,7 @@ def test_a_removed_server_cannot_rejoin() -> None:
     spec, (a, b, c), (_, one, two, _) = leading()
     spec.remove_server(a, c, one)
     replicate(spec, a, b)
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.add_server(a, c, two)
 
 
@@ -93,7 +93,7 @@ def test_a_removed_leader_leads_until_that_is_committed_and_does_not_count_itsel
     assert (spec.role[a], spec.commit_index[a]) == (Role.LEADER, 1)
     replicate(spec, a, c)
     assert (spec.role[a], spec.commit_index[a]) == (Role.FOLLOWER, 2)
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.time_out(a)
 
 
@@ -133,13 +133,13 @@ def test_where_configurations_wait_for_being_applied() -> None:
     spec.remove_server(a, c, one)
     replicate(spec, a, b)
     assert spec.configuration(a) == [{a, b, c}]
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.remove_server(a, b, two)
     spec.apply_committed(a)
     spec.apply_committed(a)
     spec.remove_server(a, b, two)
     replicate(spec, a, b)
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.time_out(b)
     spec.apply_committed(b)
     spec.apply_committed(b)
@@ -148,10 +148,10 @@ def test_where_configurations_wait_for_being_applied() -> None:
 
 def test_a_value_stands_for_one_thing() -> None:
     spec, (a, _, c), (command, one, two, _) = leading()
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.remove_server(a, c, command)
     spec.remove_server(a, c, one)
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.client_request(a, one)
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.client_request(a, two)

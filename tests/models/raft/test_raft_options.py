@@ -7,7 +7,7 @@ import pytest
 from quorate.cli.catalog import registry
 from quorate.cli.running.instances import build
 from quorate.language import UsageError
-from quorate.language.base.failures import Disabled
+from quorate.language.base.failures import ActionDisabled
 from quorate.models.raft.reads import RaftReads, Reads
 from quorate.traces import Setting
 
@@ -96,5 +96,5 @@ def test_time_passes_for_leases_only() -> None:
     lease = {"max_calls": 1, "max_reads": 1, "election_timeout": 2, "max_time": 2}
     RaftReads(servers=2, values=1, reads=Reads.LEASE, **lease).tick(None)
     for reads in (Reads.NONE, Reads.READ_INDEX):
-        with pytest.raises(Disabled):
+        with pytest.raises(ActionDisabled):
             RaftReads(servers=2, values=1, reads=reads, **lease).tick(None)

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from quorate.language import Node
-from quorate.language.base.failures import Disabled
+from quorate.language.base.failures import ActionDisabled
 from quorate.models.raft.prevote import PreVote, PreVoteReply, RaftPreVote, receiver
 from quorate.models.raft.spec import AppendEntries, Role
 
@@ -103,5 +103,5 @@ def test_an_answer_of_an_earlier_round_starts_nothing() -> None:
 def test_a_leader_asks_for_no_pre_votes() -> None:
     spec, (a, b, _) = cluster()
     campaign(spec, a, b)
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.time_out(a)

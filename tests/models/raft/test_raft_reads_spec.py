@@ -8,7 +8,7 @@ import pytest
 
 from quorate.invariants.linearizability import linearizable_reads
 from quorate.language import Node
-from quorate.language.base.failures import Disabled
+from quorate.language.base.failures import ActionDisabled
 from quorate.models.raft.reads import Answer, Call, Confirmation, RaftReads, Reads
 from quorate.models.raft.spec import RequestVote, Role
 from quorate.tests.models.raft.steps import elect
@@ -50,7 +50,7 @@ def test_a_majority_confirms_and_the_read_returns_what_is_committed() -> None:
     spec.receive_confirmation(hear(spec, b))
     assert spec.answer == Answer(known=1, returned=1)
     assert not spec.waiting[a]
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.call(a, b)
 
 
@@ -111,13 +111,13 @@ def test_a_lease_lasts_an_election_timeout_from_the_call_less_the_drift() -> Non
     spec.tick(None)
     reply = hear(spec, b)
     assert (reply.number, spec.promised[b]) == (3, 4)
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.read_under_lease(a)
     spec.receive_confirmation(reply)
     spec.read_under_lease(a)
     assert spec.answer == Answer(known=1, returned=1)
     spec.tick(None)
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.read_under_lease(a)
 
 
@@ -128,7 +128,7 @@ def test_a_promise_blocks_votes_and_campaigns_even_after_a_restart() -> None:
     hear(spec, b)
     spec.crash_node(b)
     spec.restart_node(b)
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.time_out(b)
     spec.see_term(c, 1)
     spec.time_out(c)
@@ -147,11 +147,11 @@ def test_a_slow_clock_keeps_a_promise_longer() -> None:
     spec.send_heartbeat(a, b)
     hear(spec, b)
     spec.tick(b)
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.tick(b)
     for _ in range(2):
         spec.tick(None)
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.time_out(b)
     spec.tick(None)
     spec.time_out(b)

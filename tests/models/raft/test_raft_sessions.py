@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from quorate.language import Node
-from quorate.language.base.failures import Disabled
+from quorate.language.base.failures import ActionDisabled
 from quorate.models.raft.sessions import RaftSessions
 
 
@@ -24,7 +24,7 @@ def test_a_command_that_was_executed_is_answered_from_the_session() -> None:
     spec, server, value = alone()
     spec.client_request(server, value)
     assert spec.executed[server][value] == 1
-    with pytest.raises(Disabled):
+    with pytest.raises(ActionDisabled):
         spec.client_request(server, value)
     assert len(spec.log[server]) == 1
 

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from quorate.language import Node
-from quorate.language.base.failures import Disabled
+from quorate.language.base.failures import ActionDisabled
 from quorate.models.raft.snapshots import InstallSnapshot, InstallSnapshotReply, RaftSnapshots
 from quorate.models.raft.spec import (
     AppendEntries,
@@ -90,7 +90,7 @@ def test_compaction_needs_newly_committed_entries() -> None:
     spec.compact(b)
     assert spec.snapshot_index[b] == 1, "it has not heard of more"
     for server in (a, b, c):
-        with pytest.raises(Disabled):
+        with pytest.raises(ActionDisabled):
             spec.compact(server)
 
 

@@ -16,10 +16,10 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from functools import cached_property
 
-from .....language.ir.bounds import bounds_of, lifted
+from .....language.ir.bounds import bounds_of, without_bounds
 from .....language.ir.nodes import Property, PropertyKind
 from .....language.progress import assumed_fairness, is_budget
-from .....language.symmetry.order_dependence import permuted
+from .....language.symmetry.order_dependence import symmetric_sorts
 from ..bfs.search import initial_states
 from ..compiled import Compiled
 from ..crew.workers import Words
@@ -105,7 +105,7 @@ class Trial:
         return sum(1 << bit for bit, (claim, _) in enumerate(self._batch) if test(claim))
 
     def _names_nodes(self, role: Role) -> bool:
-        return self._compiled.symmetric and any(permuted(one.type) for one in role.key)
+        return self._compiled.symmetric and any(symmetric_sorts(one.type) for one in role.key)
 
     def _blurred(self, claim: Property) -> list[Role]:
         fairness = assumed_fairness(self._spec, claim)
@@ -205,7 +205,7 @@ class Trial:
         """The cases that begin to wait after a step for which only budgets are bounds."""
         if not self._is_bounded(claim):
             return 0
-        spec = lifted(self._spec, lambda action: not is_budget(self._spec, claim, action))
+        spec = without_bounds(self._spec, lambda action: not is_budget(self._spec, claim, action))
         unbounded = compile_quickly(spec, abstract=True)
         return self._graph.beyond(unbounded.addresses["expand"], 0)
 

@@ -11,7 +11,7 @@ from enum import Enum
 from functools import cache
 from typing import Any, get_args
 
-from .....language.ir.nodes import Span, SpecIR
+from .....language.ir.nodes import SourceSpan, SpecIR
 from .....language.ir.types import DictType, Type
 
 _TYPES = frozenset((*get_args(Type), DictType))
@@ -48,7 +48,7 @@ class Writer:
             for inner in item:
                 self.write(inner)
             self.out.append(")")
-        elif kind is Span:
+        elif kind is SourceSpan:
             self.place(item)
         elif kind in _TYPES:
             self.out.append(self.type(item))
@@ -63,7 +63,7 @@ class Writer:
         """Append a field of a node."""
         self.write(getattr(item, name))
 
-    def place(self, span: Span) -> None:
+    def place(self, span: SourceSpan) -> None:
         """Append a position in a source file."""
         self.out.append(f"{span.line}:{span.column}")
 

@@ -9,7 +9,7 @@ import sys
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from .....language.ir.capacity import OutOfRoom, has_built_strings, is_open
+from .....language.ir.capacity import OutOfCapacity, has_built_strings, is_open
 from .....language.ir.nodes import PropertyKind
 from .....support.memory import free_memory
 from ..bfs.search import Progress, Reason, Search
@@ -83,7 +83,7 @@ class GrowthMonitor:
             self.measure(complete=False)
         return replace(figures, growing=tuple(sorted(self.growing)), growth_limits=self.growing)
 
-    def out_of_capacity(self, short: OutOfRoom) -> None:
+    def out_of_capacity(self, short: OutOfCapacity) -> None:
         """Tell of a long search that has to begin anew, and measure a deep one."""
         if self.search.figures.seconds > LOOK_AFTER:
             told = "%s: the search has to begin anew with more room, which a bound would avoid"

@@ -42,7 +42,7 @@ class PropertyJudge:
         self._reporter = ViolationReporter(compiled, search, witness, self.verdicts)
 
     def judge(self, reason: Reason) -> None:
-        """Give each property its verdict. Raises SpecErrors, OutOfRoom, Doubt, StoreError."""
+        """Give each property its verdict. Raises SpecErrors, OutOfCapacity, Doubt, StoreError."""
         require_set_capacity(self.compiled, self.search)
         require_held(self.compiled, self.search)
         if reason not in (Reason.INTERRUPTED, Reason.STORE) and not self.search.findings:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from typing import TYPE_CHECKING
 
-from .....language.evaluation.evaluator import Evaluator
+from .....language.evaluation.evaluator import IREvaluator
 from .....language.evaluation.traps import ASSERTIONS
 from .....language.ir.bounds import bounds_of
 from .....support.memory import peak_memory, size
@@ -160,7 +160,7 @@ def _left_out(compiled: Compiled, search: Search) -> dict[str, int]:
     instance = compiled.instance
     if any(bounds_of(instance.ir.start)):
         # Compiled code counts nothing at the start, where there are few ways to go.
-        evaluator = Evaluator(instance.ir, instance.universe)
+        evaluator = IREvaluator(instance.ir, instance.universe)
         evaluator.initial_states()
         left += evaluator.left_out
     return dict(left)

@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from .....language.base.diagnostics import Code, Diagnostic, SpecErrors
-from .....language.ir.capacity import OutOfRoom, Strings
+from .....language.ir.capacity import OutOfCapacity, StringFact
 from .....language.ir.nodes import PropertyKind
 from .....language.ir.walk import parts_of
 from ....errors import InternalDisagreement
@@ -116,11 +116,13 @@ class ViolationReporter:
             return
         if finding.kind is Found.TRAP:
             instance = self.compiled.instance
-            if instance.provisional:  # OutOfRoom needs no trace, which is slow
+            if instance.provisional:  # OutOfCapacity needs no trace, which is slow
                 try:
                     instance.evaluator().successors(self.compiled.unpack(finding.before))
-                except OutOfRoom as short:
-                    if short.room.key is not Strings.JOINED:  # Otherwise CPython names the string.
+                except OutOfCapacity as short:
+                    if (
+                        short.capacity.key is not StringFact.JOINED
+                    ):  # Otherwise CPython names the string.
                         raise
             trace, trap = self.witness.trap(self._path(finding.before, finding.level))
             self.verdicts.add(assertions.failure(trace))

@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
 from .....language.evaluation.traps import is_limit, trap_at
-from .....language.ir.capacity import has_built_strings, has_room
+from .....language.ir.capacity import has_built_strings, is_growable
 from .....language.ir.nodes import (
     Apply,
     Assign,
@@ -18,7 +18,7 @@ from .....language.ir.nodes import (
     Local,
     Mutate,
     Op,
-    Span,
+    SourceSpan,
     TrapKind,
 )
 from .....language.ir.type_text import shown
@@ -76,7 +76,7 @@ class Context:
     on_cut: Callable[[str], None] = lambda _: None  # writes code for a step that a bound ends
     goes_on: bool = False
     on_no_room: str = ""
-    place: Span | None = None  # of the expression at hand
+    place: SourceSpan | None = None  # of the expression at hand
 
     def step_ends_at(self, following: str) -> None:
         """From here on, `following` is the block in which the next step begins."""
@@ -106,7 +106,7 @@ class Context:
 def _is_ours(trap: Trap, node: Apply | Comprehension | Assign | Mutate) -> bool:
     """True if a trap may come from a limit of compiled code, and not from the spec."""
     kind = node.place.type if isinstance(node, Assign | Mutate) else node.type
-    may_grow = has_room(kind) or has_built_strings(kind)
+    may_grow = is_growable(kind) or has_built_strings(kind)
     return is_limit(trap) or (trap.kind is TrapKind.BOUND and may_grow)
 
 

@@ -9,14 +9,14 @@ from functools import partial, reduce
 from itertools import takewhile
 from typing import cast
 
-from .....language.ir.analysis.definedness import Known, defined
+from .....language.ir.analysis.definedness import KnownFacts, defined
 from .....language.ir.analysis.guarded_parameters import (
-    drawn,
     drawn_from,
     element_of,
     guards,
     membership,
     required_source,
+    source_collection,
 )
 from .....language.ir.bounds import bounds, bounds_of
 from .....language.ir.capacity import MOST_STEPPED, is_open
@@ -454,7 +454,7 @@ class _Bindings:
     guards: list[Require]
     body: Callable[[str], None]
     action: Action
-    known: Known = field(default_factory=Known)
+    known: KnownFacts = field(default_factory=KnownFacts)
 
     def write(self, depth: int, following: str) -> None:
         """The loops from `depth` on; ends with a jump to `following`."""
@@ -520,7 +520,7 @@ class _Bindings:
         for position, guard in enumerate(self.guards if large else self.guards[:1]):
             source = membership(guard.condition, parameter)
             if source is None and large and (position == 0 or safe(guard.condition)):
-                source = drawn(guard.condition, parameter)
+                source = source_collection(guard.condition, parameter)
             if source is not None and not locals_read(source) & unbound:
                 if position == 0:
                     self.guards.pop(0)

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from itertools import product
 from typing import Any
 
-from .....language.evaluation.expressions import Expressions, Frame
+from .....language.evaluation.expressions import EvaluationFrame, ExpressionEvaluator
 from .....language.ir.nodes import Const, Expr, Local, SpecIR, Var
 from .....language.ir.types import Type, cardinality
 from .....language.ir.walk import locals_bound, locals_read, mapped, reads_names, substituted
@@ -108,7 +108,7 @@ class Tables:
         self, kind: Type, admitted: int, test: Expr, keys: Sequence[Expr]
     ) -> tuple[int, ...] | None:
         """Evaluate a test for all keys and admitted elements; None if it traps."""
-        expressions, elements = Expressions(self._universe), self._all(kind)
+        expressions, elements = ExpressionEvaluator(self._universe), self._all(kind)
         chosen = [(1 << at, element) for at, element in enumerate(elements) if admitted >> at & 1]
         combinations = product(*(self._all(key.type) for key in keys))
         try:
@@ -122,14 +122,14 @@ def _named(values: tuple[Value, ...]) -> dict[str, Value]:
 
 
 def _row(
-    expressions: Expressions,
+    expressions: ExpressionEvaluator,
     test: Expr,
     elements: Sequence[tuple[int, Value]],
     keys: dict[str, Value],
 ) -> int:
     row = 0
     for bit, element in elements:
-        if expressions.value(test, Frame({}, None, {**keys, _ELEMENT: element})):
+        if expressions.value(test, EvaluationFrame({}, None, {**keys, _ELEMENT: element})):
             row |= bit
     return row
 

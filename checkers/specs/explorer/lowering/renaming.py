@@ -8,12 +8,12 @@ from functools import cache, partial
 from .....language.ir.types import (
     BagType,
     MapType,
+    NodeSort,
     NodeType,
     OptionType,
     RecordType,
     SeqType,
     SetType,
-    Sort,
     Type,
     UnionType,
     cardinality,
@@ -42,7 +42,7 @@ UNROLLED = 128
 
 
 @cache
-def mentions(kind: Type, sort: Sort | None = None) -> bool:
+def mentions(kind: Type, sort: NodeSort | None = None) -> bool:
     """True if the type can contain a node of the sort; by default, of any unordered sort."""
     match kind:
         case NodeType(own):
@@ -101,7 +101,7 @@ class Renaming:
                 return self._sequence(fn, value, permutation)
         return self._sparse(fn, value, permutation)
 
-    def _node(self, fn: Function, sort: Sort, index: Word, permutation: Pointer) -> Word:
+    def _node(self, fn: Function, sort: NodeSort, index: Word, permutation: Pointer) -> Word:
         return fn.load(fn.offset(permutation, fn.add(index, self.starts[sort.name])))
 
     def _nullable(self, fn: Function, value: Value, permutation: Pointer) -> Value:

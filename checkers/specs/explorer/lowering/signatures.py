@@ -14,11 +14,11 @@ from functools import partial
 from .....language.ir.types import (
     BagType,
     MapType,
+    NodeSort,
     NodeType,
     OptionType,
     RecordType,
     SetType,
-    Sort,
     Type,
     UnionType,
 )
@@ -62,7 +62,7 @@ class Fact:
     extract: Extract
 
 
-def unary_facts(layout: StateLayout, sort: Sort, renaming: Renaming) -> list[Fact] | None:
+def unary_facts(layout: StateLayout, sort: NodeSort, renaming: Renaming) -> list[Fact] | None:
     """Everything a state says about a node of the sort; None where it is not that simple.
 
     The state is then, up to the names of nodes, what is said of each node.
@@ -78,7 +78,9 @@ def unary_facts(layout: StateLayout, sort: Sort, renaming: Renaming) -> list[Fac
     return facts if sum(fact.width for fact in facts) <= 64 else None
 
 
-def _facts_in(layout: Layout, sort: Sort, renaming: Renaming) -> list[tuple[int, Extract]] | None:
+def _facts_in(
+    layout: Layout, sort: NodeSort, renaming: Renaming
+) -> list[tuple[int, Extract]] | None:
     match layout:
         case Scalar(kind=NodeType()):
             return [(1, lambda fn, value, node: fn.word(fn.compare("eq", value.raw, node)))]
@@ -94,7 +96,7 @@ def _facts_in(layout: Layout, sort: Sort, renaming: Renaming) -> list[tuple[int,
 
 
 def _element_facts(
-    layout: Bits, element: Type, sort: Sort, renaming: Renaming
+    layout: Bits, element: Type, sort: NodeSort, renaming: Renaming
 ) -> list[tuple[int, Extract]] | None:
     """A bit for each group of elements that differ in one node only."""
     images = renaming.images(element)

@@ -12,7 +12,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
 
-from .....language.ir.types import Sort
+from .....language.ir.types import NodeSort
 from ..states.layout import StateLayout
 from .access import read, write
 from .context import state_places
@@ -31,7 +31,7 @@ class SymmetryFunctions:
 
     layout: StateLayout
     module: Module
-    sorts: tuple[Sort, ...]
+    sorts: tuple[NodeSort, ...]
 
     def __post_init__(self) -> None:
         self.starts: dict[str, int] = {}

@@ -122,7 +122,7 @@ def graph_of(
 
 
 def _require_room(compiled: Compiled, search: Search) -> None:
-    """Raise OutOfRoom if a lack of provisional room is what stopped a search."""
+    """Raise OutOfCapacity if a lack of provisional capacity is what stopped a search."""
     evaluator, hit = compiled.instance.evaluator(), search.findings[0]
     with suppress(Trapped):
         if hit.kind is Found.INITIAL_TRAP:

@@ -11,7 +11,7 @@ from collections.abc import Container, Sequence
 from dataclasses import dataclass, field, replace
 
 from .....language.instance import Instance
-from .....language.ir.analysis.guarded_parameters import leading
+from .....language.ir.analysis.guarded_parameters import leading_guards
 from .....language.ir.nodes import (
     Action,
     Apply,
@@ -50,7 +50,7 @@ class _Notes:
     def noted(self) -> Action:
         """The action, noting its steps."""
         body = self.action.body
-        guards = leading(self.action)
+        guards = leading_guards(self.action)
         given = []
         for parameter in self.action.parameters:
             self.parameters.append(self._variable(parameter.name, parameter.type))

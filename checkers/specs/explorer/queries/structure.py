@@ -12,7 +12,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any
 
-from .....language.ir.capacity import room_of
+from .....language.ir.capacity import capacity_of
 from .....language.ir.nodes import (
     Action,
     Apply,
@@ -26,7 +26,7 @@ from .....language.ir.nodes import (
     Path,
     Property,
     Refinement,
-    Span,
+    SourceSpan,
     SpecIR,
     Var,
     Variable,
@@ -145,7 +145,7 @@ class _Structure(Writer):
         self.write(declared.durability)
         self.body("initial", declared.initial)
 
-    def place(self, span: Span) -> None:
+    def place(self, span: SourceSpan) -> None:
         """A position is no part of the structure."""
         self.places.append(f"{span.file}:{span.line}:{span.column}")
 
@@ -167,7 +167,7 @@ class _Structure(Writer):
             value if value is None or isinstance(value, int) else self.type(value)
             for value in _values(kind)
         ]
-        return f"{type(kind).__name__} {parts}{' provisional' if room_of(kind) else ''}"
+        return f"{type(kind).__name__} {parts}{' provisional' if capacity_of(kind) else ''}"
 
 
 def _values(kind: Any) -> list[Any]:

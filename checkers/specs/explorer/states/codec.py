@@ -18,7 +18,7 @@ from .....language.ir.types import (
     Type,
     UnionType,
 )
-from .....language.values.boxes import Box
+from .....language.values.boxes import BoxedCollection
 from .....language.values.core import FrozenBag, FrozenMap, State, Value, order_key
 from .....language.values.domains import values_of
 from .....language.values.enums import name_of
@@ -160,7 +160,9 @@ class Values:
         """The parts that a value has, with their values."""
         parts = layout.parts
         match layout.kind:
-            case RecordType(_, fields) if isinstance(value, tuple) and not isinstance(value, Box):
+            case RecordType(_, fields) if isinstance(value, tuple) and not isinstance(
+                value, BoxedCollection
+            ):
                 # An entry of a sparse bag: the element and its copies.
                 return [(parts[name], item) for (name, _), item in zip(fields, value, strict=True)]
             case RecordType(_, fields):

@@ -15,7 +15,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import cache
 
-from .....language.ir.nodes import Span, Variable
+from .....language.ir.nodes import SourceSpan, Variable
 from .....language.ir.types import (
     BagType,
     BoolType,
@@ -55,7 +55,7 @@ VALUE = "value"
 class LayoutError(Exception):
     """A type too large for the explorer; the user has to bound it (at `span`, if that is known)."""
 
-    def __init__(self, message: str, span: Span | None = None) -> None:
+    def __init__(self, message: str, span: SourceSpan | None = None) -> None:
         super().__init__(message)
         self.span = span
 

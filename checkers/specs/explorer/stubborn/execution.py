@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import assert_never
 
-from .....language.evaluation.expressions import Frame
+from .....language.evaluation.expressions import EvaluationFrame
 from .....language.ir.nodes import (
     Apply,
     Assign,
@@ -84,7 +84,7 @@ class Execution(Operators):
             case Var():
                 return self.variables[expr.name]
             case Const():
-                return fixed(self.concrete.value(expr, Frame({}, None, {})))
+                return fixed(self.concrete.value(expr, EvaluationFrame({}, None, {})))
             case Apply(op=Op.AND | Op.OR):
                 return self._connected(expr)
             case Apply(op=Op.IF, args=(test, then, orelse)):

@@ -8,8 +8,8 @@ from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
 
-from .....language.evaluation.expressions import Expressions, OutOfBoundError
-from .....language.ir.capacity import OutOfRoom
+from .....language.evaluation.expressions import ExpressionEvaluator, OutOfBoundError
+from .....language.ir.capacity import OutOfCapacity
 from .....language.ir.nodes import Apply, Change, Op
 from .....language.ir.types import (
     BagType,
@@ -43,7 +43,7 @@ class Operators(Collections):
 
     def __init__(self, universe: Universe) -> None:
         super().__init__(universe)
-        self.concrete = Expressions(universe)
+        self.concrete = ExpressionEvaluator(universe)
         self.here: list[Formula] = []
         self.guards: list[Formula] = []
         self.traps: list[Formula] = []
@@ -214,7 +214,7 @@ class Operators(Collections):
             case Fixed(value), _, _:
                 try:
                     return fixed(self.concrete.coerced(value, source, target))
-                except (OutOfBoundError, OutOfRoom):
+                except (OutOfBoundError, OutOfCapacity):
                     self.trap(TRUE)
                     return {}
             case Place(_, own) | Opaque(_, own), _, _ if own and is_subtype(own, target):

@@ -8,7 +8,7 @@ from itertools import product
 from math import prod
 from typing import NamedTuple
 
-from .....language.ir.capacity import OutOfRoom
+from .....language.ir.capacity import OutOfCapacity
 from .....language.ir.types import (
     BOOL,
     INT,
@@ -284,7 +284,7 @@ class Terms(Formulas):
         assert isinstance(kind, SetType | BagType)
         try:
             return is_value(element, kind.element, self.universe)
-        except OutOfRoom:
+        except OutOfCapacity:
             return False
 
     def _of_queue(self, queue: Queue, step: Step) -> Term:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from .....language.evaluation.expressions import Expressions, Frame
+from .....language.evaluation.expressions import EvaluationFrame, ExpressionEvaluator
 from .....language.ir.nodes import Apply, Comprehension, Expr, Var
 from .....language.values.core import State, Value
 from .patterns import Filling, InvariantGrammar, LiteralPattern, hole
@@ -35,7 +35,7 @@ class TruthTable:
     def __init__(self, grammar: InvariantGrammar, states: Sequence[State]) -> None:
         self.grammar = grammar
         self.states = len(states)
-        self._expressions = Expressions(grammar.instance.universe)
+        self._expressions = ExpressionEvaluator(grammar.instance.universe)
         self._names = [variable.name for variable in grammar.instance.ir.variables]
         self._seen = states
         self._known: dict[tuple[int, Filling], int] = {}
@@ -69,7 +69,7 @@ class TruthTable:
             seen = tuple(state[place] for place in read)
             if seen not in known:
                 variables = dict(zip((self._names[p] for p in read), seen, strict=True))
-                frame = Frame(variables, None, bound)
+                frame = EvaluationFrame(variables, None, bound)
                 known[seen] = bool(self._expressions.value(pattern.expr, frame))
             digits.append("1" if known[seen] else "0")
         return int("".join(reversed(digits)), 2) if digits else 0

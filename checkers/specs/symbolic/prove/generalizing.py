@@ -23,8 +23,8 @@ from typing import Any
 from .....language.base.diagnostics import SpecErrors
 from .....language.declare.declarations import ParameterDeclaration
 from .....language.instance import Instance
-from .....language.ir.nodes import Apply, Const, Expr, Op, Span, SpecIR
-from .....language.ir.types import BagType, IntType, SeqType, SetType, Sort
+from .....language.ir.nodes import Apply, Const, Expr, Op, SourceSpan, SpecIR
+from .....language.ir.types import BagType, IntType, NodeSort, SeqType, SetType
 from .....language.ir.walk import find, types_of
 from .....language.schema.shape import computed_attributes, parameter_attributes
 from .....support.errors import UsageError
@@ -177,7 +177,7 @@ def _resized(build: Build, name: str, size: int) -> list[Instance]:
     return [*islice(allowed(range(size)), 1), *allowed((size + 1, size + FAR))]
 
 
-def _at(span: Span | None) -> str:
+def _at(span: SourceSpan | None) -> str:
     return "" if span is None else f" ({span.file}, line {span.line})"
 
 
@@ -255,7 +255,7 @@ class _SizeGeneralizer:
                 raise self._differs(place, here.get(odd) or there.get(odd))
         return self._same(ir, others, None)
 
-    def _same(self, one: Any, others: Sequence[Any], span: Span | None) -> Any:
+    def _same(self, one: Any, others: Sequence[Any], span: SourceSpan | None) -> Any:
         """Generalise an object and its counterparts in the samples."""
         if isinstance(one, Apply) or any(isinstance(other, Apply) for other in others):
             one, others = _plain(one), [_plain(other) for other in others]
@@ -264,7 +264,7 @@ class _SizeGeneralizer:
                 return self._integers(one, others, span)
             case Const():
                 return self._literal(one, others, span)
-            case Sort():
+            case NodeSort():
                 return one
             case SetType(element) | BagType(element):
                 self._require_alike(one, others, span)
@@ -289,7 +289,7 @@ class _SizeGeneralizer:
                 raise self._differs(place, span)
         return one
 
-    def _parts(self, one: Any, others: Sequence[Any], span: Span | None) -> Any:
+    def _parts(self, one: Any, others: Sequence[Any], span: SourceSpan | None) -> Any:
         span = getattr(one, "span", None) or span
         self._require_alike(one, others, span)
         changed = {
@@ -299,14 +299,14 @@ class _SizeGeneralizer:
         }
         return dataclasses.replace(one, **changed)
 
-    def _integers(self, one: IntType, others: Sequence[Any], span: Span | None) -> Any:
+    def _integers(self, one: IntType, others: Sequence[Any], span: SourceSpan | None) -> Any:
         self._require_alike(one, others, span)
         name = self._moving(one.high, [other.high for other in others], one.low)
         if not name or name in self._nodes or any(other.low != one.low for other in others):
             return one  # counts and sums: what is said of one is looked at where it is used
         return OrderedIntType(name, one.low, one.high - self._sizes[name])
 
-    def _literal(self, one: Const, others: Sequence[Any], span: Span | None) -> Const:
+    def _literal(self, one: Const, others: Sequence[Any], span: SourceSpan | None) -> Const:
         span = one.span or span
         self._require_alike(one, others, span)
         values = [other.value for other in others]
@@ -331,12 +331,12 @@ class _SizeGeneralizer:
                 return name
         return None
 
-    def _require_alike(self, one: Any, others: Sequence[Any], span: Span | None) -> None:
+    def _require_alike(self, one: Any, others: Sequence[Any], span: SourceSpan | None) -> None:
         for place, other in enumerate(others):
             if type(other) is not type(one):
                 raise self._differs(place, span)
 
-    def _differs(self, place: int, span: Span | None) -> SizeDependentSpec:
+    def _differs(self, place: int, span: SourceSpan | None) -> SizeDependentSpec:
         more = self._samples[place].more
         other = ", ".join(f"{name}={self._sizes[name] + by}" for name, by in more.items())
         here = ", ".join(f"{name}={self._sizes[name]}" for name in more)

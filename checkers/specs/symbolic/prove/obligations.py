@@ -8,7 +8,7 @@ from dataclasses import dataclass
 import z3
 
 from .....language.evaluation.traps import ASSERTIONS
-from .....language.ir.nodes import Const, Property, PropertyKind, Span
+from .....language.ir.nodes import Const, Property, PropertyKind, SourceSpan
 from .....language.ir.types import BOOL
 from .. import bits
 from ..bits import Bit
@@ -104,7 +104,9 @@ class ProofGoals:
         for move in (self.start, *self.moves):
             yield self._without("no exception", move, move.raises, None)
 
-    def _without(self, what: str, move: LogicTransition, bad: Bit, span: Span | None) -> ProofGoal:
+    def _without(
+        self, what: str, move: LogicTransition, bad: Bit, span: SourceSpan | None
+    ) -> ProofGoal:
         item = Property(what, PropertyKind.STEP, Const(BOOL, True))
         name, given = (move.name, [*self._now, *self.before.fits]) if move.action else ("", [])
         return self.claim(PropertyConjunct(item, item.predicate, span), name, [bad], given)

@@ -23,7 +23,7 @@ from .....language.ir.nodes import (
     Key,
     Mutate,
     Require,
-    Span,
+    SourceSpan,
     Stmt,
     Variable,
 )
@@ -54,7 +54,7 @@ class AbstractedStatement:
 
     what: str
     instead: str
-    span: Span | None
+    span: SourceSpan | None
 
 
 @dataclass
@@ -67,7 +67,7 @@ class LogicActionEffect:
     frame: LogicScope
     enabled: list[Bit] = field(default_factory=list)
     left_out: list[AbstractedStatement] = field(default_factory=list)
-    failures: list[tuple[Span | None, Bit]] = field(default_factory=list)  # of assertions
+    failures: list[tuple[SourceSpan | None, Bit]] = field(default_factory=list)  # of assertions
     raises: list[Bit] = field(default_factory=list)
     returns: list[Bit] = field(default_factory=list)
 

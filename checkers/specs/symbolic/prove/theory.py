@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
-from .....language.ir.nodes import Action, Expr, Parameter, Span, Variable
+from .....language.ir.nodes import Action, Expr, Parameter, SourceSpan, Variable
 from .. import bits
 from ..bits import Bit
 from .compare import LogicValueComparer
@@ -34,7 +34,9 @@ class LogicTransition:
     enabled: Bit
     after: LogicState
     left_out: tuple[AbstractedStatement, ...]
-    failures: tuple[tuple[Span | None, Bit], ...]  # the condition under which an assertion fails
+    failures: tuple[
+        tuple[SourceSpan | None, Bit], ...
+    ]  # the condition under which an assertion fails
     raises: Bit  # true at least where it raises another exception
     returns: Bit  # true at least where it does not
 
@@ -58,7 +60,7 @@ class LogicTransitionSystem:
         return LogicState(variables, tuple(fits for _, fits in made.values()))
 
     def _any(
-        self, declared: Variable | Parameter, prefix: str, span: Span | None
+        self, declared: Variable | Parameter, prefix: str, span: SourceSpan | None
     ) -> tuple[Meaning, Bit]:
         """Any value of a variable or parameter, and that it is one; raises `NotFirstOrder`."""
         try:

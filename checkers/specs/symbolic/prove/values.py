@@ -16,7 +16,7 @@ from typing import Any, TypeAlias
 
 import z3
 
-from .....language.ir.nodes import Span
+from .....language.ir.nodes import SourceSpan
 from .....language.ir.types import IntType, MapType, SeqType, SetType
 from ..bits import Bit
 from .generalizing import OrderedIntType
@@ -25,7 +25,7 @@ from .generalizing import OrderedIntType
 class NotFirstOrder(Exception):
     """A construct that cannot be expressed in first-order logic, with its position."""
 
-    def __init__(self, what: str, span: Span | None = None) -> None:
+    def __init__(self, what: str, span: SourceSpan | None = None) -> None:
         super().__init__(what)
         self.span = span
 

@@ -9,8 +9,8 @@ from ....ir.types import DictType, MapType, SetType
 from ....syntax.scopes import assigned_in
 from ...analysis import aliases, loop_elements
 from ...changes import loop_sources
-from ...core import names
-from ...core.alias_facts import Aliases
+from ...core import symbols
+from ...core.alias_facts import AliasTable
 from ...core.builder import Builder
 from ...dispatch import hooks
 
@@ -26,7 +26,7 @@ def of_loop(body: Builder, node: ast.For, source: Expr) -> loop_elements.LoopEle
                 if (
                     stored[name] > 1
                     or read & {*assigned_in([node])}
-                    or not names.position(body, whole)
+                    or not symbols.position(body, whole)
                 ):
                     return None
                 path = aliases.path_of(body.unit, body.peek(whole))
@@ -37,7 +37,7 @@ def of_loop(body: Builder, node: ast.For, source: Expr) -> loop_elements.LoopEle
                 keyed = keyed and isinstance(path.type, DictType | MapType)
                 if indexed or (keyed and _is_distinct(body, node, source)):
                     return loop_elements.LoopElement(
-                        body, name, aliases.positions(path), set(body.unit[Aliases].places)
+                        body, name, aliases.positions(path), set(body.unit[AliasTable].places)
                     )
     return None
 
@@ -46,7 +46,7 @@ def _is_distinct(body: Builder, node: ast.For, source: Expr) -> bool:
     """True if a loop meets no key twice."""
     match node.iter:
         case ast.Call(_, [inner]) if any(body.is_call_of(node.iter, f) for f in (list, sorted)):
-            source = body.peek(inner) if names.position(body, inner) else source
+            source = body.peek(inner) if symbols.position(body, inner) else source
         case ast.Name() | ast.Attribute():
-            source = body.peek(node.iter) if names.position(body, node.iter) else source
+            source = body.peek(node.iter) if symbols.position(body, node.iter) else source
     return isinstance(source.type, SetType | DictType | MapType)

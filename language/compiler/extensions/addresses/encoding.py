@@ -19,15 +19,15 @@ from ....base.diagnostics import Code
 from ....ir import dicts
 from ....ir.nodes import Apply, Expr, Local, Op, Var
 from ....ir.types import BOOL, DictType, IntType, MapType, OptionType, SeqType, UnionType, is_tuple
-from ....syntax.nodes import WANT, Want, want_of
+from ....syntax.nodes import WANT, AddressMode, want_of
 from ....syntax.templates import edited, located, noted, written
 from ...analysis import aliases, narrowing
 from ...checks.identity import note_identity
 from ...checks.sharing import may_be_twice
-from ...core import construct, names
+from ...core import construct, symbols
 from ...core.alias_facts import SAME
 from ...core.builder import Builder
-from ...core.context import Restart
+from ...core.context import Retranslate
 from ...core.typing_rules import ADDRESS_TAG, is_address, with_none, without_none
 from ...dispatch import blocks, hooks
 from ...values import dict_reads, eager_operands
@@ -40,18 +40,24 @@ from . import requests
 def as_wanted(body: Builder, node: ast.expr, value: Expr) -> Expr:
     """The value of a node in the form that its user wants."""
     want = want_of(node)
-    if want is Want.ADDRESS:
+    if want is AddressMode.ADDRESS:
         whole = looked_up(body, value, node) if is_address(value.type) else value
         if isinstance(
             without_none(whole.type), UnionType
         ):  # The route keeps what a test has shown.
             value = narrowing.narrowed(body, node, whole)
         return taken(body, value, node)
-    if want is Want.KEYS:
-        want = Want.OUTER if isinstance(value.type, DictType | MapType) else Want.VALUE
-    if want is Want.VALUE or is_address(value.type):
+    if want is AddressMode.KEYS:
+        want = (
+            AddressMode.OUTER if isinstance(value.type, DictType | MapType) else AddressMode.VALUE
+        )
+    if want is AddressMode.VALUE or is_address(value.type):
         value = looked_up(body, value, node)
-    return value if want in (Want.VALUE, Want.OUTER) else _elements(body, value, node, want)
+    return (
+        value
+        if want in (AddressMode.VALUE, AddressMode.OUTER)
+        else _elements(body, value, node, want)
+    )
 
 
 def taken(body: Builder, value: Expr, node: ast.expr) -> Expr:
@@ -63,7 +69,7 @@ def taken(body: Builder, value: Expr, node: ast.expr) -> Expr:
         or aliases.is_immutable(without_none(value.type))
     ):
         return value
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     made = _address(block, path, ())
     if made is None:
         return value
@@ -73,7 +79,7 @@ def taken(body: Builder, value: Expr, node: ast.expr) -> Expr:
     return block.either(absent, construct.none(OptionType(made.type)), made)
 
 
-def _address(block: blocks.Block, path: Expr, steps: tuple[Apply, ...]) -> Expr | None:
+def _address(block: blocks.PureBlock, path: Expr, steps: tuple[Apply, ...]) -> Expr | None:
     """The address of what some steps reach from a path, given that it is not None."""
     match path:
         case Apply(op=Op.IF, args=(test, then, orelse)):
@@ -86,7 +92,7 @@ def _address(block: blocks.Block, path: Expr, steps: tuple[Apply, ...]) -> Expr 
     return None
 
 
-def _along(block: blocks.Block, root: Var, steps: tuple[Apply, ...]) -> Expr:
+def _along(block: blocks.PureBlock, root: Var, steps: tuple[Apply, ...]) -> Expr:
     route: Expr = root
     keys: list[Expr] = []
     for step in steps:
@@ -112,7 +118,7 @@ def _along(block: blocks.Block, root: Var, steps: tuple[Apply, ...]) -> Expr:
             {},
             {},
         )  # They may hold shorter addresses.
-        raise Restart
+        raise Retranslate
     own = [construct.integer(1), *(block.fitted(key, with_none(key.type)) for key in keys)]
     slots = (own if one == route else [construct.integer(0), *_no_keys(one)] for one in routes)
     return construct.tuple_display([ADDRESS_TAG, *map(construct.tuple_display, slots)], block.span)
@@ -129,34 +135,34 @@ def _no_keys(route: Expr) -> Iterator[Expr]:
         yield from (construct.none(with_none(key.type)) for key in route.args[1:])
 
 
-def _elements(body: Builder, value: Expr, node: ast.expr, want: Want) -> Expr:
+def _elements(body: Builder, value: Expr, node: ast.expr, want: AddressMode) -> Expr:
     """A list or dict of the state as one of addresses, if its elements are mutable."""
     whole = narrowing.narrowed(body, node, value)
     path = aliases.state_path(body, whole)
     match path and whole.type, want:
-        case (SeqType(element, spelled="list"), Want.ELEMENTS | Want.LIST) | (
+        case (SeqType(element, spelled="list"), AddressMode.ELEMENTS | AddressMode.LIST) | (
             SeqType(element, spelled="deque" | "tuple"),
-            Want.ELEMENTS,
+            AddressMode.ELEMENTS,
         ):
             form = "[E for _at in R]"
-        case DictType(value=element) | MapType(value=element), Want.ENTRIES:
+        case DictType(value=element) | MapType(value=element), AddressMode.ENTRIES:
             form = "{_at: E for _at in D}"
         case _:
             return value
     if not aliases.may_be_live(element):
         return value
-    holes = {"D": names.named(body, whole, node)}
-    if want is not Want.ENTRIES:
-        indexes = blocks.Block(body, node).below(construct.size(whole))[0].source
-        holes["R"] = names.named(body, indexes, node)
-    entry = noted(written("D[_at]", node, **holes), WANT, Want.ADDRESS)
+    holes = {"D": symbols.named(body, whole, node)}
+    if want is not AddressMode.ENTRIES:
+        indexes = blocks.PureBlock(body, node).below(construct.size(whole))[0].source
+        holes["R"] = symbols.named(body, indexes, node)
+    entry = noted(written("D[_at]", node, **holes), WANT, AddressMode.ADDRESS)
     dict_reads.PRESENT.set(entry, True)
     return _computed(body, form, node, E=entry, **holes)
 
 
 def _computed(body: Builder, form: str, node: ast.expr, **holes: ast.expr) -> Expr:
     made = written(form, node, **holes)
-    return body.expression(noted(made, WANT, Want.OUTER))
+    return body.expression(noted(made, WANT, AddressMode.OUTER))
 
 
 # --- From addresses to objects ---
@@ -177,7 +183,7 @@ def looked_up(body: Builder, value: Expr, node: ast.expr) -> Expr:
     unit, kind = body.unit, value.type
     if not (routes := aliases.routes_in(unit, kind)):
         return value
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     if isinstance(kind, OptionType):
         made = looked_up(body, _present(value), node)
         there = construct.negation(Apply(BOOL, Op.IS_NONE, (value,)))
@@ -188,11 +194,11 @@ def looked_up(body: Builder, value: Expr, node: ast.expr) -> Expr:
         return construct.tuple_display(
             [looked_up(body, one, node) for one in construct.fields_of(value)], block.span
         )
-    whole = noted(names.named(body, value, node), WANT, Want.OUTER)
+    whole = noted(symbols.named(body, value, node), WANT, AddressMode.OUTER)
     if isinstance(kind, SeqType):
         made = _computed(body, "[_one for _one in D]", node, D=whole)
     elif isinstance(kind, DictType | MapType) and getattr(kind, "family", "") in ("", "dict"):
-        entry = noted(written("D[_at]", node, D=whole), WANT, Want.VALUE)
+        entry = noted(written("D[_at]", node, D=whole), WANT, AddressMode.VALUE)
         made = _computed(body, "{_at: E for _at in D}", node, D=whole, E=entry)
     else:
         body.fail(Code.ALIAS, "this collection shares its elements with the state", node)
@@ -200,7 +206,7 @@ def looked_up(body: Builder, value: Expr, node: ast.expr) -> Expr:
     return aliases.marked(body, made, node, facts)
 
 
-def _object(block: blocks.Block, address: Expr, routes: list[Expr]) -> Expr:
+def _object(block: blocks.PureBlock, address: Expr, routes: list[Expr]) -> Expr:
     slots, made = construct.fields_of(address)[1:], None
     for route in routes:
         flag, *keys = construct.fields_of(slots[block.body.unit.routes.index(route)])
@@ -221,7 +227,7 @@ def identical(body: Builder, left: Expr, right: Expr, node: ast.expr) -> Expr | 
     note_identity(body, left.type, node)
     left, right = taken(body, left, node), taken(body, right, node)
     known = is_address(left.type) and is_address(right.type)
-    return blocks.Block(body, node).equal(left, right) if known else None
+    return blocks.PureBlock(body, node).equal(left, right) if known else None
 
 
 # --- Statements ---
@@ -251,7 +257,7 @@ def linked(body: Builder, node: ast.stmt, emit: Callable[[ast.stmt], None]) -> a
             edited(
                 node,
                 targets=[noted(name, requests.LINKED, False)],
-                value=noted(value, WANT, Want.OUTER),
+                value=noted(value, WANT, AddressMode.OUTER),
             )
         )
     return located(ast.Pass(), node)

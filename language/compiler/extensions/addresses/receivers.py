@@ -10,7 +10,7 @@ from ....ir.nodes import Apply, Expr, Op, Stmt
 from ....ir.types import BOOL, UnionType
 from ....syntax.templates import edited, located, root_of
 from ...analysis.effects import effects_of, own_effects, record_methods
-from ...core import names
+from ...core import symbols
 from ...core.builder import Builder
 from ...core.typing_rules import without_none
 from ...dispatch import hooks
@@ -35,7 +35,7 @@ def _resolved(body: Builder, node: ast.stmt, out: list[Stmt]) -> ast.stmt:
     receiver, known = method.value, record_methods(body, method.attr)
     if not (known and own_effects(body, call)):
         return node
-    if not (names.position(body, receiver) or names.constant_named(body, root_of(receiver))):
+    if not (symbols.position(body, receiver) or symbols.constant_named(body, root_of(receiver))):
         return node
     if effects_of(body, receiver) or any(
         effects_of(body, one) for one in (*call.args, *call.keywords)
@@ -50,7 +50,7 @@ def _resolved(body: Builder, node: ast.stmt, out: list[Stmt]) -> ast.stmt:
     out += eager_operands.evaluated(body, [value])
 
     def called(on: Expr) -> ast.stmt:
-        func = edited(method, value=names.named(body, on, receiver))
+        func = edited(method, value=symbols.named(body, on, receiver))
         return edited(node, value=edited(call, func=func))
 
     if not isinstance(plain, UnionType):
@@ -61,6 +61,6 @@ def _resolved(body: Builder, node: ast.stmt, out: list[Stmt]) -> ast.stmt:
         return node
     *arms, made = (called(Apply(one, Op.NARROW, (value,))) for one in concrete)
     for variant, arm in zip(concrete, arms, strict=False):
-        test = names.named(body, Apply(BOOL, Op.IS, (value,), name=variant.name), receiver)
+        test = symbols.named(body, Apply(BOOL, Op.IS, (value,), name=variant.name), receiver)
         made = located(ast.If(test, [arm], [made]), node)
     return made

@@ -14,16 +14,16 @@ from typing import Any
 from ....base.diagnostics import Code
 from ....ir.nodes import Apply, Expr, Local, Op, Stmt
 from ....ir.types import DictType, SeqType, is_mutable
-from ....syntax.facts import Note
-from ....syntax.nodes import WANT, Want
+from ....syntax.facts import SyntaxFact
+from ....syntax.nodes import WANT, AddressMode
 from ....syntax.scopes import assigned_in
 from ....syntax.templates import edited, located, noted, written
 from ...analysis import aliases
 from ...analysis.effects import effects_of
 from ...changes import loop_sources, path_aliases
 from ...checks import sharing
-from ...core import ir_paths, names
-from ...core.alias_facts import ITEM, SAME, UNLINKED, Aliases, Facts, local_of
+from ...core import ir_paths, symbols
+from ...core.alias_facts import ITEM, SAME, UNLINKED, AliasTable, Facts, local_of
 from ...core.builder import Builder
 from ...dispatch import hooks
 from . import requests
@@ -31,11 +31,11 @@ from . import requests
 _CLOSED, _OPENED = "K - 1 if P < K else K", "K + 1 if P <= K else K"
 """The index of element K after a removal, and after an insertion, at P."""
 
-_FOLLOWED = Note[set[str]]()
+_FOLLOWED = SyntaxFact[set[str]]()
 """The names for which a statement has been given a branch."""
-_KEPT = Note[dict[str, Facts]]()
+_KEPT = SyntaxFact[dict[str, Facts]]()
 """The facts that these locals get back at a statement."""
-_FREED = Note[tuple[Local, Expr, set[str]]]()
+_FREED = SyntaxFact[tuple[Local, Expr, set[str]]]()
 """The local that owns the object of a path from here on, and the locals from before that."""
 
 
@@ -54,7 +54,7 @@ def before(body: Builder, node: ast.stmt) -> list[Stmt]:
     if isinstance(node, ast.Assign) and requests.REREADS.get(node):
         _note_reread(body, node)
     for held, facts in (_KEPT.get(node) or {}).items():  # The change was at another key.
-        body.unit[Aliases].facts[held] = body.unit[Aliases].facts[held] - {UNLINKED} | facts
+        body.unit[AliasTable].facts[held] = body.unit[AliasTable].facts[held] - {UNLINKED} | facts
     if (freed := _FREED.get(node)) and _is_only_name(body, freed[0].name, freed[2]):
         sharing.note_taken(body.unit, *freed[:2])
     if body.effects and isinstance(node, ast.Expr | ast.Delete | ast.Assign | ast.If):
@@ -63,12 +63,12 @@ def before(body: Builder, node: ast.stmt) -> list[Stmt]:
             if roots <= {name, None}:  # A change inside an object does not move it.
                 continue
             read = located(ast.Name(name, ast.Load()), node)
-            if local.name in body.unit[Aliases].stale and (
+            if local.name in body.unit[AliasTable].stale and (
                 value := path_aliases.current(body, local.name, read)
             ):
-                facts = body.unit[Aliases].facts[local.name]
+                facts = body.unit[AliasTable].facts[local.name]
                 out.append(body.store_local(local.name, value, read))
-                body.unit[Aliases].facts[local.name] = facts
+                body.unit[AliasTable].facts[local.name] = facts
     return out
 
 
@@ -78,16 +78,16 @@ def _is_only_name(body: Builder, local: str, among: set[str]) -> bool:
     `among` are the locals from before the removal, whose own temporary is never read.
     """
     unit = body.unit
-    others = map(local_of, unit[Aliases].facts.get(local, ()))
-    return local not in unit[Aliases].stale and not any(
-        one in unit[Aliases].facts and SAME not in unit[Aliases].facts[one]
+    others = map(local_of, unit[AliasTable].facts.get(local, ()))
+    return local not in unit[AliasTable].stale and not any(
+        one in unit[AliasTable].facts and SAME not in unit[AliasTable].facts[one]
         for one in among & {*others}
     )
 
 
 def _note_reread(body: Builder, node: ast.Assign) -> None:
     """Refuse to read a stored object back from a place that holds a copy."""
-    place = noted(node.value, WANT, Want.OUTER)
+    place = noted(node.value, WANT, AddressMode.OUTER)
     path = aliases.state_path(body, body.peek(place))
     custom = isinstance(place, ast.Subscript) and is_mutable(body.peek(place.value).type)
     if custom or not (path and sharing.own_forms(path.type, declared=True)):
@@ -105,12 +105,12 @@ def branched(body: Builder, node: ast.stmt, rest: Sequence[ast.stmt]) -> ast.If 
     used = changed & {getattr(part, "id", "") for one in rest for part in ast.walk(one)}
     used -= _FOLLOWED.get(node) or set()
     for name, local, path in _linked(body):
-        if name in used and (made := _Move(body, node, name, local, path).branch()):
+        if name in used and (made := _AliasRelocation(body, node, name, local, path).branch()):
             return made
     return None
 
 
-class _Move:
+class _AliasRelocation:
     """One statement, and one second name that it may concern."""
 
     def __init__(self, body: Builder, node: ast.stmt, name: str, local: Local, path: Expr) -> None:
@@ -121,7 +121,7 @@ class _Move:
         )
         self.name = located(ast.Name(name, ast.Load()), node)
         self.kept = noted(
-            located(ast.Pass(), node), _KEPT, {local.name: body.unit[Aliases].facts[local.name]}
+            located(ast.Pass(), node), _KEPT, {local.name: body.unit[AliasTable].facts[local.name]}
         )
         self.freed = [
             self.node,
@@ -151,7 +151,7 @@ class _Move:
                     ast.Attribute(whole, "pop" | "popleft" | "remove" | "insert" | "appendleft")
                 )
             ):
-                return (*names.position(self.body, whole), ITEM) in aliases.positions(self.path)
+                return (*symbols.position(self.body, whole), ITEM) in aliases.positions(self.path)
         return False
 
     def _method(self, whole: ast.expr, method: str, args: list[ast.expr]) -> ast.If | None:
@@ -181,7 +181,7 @@ class _Move:
         outer, own = path.args
         if isinstance(key, ast.Slice) or effects_of(body, key) or not self._is_at(whole, outer):
             return None
-        holes: dict[str, Any] = {"C": whole, "X": self.name, "O": names.named(body, own, node)}
+        holes: dict[str, Any] = {"C": whole, "X": self.name, "O": symbols.named(body, own, node)}
         holes |= {"K": body.new_name(key), "P": body.new_name(key), "G": key}
         if isinstance(outer.type, DictType):
             forms, index = ["K = O", "P = G"], "K"
@@ -213,10 +213,10 @@ class _Move:
         """True if some syntax certainly is a path, whose keys the statement cannot change."""
         body = self.body
         node = edited(node, ctx=ast.Load())
-        if not names.position(body, node) or effects_of(body, node):
+        if not symbols.position(body, node) or effects_of(body, node):
             return False
         found = aliases.path_of(body.unit, body.peek(node))
-        steady = aliases.key_roots(path).isdisjoint(way[0] for way in aliases.positions(path))
+        steady = aliases.key_roots(path).isdisjoint(place[0] for place in aliases.positions(path))
         return steady and found is not None and ir_paths.path_of(found) == ir_paths.path_of(path)
 
 
@@ -232,11 +232,11 @@ def thinning(body: Builder, node: ast.stmt) -> ast.stmt:
             ast.Call(ast.Name("list"), [whole], [])
             | ast.Subscript(whole, ast.Slice(None, None, None))
             | ast.Call(ast.Attribute(whole, "copy"), [], [])
-        ) if names.position(body, whole) and node.target.id not in assigned_in(node.body):
+        ) if symbols.position(body, whole) and node.target.id not in assigned_in(node.body):
             removals = _removals(node.body, f"{ast.unparse(whole)}.remove({node.target.id})")
         case _:
             return node
-    whole = noted(whole, WANT, Want.OUTER)
+    whole = noted(whole, WANT, AddressMode.OUTER)
     path = aliases.state_path(body, body.peek(whole)) if removals else None
     classes = ("list",) if isinstance(node.iter, ast.Subscript) else ("list", "deque")
     if path is None or getattr(path.type, "spelled", "") not in classes:
@@ -252,8 +252,8 @@ def thinning(body: Builder, node: ast.stmt) -> ast.stmt:
             body=[*first, *node.body],
         ),
         loop_sources.INDEXED,
-        loop_sources.Indexed(
-            whole, len(body.unit[Aliases].changes), frozenset(map(body.span, removals))
+        loop_sources.IndexedCollection(
+            whole, len(body.unit[AliasTable].changes), frozenset(map(body.span, removals))
         ),
     )
 

@@ -16,10 +16,10 @@ from typing import Any
 
 from ....declare.declarations import choose
 from ....syntax import scopes
-from ....syntax.facts import Note
+from ....syntax.facts import SyntaxFact
 from ....syntax.forms import keep_text, reread
 from ....syntax.imports import global_named
-from ....syntax.nodes import WANT, Want, want_of
+from ....syntax.nodes import WANT, AddressMode, want_of
 from ....syntax.scopes import assigned_in, own_statements
 from ....syntax.templates import cloned, edited, located, noted, root_of, written
 from ....values.tuples import as_dataclass
@@ -34,7 +34,7 @@ from ...analysis.effects import (
 )
 from ...changes import references
 from ...core.builder import Builder
-from ...core.context import Lasting
+from ...core.context import PersistentAnalysis
 from ...dispatch import hooks
 
 _RANKING = sorted, min, max
@@ -44,25 +44,29 @@ _OF_FIRST = (
 )  # fmt: skip
 _OF_ALL = zip, itertools.chain, itertools.product
 _FILTERS = filter, itertools.filterfalse, itertools.takewhile, itertools.dropwhile
-_ADDING = {"append": Want.ADDRESS, "insert": Want.ADDRESS, "extend": Want.ELEMENTS}
+_ADDING = {
+    "append": AddressMode.ADDRESS,
+    "insert": AddressMode.ADDRESS,
+    "extend": AddressMode.ELEMENTS,
+}
 _BLIND = {*_ADDING, "clear", "get", "pop", "reverse", "setdefault", "sort"}
 """The methods that do not compare elements, once `sort` has a key."""
 
-LINKED = Note[bool]()
+LINKED = SyntaxFact[bool]()
 """A target becomes a plain second name."""
-CHANGED = Note[set[str]]()
+CHANGED = SyntaxFact[set[str]]()
 """The names through which a function changes an object."""
-VARYING = Note[set[str]]()
+VARYING = SyntaxFact[set[str]]()
 """Those of them that stand for several objects in turn."""
-SPLITS = Note[bool]()
+SPLITS = SyntaxFact[bool]()
 """The rest of the block is translated in both arms of this branch."""
-_SETTLED = Note[bool]()
+_SETTLED = SyntaxFact[bool]()
 """The object that a statement stores is read back already."""
-REREADS = Note[bool]()
+REREADS = SyntaxFact[bool]()
 """A statement reads a stored object back."""
 
 
-class Requested(Lasting):
+class AddressRequests(PersistentAnalysis):
     """The functions with their requests, by whether the caller wants an address."""
 
     def __init__(self) -> None:
@@ -74,11 +78,13 @@ def prepare(body: Builder, call: ast.Call | None = None) -> None:
     """Give a body the function with its requests, if the unit is translated with addresses."""
     if body.unit.lost is None:
         return
-    result = call is not None and any(want_of(one) is not Want.VALUE for one in (call, call.func))
+    result = call is not None and any(
+        want_of(one) is not AddressMode.VALUE for one in (call, call.func)
+    )
     key = body.node, result
-    if key not in body.unit[Requested].functions:
-        body.unit[Requested].functions[key] = _Requests(body, result).function()
-    body.node = body.unit[Requested].functions[key]
+    if key not in body.unit[AddressRequests].functions:
+        body.unit[AddressRequests].functions[key] = _AddressRewriter(body, result).function()
+    body.node = body.unit[AddressRequests].functions[key]
 
 
 def _stores(node: ast.AST) -> Iterator[tuple[ast.expr, ast.expr]]:
@@ -92,7 +98,7 @@ def _stores(node: ast.AST) -> Iterator[tuple[ast.expr, ast.expr]]:
             yield target, value
 
 
-class _Requests:
+class _AddressRewriter:
     """Rewrites one function. With `result`, its caller wants an address."""
 
     def __init__(self, body: Builder, result: bool) -> None:
@@ -186,7 +192,7 @@ class _Requests:
             case list():
                 return [self._copied(one) for one in node]
             case ast.expr():
-                return self._as(node, Want.VALUE)
+                return self._as(node, AddressMode.VALUE)
         return self._with(node) if isinstance(node, ast.AST) else node
 
     def _with(self, node: Any, **new: Any) -> Any:
@@ -305,7 +311,10 @@ class _Requests:
                 return edited(node, targets=[target], value=value)
             case ast.AugAssign(target, ast.Add(), value) if self._is_kept(target):
                 if isinstance(target, ast.Name):
-                    target, value = self._as(target, Want.OUTER), self._as(value, Want.ELEMENTS)
+                    target, value = (
+                        self._as(target, AddressMode.OUTER),
+                        self._as(value, AddressMode.ELEMENTS),
+                    )
                     return edited(node, target=target, value=value)
             case ast.For(ast.Name(), ast.Tuple(items) | ast.List(items)) if all(
                 isinstance(one, ast.Name) for one in items
@@ -317,9 +326,11 @@ class _Requests:
             case ast.For(target, source) if self._is_wanted(target):
                 if unfiltered := self._unfiltered(node):
                     return self._statement(unfiltered)
-                return self._with(node, iter=self._whole(source) or self._as(source, Want.ELEMENTS))
+                return self._with(
+                    node, iter=self._whole(source) or self._as(source, AddressMode.ELEMENTS)
+                )
             case ast.Return(ast.expr() as value) if self.result:
-                return edited(node, value=self._as(value, Want.ADDRESS))
+                return edited(node, value=self._as(value, AddressMode.ADDRESS))
         return self._with(node)
 
     def _unfiltered(self, node: ast.For) -> ast.For | None:
@@ -340,7 +351,7 @@ class _Requests:
         return edited(node, target=edited(each, ctx=ast.Store()), iter=source, body=[turn])
 
     def _assignment(self, target: ast.expr, value: ast.expr) -> tuple[ast.expr, ast.expr]:
-        want, made = Want.VALUE, self._copied(target)
+        want, made = AddressMode.VALUE, self._copied(target)
         match target:
             case ast.Name(name) if name in self.names:
                 if name not in self.own and self._is_made(value):
@@ -348,39 +359,41 @@ class _Requests:
                     self.varying.discard(name)
                 once = name not in self.varying and name not in self.own
                 if once and self._is_path(value, steady=True) and not self._is_kept(value):
-                    want = Want.OUTER
+                    want = AddressMode.OUTER
                 else:
-                    want, made = Want.ADDRESS, noted(made, LINKED, True) if once else made
+                    want, made = AddressMode.ADDRESS, noted(made, LINKED, True) if once else made
             case ast.Tuple(parts) | ast.List(parts) if self._is_wanted(target):
                 if not any(isinstance(one, ast.Attribute | ast.Subscript) for one in parts):
-                    want, linked = Want.ELEMENTS, self.names - self.varying - self.own
+                    want, linked = AddressMode.ELEMENTS, self.names - self.varying - self.own
                     made.elts = [noted(n, LINKED, getattr(n, "id", 0) in linked) for n in made.elts]
             case ast.Subscript(ast.Name(), key) if self._is_kept(target):
-                want = Want.ELEMENTS if isinstance(key, ast.Slice) else Want.ADDRESS
+                want = AddressMode.ELEMENTS if isinstance(key, ast.Slice) else AddressMode.ADDRESS
         return made, self._as(value, want)
 
     def _whole(self, node: ast.expr) -> Any:
         """The source of a loop that goes by key or index anyway. None for any other."""
         match node:
             case ast.Call(ast.Attribute(inner, "values" | "items") as view) if self._is_path(inner):
-                func = edited(view, value=self._as(inner, Want.OUTER))
-                return noted(edited(node, func=func), WANT, Want.OUTER)
+                func = edited(view, value=self._as(inner, AddressMode.OUTER))
+                return noted(edited(node, func=func), WANT, AddressMode.OUTER)
             case ast.Call(ast.Name("list"), [ast.Call(ast.Attribute()) as inner]) | ast.Call(
                 ast.Name("enumerate"), [ast.Name() | ast.Attribute() | ast.Subscript() as inner]
             ):
                 made = self._whole(inner)
-                return made and noted(edited(node, args=[made]), WANT, Want.OUTER)
-        return self._as(node, Want.OUTER) if self._is_path(node) else None
+                return made and noted(edited(node, args=[made]), WANT, AddressMode.OUTER)
+        return self._as(node, AddressMode.OUTER) if self._is_path(node) else None
 
     # --- Expressions ---
 
-    def _as(self, node: ast.expr, want: Want) -> Any:
+    def _as(self, node: ast.expr, want: AddressMode) -> Any:
         """A copy of an expression that yields what is wanted."""
-        made = None if want is Want.VALUE else self._handing_on(node, want)
+        made = None if want is AddressMode.VALUE else self._handing_on(node, want)
         return noted(made or self._using(node), WANT, want)
 
-    def _each(self, nodes: list[ast.expr], want: Want) -> list[ast.expr]:
-        return [self._as(one, Want.VALUE if type(one) is ast.Starred else want) for one in nodes]
+    def _each(self, nodes: list[ast.expr], want: AddressMode) -> list[ast.expr]:
+        return [
+            self._as(one, AddressMode.VALUE if type(one) is ast.Starred else want) for one in nodes
+        ]
 
     def _using(self, node: ast.expr) -> Any:
         """An expression whose own value is not followed."""
@@ -389,29 +402,31 @@ class _Requests:
                 target, value = self._assignment(name, value)
                 return edited(node, target=target, value=value)
             case ast.Subscript(inner) if getattr(root_of(inner), "id", "") in self.names:
-                return self._with(node, value=self._as(inner, Want.OUTER))
+                return self._with(node, value=self._as(inner, AddressMode.OUTER))
             case ast.Compare(left, [ast.Is() | ast.IsNot()], [right]):
                 if not isinstance(right, ast.Constant):
                     self.names |= {one.id for one in (left, right) if isinstance(one, ast.Name)}
             case ast.Compare(_, [ast.In() | ast.NotIn()], [ast.Name() as whole]):
-                return self._with(node, comparators=[noted(whole, WANT, Want.KEYS)])
+                return self._with(node, comparators=[noted(whole, WANT, AddressMode.KEYS)])
             case ast.Call(_, [ast.Name() as whole]) if self._called(node) in (
                 len,
                 list,
                 choose,
                 *_RANKING,
             ):
-                return self._with(node, args=[noted(whole, WANT, Want.KEYS)])
+                return self._with(node, args=[noted(whole, WANT, AddressMode.KEYS)])
             case ast.ListComp() | ast.GeneratorExp() | ast.SetComp() | ast.DictComp():
                 return self._with(node, generators=self._generators(node.generators))
             case ast.Call(ast.Attribute(inner, name) as method, args) if name in CHANGING | _BLIND:
                 if name in _BLIND and self._is_kept(inner) and not isinstance(inner, ast.Attribute):
                     node = _with_key(node) if name == "sort" else node
-                    func = edited(method, value=self._as(inner, Want.OUTER))
-                    args = self._each(args, _ADDING.get(name, Want.VALUE))
+                    func = edited(method, value=self._as(inner, AddressMode.OUTER))
+                    args = self._each(args, _ADDING.get(name, AddressMode.VALUE))
                     return self._with(node, func=func, args=args)
             case ast.Call(func, args) if self._changes_objects(node):
-                wants = (Want.OUTER if self._is_path(one) else Want.ADDRESS for one in args)
+                wants = (
+                    AddressMode.OUTER if self._is_path(one) else AddressMode.ADDRESS for one in args
+                )
                 args = [self._each([one], want)[0] for one, want in zip(args, wants, strict=True)]
                 return self._with(node, func=self._receiver(func), args=args)
         return self._with(node)
@@ -426,70 +441,84 @@ class _Requests:
         return self._copied(func)
 
     def _generators(self, parts: list[ast.comprehension]) -> list[ast.comprehension]:
-        wants = {True: Want.ELEMENTS, False: Want.VALUE}
+        wants = {True: AddressMode.ELEMENTS, False: AddressMode.VALUE}
         return [
             self._with(p, iter=self._as(p.iter, wants[self._is_wanted(p.target)])) for p in parts
         ]
 
-    def _handing_on(self, node: ast.expr, want: Want) -> Any:
+    def _handing_on(self, node: ast.expr, want: AddressMode) -> Any:
         """An expression that passes a request to its operands. None if it has no such operands."""
         match node:
             case ast.Name(name) | ast.NamedExpr(ast.Name(name)):
                 self.names.add(name)
             case ast.Subscript(inner, ast.Slice()):
-                return self._with(node, value=self._as(inner, Want.LIST))
+                return self._with(node, value=self._as(inner, AddressMode.LIST))
             case ast.Subscript(inner) | ast.Attribute(inner):
-                return self._with(node, value=self._as(inner, Want.OUTER))
+                return self._with(node, value=self._as(inner, AddressMode.OUTER))
             case ast.Starred(inner):
-                return edited(node, value=self._as(inner, Want.ELEMENTS))
+                return edited(node, value=self._as(inner, AddressMode.ELEMENTS))
             case ast.List(items) | ast.Tuple(items):
                 starred = any(isinstance(one, ast.Starred) for one in items)
-                if isinstance(node, ast.List) or want is Want.ELEMENTS or not starred:
-                    return edited(node, elts=[self._as(one, Want.ADDRESS) for one in items])
+                if isinstance(node, ast.List) or want is AddressMode.ELEMENTS or not starred:
+                    return edited(node, elts=[self._as(one, AddressMode.ADDRESS) for one in items])
             case ast.Dict(keys, values) if all(keys):
-                return self._with(node, values=self._each(values, Want.ADDRESS))
+                return self._with(node, values=self._each(values, AddressMode.ADDRESS))
             case ast.BinOp(left, ast.Add(), right):
                 return edited(
-                    node, left=self._as(left, Want.LIST), right=self._as(right, Want.LIST)
+                    node,
+                    left=self._as(left, AddressMode.LIST),
+                    right=self._as(right, AddressMode.LIST),
                 )
             case ast.IfExp(_, then, orelse):
                 return self._with(node, body=self._as(then, want), orelse=self._as(orelse, want))
             case ast.BoolOp(ast.Or(), [first, other]) if not effects_of(self.body, first):
                 return self._handing_on(located(ast.IfExp(first, first, other), node), want)
             case ast.ListComp(item, parts) | ast.GeneratorExp(item, parts):
-                item = self._as(item, Want.ADDRESS)
+                item = self._as(item, AddressMode.ADDRESS)
                 return edited(node, elt=item, generators=self._generators(parts))
             case ast.DictComp(_, item, parts):
-                item = self._as(item, Want.ADDRESS)
+                item = self._as(item, AddressMode.ADDRESS)
                 return self._with(node, value=item, generators=self._generators(parts))
             case ast.Call():
                 return self._call(node, want)
         return None
 
-    def _call(self, node: ast.Call, want: Want) -> Any:
+    def _call(self, node: ast.Call, want: AddressMode) -> Any:
         called, args = self._called(node), node.args
         if any(isinstance(one, ast.Starred) for one in args):
             return None
         if called in _RANKING:
-            args = self._each(args, Want.ELEMENTS if len(args) == 1 else Want.ADDRESS)
+            args = self._each(args, AddressMode.ELEMENTS if len(args) == 1 else AddressMode.ADDRESS)
             return self._with(_with_key(node), args=args)
-        if called in _OF_FIRST or (called is tuple and want is Want.ELEMENTS) or called in _OF_ALL:
-            others = self._each(args[1:], Want.ELEMENTS if called in _OF_ALL else Want.ADDRESS)
-            return self._with(node, args=[*self._each(args[:1], Want.ELEMENTS), *others])
+        if (
+            called in _OF_FIRST
+            or (called is tuple and want is AddressMode.ELEMENTS)
+            or called in _OF_ALL
+        ):
+            others = self._each(
+                args[1:], AddressMode.ELEMENTS if called in _OF_ALL else AddressMode.ADDRESS
+            )
+            return self._with(node, args=[*self._each(args[:1], AddressMode.ELEMENTS), *others])
         if called in _FILTERS and len(args) == 2:
             test = _identity(node) if ast.unparse(args[0]) == "None" else self._copied(args[0])
-            return self._with(node, args=[test, self._as(args[1], Want.ELEMENTS)])
+            return self._with(node, args=[test, self._as(args[1], AddressMode.ELEMENTS)])
         match node.func:
             case ast.Attribute(inner, "copy") if not args and called is None:
-                return self._with(node, func=edited(node.func, value=self._as(inner, Want.LIST)))
-            case ast.Attribute(inner, "values" | "items") if want is Want.ELEMENTS:
-                return self._with(node, func=edited(node.func, value=self._as(inner, Want.ENTRIES)))
+                return self._with(
+                    node, func=edited(node.func, value=self._as(inner, AddressMode.LIST))
+                )
+            case ast.Attribute(inner, "values" | "items") if want is AddressMode.ELEMENTS:
+                return self._with(
+                    node, func=edited(node.func, value=self._as(inner, AddressMode.ENTRIES))
+                )
             case ast.Attribute(inner, name) if (
                 name not in vars(list) | vars(dict)
                 and record_methods(self.body, name)
                 and not self._is_path(inner)
             ):
-                return self._with(node, func=edited(node.func, value=self._as(inner, Want.OUTER)))
+                return self._with(
+                    node, func=edited(node.func, value=self._as(inner, AddressMode.OUTER))
+                )
         self._receiver(node.func)
         return None
 

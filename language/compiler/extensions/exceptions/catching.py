@@ -16,17 +16,17 @@ from ....base.diagnostics import Code
 from ....ir.nodes import Apply, Const, Expr, Op, Stmt
 from ....ir.types import BoolType, EnumType, IntType, OptionType, SeqType, SetType, Type
 from ....syntax import scopes, wrappers
-from ....syntax.facts import Note
+from ....syntax.facts import SyntaxFact
 from ....syntax.imports import global_named
-from ....syntax.nodes import Abandon, Attempt
+from ....syntax.nodes import CallInTry, ExceptionExit
 from ....syntax.scopes import assigned_names
 from ....syntax.templates import edited, located, noted
 from ....syntax.wrappers import ENTRY
 from ...analysis import callees
 from ...analysis.effects import effects_of
 from ...core import construct
-from ...core.builder import Builder, Target
-from ...core.names import require_known
+from ...core.builder import Builder, InlineTarget
+from ...core.symbols import require_known
 from ...dispatch import hooks
 from ...dispatch.tables import BRANCHES, STATEMENTS
 from ...functions import assertions, inlining
@@ -39,7 +39,7 @@ _UNCAUGHT = (
     TypeError, UnboundLocalError, ZeroDivisionError,
 )  # fmt: skip
 
-_CAUGHT = Note[Classes]()
+_CAUGHT = SyntaxFact[Classes]()
 """The exceptions that a handler catches."""
 
 
@@ -206,22 +206,22 @@ def _called(body: Builder, node: ast.Try, first: ast.stmt, call: ast.Call) -> li
     if isinstance(first, ast.Return) and not _has_value(body, call):
         first, more = located(ast.Expr(call), first), [edited(first, value=None)]
     if isinstance(first, ast.Expr):
-        first = located(Attempt([], call), first)
-    elif not isinstance(first, Attempt):
+        first = located(CallInTry([], call), first)
+    elif not isinstance(first, CallInTry):
         value = body.new_name(call)
         more = [edited(first, value=value), *more]
-        first = located(Attempt([edited(value, ctx=ast.Store())], call), first)
+        first = located(CallInTry([edited(value, ctx=ast.Store())], call), first)
     first = edited(first, around=(*getattr(first, "around", ()), (node, flag)))
     return _noted(node, flag, first, [edited(node, body=more)])
 
 
 def _has_value(body: Builder, call: ast.Call) -> bool:
-    target = cast(Target, callees.helper_of(body, call.func))
+    target = cast(InlineTarget, callees.helper_of(body, call.func))
     return scopes.has_value(body.sources.function(target.function)[0])
 
 
 @hooks.call_in_try.register
-def attempt(body: Builder, node: Attempt) -> list[Stmt]:
+def attempt(body: Builder, node: CallInTry) -> list[Stmt]:
     """Inline a helper whose exceptions are caught."""
 
     def prepare(child: Builder) -> None:
@@ -229,7 +229,7 @@ def attempt(body: Builder, node: Attempt) -> list[Stmt]:
         for around, flag in node.around:
             own = child.new_name(located(ast.Constant(0), child.node), "raised")
             child.names[own.id] = body.names[flag.id]
-            inner = _noting(body, around, own, inner, located(Abandon(), child.node))
+            inner = _noting(body, around, own, inner, located(ExceptionExit(), child.node))
         child.node = edited(child.node, body=inner)
 
     call = cast(ast.Call, node.value)

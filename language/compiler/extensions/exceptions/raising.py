@@ -25,16 +25,16 @@ from ....ir.types import (
     is_tuple,
 )
 from ....ir.unions import is_mixed
-from ....schema.tables import Feature
+from ....schema.tables import SpecFeature
 from ....syntax.imports import global_named
 from ....syntax.source import SourceError
 from ....syntax.templates import edited, written
 from ....syntax.wrappers import is_helper, uncached
-from ....values.mutable_records import original
+from ....values.mutable_records import original_class
 from ....values.tuples import is_record_class
 from ...analysis.effects import effects_of
 from ...core.builder import Builder
-from ...core.context import SpecObject
+from ...core.context import SpecReference
 from ...dispatch import hooks
 
 Classes = tuple[type, ...]
@@ -108,8 +108,8 @@ def _helpers(body: Builder, function: Any, node: ast.AST) -> Iterator[Any]:
         for one in filter(is_record_class, found)
         for name in ("__init__", "__post_init__")
     ]
-    if Feature.SPECIAL in body.shape.resolver.features:
-        classes = map(original, body.shape.resolver.records.values())
+    if SpecFeature.SPECIAL in body.shape.resolver.features:
+        classes = map(original_class, body.shape.resolver.records.values())
         found += [own_method(cls, name) for cls in classes for name in _special(node, cls)]
     return filter(
         is_helper, (getattr(f, "fget", getattr(f, "__func__", f)) for f in map(uncached, found))
@@ -131,7 +131,7 @@ def _special(node: ast.AST, cls: type) -> list[str]:
 
 def _implicit(body: Builder, function: Any, node: ast.AST) -> list[Any]:
     """The methods of records that a call may run without naming them."""
-    if not isinstance(node, ast.Call) or Feature.SPECIAL not in body.shape.resolver.features:
+    if not isinstance(node, ast.Call) or SpecFeature.SPECIAL not in body.shape.resolver.features:
         return []
     name = getattr(node.func, "attr", None) or getattr(node.func, "id", "")
     names = [*ORDERS] if name in ("min", "max", "sorted", "sort") else []
@@ -139,7 +139,7 @@ def _implicit(body: Builder, function: Any, node: ast.AST) -> list[Any]:
     method = isinstance(node.func, ast.Attribute) and global_named(function, node.func) is None
     if not method or node.keywords or name in body.shape.variables:
         names.append("__call__")
-    classes = map(original, body.shape.resolver.records.values())
+    classes = map(original_class, body.shape.resolver.records.values())
     return [found for cls in classes for one in names if (found := own_method(cls, one))]
 
 
@@ -189,7 +189,7 @@ def _needs_test(body: Builder, node: ast.AST) -> bool:
         while isinstance(root, ast.Attribute | ast.Subscript | ast.Call):
             root = root.func if isinstance(root, ast.Call) else root.value
         found = body.names.get(getattr(root, "id", ""))
-        known = isinstance(found, Expr) or (isinstance(found, SpecObject) and root is not one)
+        known = isinstance(found, Expr) or (isinstance(found, SpecReference) and root is not one)
         known = known or isinstance(one, ast.Subscript)
         if not (known and isinstance(one, ast.expr)) or effects_of(body, one):
             continue

@@ -21,9 +21,9 @@ from ....ir.types import Type
 from ....syntax import idioms
 from ....syntax.scopes import assigned_names, parents_in
 from ....syntax.templates import written
-from ...core import construct, names
+from ...core import construct, symbols
 from ...core.builder import Builder
-from ...core.context import Constant, Formula
+from ...core.context import FloatFormula, LoadTimeConstant
 from ...dispatch import blocks, hooks
 from ...dispatch.tables import FUNCTIONS
 from ...values import arguments
@@ -59,15 +59,15 @@ _MEDIANS = {
 _ADVICE = "compute with ints, as in `2 * x > n` for `x > 0.5 * n`, or declare their bounds"
 
 
-def _ints(part: Formula | Expr) -> Iterator[Expr]:
-    if isinstance(part, Formula):
+def _ints(part: FloatFormula | Expr) -> Iterator[Expr]:
+    if isinstance(part, FloatFormula):
         yield from (one for operand in part._operands for one in _ints(operand))
     else:
         yield part
 
 
-def _value(part: Formula | Expr, known: dict[Expr, int]) -> Any:
-    if isinstance(part, Formula):
+def _value(part: FloatFormula | Expr, known: dict[Expr, int]) -> Any:
+    if isinstance(part, FloatFormula):
         return part._function(*(_value(one, known) for one in part._operands))
     return known[part]
 
@@ -75,22 +75,24 @@ def _value(part: Formula | Expr, known: dict[Expr, int]) -> Any:
 @hooks.has_partial_domain.register
 def is_partial(function: object) -> bool:
     """True for those of these functions that may raise a ValueError."""
-    return function in (*names.REAL, *_MEANS, *_MEDIANS, *_COUNTING, statistics.median)
+    return function in (*symbols.REAL, *_MEANS, *_MEDIANS, *_COUNTING, statistics.median)
 
 
-def _of_items(block: blocks.Block, node: ast.Call, listing: str, *forms: str) -> tuple[Expr, ...]:
+def _of_items(
+    block: blocks.PureBlock, node: ast.Call, listing: str, *forms: str
+) -> tuple[Expr, ...]:
     """Ints that are computed from the argument of a function of `statistics`."""
     body = block.body
     source = written(listing, node, **arguments.given(body, node, "data"))
-    items = names.named(body, block.let(body.expression(source)), node)
+    items = symbols.named(body, block.let(body.expression(source)), node)
     made = (written(form, node, S=items) for form in forms)
     block.require(body.condition(items), NO_NUMBER)
     return tuple(block.let(body.int_expression(one)) for one in made)
 
 
-def _formula(block: blocks.Block, node: ast.expr) -> Formula | Expr:
+def _formula(block: blocks.PureBlock, node: ast.expr) -> FloatFormula | Expr:
     body = block.body
-    if not names.is_real(body, node):
+    if not symbols.is_real(body, node):
         value = body.int_expression(node)
         same = (one for one in block.out if isinstance(one, Bind) and one.value == value)
         if (earlier := next(same, None)) is not None:
@@ -101,25 +103,29 @@ def _formula(block: blocks.Block, node: ast.expr) -> Formula | Expr:
             return _applied(block, _OPERATORS[type(op)], left, right)
         case ast.UnaryOp(_, operand):
             return _applied(block, operator.neg, operand)
-        case ast.Call(name) if names.constant_value(body, name) in _MEANS:
+        case ast.Call(name) if symbols.constant_value(body, name) in _MEANS:
             divide = (
-                _mean if names.constant_value(body, name) is statistics.mean else operator.truediv
+                _mean if symbols.constant_value(body, name) is statistics.mean else operator.truediv
             )
-            return Formula(divide, _of_items(block, node, "[*data]", "sum(S)", "len(S)"))
-        case ast.Call(name) if names.constant_value(body, name) is statistics.median:
+            return FloatFormula(divide, _of_items(block, node, "[*data]", "sum(S)", "len(S)"))
+        case ast.Call(name) if symbols.constant_value(body, name) is statistics.median:
             both = " + ".join(_MEDIANS.values())
-            return Formula(lambda total: total / 2, _of_items(block, node, "sorted(data)", both))
+            return FloatFormula(
+                lambda total: total / 2, _of_items(block, node, "sorted(data)", both)
+            )
         case ast.Call(name, args):
-            return _applied(block, names.constant_value(body, name), *args)
-    found = names.constant_value(body, node)
-    return found if isinstance(found, Formula) else Formula(lambda: found)
+            return _applied(block, symbols.constant_value(body, name), *args)
+    found = symbols.constant_value(body, node)
+    return found if isinstance(found, FloatFormula) else FloatFormula(lambda: found)
 
 
-def _applied(block: blocks.Block, function: Callable[..., Any], *nodes: ast.expr) -> Formula:
-    return Formula(function, tuple(_formula(block, one) for one in nodes))
+def _applied(
+    block: blocks.PureBlock, function: Callable[..., Any], *nodes: ast.expr
+) -> FloatFormula:
+    return FloatFormula(function, tuple(_formula(block, one) for one in nodes))
 
 
-def _tabulated(block: blocks.Block, formula: Formula, instead: int) -> Expr:
+def _tabulated(block: blocks.PureBlock, formula: FloatFormula, instead: int) -> Expr:
     """The value of a formula, or a trap. `instead` is any value of its type."""
     ints = list(dict.fromkeys(_ints(formula)))
 
@@ -149,15 +155,15 @@ def _tabulated(block: blocks.Block, formula: Formula, instead: int) -> Expr:
 def compared(body: Builder, node: ast.Compare) -> Expr | None:
     """A comparison with a float; None for any other, and for those that `quotients.py` makes."""
     sides = [node.left, *node.comparators]
-    real = [one for one in sides if names.is_real(body, one)]
+    real = [one for one in sides if symbols.is_real(body, one)]
     if not real or not all(type(one) in _OPERATORS for one in node.ops):
         return None
     ordering = not any(isinstance(one, ast.Eq | ast.NotEq) for one in node.ops)
-    if ordering and len(real) == 1 and names.is_quotient(body, real[0]):
+    if ordering and len(real) == 1 and symbols.is_quotient(body, real[0]):
         return None
     tests = []
     for op, pair in zip(node.ops, itertools.pairwise(sides), strict=True):
-        block = blocks.Block(body, node)
+        block = blocks.PureBlock(body, node)
         tests.append(_tabulated(block, _applied(block, _OPERATORS[type(op)], *pair), False))
     return construct.junction(Op.AND, tests)
 
@@ -165,16 +171,16 @@ def compared(body: Builder, node: ast.Compare) -> Expr | None:
 @hooks.name_float.register
 def named(body: Builder, target: ast.Name, value: ast.expr) -> list[Stmt] | None:
     """`rate = bad / total`. None unless the value is a float, and the name has no other."""
-    if not names.is_real(body, value) or target not in (parents := parents_in(body.node)):
+    if not symbols.is_real(body, value) or target not in (parents := parents_in(body.node)):
         return None
     after = {one for part in idioms.following(body.node, parents[target]) for one in ast.walk(part)}
     uses = {one for one in parents if getattr(one, "id", "") == target.id} - {target}
     if assigned_names(body.node).get(target.id) != 1 or not uses <= after:
         return None
-    block = blocks.Block(body, value)
+    block = blocks.PureBlock(body, value)
     formula = _formula(block, value)
-    _tabulated(block, Formula(lambda _: 0, (formula,)), 0)  # It fails here, if at all.
-    body.names[target.id] = Constant(formula)
+    _tabulated(block, FloatFormula(lambda _: 0, (formula,)), 0)  # It fails here, if at all.
+    body.names[target.id] = LoadTimeConstant(formula)
     return block.out
 
 
@@ -184,7 +190,7 @@ def _whole(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
     exact = function in (math.ceil, math.floor, int) and len(node.args) == 1 and not node.keywords
     if exact and (made := quotients.rounded(body, function, node.args[0])):
         return made
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     arguments.given(body, node, "x", *["k="] * (function in (math.comb, math.perm)))
     return _tabulated(block, _applied(block, function, *node.args), 0)
 
@@ -196,5 +202,5 @@ def _truncated(body: Builder, node: ast.Call) -> Expr | None:
 
 @FUNCTIONS.entry(*_MEDIANS)
 def _median(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     return block.done(*_of_items(block, node, "sorted(data)", _MEDIANS[body.called(node)]))

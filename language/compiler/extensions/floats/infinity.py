@@ -19,10 +19,9 @@ from ....ir.unions import INFINITY, INTS, NUMBERS
 from ....schema import union_annotations
 from ....syntax.scopes import parents_in
 from ....syntax.templates import edited, located, written
-from ...core import construct
-from ...core import names as meanings
+from ...core import construct, symbols
 from ...core.builder import Builder
-from ...core.context import Restart
+from ...core.context import Retranslate
 from ...core.typing_rules import describe
 from ...dispatch import blocks, hooks
 from ...dispatch.tables import EXPRESSIONS, FUNCTIONS, OPERATORS
@@ -34,7 +33,7 @@ _FINITE = IntType(1 - _LARGE, _LARGE - 1)
 _COMPARING = ast.Lt, ast.LtE, ast.Gt, ast.GtE, ast.Eq, ast.NotEq
 
 
-class Extended(ast.expr):
+class MaybeInfinite(ast.expr):
     """An infinity with its `sign`, or with the sign 0, a `value` that has to be finite."""
 
     _fields = ("value",)
@@ -44,8 +43,8 @@ class Extended(ast.expr):
     adds = False  # The value is a sum or difference, of which either side may be infinite.
 
 
-@EXPRESSIONS.entry(Extended)
-def translated(body: Builder, node: Extended, _: Type | None) -> Expr:
+@EXPRESSIONS.entry(MaybeInfinite)
+def translated(body: Builder, node: MaybeInfinite, _: Type | None) -> Expr:
     """The int for an infinity, or the checked value."""
     span = body.span(node)
     if node.sign:
@@ -67,7 +66,7 @@ def translated(body: Builder, node: Extended, _: Type | None) -> Expr:
 
 
 def _added(body: Builder, node: ast.BinOp) -> Expr:
-    block, calculated = blocks.Block(body, node), construct.calculated
+    block, calculated = blocks.PureBlock(body, node), construct.calculated
     kind = IntType(-_LARGE, _LARGE)
     a, b = (
         block.let(block.fitted(body.int_expression(one), kind)) for one in (node.left, node.right)
@@ -85,15 +84,15 @@ def admit(body: Builder) -> None:
     """Make infinity a value, and start the unit again. Returns if it is one."""
     if INFINITY.name not in body.shape.resolver.records:
         union_annotations.numbers(body.shape.resolver)
-        body.unit[revisions.Revised].functions.clear()
-        raise Restart
+        body.unit[revisions.RewrittenFunctions].functions.clear()
+        raise Retranslate
 
 
 @hooks.revise_infinity.register
 def revise(body: Builder, met: ast.expr) -> NoReturn:
     """Rewrite the function in which an infinity was met, or refuse it."""
     parents = parents_in(body.node)
-    signs = {one: sign for one in parents if (sign := meanings.infinity_sign(body, one))}
+    signs = {one: sign for one in parents if (sign := symbols.infinity_sign(body, one))}
     signs = {one: sign for one, sign in signs.items() if parents[one] not in signs}
     extended, count = set(signs), 0
     while count < (count := len(extended)):
@@ -105,7 +104,7 @@ def revise(body: Builder, met: ast.expr) -> NoReturn:
     operands = {one for group, _ in groups for one in group}
     stores = {one for one in extended if isinstance(getattr(one, "ctx", None), ast.Store)}
     if (
-        any(isinstance(one, Extended | ast.FunctionDef | ast.Yield) for one in parents)
+        any(isinstance(one, MaybeInfinite | ast.FunctionDef | ast.Yield) for one in parents)
         or any(getattr(one, field, "") in names for one in parents for field in ("arg", "name"))
         or not (signs and signs.keys() <= operands and stores <= {one for _, one in groups})
         or body.node is not revisions.latest(body.unit, body.sources.function(body.function)[0])
@@ -122,11 +121,15 @@ def revise(body: Builder, met: ast.expr) -> NoReturn:
     changes: dict[ast.AST, ast.AST] = {}
     for one in extended:
         if isinstance(one, ast.BinOp):
-            made = edited(Extended.__new__(Extended), value=edited(one), sign=0, adds=True)
+            made = edited(
+                MaybeInfinite.__new__(MaybeInfinite), value=edited(one), sign=0, adds=True
+            )
             changes[one] = ast.copy_location(made, one)
     for one in (operands ^ (extended - stores)) | signs.keys():
         made = edited(
-            Extended.__new__(Extended), value=edited(changes.get(one, one)), sign=signs.get(one, 0)
+            MaybeInfinite.__new__(MaybeInfinite),
+            value=edited(changes.get(one, one)),
+            sign=signs.get(one, 0),
         )
         made.each = getattr(parents[one], "args", []) == [one] and one in operands
         changes[one] = ast.copy_location(made, one)
@@ -163,7 +166,7 @@ def _group(body: Builder, node: ast.AST) -> tuple[list[ast.expr], ast.expr | Non
 @OPERATORS.entry((float, ast.Add), (float, ast.Sub), (float, ast.Mult))
 def added(body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr) -> Expr:
     """`+`, `-` or `*` with a `float`. A result that is `-inf` or `nan` is a trap."""
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     pair = [block.let(block.fitted(one, NUMBERS)) for one in (left, right)]
     (first, a), (second, b) = (construct.opened(one, INTS) for one in pair)
     if isinstance(sign, ast.Sub):
@@ -181,7 +184,7 @@ def added(body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.
 @hooks.sum_of_floats.register
 def summed(body: Builder, binders: tuple[Binder, ...], value: Expr, node: ast.GeneratorExp) -> Expr:
     """`sum` of values that may be infinite."""
-    block, (finite, number) = blocks.Block(body, node), construct.opened(value, INTS)
+    block, (finite, number) = blocks.PureBlock(body, node), construct.opened(value, INTS)
     each = block.either(finite, number, construct.integer(0))
     total = block.let(comprehensions.folded(body, Fold.SUM, binders, each, node, None))
     test = Comprehension(BOOL, Fold.ALL, binders, finite, span=block.span)
@@ -190,7 +193,7 @@ def summed(body: Builder, binders: tuple[Binder, ...], value: Expr, node: ast.Ge
 
 @FUNCTIONS.entry(float)
 def _float(body: Builder, node: ast.Call, expected: Type | None) -> Expr | None:
-    return body.constant(math.inf, node) if meanings.infinity_sign(body, node) > 0 else None
+    return body.constant(math.inf, node) if symbols.infinity_sign(body, node) > 0 else None
 
 
 @FUNCTIONS.entry(math.isinf, math.isfinite)

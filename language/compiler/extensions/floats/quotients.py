@@ -9,7 +9,7 @@ from typing import Any
 from ....evaluation.traps import NO_NUMBER
 from ....ir.nodes import Expr, Op
 from ....ir.types import IntType, is_subtype
-from ...core import construct, names
+from ...core import construct, symbols
 from ...core.builder import Builder
 from ...dispatch import hooks
 
@@ -22,7 +22,7 @@ def _quotient(body: Builder, node: ast.expr) -> tuple[Expr, Expr] | None:
 
     Within `_EXACT`, rounding moves no quotient onto or across an int.
     """
-    if not (isinstance(node, ast.BinOp) and names.is_quotient(body, node)):
+    if not (isinstance(node, ast.BinOp) and symbols.is_quotient(body, node)):
         return None
     above, below = (body.int_expression(one) for one in (node.left, node.right))
     if not is_subtype(above.type, _EXACT):

@@ -20,7 +20,7 @@ from ...analysis.effects import effects_of
 from ...core import construct
 from ...core.builder import Builder
 from ...core.construct import size
-from ...core.context import Stream
+from ...core.context import LazyIterable
 from ...core.typing_rules import most_elements
 from ...dispatch import blocks
 from ...dispatch.tables import ITERATORS
@@ -59,7 +59,7 @@ def _has_own_order(body: Builder) -> bool:
 
 
 @ITERATORS.entry(itertools.combinations)
-def _combinations(block: blocks.Block, node: ast.Call) -> Stream:
+def _combinations(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     body = block.body
     given = arguments.given(body, node, "iterable", "r")
     items = body.listed(given["iterable"])
@@ -71,7 +71,7 @@ def _combinations(block: blocks.Block, node: ast.Call) -> Stream:
 
 
 @ITERATORS.entry(itertools.permutations)
-def _permutations(block: blocks.Block, node: ast.Call) -> Stream:
+def _permutations(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     """`itertools.permutations(...)`."""
     body = block.body
     given = arguments.given(body, node, "iterable", "r=")
@@ -86,17 +86,21 @@ def _length(count: Expr | None) -> int:
     return max(0, int(count.value or 0)) if isinstance(count, Const) else 0
 
 
-def _arranged(block: blocks.Block, items: Expr, count: Expr | None, *, rising: bool) -> Stream:
+def _arranged(
+    block: blocks.PureBlock, items: Expr, count: Expr | None, *, rising: bool
+) -> LazyIterable:
     made = _selections(block, items, count, rising=rising)
     if ordering.is_loose(block.body.unit, items):
         *outer, last = made.binders
         source = replace(last.source, span=replace(block.span))
         last = replace(last, source=ordering.marked(block.body.unit, source, loose=True))
-        return Stream((*outer, last), made.value)
+        return LazyIterable((*outer, last), made.value)
     return made
 
 
-def _selections(block: blocks.Block, items: Expr, count: Expr | None, *, rising: bool) -> Stream:
+def _selections(
+    block: blocks.PureBlock, items: Expr, count: Expr | None, *, rising: bool
+) -> LazyIterable:
     """Selections of `count` elements at different positions, which may have to rise."""
     binders: list[Binder] = []
     items = streams.once(block, items, binders)
@@ -114,17 +118,17 @@ def _selections(block: blocks.Block, items: Expr, count: Expr | None, *, rising:
         binders.append(binder)
         taken.append(at)
     values = [block.at(items, at) for at in taken] if indexed else taken
-    return Stream(tuple(binders), construct.tuple_display(values))
+    return LazyIterable(tuple(binders), construct.tuple_display(values))
 
 
 def _tabled(
-    block: blocks.Block, binders: list[Binder], items: Expr, count: Expr, rising: bool
-) -> Stream:
+    block: blocks.PureBlock, binders: list[Binder], items: Expr, count: Expr, rising: bool
+) -> LazyIterable:
     """Selections of a length that varies, by a table of all lists of positions."""
     most, whole = most_elements(items.type), count == size(items) and not rising
     lengths = range(min(most, construct.bounds(count).high) + 1)
-    ways = math.comb if rising else math.perm
-    if max((ways(most, length) for length in lengths), default=0) > MOST_ARRANGED:
+    count_of = math.comb if rising else math.perm
+    if max((count_of(most, length) for length in lengths), default=0) > MOST_ARRANGED:
         advice = "give the length as a constant, or bound the collection with `at_most(...)`"
         message = f"there are too many arrangements of up to {most} elements"
         block.body.fail(Code.SIZE, message, block.node, advice)
@@ -140,9 +144,9 @@ def _tabled(
         count = streams.once(block, block.done(count), binders)
     table = Apply(SeqType(SeqType(index, most), len(rows)), Op.SEQ, rows, span=block.span)
     binder, row = block.each(table)
-    inner = blocks.Block(block.body, block.node)
+    inner = blocks.PureBlock(block.body, block.node)
     each, at = inner.each(row)
     inside = Comprehension(BOOL, Fold.ALL, (each,), construct.calculated(Op.LT, at, size(items)))
     binder = construct.where(construct.where(binder, block.equal(size(row), count)), inside)
     made = inner.done(inner.collected([each], inner.at(items, at)))
-    return Stream((*binders, binder), streams.as_tuple(block.body, made, block.node))
+    return LazyIterable((*binders, binder), streams.as_tuple(block.body, made, block.node))

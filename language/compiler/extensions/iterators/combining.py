@@ -10,16 +10,18 @@ from ....base.diagnostics import Code
 from ....ir.nodes import Binder, Const, Expr, Op
 from ....syntax import scopes
 from ....syntax.templates import edited, located
-from ...core import construct, names
+from ...core import construct, symbols
 from ...core.construct import integer, size
-from ...core.context import Stream
+from ...core.context import LazyIterable
 from ...dispatch import blocks
 from ...dispatch.tables import ITERATORS
 from ...values import arguments, streams
 from . import endless, positional
 
 
-def _zipped(block: blocks.Block, sources: list[Expr], strict: Expr | None = None) -> Stream:
+def _zipped(
+    block: blocks.PureBlock, sources: list[Expr], strict: Expr | None = None
+) -> LazyIterable:
     binders: list[Binder] = []
     sources = [streams.once(block, one, binders) for one in sources]
     # The first index that only some of the sequences have is the error of a strict zip.
@@ -28,15 +30,15 @@ def _zipped(block: blocks.Block, sources: list[Expr], strict: Expr | None = None
         least = construct.calculated(Op.MIN, least, size(one))
         most = construct.calculated(Op.MAX, most, size(one))
     binder, at = block.below(least if strict is None else block.either(strict, most, least))
-    return Stream(
+    return LazyIterable(
         (*binders, binder), construct.tuple_display([block.at(one, at) for one in sources])
     )
 
 
-def _side_by_side(block: blocks.Block, nodes: list[ast.expr]) -> Stream:
+def _side_by_side(block: blocks.PureBlock, nodes: list[ast.expr]) -> LazyIterable:
     """`zip` of iterables of which some may be endless."""
     body, binders = block.body, list[Binder]()
-    finite = [one for one in nodes if not names.endless_function(body, one)]
+    finite = [one for one in nodes if not symbols.endless_function(body, one)]
     if len(finite) in (0, len(nodes)):
         return _zipped(block, [streams.sequence(body, one) for one in nodes])
     lists = {one: streams.once(block, streams.sequence(body, one), binders) for one in finite}
@@ -46,11 +48,11 @@ def _side_by_side(block: blocks.Block, nodes: list[ast.expr]) -> Stream:
         count = other.among(count)
     binder, at = block.below(count)
     items = [block.at(lists[one], at) if one in lists else others[one].at(at) for one in nodes]
-    return Stream((*binders, binder), construct.tuple_display(items))
+    return LazyIterable((*binders, binder), construct.tuple_display(items))
 
 
 @ITERATORS.entry(zip)
-def _zip(block: blocks.Block, node: ast.Call) -> Stream:
+def _zip(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     body = block.body
     match node:
         case ast.Call(args=[ast.Starred(value=rows)], keywords=[]):
@@ -65,13 +67,13 @@ def _zip(block: blocks.Block, node: ast.Call) -> Stream:
 
 
 @ITERATORS.entry(itertools.pairwise)
-def _pairwise(block: blocks.Block, node: ast.Call) -> Stream:
+def _pairwise(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     items = streams.sequence(block.body, arguments.given(block.body, node, "iterable")["iterable"])
     return _zipped(block, [items, block.drop(items, integer(1))])
 
 
 @ITERATORS.entry(reversed)
-def _reversed(block: blocks.Block, node: ast.Call) -> Stream:
+def _reversed(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     body, binders = block.body, list[Binder]()
     given = arguments.given(body, node, "sequence")["sequence"]
     if body.is_lazy(given):
@@ -79,28 +81,30 @@ def _reversed(block: blocks.Block, node: ast.Call) -> Stream:
         body.fail(Code.TYPE, "an iterator cannot be reversed", given, advice)
     items = streams.once(block, streams.sequence(body, given), binders)
     binder, at = block.below(size(items))
-    return Stream((*binders, binder), block.at(items, construct.calculated(Op.SUB, -1, at)))
+    return LazyIterable((*binders, binder), block.at(items, construct.calculated(Op.SUB, -1, at)))
 
 
 @ITERATORS.entry(iter)
-def _iter(block: blocks.Block, node: ast.Call) -> Stream:
+def _iter(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     return streams.evaluated(block.body, arguments.given(block.body, node, "iterable")["iterable"])
 
 
 @ITERATORS.entry(map)
-def _map(block: blocks.Block, node: ast.Call) -> Stream:
+def _map(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     body = block.body
     arguments.given(body, node, "function", "iterable", "...")
     function, *sources = node.args
     if len(sources) == 1:
         made = streams.evaluated(body, sources[0])
-        return Stream(made.binders, arguments.applied(body, function, made.value))
+        return LazyIterable(made.binders, arguments.applied(body, function, made.value))
     made = _side_by_side(block, sources)
-    return Stream(made.binders, arguments.applied(body, function, *construct.fields_of(made.value)))
+    return LazyIterable(
+        made.binders, arguments.applied(body, function, *construct.fields_of(made.value))
+    )
 
 
 @ITERATORS.entry(filter)
-def _filter(block: blocks.Block, node: ast.Call) -> Stream:
+def _filter(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     body = block.body
     given = arguments.given(body, node, "function", "iterable")
     if scopes.is_none(given["function"]):
@@ -109,11 +113,11 @@ def _filter(block: blocks.Block, node: ast.Call) -> Stream:
         return body.stream(located(ast.GeneratorExp(name, [part]), node))
     (*outer, last), value = streams.evaluated(body, given["iterable"])
     test = arguments.applied(body, given["function"], value, tested=True)
-    return Stream((*outer, construct.where(last, test)), value)
+    return LazyIterable((*outer, construct.where(last, test)), value)
 
 
 @ITERATORS.entry(itertools.product)
-def _product(block: blocks.Block, node: ast.Call) -> Stream:
+def _product(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     body, binders = block.body, list[Binder]()
     match node:
         case ast.Call(args=[ast.Starred(rows)], keywords=[]):
@@ -125,13 +129,13 @@ def _product(block: blocks.Block, node: ast.Call) -> Stream:
         body.fail(Code.CALL, "`repeat` must be a positive constant", given["repeat"], advice)
     sources = [streams.once(block, body.source_of(one), binders) for one in node.args]
     each = [block.each(one) for one in sources * times.value]
-    return Stream(
+    return LazyIterable(
         (*binders, *(one for one, _ in each)), construct.tuple_display([one for _, one in each])
     )
 
 
 @ITERATORS.entry(itertools.chain)
-def _chain(block: blocks.Block, node: ast.Call) -> Stream:
+def _chain(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     match node.args:
         case [ast.Starred(value=inner)]:
             return _from_iterable(block, edited(node, args=[inner]))
@@ -140,10 +144,10 @@ def _chain(block: blocks.Block, node: ast.Call) -> Stream:
 
 
 @ITERATORS.entry(itertools.chain.from_iterable)
-def _from_iterable(block: blocks.Block, node: ast.Call) -> Stream:
+def _from_iterable(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     outer = arguments.given(block.body, node, "iterable")["iterable"]
     if isinstance(outer, ast.GeneratorExp):
         with block.body.binders_of(outer.generators) as binders:
             inner = streams.evaluated(block.body, outer.elt)
-        return Stream((*binders, *inner.binders), inner.value)
+        return LazyIterable((*binders, *inner.binders), inner.value)
     return streams.flattened(block, streams.evaluated(block.body, outer))

@@ -14,7 +14,7 @@ from ....syntax.forms import appends_to_source
 from ....syntax.scopes import assigned_in, parents_in
 from ....syntax.templates import located, written
 from ...analysis import aliases
-from ...core import names
+from ...core import symbols
 from ...core.alias_facts import DEQUE, UNKNOWN
 from ...core.builder import Builder
 from ...dispatch import blocks, hooks
@@ -34,7 +34,7 @@ _IN = "(K := next((_k for _k in range(len(S)) if _k > K and S[_k] == X), len(S))
 @hooks.name_iterator.register
 def revise(body: Builder, source: ast.expr) -> None:
     """Turn an iterator into a list and an index, if only `next` and `in` read it. Else returns."""
-    parents, kind = parents_in(body.node), names.endless_function(body, source)
+    parents, kind = parents_in(body.node), symbols.endless_function(body, source)
     match store := parents.get(source):
         case ast.Assign([ast.Name(name) as target]) if kind in _NEXT:
             later = idioms.following(body.node, store)
@@ -63,7 +63,7 @@ def revise(body: Builder, source: ast.expr) -> None:
     else:
         if kind or body.is_call_of(source, iter):
             source = arguments.given(body, cast(ast.Call, source), "iterable")["iterable"]
-        listed = streams.items_of(blocks.Block(body, source), source, [])
+        listed = streams.items_of(blocks.PureBlock(body, source), source, [])
         items = written("[*S]", source, S=source)
         if aliases.holds_live(element_type(listed.type)) or not streams.is_stable(
             body, source, body.peek(items), later
@@ -90,7 +90,7 @@ def _read(body: Builder, user: ast.AST, use: ast.AST, kind: Any) -> tuple[str, a
 @hooks.as_while.register
 def as_while(body: Builder, node: ast.For, emit: Callable[[ast.stmt], None]) -> ast.stmt | None:
     """A loop over an endless iterator, or over a list that it appends to, as a `while`."""
-    if names.endless_function(body, node.iter):
+    if symbols.endless_function(body, node.iter):
         return endless.as_while(body, node, emit)
     return _growing(body, node, emit)
 

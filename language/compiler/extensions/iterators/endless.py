@@ -16,16 +16,16 @@ from ....evaluation.traps import ENDLESS
 from ....ir.nodes import Binder, Expr, Op
 from ....syntax.templates import edited, located, written
 from ...analysis import aliases
-from ...core import construct, names
+from ...core import construct, symbols
 from ...core.alias_facts import UNKNOWN
 from ...core.builder import Builder
-from ...core.context import Stream
+from ...core.context import LazyIterable
 from ...dispatch import blocks
 from ...dispatch.tables import ITERATORS
 from ...values import arguments, streams
 
 
-class Indexed(NamedTuple):
+class InfiniteIterator(NamedTuple):
     """The element at a position, and the number of elements among the first so many positions."""
 
     at: Callable[[Expr], Expr]
@@ -39,17 +39,17 @@ def progression(body: Builder, node: ast.Call) -> list[ast.expr]:
     return [given.get(name) or located(ast.Constant(one), node) for name, one in defaults.items()]
 
 
-def indexed(block: blocks.Block, node: ast.expr, binders: list[Binder]) -> Indexed:
+def indexed(block: blocks.PureBlock, node: ast.expr, binders: list[Binder]) -> InfiniteIterator:
     """An endless iterator. The binders evaluate its arguments."""
     assert isinstance(node, ast.Call)
     body, calculated = block.body, construct.calculated
-    function = names.endless_function(body, node)
+    function = symbols.endless_function(body, node)
     if function is itertools.count:
         start, step = (
             streams.once(block, body.int_expression(one), binders)
             for one in progression(body, node)
         )
-        return Indexed(
+        return InfiniteIterator(
             lambda at: calculated(Op.ADD, start, calculated(Op.MUL, at, step)), lambda most: most
         )
     source = arguments.given(body, node, "iterable")["iterable"]
@@ -60,27 +60,27 @@ def indexed(block: blocks.Block, node: ast.expr, binders: list[Binder]) -> Index
     if aliases.holds_live(block.at(items, size).type):  # An element comes up several times.
         facts = aliases.facts_of(body.unit, items) | {UNKNOWN}
         items = aliases.marked(body, items, node, facts)
-    return Indexed(
+    return InfiniteIterator(
         lambda at: block.at(items, calculated(Op.MOD, at, calculated(Op.MAX, size, 1))),
         lambda most: block.either(calculated(Op.LT, 0, size), most, construct.integer(0)),
     )
 
 
 @ITERATORS.entry(itertools.count, itertools.cycle, itertools.repeat)
-def stream(block: blocks.Block, node: ast.Call) -> Stream:
+def stream(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     """The first `while_limit` elements, and then a trap."""
     body, binders = block.body, list[Binder]()
-    if names.endless_function(body, node) is None:
+    if symbols.endless_function(body, node) is None:
         given = arguments.given(body, node, "object", "times=")
         return body.stream(written("[object] * times", node, **given))
     source, limit = (
         indexed(block, node, binders),
-        names.limit_of(body, node, names.WHILE_LIMIT),
+        symbols.limit_of(body, node, symbols.WHILE_LIMIT),
     )
     binder, at = block.below(source.among(construct.integer(limit + 1)))
     block.require(construct.calculated(Op.LT, at, limit), ENDLESS)
     binder = construct.where(binder, block.done(construct.truth(True)))
-    return Stream((*binders, binder), source.at(at))
+    return LazyIterable((*binders, binder), source.at(at))
 
 
 def as_while(body: Builder, node: ast.For, emit: Callable[[ast.stmt], None]) -> ast.stmt:
@@ -94,12 +94,12 @@ def as_while(body: Builder, node: ast.For, emit: Callable[[ast.stmt], None]) -> 
         return name
 
     test: ast.expr = ast.Constant(True)
-    if names.endless_function(body, call) is itertools.count:
+    if symbols.endless_function(body, call) is itertools.count:
         turn, step = map(saved, progression(body, call))
         value: ast.expr = turn
     else:
         source = arguments.given(body, call, "iterable")["iterable"]
-        if names.endless_function(body, call) is itertools.repeat:
+        if symbols.endless_function(body, call) is itertools.repeat:
             source = located(ast.List([source], ast.Load()), call)
         copy = written("[*S]", call, S=source)
         if not streams.is_stable(body, source, body.peek(copy), [node]):

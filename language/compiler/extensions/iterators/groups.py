@@ -13,7 +13,7 @@ from ....syntax.scopes import parents_in
 from ...checks import class_uses
 from ...core import construct
 from ...core.builder import Builder
-from ...core.context import Stream
+from ...core.context import LazyIterable
 from ...dispatch import blocks
 from ...dispatch.tables import ITERATORS
 from ...functions import escaping_iterators
@@ -21,7 +21,7 @@ from ...values import arguments, streams
 
 
 @ITERATORS.entry(itertools.groupby)
-def stream(block: blocks.Block, node: ast.Call) -> Stream:
+def stream(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     """A pair of the key and a list for each run of elements with equal keys."""
     body, binders, calculated = block.body, list[Binder](), construct.calculated
     given = arguments.given(body, node, "iterable", "key=")
@@ -44,7 +44,7 @@ def stream(block: blocks.Block, node: ast.Call) -> Stream:
     each, item = block.each(block.take(rest, calculated(Op.ADD, last, 1)))
     alike = Comprehension(BOOL, Fold.ALL, (each,), block.equal(key(item), key(own)))
     group = block.take(rest, block.count([construct.where(ends, alike)]))
-    return Stream(
+    return LazyIterable(
         (*binders, construct.where(binder, begins)), construct.tuple_display([key(own), group])
     )
 

@@ -14,10 +14,9 @@ from ....ir.types import BOOL, IntType, OptionType
 from ....syntax import scopes
 from ....syntax.templates import written
 from ...analysis import aliases
-from ...core import construct
-from ...core import names as meanings
+from ...core import construct, symbols
 from ...core.builder import Builder
-from ...core.context import Constant, Stream
+from ...core.context import LazyIterable, LoadTimeConstant
 from ...core.typing_rules import is_positional, most_elements
 from ...dispatch import blocks, hooks
 from ...dispatch.tables import ITERATORS
@@ -28,23 +27,25 @@ MOST_FACTORS = 8
 """Rows, at most, of a `product(*rows)`."""
 
 
-def transposed(block: blocks.Block, node: ast.expr) -> Stream:
+def transposed(block: blocks.PureBlock, node: ast.expr) -> LazyIterable:
     """`zip(*rows)`."""
     body, binders = block.body, list[Binder]()
     free = arrangements.ignores_inner_order(body, block.node)
     rows = streams.once(block, body.listed(node) if free else streams.sequence(body, node), binders)
     each, row = block.each(rows)
-    row_items = streams.sequence(body, meanings.named(body, row, node))
+    row_items = streams.sequence(body, symbols.named(body, row, node))
     binder, at = block.below(construct.integer(most_elements(row_items.type)))
     other, same = block.each(rows)
-    length = construct.size(streams.sequence(body, meanings.named(body, same, node)))
+    length = construct.size(streams.sequence(body, symbols.named(body, same, node)))
     inside = Comprehension(BOOL, Fold.ALL, (other,), construct.calculated(Op.LT, at, length))
     binder = construct.where(binder, construct.calculated(Op.LT, 0, construct.size(rows)))
     column = block.done(block.collected([each], block.at(row_items, at)))
-    return Stream((*binders, construct.where(binder, inside)), streams.as_tuple(body, column, node))
+    return LazyIterable(
+        (*binders, construct.where(binder, inside)), streams.as_tuple(body, column, node)
+    )
 
 
-def one_of_each(block: blocks.Block, node: ast.expr) -> Stream:
+def one_of_each(block: blocks.PureBlock, node: ast.expr) -> LazyIterable:
     """`product(*rows)`: a binder for each row that there may be."""
     body, binders = block.body, list[Binder]()
     lists = written("[[*_row] for _row in R]", node, R=node)
@@ -62,15 +63,17 @@ def one_of_each(block: blocks.Block, node: ast.expr) -> Stream:
     each, row = block.below(construct.size(rows))
     item = block.at(block.at(rows, row), block.at(block.joined(*positions), row))
     made = block.done(block.collected([each], item))
-    return Stream(tuple(binders), streams.as_tuple(body, made, node))
+    return LazyIterable(tuple(binders), streams.as_tuple(body, made, node))
 
 
 @hooks.unzipped.register
 def unzipped(body: Builder, node: ast.expr) -> Expr | None:
     """The right side of `a, b = zip(*pairs)`, whose columns need no common type; else None."""
     match node:
-        case ast.Call(name, [ast.Starred(source)], []) if body.meaning(name) == Constant(zip):
-            block = blocks.Block(body, node)
+        case ast.Call(name, [ast.Starred(source)], []) if body.meaning(name) == LoadTimeConstant(
+            zip
+        ):
+            block = blocks.PureBlock(body, node)
             rows = block.let(streams.sequence(body, source))
         case _:
             return None
@@ -87,7 +90,7 @@ def unzipped(body: Builder, node: ast.expr) -> Expr | None:
 
 
 @ITERATORS.entry(itertools.combinations_with_replacement)
-def _with_replacement(block: blocks.Block, node: ast.Call) -> Stream:
+def _with_replacement(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     body, binders = block.body, list[Binder]()
     given = arguments.given(body, node, "iterable", "r")
     items = streams.once(block, streams.sequence(body, given["iterable"]), binders)
@@ -101,13 +104,13 @@ def _with_replacement(block: blocks.Block, node: ast.Call) -> Stream:
         binder, at = block.below(construct.size(items))
         binders.append(construct.where(binder, construct.calculated(Op.LE, taken[-1], at)))
         taken.append(at)
-    return Stream(
+    return LazyIterable(
         tuple(binders), construct.tuple_display([block.at(items, at) for at in taken[1:]])
     )
 
 
 @ITERATORS.entry(itertools.accumulate)
-def _accumulate(block: blocks.Block, node: ast.Call) -> Stream:
+def _accumulate(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     body, binders = block.body, list[Binder]()
     given = arguments.given(body, node, "iterable", "func=", "*", "initial=")
     items = streams.items_of(block, given["iterable"], binders)
@@ -121,16 +124,16 @@ def _accumulate(block: blocks.Block, node: ast.Call) -> Stream:
     if "func" in given:
         step = partial(arguments.applied, body, given["func"])
         value = streams.folded(block, prefix, block.at(items, construct.integer(0)), step, 1)
-        return Stream((*binders, binder), value)
+        return LazyIterable((*binders, binder), value)
     if not isinstance(element_type(items.type), IntType):
         body.fail(Code.TYPE, "accumulate() adds up ints", node, "give it a function")
-    adding = meanings.named(body, prefix, node)
+    adding = symbols.named(body, prefix, node)
     total = body.expression(written("sum(A)", node, A=adding))
-    return Stream((*binders, binder), total)
+    return LazyIterable((*binders, binder), total)
 
 
 @ITERATORS.entry(itertools.takewhile, itertools.dropwhile)
-def _takewhile(block: blocks.Block, node: ast.Call) -> Stream:
+def _takewhile(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     body, binders = block.body, list[Binder]()
     given = arguments.given(body, node, "predicate", "iterable")
     items = streams.items_of(block, given["iterable"], binders)
@@ -138,13 +141,13 @@ def _takewhile(block: blocks.Block, node: ast.Call) -> Stream:
     each, item = block.each(block.take(items, construct.calculated(Op.ADD, at, 1)))
     test = arguments.applied(body, given["predicate"], item, tested=True)
     kept: Expr = Comprehension(BOOL, Fold.ALL, (each,), test, span=block.span)
-    if body.meaning(node.func) == Constant(itertools.dropwhile):
+    if body.meaning(node.func) == LoadTimeConstant(itertools.dropwhile):
         kept = construct.negation(kept)
-    return Stream((*binders, construct.where(binder, kept)), block.at(items, at))
+    return LazyIterable((*binders, construct.where(binder, kept)), block.at(items, at))
 
 
 @ITERATORS.entry(itertools.islice)
-def _islice(block: blocks.Block, node: ast.Call) -> Stream:
+def _islice(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     body, binders = block.body, list[Binder]()
     names = ["start", "stop", "step="] if len(node.args) > 2 else ["stop"]
     given, calculated = arguments.given(body, node, "iterable", *names), construct.calculated
@@ -152,13 +155,13 @@ def _islice(block: blocks.Block, node: ast.Call) -> Stream:
     ends: dict[str, Expr] = {}
     for name, one in given.items():
         if not scopes.is_none(one):
-            inner = blocks.Block(body, one)
+            inner = blocks.PureBlock(body, one)
             end, least = body.end_expression(one), int(name == "step")
             if construct.bounds(end).low < least:
                 inner.require(calculated(Op.LE, least, end), NO_NUMBER)
             ends[name] = streams.once(block, inner.done(end), binders)
     start = ends.get("start", construct.integer(0))
-    if "stop" in ends and meanings.endless_function(body, source):
+    if "stop" in ends and symbols.endless_function(body, source):
         elements = endless.indexed(block, source, binders)
         binder, at = streams.counting(
             block, elements.among(calculated(Op.SUB, ends["stop"], start))
@@ -172,39 +175,39 @@ def _islice(block: blocks.Block, node: ast.Call) -> Stream:
         item = block.at(items, at) if "step" in ends else at
     if "step" in ends:
         binder = construct.where(binder, calculated(Op.EQ, calculated(Op.MOD, at, ends["step"]), 0))
-    return Stream((*binders, binder), item)
+    return LazyIterable((*binders, binder), item)
 
 
 @ITERATORS.entry(itertools.compress)
-def _compress(block: blocks.Block, node: ast.Call) -> Stream:
+def _compress(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     given = arguments.given(block.body, node, "data", "selectors")
     form = "(_item for _item, _kept in zip(data, selectors) if _kept)"
     return block.body.stream(written(form, node, **given))
 
 
 @ITERATORS.entry(itertools.filterfalse)
-def _filterfalse(block: blocks.Block, node: ast.Call) -> Stream:
+def _filterfalse(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     body = block.body
     test, source = arguments.given(body, node, "function", "iterable").values()
     test = written("bool", test) if scopes.is_none(test) else test
     (*outer, last), value = streams.evaluated(body, source)
     passes = arguments.applied(body, test, value, tested=True)
-    return Stream((*outer, construct.where(last, construct.negation(passes))), value)
+    return LazyIterable((*outer, construct.where(last, construct.negation(passes))), value)
 
 
 @ITERATORS.entry(itertools.starmap)
-def _starmap(block: blocks.Block, node: ast.Call) -> Stream:
+def _starmap(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     body = block.body
     function, source = arguments.given(body, node, "function", "iterable").values()
     binders, row = streams.evaluated(body, source)
     if not is_positional(row.type):
         advice = f"write `{ast.unparse(function)}(a, b) for a, b in {ast.unparse(source)}`"
         body.fail(Code.TYPE, "starmap() takes tuples of a fixed length", source, advice)
-    return Stream(binders, arguments.applied(body, function, *construct.fields_of(row)))
+    return LazyIterable(binders, arguments.applied(body, function, *construct.fields_of(row)))
 
 
 @ITERATORS.entry(itertools.zip_longest)
-def _zip_longest(block: blocks.Block, node: ast.Call) -> Stream:
+def _zip_longest(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     body, binders = block.body, list[Binder]()
     given = arguments.given(body, node, "iterable", "...", "fillvalue=")
     sources = [streams.items_of(block, one, binders) for one in node.args]
@@ -221,7 +224,7 @@ def _zip_longest(block: blocks.Block, node: ast.Call) -> Stream:
     items = []
     for one in sources:
         parts = block.at(one, at), construct.calculated(Op.LT, at, construct.size(one))
-        item, inside = (meanings.named(body, part, node) for part in parts)
+        item, inside = (symbols.named(body, part, node) for part in parts)
         either = written("A if C else F", node, A=item, C=inside, F=fill)
         items.append(body.expression(either))
-    return Stream((*binders, binder), construct.tuple_display(items))
+    return LazyIterable((*binders, binder), construct.tuple_display(items))

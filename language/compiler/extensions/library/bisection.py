@@ -10,7 +10,7 @@ from ....ir.types import Type
 from ....syntax.templates import edited, located
 from ...analysis import aliases
 from ...checks import class_uses
-from ...core import construct, names
+from ...core import construct, symbols
 from ...core.builder import Builder
 from ...core.typing_rules import most_elements
 from ...dispatch import blocks
@@ -20,7 +20,7 @@ from ...values import arguments, streams
 
 def _bisected(body: Builder, node: ast.Call, *, left: bool) -> Expr:
     """A binary search with CPython's probes, so that it agrees on unsorted lists too."""
-    block, calculated = blocks.Block(body, node), construct.calculated
+    block, calculated = blocks.PureBlock(body, node), construct.calculated
     given = arguments.given(body, node, "a", "x", "*", "key=")
     if not aliases.is_range(body, given["a"]):
         class_uses.indexed(body, body.peek(given["a"]), given["a"])
@@ -48,9 +48,9 @@ def _insort(body: Builder, node: ast.Call) -> list[Stmt]:
     given = arguments.given(body, node, "a", "x", "*", "key=")
     if "key" in given:  # Unlike `bisect`, it applies the key to the new element too.
         rank = arguments.applied(body, given["key"], body.expression(given["x"]))
-        args = [given["a"], names.named(body, rank, node)]
+        args = [given["a"], symbols.named(body, rank, node)]
         node = edited(node, args=args, keywords=[ast.keyword("key", given["key"])])
-    index = names.named(body, _bisected(body, node, left=function is bisect.insort_left), node)
+    index = symbols.named(body, _bisected(body, node, left=function is bisect.insort_left), node)
     method = ast.Attribute(given["a"], "insert", ast.Load())
     return body.block([located(ast.Expr(ast.Call(method, [index, given["x"]], [])), node)], None)[0]
 

@@ -12,7 +12,7 @@ from ....syntax.imports import global_named
 from ....syntax.scopes import parents_in
 from ....syntax.templates import written
 from ...core.builder import Builder
-from ...core.context import Restart, SpecObject
+from ...core.context import Retranslate, SpecReference
 from ...dispatch import hooks
 
 _OPPOSITE = {"append": "popleft", "appendleft": "pop"}
@@ -23,7 +23,7 @@ _READERS = frozenset({
 })  # fmt: skip
 
 
-class _Fitting(ast.Expr):
+class _AppendThatFits(ast.Expr):
     """An append for which there is room."""
 
 
@@ -67,14 +67,16 @@ def require_defaults(body: Builder, record: RecordType, given: dict[str, ast.exp
                 _refuse(body, given[name], most)
             if name not in body.shape.resolver.bounded_fields:
                 body.shape.resolver.bounded_fields.add(name)
-                raise Restart  # `require_direct` may have run before the record was known.
+                raise Retranslate  # `require_direct` may have run before the record was known.
 
 
 @hooks.deque_limit.register
 def limit_of(body: Builder, queue: ast.expr) -> int:
     """The `maxlen` of a variable or field, or 0."""
     match body.interim.get(getattr(queue, "id", ""), queue):
-        case ast.Attribute(ast.Name(owner), name) if isinstance(body.names.get(owner), SpecObject):
+        case ast.Attribute(ast.Name(owner), name) if isinstance(
+            body.names.get(owner), SpecReference
+        ):
             return _limit(body, name)
         case ast.Attribute(record, name) if name in body.shape.resolver.sliding_fields:
             kind = body.peek(record).type
@@ -115,7 +117,7 @@ def appended(body: Builder, node: ast.stmt) -> list[ast.stmt] | None:
     match node:
         case ast.Expr(
             ast.Call(ast.Attribute(queue, "append" | "appendleft" as name), [item], [])
-        ) if not isinstance(node, _Fitting):
+        ) if not isinstance(node, _AppendThatFits):
             queue = body.interim.get(getattr(queue, "id", ""), queue)
         case _:
             return None
@@ -129,4 +131,4 @@ def appended(body: Builder, node: ast.stmt) -> list[ast.stmt] | None:
         message = "dropping an element may change which deque this is"
         body.fail(Code.SUBSET, message, queue, f"name its record first: `owner = {owner}`")
     *first, last = (written(line, node, Q=queue, V=item) for line in lines)
-    return [*first, ast.copy_location(_Fitting(last), node)]
+    return [*first, ast.copy_location(_AppendThatFits(last), node)]

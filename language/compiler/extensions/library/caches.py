@@ -13,8 +13,8 @@ from ....ir.walk import inner_types
 from ...analysis import aliases
 from ...analysis.effects import own_effects
 from ...core.alias_facts import SAME, UNKNOWN
-from ...core.builder import Builder, Target
-from ...core.context import SpecObject
+from ...core.builder import Builder, InlineTarget
+from ...core.context import SpecReference
 from ...dispatch import hooks
 from ...functions.inlining import child_body, value_of_call
 
@@ -23,7 +23,9 @@ from ...functions.inlining import child_body, value_of_call
 def attribute(body: Builder, node: ast.Attribute) -> Expr:
     """Inline a `cached_property`. It cannot read the state, and its value cannot be changed."""
     owner = next(one for one in body.shape.spec.__mro__ if node.attr in vars(one))
-    target = Target(vars(owner)[node.attr].fget, owner, SpecObject(after=False, state=False))
+    target = InlineTarget(
+        vars(owner)[node.attr].fget, owner, SpecReference(after=False, state=False)
+    )
     called = ast.copy_location(ast.Call(node, [], []), node)
     made = value_of_call(body, child_body(body, target, called), target, called)
     if not aliases.holds_live(made.type):
@@ -50,7 +52,7 @@ def call(body: Builder, function: Any, node: ast.Call) -> Expr:
     advice = f"remove the decorator of {name}: helpers are compiled, and need no cache"
     if own_effects(body, node):
         body.fail(Code.EFFECT, f"a cache would skip the effects of {name}()", node, advice)
-    made = body.inline_value(Target(function, None, None), node)
+    made = body.inline_value(InlineTarget(function, None, None), node)
     given = [*node.args, *(one.value for one in node.keywords)]
     for value in (made, *(body.peek(one) for one in given)):
         fixed = aliases.is_value(body.unit, value) and not any(

@@ -10,7 +10,7 @@ from ....declare.records import spelling
 from ....ir.nodes import Expr
 from ....ir.types import Type
 from ...analysis import aliases
-from ...core import names
+from ...core import symbols
 from ...core.alias_facts import DEQUE, FROZEN, UNKNOWN, in_variable
 from ...core.builder import Builder
 from ...core.typing_rules import COLLECTIONS, is_table
@@ -29,7 +29,7 @@ def _copied(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
     if body.called(node) is copy.copy:
         return aliases.copy_of(body, value, node, kept)
     # A deep copy keeps the sharing among its own parts. The state has none.
-    if (table := names.constant_named(body, source)) is not None and not _repeats_object(table):
+    if (table := symbols.constant_named(body, source)) is not None and not _repeats_object(table):
         return aliases.marked(body, value, node, kept)
     path = aliases.path_of(body.unit, value)
     inner = aliases.roots_in(facts - aliases.itself(getattr(value, "name", "")))

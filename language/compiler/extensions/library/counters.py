@@ -13,9 +13,9 @@ from ....ir.types import INT, Type
 from ....syntax.templates import written
 from ...analysis import ordering
 from ...changes import dict_changes
-from ...core import names
+from ...core import symbols
 from ...core.builder import Builder
-from ...core.context import Constant, Stream
+from ...core.context import LazyIterable, LoadTimeConstant
 from ...core.typing_rules import is_blank_dict, is_counter
 from ...dispatch import blocks, hooks
 from ...dispatch.tables import (
@@ -57,7 +57,7 @@ def combined(body: Builder, sign: ast.operator, left: Expr, right: Expr, node: a
 @hooks.sum_of_counters.register
 def summed(body: Builder, start: Expr, source: ast.expr, node: ast.expr) -> Expr:
     """`sum(source, start)`. Each step drops negative counts, so the order matters."""
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     items = block.let(body.listed(source))
     ordering.require_fixed(body, items, source)
 
@@ -87,9 +87,9 @@ def compared(body: Builder, op: Op, left: Expr, right: Expr, node: ast.expr) -> 
 def _filled(body: Builder, form: str, left: Expr, right: Expr, node: ast.expr) -> Expr:
     if is_blank_dict(left.type) or is_blank_dict(right.type):
         left, right = body.unify(left, right, node)
-    block = blocks.Block(body, node)
-    a, b = (names.named(body, block.let(one), node) for one in (left, right))
-    body.names["_Counter_"] = Constant(Counter)
+    block = blocks.PureBlock(body, node)
+    a, b = (symbols.named(body, block.let(one), node) for one in (left, right))
+    body.names["_Counter_"] = LoadTimeConstant(Counter)
     maker = ast.copy_location(ast.Name("_Counter_", ast.Load()), node)
     return block.done(body.expression(written(form, node, A=a, B=b, C=maker)))
 
@@ -107,7 +107,7 @@ def augmented(body: Builder, node: ast.AugAssign) -> list[Stmt]:
 
 
 @ITERATORS.entry(Counter.elements)
-def elements(block: blocks.Block, node: ast.Call) -> Stream:
+def elements(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     """Each key as often as it is counted."""
     assert isinstance(node.func, ast.Attribute)
     form = "(_key for _key in D for _copy in range(D[_key]))"
@@ -155,7 +155,7 @@ def _update(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> O
 def _counted(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
     """The Counter of the arguments of `Counter(...)`, `update(...)` or `subtract(...)`."""
     if node.keywords and not node.args:
-        given = names.named(body, dict_making.from_arguments(body, node, None), node)
+        given = symbols.named(body, dict_making.from_arguments(body, node, None), node)
         node = ast.copy_location(ast.Call(node.func, [given], []), node)
     if len(node.args) > 1 or node.keywords:
         body.fail(Code.CALL, f"{ast.unparse(node.func)}() takes one collection here", node)

@@ -17,7 +17,7 @@ from ....base.diagnostics import Code
 from ....declare.dict_families import family_of
 from ....declare.members import AnnotationError
 from ....ir import dicts
-from ....ir.analysis.definedness import Known, reads
+from ....ir.analysis.definedness import KnownFacts, reads
 from ....ir.nodes import (
     Action,
     Apply,
@@ -38,7 +38,7 @@ from ....ir.nodes import (
     Path,
     Refinement,
     Require,
-    Span,
+    SourceSpan,
     Stmt,
     Var,
 )
@@ -65,19 +65,19 @@ def inserting(body: Builder, root: N) -> N:
     shared = frozenset(_shared(root))
 
     def scope(node: Do) -> Do:
-        inner = _Insertions(body, _bound(node.body), shared)
-        made = inner.block(node.body, Known())
-        return replace(node, body=(*made, *inner.before([node.result], Known())))
+        inner = _DefaultInsertions(body, _bound(node.body), shared)
+        made = inner.block(node.body, KnownFacts())
+        return replace(node, body=(*made, *inner.before([node.result], KnownFacts())))
 
     made: Any = rewritten(root, Do, scope)
     state = frozenset(f"self.{name}" for name in body.shape.variables)
     if isinstance(made, Action | tuple):
         stmts = made.body if isinstance(made, Action) else made
-        stmts = _Insertions(body, state | _bound(stmts), shared).block(stmts, Known())
+        stmts = _DefaultInsertions(body, state | _bound(stmts), shared).block(stmts, KnownFacts())
         made = replace(made, body=stmts) if isinstance(made, Action) else stmts
     else:
         values = made.mapping if isinstance(made, Refinement) else [made]
-        _Insertions(body, state, shared, kept=False).before(values, Known())
+        _DefaultInsertions(body, state, shared, kept=False).before(values, KnownFacts())
     return made  # type: ignore[no-any-return]
 
 
@@ -167,7 +167,7 @@ def _kept(value: Expr) -> Iterator[str]:
                 yield from () if is_copied else _kept(one)
 
 
-class _Insertions:
+class _DefaultInsertions:
     """The insertions into the `owned` names, written as in `reads`."""
 
     def __init__(
@@ -177,12 +177,12 @@ class _Insertions:
         self.owned = owned
         self.shared = shared
         self.kept = kept
-        self.found: list[tuple[str, Span | None]] = []
+        self.found: list[tuple[str, SourceSpan | None]] = []
         self.twins: frozenset[tuple[str, str]] = frozenset()  # names that a store gave one dict
-        self.stale: frozenset[tuple[str, Span | None]] = frozenset()  # locals that miss a key
+        self.stale: frozenset[tuple[str, SourceSpan | None]] = frozenset()  # locals that miss a key
         self.complete: list[Expr] = []  # the folds that stop early only if the step is disabled
 
-    def refuse(self, reason: str, span: Span | None) -> None:
+    def refuse(self, reason: str, span: SourceSpan | None) -> None:
         if not self.body.sink.all():
             message = f"reading a defaultdict inserts the key, and {reason}"
             advice = "write `.get(key, default)`, which inserts nothing"
@@ -194,7 +194,7 @@ class _Insertions:
             if name in _observed(tree):
                 self.refuse(f"the same {what} looks at its keys", span)
 
-    def before(self, values: Sequence[Expr], known: Known) -> list[Stmt]:
+    def before(self, values: Sequence[Expr], known: KnownFacts) -> list[Stmt]:
         """The insertions of the operands of one statement."""
         since = len(self.found)
         made = [stmt for value in values for stmt in self.of(value, known)]
@@ -216,14 +216,14 @@ class _Insertions:
         for other in others - {name}:
             self.twins |= {(name, other), (other, name)}
 
-    def block(self, stmts: Sequence[Stmt], known: Known) -> tuple[Stmt, ...]:
+    def block(self, stmts: Sequence[Stmt], known: KnownFacts) -> tuple[Stmt, ...]:
         out: list[Stmt] = []
         for stmt in stmts:
             out += self.statement(stmt, known)
             known = _behind(known, (stmt,))
         return tuple(out)
 
-    def rounds(self, stmts: Sequence[Stmt], known: Known) -> tuple[Stmt, ...]:
+    def rounds(self, stmts: Sequence[Stmt], known: KnownFacts) -> tuple[Stmt, ...]:
         """The body of a loop, which meets the second names of its earlier rounds."""
         while True:
             twins, stale = self.twins, self.stale
@@ -232,7 +232,7 @@ class _Insertions:
             if (twins, stale) == (self.twins, self.stale):
                 return made
 
-    def statement(self, stmt: Stmt, known: Known) -> list[Stmt]:
+    def statement(self, stmt: Stmt, known: KnownFacts) -> list[Stmt]:
         match stmt:
             case If(test, then, orelse):
                 first = self.before([test], known)
@@ -262,7 +262,7 @@ class _Insertions:
         self.follow(stmt)
         return [*(one for one in first if not steps or store_of(one)[:2] != (name, steps)), stmt]
 
-    def of(self, expr: Expr, known: Known) -> list[Stmt]:
+    def of(self, expr: Expr, known: KnownFacts) -> list[Stmt]:
         """Statements that insert what the evaluation of an expression does."""
         match expr:
             case Apply(op=Op.AND | Op.OR, args=(first, _, *_)):
@@ -283,11 +283,11 @@ class _Insertions:
                 return [If(construct.truth(True), tuple(made))] if self.found[since:] else []
         return []
 
-    def under(self, test: Expr, expr: Expr, known: Known) -> list[Stmt]:
+    def under(self, test: Expr, expr: Expr, known: KnownFacts) -> list[Stmt]:
         made = self.of(expr, known.after(test, True))
         return [If(test, tuple(made), span=expr.span)] if made else []
 
-    def read(self, expr: Apply, known: Known) -> list[Stmt]:
+    def read(self, expr: Apply, known: KnownFacts) -> list[Stmt]:
         if not dicts.is_item(expr, "defaultdict"):
             return []
         root, steps = path_of(expr)
@@ -315,7 +315,7 @@ class _Insertions:
             self.refuse("this one is inside another value", expr.span)
         return [Bind(name, root.type, value, expr.span)]
 
-    def fold(self, expr: Comprehension, known: Known) -> list[Stmt]:
+    def fold(self, expr: Comprehension, known: KnownFacts) -> list[Stmt]:
         """Run the rounds of a comprehension as loops. `any` and `all` stop at their answer."""
         unit = self.body.unit
         going = Local(BOOL, unit.fresh("going"))
@@ -370,7 +370,7 @@ def _is_ordered(binder: Binder) -> bool:
     return isinstance(source.type, SeqType) or getattr(source, "op", None) in (Op.DOMAIN, Op.RANGE)
 
 
-def _behind(known: Known, stmts: tuple[Stmt, ...]) -> Known:
+def _behind(known: KnownFacts, stmts: tuple[Stmt, ...]) -> KnownFacts:
     """The facts that survive statements. A store at a key removes no key."""
     for stmt in statements_of(stmts):
         name, steps, value = store_of(stmt)

@@ -17,7 +17,7 @@ from ....ir.analysis.definedness import reads
 from ....ir.nodes import Apply, Bind, Const, Expr, For, Local, Op, Stmt, Var
 from ....ir.types import DictType, RecordType
 from ....ir.walk import find, locals_bound, statements_of
-from ....schema.tables import Feature
+from ....schema.tables import SpecFeature
 from ....syntax.templates import edited, noted, written
 from ...analysis import aliases
 from ...changes import dict_loops
@@ -35,12 +35,12 @@ def over_keys(
     """A loop over a view of a dict as one over its keys. Notes what `check` has to look for."""
     values, live = view in ("values", "items"), live and isinstance(whole.type, DictType)
     if values or live:
-        body.shape.resolver.features.add(Feature.DICTS)
+        body.shape.resolver.features.add(SpecFeature.DICTS)
         walked = (
-            dict_loops.Walked(one, ast.unparse(source), values, live)
+            dict_loops.IteratedDict(one, ast.unparse(source), values, live)
             for one in _owners(body, whole)
         )
-        body.unit[dict_loops.Walks].dicts.setdefault(body.span(node), []).extend(walked)
+        body.unit[dict_loops.IteratedDicts].dicts.setdefault(body.span(node), []).extend(walked)
     return _rewritten(node, source, view)
 
 
@@ -76,7 +76,7 @@ def _rewritten(node: ast.For, source: ast.expr, view: str) -> ast.For:
 def check(body: Builder, root: object) -> None:
     """Refuse the loops of a unit that change their dict, other than at the key of the round."""
     for loop in find(root, For):
-        for walked in body.unit[dict_loops.Walks].dicts.get(loop.span, ()):
+        for walked in body.unit[dict_loops.IteratedDicts].dicts.get(loop.span, ()):
             for stmt in statements_of(loop.body):
                 if _disturbs(stmt, loop, walked):
                     message = f"this may change {walked.text} while a loop runs over it"
@@ -85,7 +85,7 @@ def check(body: Builder, root: object) -> None:
                     return
 
 
-def _disturbs(stmt: Stmt, loop: For, walked: dict_loops.Walked) -> bool:
+def _disturbs(stmt: Stmt, loop: For, walked: dict_loops.IteratedDict) -> bool:
     name, steps, value = ir_paths.store_of(stmt)
     root, path = ir_paths.path_of(walked.whole)
     if walked.values and any(name in reads(step) for step in path):

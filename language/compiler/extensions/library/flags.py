@@ -12,7 +12,7 @@ from ....base.diagnostics import Code
 from ....ir.nodes import Const, Expr
 from ....ir.types import EnumType
 from ....values.enums import members_of
-from ...core import names
+from ...core import symbols
 from ...core.builder import Builder
 from ...core.typing_rules import describe
 from ...dispatch import blocks, hooks
@@ -33,7 +33,7 @@ def combined(body: Builder, sign: ast.operator, left: Expr, right: Expr, node: a
     assert isinstance(left.type, EnumType)
     every = list(members_of(body.shape.resolver.enums[left.type.name]).values())
     a, b = (hooks.tabulated(body, node, every.index, one) for one in (left, right))
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     position = block.let(body.binary(sign, a, b, node))
     return block.done(hooks.constant_at(block, position, every, left.type))
 
@@ -47,12 +47,12 @@ def inverted(body: Builder, value: Expr, node: ast.expr) -> Expr:
 @OPERATORS.entry((Flag, ast.In))
 def contains(body: Builder, _: ast.In, part: Expr, whole: Expr, node: ast.expr) -> Expr | None:
     """`part in whole`."""
-    if not names.is_flag(body, whole):
+    if not symbols.is_flag(body, whole):
         return None
     if part.type != whole.type:
         body.fail(
             Code.TYPE, f"{describe(whole.type)} is needed, this is {describe(part.type)}", node
         )
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     part = block.let(part)
     return block.done(block.equal(body.binary(ast.BitAnd(), part, whole, node), part))

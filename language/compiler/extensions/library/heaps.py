@@ -12,17 +12,17 @@ from ....ir.nodes import Binder, Const, Expr, If, Local, Op
 from ....ir.signatures import element_type
 from ....ir.types import IntType, NodeType, RecordType, SeqType, Type, is_mutable, is_string
 from ....ir.walk import inner_types
-from ....schema.tables import Feature
+from ....schema.tables import SpecFeature
 from ....syntax import scopes
 from ....syntax.imports import global_named
 from ....syntax.templates import edited, located, noted, written
 from ...analysis import aliases, ordering
 from ...changes import in_place
-from ...core import construct, names
+from ...core import construct, symbols
 from ...core.alias_facts import DEQUE
 from ...core.builder import Builder
 from ...core.construct import integer, size
-from ...core.context import Stream
+from ...core.context import LazyIterable
 from ...core.typing_rules import is_blank, is_positional, most_elements
 from ...dispatch import blocks, hooks
 from ...dispatch.tables import FUNCTIONS, ITERATORS
@@ -50,13 +50,15 @@ def as_method(body: Builder, node: ast.Call) -> ast.Call | None:
 
 
 @hooks.changed_heap.register
-def changed(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> tuple[Expr, Expr | None]:
+def changed(
+    block: blocks.PureBlock, old: Expr, name: str, node: ast.Call
+) -> tuple[Expr, Expr | None]:
     """The new list, and the element that was popped."""
     body, taken = block.body, None
     if not isinstance(old.type, SeqType) or DEQUE in aliases.facts_of(body.unit, old):
         body.fail(Code.TYPE, "a heap is a list", node, "declare it as `list[...]`")
     ordering.require_fixed(body, old, node)
-    label = EMPTY_HEAP + names.label_for(body, old, cast(ast.Attribute, node.func).value)
+    label = EMPTY_HEAP + symbols.label_for(body, old, cast(ast.Attribute, node.func).value)
     old = block.let(old)
     if name == "append":
         hint = None if is_blank(old.type) else element_type(old.type)
@@ -69,7 +71,7 @@ def changed(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> tuple[
         heap = block.local(block.within(block.take(moved, integer(-1)), most_elements(old.type)))
         _sink(block, heap, integer(0))
     else:
-        heap, inner = block.local(old), blocks.Block(body, node)
+        heap, inner = block.local(old), blocks.PureBlock(body, node)
         parents = construct.calculated(Op.FLOORDIV, size(old), 2)
         binder, done = block.below(parents)
         _sink(
@@ -87,17 +89,17 @@ def changed(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> tuple[
     return heap, taken
 
 
-def _position(block: blocks.Block, heap: Local, start: Expr) -> Local:
+def _position(block: blocks.PureBlock, heap: Local, start: Expr) -> Local:
     return block.local(block.fitted(start, IntType(0, most_elements(heap.type))))
 
 
-def _less(block: blocks.Block, heap: Local, one: Expr, other: Expr) -> Expr:
+def _less(block: blocks.PureBlock, heap: Local, one: Expr, other: Expr) -> Expr:
     return block.body.ordered(Op.LT, block.at(heap, one), block.at(heap, other), block.node)
 
 
-def _move(block: blocks.Block, heap: Local, at: Local, to: Expr, test: Expr) -> None:
+def _move(block: blocks.PureBlock, heap: Local, at: Local, to: Expr, test: Expr) -> None:
     """Swap the element at a position with the one at `to` and follow it, while a test holds."""
-    inner = blocks.Block(block.body, block.node)
+    inner = blocks.PureBlock(block.body, block.node)
     to = inner.local(to)
     one, other = inner.local(inner.at(heap, at)), inner.local(inner.at(heap, to))
     for index, item in ((at, other), (to, one)):
@@ -106,13 +108,13 @@ def _move(block: blocks.Block, heap: Local, at: Local, to: Expr, test: Expr) -> 
     block.loop([levels], If(test, (*inner.out, inner.set(at, to)), span=block.span))
 
 
-def _rise(block: blocks.Block, heap: Local, at: Local, top: Expr) -> None:
+def _rise(block: blocks.PureBlock, heap: Local, at: Local, top: Expr) -> None:
     parent = construct.calculated(Op.FLOORDIV, construct.calculated(Op.SUB, at, 1), 2)
     tests = [construct.calculated(Op.LT, top, at), _less(block, heap, at, parent)]
     _move(block, heap, at, parent, construct.junction(Op.AND, tests))
 
 
-def _sink(block: blocks.Block, heap: Local, top: Expr) -> None:
+def _sink(block: blocks.PureBlock, heap: Local, top: Expr) -> None:
     """Move an element down to a leaf along the smaller children, and up again to its place."""
     calculated, at = construct.calculated, _position(block, heap, top)
     left, right = (calculated(Op.ADD, calculated(Op.MUL, at, 2), side) for side in (1, 2))
@@ -123,7 +125,7 @@ def _sink(block: blocks.Block, heap: Local, top: Expr) -> None:
 
 
 @ITERATORS.entry(heapq.merge)
-def merged(block: blocks.Block, node: ast.Call) -> Stream:
+def merged(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     """`heapq.merge`, also of inputs that are not sorted.
 
     An element that is out of order follows its predecessor at once. So the result is sorted by the
@@ -138,28 +140,28 @@ def merged(block: blocks.Block, node: ast.Call) -> Stream:
     rows: list[ast.expr] = [
         one
         if isinstance(one, ast.Starred)
-        else names.named(body, streams.items_of(block, one, binders), one)
+        else symbols.named(body, streams.items_of(block, one, binders), one)
         for one in node.args
     ]
     listed = streams.sequence(body, located(ast.List(rows, ast.Load()), node))
     outer, row = block.each(streams.once(block, listed, binders))
-    items = streams.sequence(body, names.named(body, row, node))
+    items = streams.sequence(body, symbols.named(body, row, node))
     each, item = block.each(items)
     keyed = "key" in given and not scopes.is_none(given["key"])
     key = arguments.applied(body, given["key"], item) if keyed else item
-    if not _is_plain_key(key.type) or streams.may_fail(Stream((outer, each), key)):
+    if not _is_plain_key(key.type) or streams.may_fail(LazyIterable((outer, each), key)):
         message = "the keys of merge() must be ints, strings or tuples of them, and cannot fail"
         body.fail(Code.SUBSET, message, node, "if the inputs are sorted, write `sorted(a + b)`")
     inner, at = block.below(size(items))
-    so_far = names.named(body, block.take(items, construct.calculated(Op.ADD, at, 1)), node)
+    so_far = symbols.named(body, block.take(items, construct.calculated(Op.ADD, at, 1)), node)
     backwards = down is not None and construct.is_true(down)
     form = f"{'min' if backwards else 'max'}({'map(K, S)' if keyed else 'S'})"
     rank = body.expression(written(form, node, S=so_far, K=given.get("key", node)))
-    ranked = Stream((outer, inner), construct.tuple_display([rank, block.at(items, at)]))
+    ranked = LazyIterable((outer, inner), construct.tuple_display([rank, block.at(items, at)]))
     order = written(f"f(key=lambda pair: pair[0], reverse={backwards})", node)
-    sorting = blocks.Block(body, node)
+    sorting = blocks.PureBlock(body, node)
     last, pair = block.each(sorting.done(selection.in_order(sorting, ranked, order)))
-    return Stream((*binders, last), construct.fields_of(pair)[1])
+    return LazyIterable((*binders, last), construct.fields_of(pair)[1])
 
 
 def _is_plain_key(kind: Type) -> bool:
@@ -171,12 +173,15 @@ def _is_plain_key(kind: Type) -> bool:
 
 @FUNCTIONS.entry(heapq.nsmallest, heapq.nlargest)
 def _extremes(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
-    block, given = blocks.Block(body, node), arguments.given(body, node, "n", "iterable", "key=")
+    block, given = (
+        blocks.PureBlock(body, node),
+        arguments.given(body, node, "n", "iterable", "key="),
+    )
     count = block.let(construct.calculated(Op.MAX, body.int_expression(given.pop("n")), 0))
     largest = body.called(node) is heapq.nlargest
     keys = f"f(key={'key' if 'key' in given else None}, reverse={largest})"
     elements = body.stream(given["iterable"])
-    if Feature.SPECIAL in body.shape.resolver.features:
+    if SpecFeature.SPECIAL in body.shape.resolver.features:
         key = elements.value
         if "key" in given and not scopes.is_none(given["key"]):
             key = arguments.applied(body, given["key"], key)

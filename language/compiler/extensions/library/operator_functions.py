@@ -11,7 +11,7 @@ from ....ir.types import Type
 from ....syntax.templates import edited, written
 from ...core import construct
 from ...core.builder import Builder
-from ...core.context import Constant
+from ...core.context import LoadTimeConstant
 from ...dispatch import blocks, hooks
 from ...dispatch.tables import FUNCTIONS
 from ...values import arguments
@@ -39,10 +39,10 @@ def from_table(body: Builder, node: ast.Call) -> Expr | None:
 
     def named(value: object) -> ast.Name:
         name = body.new_name(lookup.value)
-        body.names[name.id] = Constant(value)
+        body.names[name.id] = LoadTimeConstant(value)
         return name
 
-    block, numbers = blocks.Block(body, node), {key: at for at, key in enumerate(table)}
+    block, numbers = blocks.PureBlock(body, node), {key: at for at, key in enumerate(table)}
     at = block.let(body.expression(edited(lookup, value=named(numbers))))
     made, *others = (body.expression(edited(node, func=named(one))) for one in table.values())
     for number, other in enumerate(others, 1):

@@ -13,7 +13,7 @@ from ....ir.types import DictType, MapType, Type
 from ....syntax.templates import written
 from ...analysis import aliases
 from ...changes import dict_changes, stores
-from ...core import construct, names
+from ...core import construct, symbols
 from ...core.builder import Builder
 from ...core.typing_rules import is_positional, with_none
 from ...dispatch import blocks
@@ -23,7 +23,7 @@ from ...values import arguments, dict_making, dict_reads, streams
 
 def made(body: Builder, node: ast.Call, kind: DictType, *, keys: bool = False) -> Expr:
     """The items in the arguments of `OrderedDict` or `update`; with `keys`, of `fromkeys`."""
-    result, block = dicts.empty(kind), blocks.Block(body, node)
+    result, block = dicts.empty(kind), blocks.PureBlock(body, node)
     if (
         len(node.args) > 1 + keys
         or not all(one.arg and not keys for one in node.keywords)
@@ -46,14 +46,14 @@ def made(body: Builder, node: ast.Call, kind: DictType, *, keys: bool = False) -
     return block.done(result)
 
 
-def _pairs(block: blocks.Block, node: ast.Call, *, keys: bool) -> ast.expr:
+def _pairs(block: blocks.PureBlock, node: ast.Call, *, keys: bool) -> ast.expr:
     body, (source, *rest) = block.body, node.args
     form, holes = "S", {"S": source}
     if keys:
         value = dict_making.value_for(body, rest[0] if rest else written("None", node), None)
         if aliases.may_be_live(value.type):
             body.fail(Code.ALIAS, "all keys would share one object", node, "write a loop")
-        form, holes["V"] = "[(_key, V) for _key in S]", names.named(body, block.let(value), node)
+        form, holes["V"] = "[(_key, V) for _key in S]", symbols.named(body, block.let(value), node)
     elif isinstance(source, ast.Dict) and source.keys and all(source.keys):
         pairs = zip(source.keys, source.values, strict=True)
         items = [written("K, V", node, K=k, V=v) for k, v in pairs]
@@ -78,7 +78,7 @@ def _update(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> O
 def _pop_item(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> Outcome:
     first: list[Stmt] = []
     key = body.bind_local("key", _end(body, body.expression(receiver), node), first, node)
-    call = written("D.pop(K)", node, D=receiver, K=names.named(body, key, node))
+    call = written("D.pop(K)", node, D=receiver, K=symbols.named(body, key, node))
     out, value = cast(tuple[list[Stmt], Expr], dict_changes.outcome(body, whole, call))
     return [*first, *out], construct.tuple_display([key, value])
 
@@ -90,10 +90,10 @@ def _move_to_end(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call)
 
 
 def _moved(body: Builder, whole: Expr, node: ast.Call) -> Expr:
-    block, given = blocks.Block(body, node), arguments.given(body, node, "key", "last=")
+    block, given = blocks.PureBlock(body, node), arguments.given(body, node, "key", "last=")
     key = block.let(dict_reads.key_for(body, dicts.type_of(whole), given["key"]))
     last = block.let(_is_last(body, given))
-    value = block.let(dicts.item(whole, key, names.label_of(block.body, whole), block.span))
+    value = block.let(dicts.item(whole, key, symbols.label_of(block.body, whole), block.span))
     back, front = (
         Apply(whole.type, Op.WITH, (whole, key, value), name, span=block.span)
         for name in (dicts.BACK, dicts.FRONT)
@@ -103,7 +103,7 @@ def _moved(body: Builder, whole: Expr, node: ast.Call) -> Expr:
 
 def _end(body: Builder, whole: Expr, node: ast.Call) -> Expr:
     """The key that `popitem` removes. An empty dict fails like a read of an absent key."""
-    block, key = blocks.Block(body, node), dicts.type_of(whole).key
+    block, key = blocks.PureBlock(body, node), dicts.type_of(whole).key
     last = block.let(_is_last(body, arguments.given(body, node, "last=")))
     found = block.at(
         dicts.keys(whole), block.either(last, construct.integer(-1), construct.integer(0))
@@ -114,7 +114,7 @@ def _end(body: Builder, whole: Expr, node: ast.Call) -> Expr:
         dicts.item(
             whole,
             block.either(empty, nothing, found),
-            names.label_of(block.body, whole),
+            symbols.label_of(block.body, whole),
             block.span,
         )
     )

@@ -27,7 +27,7 @@ _Path = tuple[str, ...]
 
 
 def is_orderless(
-    block: blocks.Block,
+    block: blocks.PureBlock,
     step: Callable[[Expr, Expr], Expr],
     first: Expr,
     item: Local,
@@ -86,7 +86,7 @@ _ORDERLESS = (operator.and_, operator.or_, operator.xor)
 
 @FUNCTIONS.entry(functools.reduce)
 def _reduced(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     given = arguments.given(body, node, "function", "iterable", "initial=")
     items = block.let(body.listed(given["iterable"]))
     function = getattr(body.meaning(given["function"]), "value", None)
@@ -100,7 +100,7 @@ def _reduced(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
     known |= isinstance(element, IntType) and function in (operator.add, operator.mul, min, max)
     known |= function in SET_FUNCTIONS
     if not known and ordering.is_loose(body.unit, items):
-        trial = blocks.Block(body, node)
+        trial = blocks.PureBlock(body, node)
         item = trial.local(trial.at(items, construct.integer(0)))
         most = min(most_elements(items.type), streams.MOST_FOLDED)
         if not is_orderless(trial, step, first, item, most, alike="initial" not in given):
@@ -113,6 +113,6 @@ def _product(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
     def step(total: Expr, item: Expr) -> Expr:
         return body.binary(ast.Mult(), total, body.require_int(item, node), node)
 
-    block = blocks.Block(body, node)
+    block = blocks.PureBlock(body, node)
     items = block.let(body.listed(arguments.given(body, node, "iterable")["iterable"]))
     return streams.folded(block, items, construct.integer(1), step)

@@ -16,7 +16,7 @@ from ....base.diagnostics import Code
 from ....declare.records import default_of, has_identity
 from ....declare.strings import named_strings
 from ....ir import dicts
-from ....ir.capacity import Strings
+from ....ir.capacity import StringFact
 from ....ir.nodes import UNTESTED, Apply, Expr, Op, Stmt
 from ....ir.types import (
     BOOL,
@@ -31,7 +31,7 @@ from ....ir.types import (
     is_string,
 )
 from ....ir.walk import inner_types
-from ....schema.tables import Feature
+from ....schema.tables import SpecFeature
 from ....syntax import scopes
 from ....syntax.templates import edited, located, noted, written
 from ....values.mutable_records import FrozenEntries, unnamed_entries
@@ -40,10 +40,9 @@ from ...analysis import aliases
 from ...analysis.aliases import may_be_live
 from ...analysis.effects import effects_of
 from ...checks import sharing
-from ...core import construct
-from ...core import names as meanings
+from ...core import construct, symbols
 from ...core.builder import Builder
-from ...core.context import Constant, Keywords
+from ...core.context import KeywordArguments, LoadTimeConstant
 from ...core.typing_rules import is_blank, join, typed_dict
 from ...dispatch import blocks, hooks
 from ...values import dict_making, fields, none_checks, records, texts
@@ -82,17 +81,17 @@ def known(body: Builder, node: ast.expr) -> dict[str, ast.expr] | None:
     """An expression for each entry, which only reads; None if the keys are not known."""
     match node:
         case ast.Name(name) if isinstance(
-            given := getattr(body.names.get(name), "value", None), Keywords
+            given := getattr(body.names.get(name), "value", None), KeywordArguments
         ):
             none = located(ast.Constant(None), node)
             return {
-                k: meanings.named(body, v, node) if v else none for k, v in given._values.items()
+                k: symbols.named(body, v, node) if v else none for k, v in given._values.items()
             }
         case ast.Call(ast.Attribute(whole, "_asdict"), [], []):
             return _attributes(body, whole, named_tuple=True)
         case ast.Call(_, [whole], []) if body.called(node) is dataclasses.asdict:
             return _attributes(body, whole, named_tuple=False)
-    if not meanings.has_typed_dicts(body):
+    if not symbols.has_typed_dicts(body):
         return None
     if (kind := typed_dict(_record(body, node))) is None:
         return None
@@ -114,7 +113,7 @@ def _written_out(body: Builder, node: ast.Dict) -> ast.Dict:
             values.append(value)
             continue
         if not found.keys() <= named_strings(body.shape.spec):
-            body.shape.resolver.rooms.learn(Strings.BUILT)
+            body.shape.resolver.capacities.learn(StringFact.BUILT)
         later = {one.value for one in node.keys[at:] if isinstance(one, ast.Constant)}
         # One read stays, since `x` itself may fail.
         kept = [name for name in found if name not in later] or list(found)[:1]
@@ -184,7 +183,7 @@ def with_known_keys(body: Builder, node: ast.Dict, expected: Type | None) -> Exp
 
 
 @hooks.gathered_keywords.register
-def keywords(body: Builder, given: dict[str, ast.expr], out: list[Stmt]) -> Constant:
+def keywords(body: Builder, given: dict[str, ast.expr], out: list[Stmt]) -> LoadTimeConstant:
     """Evaluate the arguments for `**fields`."""
     values: dict[str, Expr | None] = dict.fromkeys(given)
     for name, node in given.items():
@@ -194,7 +193,7 @@ def keywords(body: Builder, given: dict[str, ast.expr], out: list[Stmt]) -> Cons
                 message = "`**` cannot pass on anything mutable"
                 body.fail(Code.SUBSET, message, node, f"give the helper a parameter `{name}`")
             values[name] = body.bind_local(name, value, out, node)
-    return Constant(Keywords(values))
+    return LoadTimeConstant(KeywordArguments(values))
 
 
 @hooks.spread_keywords.register
@@ -254,7 +253,7 @@ def inferred(body: Builder, entries: Mapping[Any, Type]) -> RecordType | None:
     ).fields != own:
         name += "_"
     resolver.records[name] = unnamed_entries(name, keys)
-    resolver.features.add(Feature.DICTS)
+    resolver.features.add(SpecFeature.DICTS)
     return known
 
 
@@ -282,14 +281,14 @@ def _record_of_dict(body: Builder, cls: type, kind: RecordType, node: ast.Call) 
     """`Record(..., **d)`. It traps for a key too many or too few, where Python raises."""
     *named, last = node.keywords
     block, taken = (
-        blocks.Block(body, node),
+        blocks.PureBlock(body, node),
         records.by_name(body, cls, edited(node, keywords=named)),
     )
     whole = block.let(none_checks.operand(body, last.value))
     plain = isinstance(whole.type, DictType) and is_string(whole.type.key)
     if not plain or aliases.holds_live(dicts.type_of(whole).value):
         records.refuse_spread(body, cls, last)
-    source = meanings.named(body, whole, last.value)
+    source = symbols.named(body, whole, last.value)
     names = [one for one in field_names(cls) if one not in taken and records.is_argument(cls, one)]
     others = written(f"all(_key in {tuple(names)!r} for _key in D)", last, D=source)
     _require_keys(block, body.expression(others), f"{cls.__name__} gets a key too many")
@@ -303,11 +302,11 @@ def _record_of_dict(body: Builder, cls: type, kind: RecordType, node: ast.Call) 
             if aliases.holds_live(field):
                 records.refuse_spread(body, cls, last)
             value = block.either(present, value, body.plain_value(default, field, node))
-        named.append(ast.keyword(name, meanings.named(body, block.let(value), last.value)))
+        named.append(ast.keyword(name, symbols.named(body, block.let(value), last.value)))
     return block.done(records.made(body, cls, edited(node, keywords=named)))
 
 
-def _require_keys(block: blocks.Block, test: Expr, message: str) -> None:
+def _require_keys(block: blocks.PureBlock, test: Expr, message: str) -> None:
     """Trap where Python raises a `TypeError`, unless a test holds."""
     found = block.either(test, construct.truth(True), construct.none(OptionType(BOOL)))
     if isinstance(found.type, OptionType):

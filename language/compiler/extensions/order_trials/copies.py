@@ -35,7 +35,7 @@ from ....ir.walk import locals_bound, locals_read, mapped, rewritten, state_writ
 from ...core import construct
 from ...core.builder import Builder
 from ...passes import early_stops
-from ...passes.dict_encoding import Encoder
+from ...passes.dict_encoding import DictEncoder
 
 Block = tuple[Stmt, ...]
 Names = frozenset[str]
@@ -77,7 +77,7 @@ def written(body: Builder, block: Block) -> list[Var]:
     return [Var(body.shape.variables[name].type, name) for name in sorted(state_written(block))]
 
 
-class Copies:
+class ShadowLocals:
     """New locals for all that a block sets. `inputs` are the originals that it starts from."""
 
     def __init__(self, body: Builder, block: Block, later: Names) -> None:
@@ -101,7 +101,7 @@ class Copies:
 
         def store(stmt: Assign | Mutate) -> Block:
             (whole,) = written(self.body, (stmt,))
-            return _Store(self.body, stmt).into(self.of(whole))
+            return _ShadowWrite(self.body, stmt).into(self.of(whole))
 
         def moved(node: Any) -> Any:
             if isinstance(node, Var):
@@ -113,7 +113,7 @@ class Copies:
         return rewritten(block, Var | Local | Bind | Binder, moved)
 
 
-class _Store(Encoder):
+class _ShadowWrite(DictEncoder):
     """A change of a place as a new value of the whole variable. A bag keeps its old value."""
 
     def __init__(self, body: Builder, stmt: Assign | Mutate) -> None:

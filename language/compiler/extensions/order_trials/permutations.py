@@ -26,11 +26,11 @@ from ....ir.nodes import (
     Local,
     Op,
     Require,
-    Span,
+    SourceSpan,
     Stmt,
 )
 from ....ir.types import BOOL, IntType
-from ...analysis.ordering import Orders
+from ...analysis.ordering import OrderTracker
 from ...core import construct
 from ...core.builder import Builder
 from ...core.construct import calculated
@@ -45,8 +45,8 @@ from .copies import (
     GOING,
     VIOLATED,
     Block,
-    Copies,
     Names,
+    ShadowLocals,
     each_statement,
     stored,
     unguarded,
@@ -68,16 +68,16 @@ def orders_of(body: Builder, block: Block, loops: set[LoopKey]) -> int:
             if loop_key(stmt) in loops:
                 count *= (
                     max(1, rounds)
-                    if loop_key(stmt) in body.unit[Orders].picks
+                    if loop_key(stmt) in body.unit[OrderTracker].picks
                     else math.factorial(rounds)
                 )
     return min(count, MOST_ORDERS + 1)
 
 
-class Trials:
+class LoopOrderTrials:
     """Builds the trials of one block. They vary the order of `loops`."""
 
-    def __init__(self, body: Builder, span: Span | None, loops: set[LoopKey]) -> None:
+    def __init__(self, body: Builder, span: SourceSpan | None, loops: set[LoopKey]) -> None:
         self.body, self.span, self.loops = body, span, loops
         self.digits, self.product, self.needed = (
             Local(_COUNT, body.unit.fresh(name)) for name in ("digits", "product", "needed")
@@ -86,8 +86,8 @@ class Trials:
         self.places = itertools.count(3)  # the endings after `VIOLATED`
         self.outer = self._block()
 
-    def _block(self) -> blocks.Block:
-        block = blocks.Block(self.body, ast.Constant(None))
+    def _block(self) -> blocks.PureBlock:
+        block = blocks.PureBlock(self.body, ast.Constant(None))
         block.span = self.span or block.span
         return block
 
@@ -97,7 +97,7 @@ class Trials:
         They must agree on the state and on the locals in `later`. The lists among those that are
         `unordered` need only have the same elements.
         """
-        copies = Copies(self.body, block, later)
+        copies = ShadowLocals(self.body, block, later)
 
         def compared(needed: Names) -> Block:
             out: Block = ()
@@ -188,7 +188,9 @@ class Trials:
         at = pick.local(calculated(Op.MOD, self.digits, base))
         others = pick.joined(pick.take(rest, at), pick.drop(rest, calculated(Op.ADD, at, 1)))
         rounds = (
-            calculated(Op.MIN, left, 1) if loop_key(loop) in self.body.unit[Orders].picks else left
+            calculated(Op.MIN, left, 1)
+            if loop_key(loop) in self.body.unit[OrderTracker].picks
+            else left
         )
         block.loop(
             [
@@ -216,7 +218,7 @@ def _equal(one: Expr, other: Expr) -> Expr:
     return construct.comparison(Op.EQ, one, other)
 
 
-def _same_elements(block: blocks.Block, one: Expr, other: Expr) -> Expr:
+def _same_elements(block: blocks.PureBlock, one: Expr, other: Expr) -> Expr:
     binder, item = block.each(one)
     counts = [
         block.count([construct.where(inner, _equal(element, item))])

@@ -11,10 +11,10 @@ from ....ir.capacity import parts
 from ....ir.nodes import Action, Bind, Binder, Choose, Do, For, If, Local, Refinement, Require, Stmt
 from ....ir.types import BOOL, SeqType
 from ....ir.walk import has_choice, locals_bound, locals_read, mapped, statements_of
-from ...analysis.ordering import Orders
+from ...analysis.ordering import OrderTracker
 from ...core import construct
 from ...core.builder import Builder
-from ...core.context import Doubts, loop_key
+from ...core.context import SuspectLoops, loop_key
 from ...dispatch import hooks
 from ...passes import set_loops
 from ...passes.set_loops import can_try
@@ -23,8 +23,8 @@ from .copies import (
     ENDING,
     GOING,
     Block,
-    Copies,
     Names,
+    ShadowLocals,
     each_statement,
     live,
     stored,
@@ -36,14 +36,14 @@ N = TypeVar("N")
 
 
 @hooks.try_orders.register
-def checked(body: Builder, root: N, doubts: Doubts) -> N:
+def checked(body: Builder, root: N, doubts: SuspectLoops) -> N:
     """A unit with the checks."""
-    doubts.orders.update(body.unit[Orders].drained)
+    doubts.orders.update(body.unit[OrderTracker].drained)
     plain = dicts.unencoded(root)
     root = ties.lifted(body.unit, root, doubts.orders)
     if not (doubts.orders or doubts.guards):
         return root
-    placer = _Placer(body, doubts)
+    placer = _OrderCheckInserter(body, doubts)
     made: Any
     if isinstance(root, Refinement):
         return replace(root, mapping=placer.inside(root.mapping))
@@ -57,10 +57,10 @@ def checked(body: Builder, root: N, doubts: Doubts) -> N:
     return cast(N, made)
 
 
-class _Placer:
+class _OrderCheckInserter:
     """`later` is always the locals that are read after the statements at hand."""
 
-    def __init__(self, body: Builder, doubts: Doubts) -> None:
+    def __init__(self, body: Builder, doubts: SuspectLoops) -> None:
         self.body, self.doubts = body, doubts
 
     def inside(self, node: Any) -> Any:
@@ -105,14 +105,14 @@ class _Placer:
 
         These are lists that are not loose anyway, and the notes of a search that stops early.
         """
-        if loop_key(loop) in self.body.unit[Orders].picks:
+        if loop_key(loop) in self.body.unit[OrderTracker].picks:
             return set(locals_bound(loop.body))
         stops = tuple(set_loops.stops_of(loop))
         notes = live(loop.body, frozenset()) - locals_read(stops) - self._loose(loop)
         return {one.name for one in stored(loop.body, notes) if stops or _has_list(one)}
 
     def _loose(self, loop: For) -> Names:
-        return self.body.unit[Orders].filled_loosely.get(loop_key(loop), frozenset())
+        return self.body.unit[OrderTracker].filled_loosely.get(loop_key(loop), frozenset())
 
     def _tried(self, block: Block, later: Names) -> int:
         """The number of leading statements to try together: until no scratch is read any more."""
@@ -120,10 +120,11 @@ class _Placer:
         if not loops or not can_try(head):
             return 0
         scratch = {name for loop in loops for name in self._scratch(loop)}
-        tied = any(loop_key(loop) in self.body.unit[Orders].picks for loop in loops)
+        tied = any(loop_key(loop) in self.body.unit[OrderTracker].picks for loop in loops)
         kept = live(block if isinstance(head, For) else block[1:], later)
         drains = any(
-            self.body.unit[Orders].drained.get(loop_key(one), ()) == head.span for one in loops
+            self.body.unit[OrderTracker].drained.get(loop_key(one), ()) == head.span
+            for one in loops
         )
         if not (head is loops[0] or drains or scratch & kept or (tied and isinstance(head, If))):
             return 0
@@ -141,9 +142,11 @@ class _Placer:
         joint = set(map(loop_key, loops))
         if permutations.orders_of(self.body, block, joint) > MOST_ORDERS:
             joint = {loop_key(one) for one in loops if one is block[0] or self._holds_scratch(one)}
-        inner = _Placer(self.body, Doubts(self.doubts.orders - joint, self.doubts.guards))
+        inner = _OrderCheckInserter(
+            self.body, SuspectLoops(self.doubts.orders - joint, self.doubts.guards)
+        )
         loose = self._loose(loops[0]) if block == (loops[0],) else frozenset()
-        trials = permutations.Trials(self.body, loops[0].span, joint)
+        trials = permutations.LoopOrderTrials(self.body, loops[0].span, joint)
         return trials.check(inner.block(block, later), later, loose)
 
     def _holds_scratch(self, loop: For) -> bool:
@@ -158,7 +161,7 @@ def _watched(body: Builder, loop: For) -> Block:
     """A loop that, before it disables the step, runs each round as if that were the first."""
     fresh = body.unit.fresh
     loop = unfiltered(loop)
-    copies = Copies(body, (loop,), frozenset())
+    copies = ShadowLocals(body, (loop,), frozenset())
     saved = [Bind(fresh("saved"), one.type, one) for one in copies.inputs]
     start = copies.filled([Local(one.type, one.name) for one in saved])
     copy = cast(For, copies.used_in((loop,))[0])

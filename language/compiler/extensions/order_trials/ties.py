@@ -12,13 +12,13 @@ from typing import TypeVar, cast
 from ....ir.capacity import is_open
 from ....ir.nodes import Action, Apply, Bind, Do, Expr, For, If, Local, Op, Refinement, Stmt
 from ....ir.walk import locals_read, rewritten, statements_of
-from ...analysis.ordering import Orders
-from ...core.context import LoopKey, Unit
+from ...analysis.ordering import OrderTracker
+from ...core.context import CompileUnit, LoopKey
 
 N = TypeVar("N")
 
 
-def lifted(unit: Unit, root: N, found: set[LoopKey]) -> N:
+def lifted(unit: CompileUnit, root: N, found: set[LoopKey]) -> N:
     """A unit in which the ties of stores to locals are statements. `found` gains their loops."""
 
     def lift(store: Bind) -> Bind | tuple[Stmt, ...]:
@@ -27,10 +27,12 @@ def lifted(unit: Unit, root: N, found: set[LoopKey]) -> N:
         out: list[Stmt] = []
         value = _flat(unit, store.value, out)
         loops = (one for one in statements_of(out) if isinstance(one, For))
-        found.update({(one.span, one.binder.name) for one in loops} & unit[Orders].picks.keys())
+        found.update(
+            {(one.span, one.binder.name) for one in loops} & unit[OrderTracker].picks.keys()
+        )
         return *out, replace(store, value=value)
 
-    if not unit[Orders].picks or isinstance(root, Refinement):
+    if not unit[OrderTracker].picks or isinstance(root, Refinement):
         return root
     if not isinstance(root, Action):
         return rewritten(root, Bind, lift)
@@ -42,22 +44,22 @@ def lifted(unit: Unit, root: N, found: set[LoopKey]) -> N:
     return cast(N, made) if found else root
 
 
-def _is_check(unit: Unit, stmt: Stmt) -> bool:
-    return isinstance(stmt, Bind) and stmt.name in unit[Orders].picks.values()
+def _is_check(unit: CompileUnit, stmt: Stmt) -> bool:
+    return isinstance(stmt, Bind) and stmt.name in unit[OrderTracker].picks.values()
 
 
-def _has_tie(unit: Unit, value: Expr) -> bool:
+def _has_tie(unit: CompileUnit, value: Expr) -> bool:
     match value:
         case Do(_, body, result):
             loops = (one for one in statements_of(body) if isinstance(one, For))
-            here = any((one.span, one.binder.name) in unit[Orders].picks for one in loops)
+            here = any((one.span, one.binder.name) in unit[OrderTracker].picks for one in loops)
             return here or _has_tie(unit, result)
         case Apply(op=op, args=args) if op not in (Op.AND, Op.OR):
             return any(_has_tie(unit, one) for one in args)
     return False
 
 
-def _flat(unit: Unit, value: Expr, out: list[Stmt]) -> Expr:
+def _flat(unit: CompileUnit, value: Expr, out: list[Stmt]) -> Expr:
     """A local with a value, which is computed by statements in `out`."""
     result = Local(value.type, unit.fresh("held"))
 

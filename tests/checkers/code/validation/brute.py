@@ -9,7 +9,7 @@ from functools import lru_cache
 from random import Random
 from typing import Any
 
-from quorate.language.evaluation.evaluator import Evaluator
+from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.instance import Instance
 from quorate.language.ir.types import NodeType, RecordType
 from quorate.language.values.core import State, Value
@@ -106,13 +106,13 @@ def comes_before(first: Said, second: Said, earlier: bool) -> bool:
     return second.clock.get(first.node, 0) >= first.clock[first.node]
 
 
-_evaluators: dict[int, tuple[Instance, Evaluator]] = {}
+_evaluators: dict[int, tuple[Instance, IREvaluator]] = {}
 
 
-def evaluator(instance: Instance) -> Evaluator:
+def evaluator(instance: Instance) -> IREvaluator:
     """The evaluator of an instance. It caches successors, since logs revisit the same states."""
     if id(instance) not in _evaluators:
-        made = Evaluator(instance.ir, instance.universe)
+        made = IREvaluator(instance.ir, instance.universe)
         made.successors = lru_cache(maxsize=512)(made.successors)  # type: ignore[method-assign]
         _evaluators[id(instance)] = instance, made
     return _evaluators[id(instance)][1]

@@ -9,7 +9,7 @@ import pytest
 
 from quorate.checkers.code.validation import persistent
 from quorate.checkers.code.validation.steps import CompiledActions
-from quorate.language.evaluation.evaluator import Evaluator
+from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.ir.nodes import SpecIR
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Transition, Trap
@@ -21,7 +21,7 @@ SEEDS = by_depth(25, 80)
 STATES = 15
 
 
-def reached(evaluator: Evaluator) -> Iterator[tuple[State, list[Transition]]]:
+def reached(evaluator: IREvaluator) -> Iterator[tuple[State, list[Transition]]]:
     """Some reachable states with their successors."""
     todo = [state for state in evaluator.initial_states() if isinstance(state, tuple)]
     seen: set[State] = set()
@@ -50,7 +50,7 @@ def outcome(step: Transition) -> tuple[Label, object]:
 def agree(ir: SpecIR) -> int:
     """Compare all steps out of some states; how many there were."""
     universe = Universe.of(ir)
-    evaluator, steps = Evaluator(ir, universe), CompiledActions(ir, universe)
+    evaluator, steps = IREvaluator(ir, universe), CompiledActions(ir, universe)
     count = 0
     for state, expected in reached(evaluator):
         here = tuple(map(persistent.shared, state))

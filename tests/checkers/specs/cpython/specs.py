@@ -3,7 +3,7 @@
 import textwrap
 
 from quorate.checkers.specs.second_opinion.verdict import under_python
-from quorate.language.handover import under_cpython
+from quorate.language.cpython_fallback import under_cpython
 from quorate.tests.generated.sources import loaded
 
 HEAD = """import copy, functools, heapq, itertools, threading

@@ -14,7 +14,7 @@ from quorate.checkers.specs.explorer.jit.native import NativeSpec, compile_insta
 from quorate.checkers.specs.explorer.states import layout as layouts
 from quorate.checkers.specs.explorer.states.codec import Codec
 from quorate.checkers.specs.explorer.states.layout import StateLayout
-from quorate.language.evaluation.evaluator import Evaluator
+from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.ir.nodes import PropertyKind, SpecIR
 from quorate.language.values.core import FrozenMap, Node, State, Value
 from quorate.language.values.labels import Trap, Trapped
@@ -57,7 +57,7 @@ class Agreement:
     def __init__(self, spec: SpecIR, optimise: int = 0) -> None:
         self.spec = spec
         self.universe = Universe.of(spec)
-        self.evaluator = Evaluator(spec, self.universe)
+        self.evaluator = IREvaluator(spec, self.universe)
         self.native = compiled(spec, optimise, universe=self.universe)
         self.calls = Calls(self.native)
         self.left_out = 0

@@ -13,7 +13,7 @@ import pytest
 from quorate.checkers.errors import AsymmetricSpec
 from quorate.checkers.specs.explorer.reduction import Reduction
 from quorate.language import instantiate
-from quorate.language.evaluation.evaluator import Evaluator
+from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.values.core import Node, State
 from quorate.language.values.domains import values_of
 from quorate.language.values.labels import Trap
@@ -25,7 +25,7 @@ SEEDS = range(60)
 STATES = 10
 
 
-def outcomes(evaluator: Evaluator, state: State, names: dict[Node, Node]) -> object:
+def outcomes(evaluator: IREvaluator, state: State, names: dict[Node, Node]) -> object:
     """The next states, renamed; 'trap' where there is none; None where a watched loop objects."""
     found: Counter[State] = Counter()
     for step in evaluator.successors(state):
@@ -55,7 +55,7 @@ def test_no_loop_is_taken_for_symmetric_that_is_not(
             seen["open"] += 1
             continue
         seen["watched" if reduction.watched else "shown"] += 1
-        evaluator = Evaluator(reduction.ir, instance.universe)
+        evaluator = IREvaluator(reduction.ir, instance.universe)
         nodes = instance.universe.nodes["nodes"]
         same = dict(zip(nodes, nodes, strict=True))
         chance = Random(seed)

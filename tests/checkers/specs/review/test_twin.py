@@ -15,7 +15,7 @@ from quorate.checkers.specs.review.reviewer import InstanceReviewer, MutantName
 from quorate.checkers.specs.review.violations import CheckBudget
 from quorate.cli.catalog.registry import find
 from quorate.cli.judging.reviewing import subject_of
-from quorate.language.evaluation.evaluator import Evaluator
+from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.ir.nodes import PropertyKind
 from quorate.language.values.labels import Trap
 from quorate.tests.depth import by_depth
@@ -84,7 +84,7 @@ def drawn(seed):
 
 def violated(ir, universe):
     """The claims that are false in a reachable state or step. Steps that trap are left out."""
-    evaluator = Evaluator(ir, universe)
+    evaluator = IREvaluator(ir, universe)
     states, found = list(evaluator.initial_states()), set()
     for state in states:
         after = [one.target for one in evaluator.successors(state)]

@@ -12,7 +12,7 @@ from quorate.checkers.specs.stateful.instrumentation import BranchArm, noted
 from quorate.checkers.specs.stateful.projection import projection
 from quorate.checkers.specs.stateful.stepper import CompiledStepper
 from quorate.language import Instance, instantiate
-from quorate.language.evaluation.evaluator import Evaluator, _Branch
+from quorate.language.evaluation.evaluator import IREvaluator, _ChoiceBranch
 from quorate.language.ir.nodes import If, SpecIR, Stmt
 from quorate.language.ir.verifier import verify
 from quorate.language.values.core import State
@@ -33,14 +33,14 @@ def instances() -> Iterator[Instance]:
         yield Instance.from_ir(random_spec(seed))
 
 
-class Watching(Evaluator):
+class Watching(IREvaluator):
     """The evaluator, taking down the arms that it runs."""
 
     def __init__(self, spec: SpecIR, instance: Instance) -> None:
         super().__init__(spec, instance.universe)
         self.arms: set[BranchArm] = set()
 
-    def _meet(self, stmt: Stmt, branch: _Branch) -> None:
+    def _meet(self, stmt: Stmt, branch: _ChoiceBranch) -> None:
         if isinstance(stmt, If):
             holds = bool(self._value(stmt.condition, branch.frame))
             self.arms.add(BranchArm(stmt.condition.span or stmt.span, holds))
@@ -49,7 +49,7 @@ class Watching(Evaluator):
 def compare(instance: Instance) -> int:
     """Hold both against each other in the first reachable states; how many steps there were."""
     stepper = CompiledStepper(instance, replace(instance.ir, properties=(), refinements=()))
-    evaluator = Evaluator(instance.ir, instance.universe)
+    evaluator = IREvaluator(instance.ir, instance.universe)
     wanted_starts = evaluator.initial_states()
     if any(isinstance(one, Trap) for one in wanted_starts):
         with pytest.raises(CompiledCodeTrapped):

@@ -6,7 +6,7 @@ import pytest
 
 from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict
 from quorate.checkers.specs.explorer import explore
-from quorate.language.evaluation.evaluator import Evaluator
+from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import PropertyKind
 from quorate.language.values.labels import Trap, Trapped
@@ -22,7 +22,7 @@ def expected_refinements(instance: Instance, found: Found) -> dict[str, int]:
     semantics = instance.evaluator()
     lengths: dict[str, int] = {}
     for refinement in instance.ir.refinements:
-        abstract = Evaluator(refinement.abstract, instance.universe)
+        abstract = IREvaluator(refinement.abstract, instance.universe)
         name = refinement.name
         try:
             starts = abstract.initial_states()

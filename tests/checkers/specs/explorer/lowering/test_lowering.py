@@ -11,7 +11,7 @@ from quorate.checkers.specs.explorer.control import LEAVE_OUT
 from quorate.checkers.specs.explorer.jit.fingerprint import fingerprint
 from quorate.checkers.specs.explorer.jit.native import NativeSpec, compile_instance
 from quorate.checkers.specs.explorer.states.layout import LayoutError
-from quorate.language.ir.nodes import Span, SpecIR
+from quorate.language.ir.nodes import SourceSpan, SpecIR
 from quorate.language.ir.text.parser import parse_ir
 from quorate.language.values.core import FrozenBag, State
 from quorate.language.values.labels import Trap
@@ -173,7 +173,7 @@ def test_the_cache_tells_every_difference_of_specs_apart() -> None:
     assert len({fingerprint(spec) for spec in specs}) == len({repr(spec) for spec in specs})
     for seed, spec in enumerate(specs):
         assert fingerprint(spec) == fingerprint(random_spec(seed))
-    moved = dataclasses.replace(specs[0].properties[0], span=Span("spec.py", 3, 1, 3, 9))
+    moved = dataclasses.replace(specs[0].properties[0], span=SourceSpan("spec.py", 3, 1, 3, 9))
     changed = dataclasses.replace(specs[0], properties=(moved, *specs[0].properties[1:]))
     assert changed == specs[0]
     assert fingerprint(changed) != fingerprint(specs[0])

@@ -6,7 +6,7 @@ import pytest
 
 from quorate.checkers.specs.explorer.jit.native import compile_quickly
 from quorate.checkers.specs.explorer.states.layout import LayoutError
-from quorate.language.evaluation.evaluator import Evaluator
+from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.values.labels import Trap
 from quorate.language.values.universe import Universe
 from quorate.tests.checkers.specs.explorer.agreement import Agreement, narrow_layouts
@@ -62,7 +62,7 @@ def test_an_abstract_spec_goes_on_behind_a_step_without_an_outcome() -> None:
     for seed in range(400, 440):
         spec = random_spec(seed)
         universe = Universe.of(spec)
-        evaluator = Evaluator(spec, universe)
+        evaluator = IREvaluator(spec, universe)
         native = compile_quickly(spec, universe=universe, once=True, abstract=True)
         expand = Calls(native).expand
         starts = evaluator.initial_states()

@@ -15,12 +15,12 @@ from quorate.language.ir.types import (
     EnumType,
     IntType,
     MapType,
+    NodeSort,
     NodeType,
     OptionType,
     RecordType,
     SeqType,
     SetType,
-    Sort,
     Type,
     UnionType,
 )
@@ -29,7 +29,7 @@ from quorate.language.values.domains import values_of
 from quorate.language.values.universe import Universe
 from quorate.tests.checkers.specs.explorer.agreement import narrow_layouts
 
-NODE = NodeType(Sort("rms", 3))
+NODE = NodeType(NodeSort("rms", 3))
 COLOUR = EnumType("Colour", ("RED", "GREEN", "BLUE"))
 ASK = RecordType("Ask", (("who", NODE), ("round", IntType(-1, 1))))
 TELL = RecordType("Tell", (("what", OptionType(COLOUR)),))

@@ -18,17 +18,17 @@ from quorate.language.ir.types import (
     EnumType,
     IntType,
     MapType,
+    NodeSort,
     NodeType,
     OptionType,
     RecordType,
     SeqType,
     SetType,
-    Sort,
     Type,
     UnionType,
 )
 
-NODE = NodeType(Sort("rms", 5))
+NODE = NodeType(NodeSort("rms", 5))
 COLOUR = EnumType("Colour", ("RED", "GREEN", "BLUE"))
 ASK = RecordType("Ask", (("who", NODE), ("round", IntType(3, 10))))
 TELL = RecordType("Tell", (("what", COLOUR),))

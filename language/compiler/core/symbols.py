@@ -16,13 +16,13 @@ from ...declare.records import own_method
 from ...ir.nodes import Apply, Const, Expr, Local, Op, Var
 from ...ir.types import EnumType, RecordType, Type
 from ...ir.walk import parts_of
-from ...schema.tables import Feature
+from ...schema.tables import SpecFeature
 from ...syntax.scopes import assigned_names, own_statements
 from ...syntax.templates import root_of
-from ...values.mutable_records import original
+from ...values.mutable_records import original_class
 from .alias_facts import ITEM, LocalRoot, Position
 from .builder import Builder
-from .context import Constant, Formula, Lasting, SpecObject
+from .context import FloatFormula, LoadTimeConstant, PersistentAnalysis, SpecReference
 from .typing_rules import describe, is_table, typed_dict
 
 
@@ -107,16 +107,19 @@ def constant_named(body: Builder, node: ast.expr) -> Any:
     if type(node) not in (ast.Name, ast.Attribute):
         return None
     found = body.meaning(node)
-    value = found.value if isinstance(found, Constant) else None
+    value = found.value if isinstance(found, LoadTimeConstant) else None
     match node:
         case ast.Attribute(value=ast.Name(id=owner), attr=name):
-            if isinstance(body.names.get(owner), SpecObject) and name not in body.shape.variables:
+            if (
+                isinstance(body.names.get(owner), SpecReference)
+                and name not in body.shape.variables
+            ):
                 value = body.shape.constant(name)
                 value = None if name in body.shape.parameters else value
     return value if value is not None and is_table(value) else None
 
 
-class _StandIns(Lasting):
+class _GeneratedNames(PersistentAnalysis):
     """The names that `named` has made up."""
 
     def __init__(self) -> None:
@@ -125,21 +128,21 @@ class _StandIns(Lasting):
 
 def is_stand_in(body: Builder, name: str) -> bool:
     """True for a name that stands for a translated value."""
-    return name in body.unit[_StandIns].names
+    return name in body.unit[_GeneratedNames].names
 
 
 def named(body: Builder, value: Expr, at: ast.AST) -> ast.Name:
     """Syntax that stands for a translated value."""
     name = f"_{body.unit.fresh('given')}_"
     body.names[name] = value
-    body.unit[_StandIns].names.add(name)
+    body.unit[_GeneratedNames].names.add(name)
     return ast.copy_location(ast.Name(name, ast.Load()), at)
 
 
 def class_of(body: Builder, kind: Type) -> Any:
     """The class of a record or an enumeration; None for other types."""
     if isinstance(kind, RecordType):
-        return original(body.shape.resolver.records.get(kind.name))
+        return original_class(body.shape.resolver.records.get(kind.name))
     return body.shape.resolver.enums.get(kind.name) if isinstance(kind, EnumType) else None
 
 
@@ -148,7 +151,7 @@ def position(body: Builder, node: ast.expr) -> Position:
     match node:
         case ast.Name() if isinstance(found := body.names.get(node.id), Local):
             return (LocalRoot(found.name),)
-        case ast.Attribute(ast.Name(name)) if isinstance(body.names.get(name), SpecObject):
+        case ast.Attribute(ast.Name(name)) if isinstance(body.names.get(name), SpecReference):
             return (node.attr,)
         case ast.Subscript() | ast.Attribute() if outer := position(body, node.value):
             return *outer, getattr(node, "attr", ITEM)
@@ -180,7 +183,7 @@ def subject_of(body: Builder, node: ast.expr) -> ast.expr | None:
             return subject
         case ast.Call(function, [subject], []):
             found = body.meaning(function)
-            return subject if isinstance(found, Constant) and found.value is type else None
+            return subject if isinstance(found, LoadTimeConstant) and found.value is type else None
     return None
 
 
@@ -217,7 +220,7 @@ def infinity_sign(body: Builder, node: ast.AST) -> int:
 
 def special_method(body: Builder, kind: Type, name: str) -> Any:
     """The author's special method of a record; None if it has none."""
-    if type(kind) is not RecordType or Feature.SPECIAL not in body.shape.resolver.features:
+    if type(kind) is not RecordType or SpecFeature.SPECIAL not in body.shape.resolver.features:
         return None
     return own_method(class_of(body, kind), name)
 
@@ -233,7 +236,7 @@ def constant_value(body: Builder, node: ast.expr) -> Any:
     match node:
         case ast.Constant(value):
             return value
-        case ast.Attribute(ast.Name(owner), name) if type(body.names.get(owner)) is SpecObject:
+        case ast.Attribute(ast.Name(owner), name) if type(body.names.get(owner)) is SpecReference:
             shape = body.shape
             declared = name in shape.variables or name in shape.parameters
             return None if declared else getattr(shape.spec, name, None)
@@ -253,7 +256,7 @@ def is_real(body: Builder, node: ast.expr) -> bool:
             averages = getattr(function, "__module__", "") == "statistics"
             return function in REAL or (averages and getattr(function, "__name__", "") in _AVERAGES)
     value = constant_value(body, node)
-    return type(value) is Formula or (type(value) is float and math.isfinite(value))
+    return type(value) is FloatFormula or (type(value) is float and math.isfinite(value))
 
 
 def is_quotient(body: Builder, node: ast.expr) -> bool:
@@ -266,7 +269,7 @@ def is_quotient(body: Builder, node: ast.expr) -> bool:
 
 def in_state(body: Builder, node: ast.expr) -> bool:
     """True for a path that starts at the spec."""
-    return isinstance(body.names.get(getattr(root_of(node), "id", "")), SpecObject)
+    return isinstance(body.names.get(getattr(root_of(node), "id", "")), SpecReference)
 
 
 def whiles(body: Builder, node: ast.Call | ast.For) -> list[ast.While]:
