@@ -18,6 +18,7 @@ from quorate.language.reference import ReferenceSemantics
 from quorate.language.schema.shape import shape_of
 from quorate.language.spec import sizes
 from quorate.support.errors import UsageError
+from quorate.tests.clock import ManualClock
 from quorate.tests.depth import set_depth
 from quorate.tests.imports import forgetting
 
@@ -104,9 +105,16 @@ def instances_by_folder(request):
         request.getfixturevalue("shared_instances")
 
 
+@pytest.fixture
+def manual_clock(monkeypatch):
+    """Put every `Deadline` on a clock that the test moves."""
+    monkeypatch.setattr("quorate.support.limits.time", clock := ManualClock())
+    return clock
+
+
 @pytest.fixture(scope="session")
 def package_index():
-    """For tests that install releases of PySyncObj."""
+    """For tests that install releases of other projects."""
     try:
         packages.versions("pysyncobj")
     except UsageError as error:

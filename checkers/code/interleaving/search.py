@@ -43,7 +43,8 @@ _PATIENT = 1.0
 """Seconds of delay beyond which a program may give up at a time-out, unless told otherwise."""
 _NOT_REPEATED = "failed in a way that did not repeat"
 _BATCH = 0.25  # seconds
-_OTHERS = 200  # runs in which a smaller failure is looked for
+_OTHERS = 200  # seeds with which a smaller failure is looked for
+_MOST_RUNS = 1000  # for that, with the runs that shrink what it finds
 _GRACE = 5.0  # seconds that a process gets beyond its runs' own limits
 _FAILURES = AbortKind.RAISED, AbortKind.STUCK, AbortKind.ENDLESS
 
@@ -305,53 +306,49 @@ class _ScheduleSearch:
         return None
 
     def _smallest(self, failed: ScheduledRun) -> ScheduledRun:
-        """Shrink a failure. If it keeps several decisions, a like one may need fewer."""
-        best, first = self._shrunk(failed), failed.schedule.seed - self.plain.seed + 1
-        if len(best.schedule.decisions) < 2 or self.isolated or best.course[0] == "endless":
-            return best
-
-        def other() -> ScheduledRun:
-            found, budget = best, self.max_delay or MAX_DELAY
-            deadline = Deadline(4 * _BATCH)
-            for seed in range(first, first + _OTHERS):
-                schedule = replace(self.plain, seed=self.plain.seed + seed)
-                one = self._run(strategy(schedule, self.first.shape, budget))
-                if self._fails(one) and one.course[0] == best.course[0]:
-                    one = replace(one, schedule=shrunk(one.schedule, self._like(one, deadline)))
-                    found = min(found, one, key=lambda each: len(each.schedule.decisions))
-                if len(found.schedule.decisions) < 2 or deadline.is_over:
-                    break
-            return found
-
+        """Shrink a failure. The result is the same on any machine, unless a note says otherwise."""
+        best, deadline = failed, Deadline(max(TIME_LIMIT, self.time_limit))
+        work = partial(self._shrunk, failed, lambda: not deadline.is_over)
         with suppress(ProcessDied, LimitReached):
-            return self._apart(other, self.limit)
+            best = work() if self.isolated else self._apart(work, deadline.remaining + self.limit)
+            if (
+                len(best.schedule.decisions) > 1
+                and not self.isolated
+                and best.course[0] != "endless"
+            ):
+                work = partial(self._smaller, best, deadline)
+                best = self._apart(work, deadline.remaining + self.limit)
+        if deadline.is_over:
+            self.tally.notes["there was no time to shrink the failure fully"] = 0
         return best
 
-    def _like(
-        self, failed: ScheduledRun, deadline: Deadline
-    ) -> Callable[[Schedule], Schedule | None]:
-        """The test for shrinking: does a schedule fail in the same way?"""
+    def _smaller(self, best: ScheduledRun, deadline: Deadline) -> ScheduledRun:
+        """Try the next seeds: a like failure may need fewer decisions."""
+        runs, first = count(), best.schedule.seed + 1
 
+        def may_run() -> bool:
+            return next(runs) < _MOST_RUNS and not deadline.is_over
+
+        for seed in range(first, first + _OTHERS):
+            if len(best.schedule.decisions) < 2 or not may_run():
+                break
+            schedule = replace(self.plain, seed=seed)
+            one = self._run(strategy(schedule, self.first.shape, self.max_delay or MAX_DELAY))
+            if self._fails(one) and one.course[0] == best.course[0]:
+                best = min(
+                    best, self._shrunk(one, may_run), key=lambda x: len(x.schedule.decisions)
+                )
+        return best
+
+    def _shrunk(self, failed: ScheduledRun, may_run: Callable[[], bool]) -> ScheduledRun:
         def fails(schedule: Schedule) -> Schedule | None:
-            if deadline.is_over:
+            if not may_run():
                 return None
             found = self._fresh(schedule) if self.isolated else self._run(DecisionMaker(schedule))
             is_like = self._fails(found) and found.course[0] == failed.course[0]
             return found.schedule if is_like else None
 
-        return fails
-
-    def _shrunk(self, failed: ScheduledRun) -> ScheduledRun:
-        deadline = Deadline(max(TIME_LIMIT, self.time_limit))
-        work = partial(shrunk, failed.schedule, self._like(failed, deadline))
-        try:
-            seconds = deadline.remaining + self.limit
-            schedule = work() if self.isolated else self._apart(work, seconds)
-        except (ProcessDied, LimitReached):
-            return failed
-        if deadline.is_over:
-            self.tally.notes["there was no time to shrink the failure fully"] = 0
-        return replace(failed, schedule=schedule)
+        return replace(failed, schedule=shrunk(failed.schedule, fails))
 
     def _confirmed(self, failed: ScheduledRun) -> ScheduledRun | None:
         """Run a failure twice in new processes. If it does not repeat, take more care from now."""

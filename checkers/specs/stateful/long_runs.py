@@ -8,7 +8,6 @@ from dataclasses import replace
 
 from ....language.instance import Instance
 from ....language.ir.bounds import bounds
-from ....support.limits import Deadline
 from ....support.plurals import counted
 from ...result import INTERRUPTED, NO_START, CheckResult, PropertyVerdict, Violation
 from ..capacity import retries_with_capacity
@@ -20,8 +19,8 @@ from .walk import RandomWalk
 ENGINE = "simulate"
 STEPS, SECONDS = 1000, 10.0
 """The default length of a walk, and the default time for all walks."""
-AGAIN = 1.0
-"""Seconds spent looking for a shorter walk to the same violation."""
+AGAIN = 10_000
+"""Steps spent looking for a shorter walk to the same violation."""
 
 
 @retries_with_capacity(ENGINE)
@@ -47,6 +46,7 @@ class _LongRandomWalks(RandomSearch):
 
     engine = ENGINE
     uncounted = 1
+    _is_cut_short = False
 
     def __init__(
         self, instance: Instance, names: Sequence[str] | None, budget: RandomSearchLimits
@@ -59,7 +59,7 @@ class _LongRandomWalks(RandomSearch):
     def _draw(self) -> RandomWalk:
         drawn = self._begin()
         try:
-            self._extend(drawn, self.walker.length, self.deadline)
+            self._extend(drawn, self.walker.length)
         finally:  # an interrupted walk counts too
             self.atlas.count(drawn)
         return drawn
@@ -68,20 +68,22 @@ class _LongRandomWalks(RandomSearch):
         starts = self.stepper.initial
         return self.walker.begin(starts[int(self.chance.random() * len(starts))])
 
-    def _extend(self, drawn: RandomWalk, length: int, deadline: Deadline) -> None:
+    def _extend(self, drawn: RandomWalk, length: int) -> None:
         while self.walker.extend(drawn, self.chance, min(length, len(drawn.states) + STEPS)):
-            if len(drawn.states) == length or deadline.is_over:
+            if len(drawn.states) == length or self.deadline.is_over:
                 return
 
     def _violation(self, walk: RandomWalk, finding: PropertyHit) -> Violation:
         """Look for a shorter walk first: deleting steps takes time quadratic in the length."""
         self.findings.require_capacity(walk, finding)
         self._found_after = self.deadline.elapsed
-        deadline = Deadline(AGAIN)
-        while len(walk.states) > 2 and not deadline.is_over:
-            self._extend(again := self._begin(), len(walk.states) - 1, deadline)
+        left = AGAIN
+        while len(walk.states) > 2 and left > 0 and not self.deadline.is_over:
+            self._extend(again := self._begin(), len(walk.states) - 1)
+            left -= len(again.states)
             if again.finding == finding:
                 walk = again
+        self._is_cut_short = len(walk.states) > 2 and left > 0
         report = self.findings.confirmed if finding.kind == BOUNDS else self.findings.violated
         return report(walk, finding)
 
@@ -94,7 +96,8 @@ class _LongRandomWalks(RandomSearch):
         return [name for name in self._asked if name not in checked]
 
     def _not_checked(self) -> tuple[str, ...]:
-        return (*self._unanswered(), "states that no random walk came to", *bounds(self.ir))
+        late = ["shorter walks to the violation, for lack of time"] * self._is_cut_short
+        return (*self._unanswered(), *late, "states that no random walk came to", *bounds(self.ir))
 
     def _explained(self, reason: str) -> str:
         if reason in (NO_START, INTERRUPTED):

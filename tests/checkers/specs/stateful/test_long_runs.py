@@ -6,17 +6,16 @@ import pytest
 
 from quorate.checkers.code.simulation import walk
 from quorate.checkers.result import PropertyVerdict, Verdict
-from quorate.checkers.specs.stateful import long_runs
 from quorate.cli.catalog.registry import find
 from quorate.cli.running.instances import build
-from quorate.language import Spec, action, instantiate, witness
+from quorate.language import Spec, action, instantiate, invariant, witness
 
 LARGE = {"servers": 5, "values": 2, "max_term": 4, "max_log": 4, "max_messages": 10}
 
 
 def test_a_flaw_of_an_instance_too_large_to_exhaust_is_found() -> None:
     instance = build(find("raft"), LARGE, ("vote_not_persisted",))
-    result = walk(instance, properties=["ElectionSafety", "OneVotePerTerm"], time_limit=60)
+    result = walk(instance, properties=["ElectionSafety", "OneVotePerTerm"], time_limit=600)
     assert result.verdict is Verdict.VIOLATED
     (found,) = result.violations
     assert found.trace is not None
@@ -24,7 +23,8 @@ def test_a_flaw_of_an_instance_too_large_to_exhaust_is_found() -> None:
     assert len(found.trace) <= 5
 
 
-def test_what_was_not_found_is_not_proved() -> None:
+def test_what_was_not_found_is_not_proved(manual_clock) -> None:
+    manual_clock.tick = 0.02
     instance = build(find("raft"), LARGE, ())
     result = walk(instance, max_depth=300, time_limit=2)
     assert result.verdict is Verdict.INCONCLUSIVE
@@ -36,11 +36,30 @@ def test_what_was_not_found_is_not_proved() -> None:
     assert "electable" in result.not_checked
 
 
-def test_the_same_seed_walks_the_same_way(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(long_runs, "AGAIN", 0)
+def test_the_same_seed_walks_the_same_way() -> None:
     instance = build(find("raft"), LARGE, ("no_uptodate_check",))
-    first, second = (walk(instance, seed=5, time_limit=60).coverage for _ in range(2))
+    first, second = (walk(instance, seed=5, time_limit=600).coverage for _ in range(2))
     assert first == second
+
+
+class Ladder(Spec):
+    rung: int = 0
+
+    @action
+    def climb(self) -> None:
+        self.rung = min(self.rung + 1, 5)
+
+    @invariant
+    def is_low(self) -> bool:
+        return self.rung < 5
+
+
+@pytest.mark.parametrize(("time_limit", "is_cut_short"), [(1e9, False), (100, True)])
+def test_only_the_time_limit_cuts_shortening_short(manual_clock, time_limit, is_cut_short) -> None:
+    manual_clock.tick = 1
+    result = walk(instantiate(Ladder), time_limit=time_limit)
+    assert result.verdict is Verdict.VIOLATED
+    assert any("lack of time" in one for one in result.not_checked) is is_cut_short
 
 
 class Switch(Spec):

@@ -1,0 +1,18 @@
+"""A clock for all deadlines that a test moves itself, so that no outcome depends on speed."""
+
+import multiprocessing
+
+
+class ManualClock:
+    """Stands still, except that each reading takes `tick` seconds. Forked workers share it."""
+
+    def __init__(self) -> None:
+        self._now, self.tick = multiprocessing.RawValue("d"), 0.0
+
+    def advance(self, seconds: float) -> None:
+        self._now.value += seconds
+
+    def monotonic(self) -> float:
+        if self.tick:
+            self.advance(self.tick)
+        return self._now.value
