@@ -60,12 +60,19 @@ def test_a_loop_ends_as_all_its_orders_do(body: str) -> None:
     assert_as_every_order([body])
 
 
-@pytest.mark.parametrize("seed", range(by_depth(40, 200)))
+KEEPS_THE_ORDER = 84
+"""The one seed whose loop is refused: it appends to a variable in the order of a set."""
+
+
+@pytest.mark.parametrize("seed", sorted(set(range(by_depth(40, 200))) - {KEEPS_THE_ORDER}))
 def test_no_generated_loop_hides_an_order(seed: int) -> None:
-    try:
-        assert_as_every_order([order_body(random.Random(seed).randrange)], exact=False)
-    except SpecErrors:
-        pytest.skip("refused")
+    assert_as_every_order([order_body(random.Random(seed).randrange)], exact=False)
+
+
+def test_the_generated_loop_that_keeps_the_order_is_refused() -> None:
+    with pytest.raises(SpecErrors, match=r"self\.out may depend on the order") as refusal:
+        translated([order_body(random.Random(KEEPS_THE_ORDER).randrange)])
+    assert [one.code.value for one in refusal.value.diagnostics] == ["Q204"]
 
 
 @pytest.mark.parametrize("rest", ["self.out.append(x)", "self.xs[0] -= choose([x, self.xs[0]])"])

@@ -2,7 +2,6 @@
 
 import json
 import shutil
-import subprocess
 from pathlib import Path
 
 import pytest
@@ -13,7 +12,7 @@ from quorate.tests.depth import by_depth, when_deep
 
 __all__ = ["intercepted_once", "own_imports", "quorate"]
 
-FOUND = Path(__file__).parents[5] / "shared" / "found" / "code"
+JOB_SERVICE = Path(__file__).parent / "job_service"
 RUNS = by_depth(40, 2000)
 
 SEAT = """
@@ -412,18 +411,30 @@ def test_processes_must_do_all_that_the_spec_does_and_no_more(conform, name, rea
     assert reason is None or reason in ran.json["groups"][0]["reason"]
 
 
-@pytest.mark.skipif(not FOUND.is_dir(), reason="the shared inputs are missing")
-@pytest.mark.parametrize("patch", [*when_deep(None, "race.patch"), "race-inside-store.patch"])
-def test_both_races_of_the_job_service(quorate, patch):
-    shutil.copytree(FOUND / "jobs", ".", dirs_exist_ok=True, copy_function=shutil.copyfile)
-    adapter = Path("specs/claims_adapter.py")
-    adapter.write_text(adapter.read_text().replace("IN_PROCESS", "SCHEDULED"))
-    if patch:
-        subprocess.run(["git", "apply", patch], check=True)
+CHECK_THEN_TAKE = """\
+        if await self._sql("SELECT version FROM jobs WHERE id = ?", job_id) != [(if_version,)]:
+            return None
+        if_version = None
+"""
+TAKE = '        rows = await self._sql(\n            "UPDATE jobs SET owner'
+RACES = {
+    "in the worker": ("worker.py", ", if_version=job.version", ""),
+    "in the store": ("store.py", TAKE, CHECK_THEN_TAKE + TAKE),
+}
+
+
+@pytest.mark.parametrize("race", [*when_deep(None, "in the worker"), "in the store"])
+def test_both_races_of_the_job_service(quorate, race):
+    shutil.copytree(JOB_SERVICE, ".", dirs_exist_ok=True)
+    adapter = "specs/claims_adapter.py"
+    if race:
+        name, old, new = RACES[race]
+        file = Path("jobsvc", name)
+        file.write_text(file.read_text().replace(old, new))
     options = "--set", "workers=2", "--schedules", RUNS, "--against", f"{adapter}:Adapter"
     ran = quorate("conform", "specs/claims.py", *options)
-    assert ran.status == bool(patch)
-    assert not patch or ("overlap, and no order" in ran.out and "worker.py:32" in ran.out)
+    assert ran.status == bool(race)
+    assert not race or ("overlap, and no order" in ran.out and "worker.py:32" in ran.out)
 
 
 def test_ci_and_the_report_show_a_race_with_the_line_of_the_code(conform, quorate):

@@ -128,12 +128,11 @@ PUBLIC = [
 @pytest.mark.parametrize(
     ("program", "racy", "repaired"), by_depth([(*PUBLIC[2][:2], None)], PUBLIC)
 )
+@pytest.mark.usefixtures("package_index")
 def test_a_public_race(program, racy, repaired, tmp_path):
     command = [sys.executable, "-c", "from quorate.cli.main import main; main()", "interleave"]
     command += [HERE / "libraries" / program, "--time-limit=100"]
     for release, status in ((racy, 1), (repaired, 3))[: 1 + bool(repaired)]:
         words = [*command, "--with", release, f"--schedules={by_depth(50, 1000)}"]
         ran = subprocess.run(words, cwd=tmp_path, capture_output=True, text=True)
-        if "pip install" in ran.stderr:
-            pytest.skip(f"{release} cannot be installed")
-        assert ran.returncode == status, ran.stdout
+        assert ran.returncode == status, ran.stdout + ran.stderr

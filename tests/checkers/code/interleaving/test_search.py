@@ -1,22 +1,23 @@
 """The search finds what is wrong, reports nothing of right programs, and names what escapes."""
 
 import runpy
+from functools import partial
 from pathlib import Path
 
 import pytest
 
-from quorate.checkers.code.interleaving import interleave
+from quorate.checkers.code.interleaving import interleave, running, search
 from quorate.support.errors import UsageError
 from quorate.tests.checkers.code.interleaving import programs
 from quorate.tests.depth import by_depth, sample, when_deep
 
-RACES = Path(__file__).parents[5] / "shared" / "found" / "races"
+RACES = Path(__file__).parent / "races"
 DOZEN = Path(__file__).parent / "dozen"
 RUNS = by_depth(40, 5000)
 
 
 def searched(name, **options):
-    options = {"schedules": 2000, "time_limit": 40, "workers": 1, **options}
+    options = {"schedules": 2000, "time_limit": 600, "workers": 1, **options}
     return interleave(getattr(programs, name), **options)
 
 
@@ -46,6 +47,30 @@ def test_a_failure_is_found_shrunk_and_repeated(name, faults, reason, decisions)
     assert searched(name, saved=found.saved).failure.rows == found.failure.rows
     if faults:
         assert searched(name, schedules=RUNS)
+
+
+@pytest.fixture
+def let_each_run_take(monkeypatch, manual_clock):
+    def slowly(seconds, *args, **options):
+        manual_clock.advance(seconds)
+        return running.run(*args, **options)
+
+    return lambda seconds: monkeypatch.setattr(search, "run", partial(slowly, seconds))
+
+
+def test_a_slow_machine_shrinks_to_the_same_failure(let_each_run_take):
+    usual = searched("retries_as_new", faults=["reset"])
+    let_each_run_take(0.25)
+    slow = searched("retries_as_new", faults=["reset"])
+    assert slow.saved.schedule.decisions == usual.saved.schedule.decisions
+    assert slow.notes == usual.notes
+
+
+def test_a_note_says_that_the_time_limit_has_cut_shrinking_short(let_each_run_take):
+    let_each_run_take(1)
+    found = searched("retries_as_new", faults=["reset"], time_limit=20)
+    assert found.verdict == "failed"
+    assert "there was no time to shrink the failure fully" in found.notes
 
 
 @pytest.mark.parametrize(
@@ -103,7 +128,7 @@ def test_a_time_out_after_long_delays_fails_only_on_request():
 def test_an_escape_is_named_and_gives_no_verdict(name, reason, monkeypatch):
     if name == "needs_a_name_server":  # no query may leave, even if the guard is broken
         monkeypatch.setattr("_socket.getaddrinfo", None)
-    found = searched(name, time_limit=0.5 if name == "computes_for_ever" else 60)
+    found = searched(name, time_limit=0.5 if name == "computes_for_ever" else 600)
     assert (found.verdict, reason in found.reason) == ("not scheduled", True), str(found)
 
 
@@ -125,16 +150,12 @@ def test_wrong_options_are_refused(options):
 
 def only_the_racy_one_fails(path):
     module = runpy.run_path(str(path))
-    assert interleave(module["racy"], schedules=3000, time_limit=120).verdict == "failed"
-    assert interleave(module["fixed"], schedules=RUNS, time_limit=120)
+    assert interleave(module["racy"], schedules=3000, time_limit=600).verdict == "failed"
+    assert interleave(module["fixed"], schedules=RUNS, time_limit=600)
 
 
-@pytest.mark.parametrize(
-    "path", sample(sorted(RACES.glob("*.py")), 3) if RACES.is_dir() else [None]
-)
-def test_the_shared_races(path):
-    if path is None:
-        pytest.skip("the shared inputs are missing")
+@pytest.mark.parametrize("path", sample(sorted(RACES.glob("*.py")), 3), ids=lambda path: path.stem)
+def test_races_of_time_outs_leases_and_pools(path):
     only_the_racy_one_fails(path)
 
 

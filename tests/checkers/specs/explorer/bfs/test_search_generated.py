@@ -105,12 +105,15 @@ def compare(instance: Instance, found: Found, result: CheckResult) -> None:
             assert verdict is PropertyVerdict.HOLDS
 
 
-@pytest.mark.parametrize("seed", range(by_depth(25, 120)))
+TOO_LARGE = {4, 41, 66, 93, 98, 99}
+"""The seeds whose specs have too many states for the reference search."""
+
+
+@pytest.mark.parametrize("seed", sorted(set(range(by_depth(25, 120))) - TOO_LARGE))
 def test_generated_specs(seed: int) -> None:
     ir = random_spec(seed)
     instance = Instance.from_ir(ir)
     found = reference_search(instance.evaluator(), ir.properties, max_states=MOST)
-    if not found.complete and found.trap is None:
-        pytest.skip("too many states to compare")
+    assert found.complete or found.trap is not None
     compare(instance, found, explore(instance))
     compare(instance, found, explore(instance, workers=2))
