@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import sqlite3
-import time
+import threading
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
 from typing import Any, cast
@@ -348,9 +348,9 @@ class Busy(Echo):
 
 def test_a_session_is_asked_for_its_state_when_it_is_quiet() -> None:
     assert against(Busy(5)).outcome is Outcome.REPRODUCED
-    never = against(Busy(10**9), step_limit=0.2)
+    never = against(Busy(10**9), step_limit=2)
     assert (never.outcome, never.step) == (Outcome.INCONCLUSIVE, 1)
-    assert never.reason.startswith("not quiet within 0.2 seconds after ")
+    assert never.reason.startswith("not quiet within 2 seconds after ")
 
 
 def refuse(label: Label, state: dict[str, Any]) -> None:
@@ -431,12 +431,11 @@ def test_a_session_that_is_none_is_the_adapters_error() -> None:
 
 
 def test_a_step_that_takes_too_long_is_inconclusive() -> None:
-    begun = time.monotonic()
-    adapter = Echo(apply=lambda label, state: time.sleep(1.0))
-    result = against(adapter, step_limit=0.05)
-    assert time.monotonic() - begun < 0.9
+    over = threading.Event()
+    result = against(Echo(apply=lambda label, state: over.wait(600)), step_limit=2)
+    over.set()
     assert result.outcome is Outcome.INCONCLUSIVE
-    assert "did not return within 0.05 seconds" in result.reason
+    assert "did not return within 2 seconds" in result.reason
     assert result.notes == ("the session did not answer and was left behind, not closed",)
 
 
@@ -464,7 +463,7 @@ def test_a_coroutine_is_waited_for_and_cancelled_when_it_takes_too_long() -> Non
             return for_ever()
 
     ended.clear()
-    result = against(Hanging(), step_limit=0.05)
+    result = against(Hanging(), step_limit=2)
     assert (result.outcome, result.step, result.notes) == (Outcome.INCONCLUSIVE, 1, ())
     assert ended == ["cancelled", "closed"]
 

@@ -2,7 +2,6 @@
 
 import math
 import pickle
-from types import SimpleNamespace
 
 import pytest
 
@@ -11,32 +10,25 @@ from quorate.support import limits
 from quorate.support.limits import Deadline, Limit, LimitReached
 
 
-@pytest.fixture
-def clock(monkeypatch):
-    clock = SimpleNamespace(now=100.0, monotonic=lambda: clock.now)
-    monkeypatch.setattr(limits, "time", clock)
-    return clock
-
-
-def test_a_deadline_counts_what_was_spent_before(clock):
+def test_a_deadline_counts_what_was_spent_before(manual_clock):
     deadline = Deadline(10, spent=3)
-    clock.now += 5
+    manual_clock.advance(5)
     assert (deadline.elapsed, deadline.remaining, deadline.check()) == (8, 2, 2)
     assert not deadline.is_over
-    clock.now += 2
+    manual_clock.advance(2)
     assert deadline.is_over
     with pytest.raises(LimitReached, match="the time limit was reached") as raised:
         deadline.check()
     assert raised.value.limit is Limit.TIME
 
 
-def test_without_a_limit_the_time_is_never_over(clock):
+def test_without_a_limit_the_time_is_never_over(manual_clock):
     deadline = Deadline()
-    clock.now += 1e9
+    manual_clock.advance(1e9)
     assert (deadline.is_over, deadline.remaining, deadline.check()) == (False, math.inf, None)
 
 
-def test_a_part_of_the_work_ends_with_the_whole(clock):
+def test_a_part_of_the_work_ends_with_the_whole(manual_clock):
     assert [Deadline(10).within(one).remaining for one in (4, 20, math.inf)] == [4, 10, 10]
 
 

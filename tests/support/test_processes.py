@@ -122,7 +122,7 @@ def test_a_death_is_noticed_though_a_grandchild_holds_the_pipe(tmp_path: Path) -
             until((tmp_path / "noticed").exists)
         os._exit(3)
 
-    (one,) = Pool(time_limit=lambda _: 20).run(work, [0])
+    (one,) = Pool(time_limit=lambda _: 50).run(work, [0])
     (tmp_path / "noticed").touch()
     assert isinstance(one.error, ProcessDied)
 

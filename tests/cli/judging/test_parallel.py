@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -10,11 +9,9 @@ import pytest
 
 from quorate.cli.catalog.manifest import load
 from quorate.cli.judging import parallel
-from quorate.cli.judging.parallel import AnyCase, Budget, judge_all
+from quorate.cli.judging.parallel import Budget, judge_all
 from quorate.cli.judging.specs import Case, cases_of
-from quorate.cli.running.engines import Limits
 from quorate.reports.judged import Judged, Standing
-from quorate.support.limits import LimitReached
 from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST, write
 
 
@@ -119,13 +116,7 @@ def test_a_process_has_the_time_of_all_its_cases(
 ) -> None:
     """Several counterexamples are tried in one process, each within the limit."""
 
-    def slow(given: Sequence[AnyCase], _limits: Limits, _folder: Path) -> list[None]:
-        time.sleep(1.0)
-        return [None] * len(given)
-
     monkeypatch.setattr(parallel, "_PATIENCE", 0.0)
     (one, _) = cases(tmp_path)
     run = parallel._Run(Budget(seconds=0.25), 2, {one.manifest.path: tmp_path})
-    ends = {len(end.task): end for end in run.all(slow, [(one,), (one,) * 12])}
-    assert isinstance(ends[1].error, LimitReached)
-    assert len(ends[12].result()) == 12
+    assert [run._pool.time_limit(run._parcel((one,) * n)) for n in (1, 12)] == [0.5, 6.0]

@@ -152,8 +152,9 @@ def test_reports_say_what_an_answer_rests_on(
 
 @pytest.mark.parametrize("engine", [("stateful", "--runs", "30"), ("simulate",)])
 def test_random_runs_that_find_nothing_are_inconclusive(
-    quorate: Quorate, engine: tuple[str, ...]
+    quorate: Quorate, engine: tuple[str, ...], manual_clock
 ) -> None:
+    manual_clock.tick = 0.005
     options = ("--engine", *engine, "--time-limit", "0.3")
     for name in ("Cut", "Unclaimed", "Returning"):
         status, told = first_line(quorate, f"counter.py:{name}", *options)

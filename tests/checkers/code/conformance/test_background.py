@@ -221,7 +221,7 @@ def test_a_dead_task_is_blamed_for_the_call_that_waits_for_it():
         await asyncio.Event().wait()
 
     trace = walk(RAFFLE.reference(), RAFFLE.ir, TraceMeta("Raffle"), steps=1, seed=0)
-    on = {"ir": RAFFLE.ir, "universe": RAFFLE.universe, "step_limit": 0.5}
+    on = {"ir": RAFFLE.ir, "universe": RAFFLE.universe, "step_limit": 2}
     assert replay(trace, RAFFLE.reference(), Desk(then), **on).outcome is Outcome.RAISED
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import copy
-import time
+import threading
 from collections.abc import Callable, Mapping
 from typing import Annotated, Any
 
@@ -231,23 +231,42 @@ def test_what_is_no_divergence(error: Exception, agreement: Agreement) -> None:
     assert (found.agreement, found.driven) == (agreement, 4)
 
 
-def test_a_call_that_never_returns_keeps_nothing_else_from_being_driven() -> None:
+def test_a_call_that_never_returns_keeps_nothing_else_from_being_driven(manual_clock) -> None:
+    pauses, over = [], threading.Event()
+
     def hangs(building: Building, action: str) -> None:
         if action == "home":
-            time.sleep(3)
+            pauses.extend([1, 0])  # time passes once the call has been noticed
+            over.wait()
 
-    found = conform(LIFT, Building(hangs), step_limit=0.3)
+    def tick(_: str) -> None:
+        manual_clock.advance(pauses.pop() if pauses else 0)
+
+    found = conform(LIFT, Building(hangs), step_limit=0.3, progress=tick)
+    over.set()
     assert (found.agreement, found.driven) == (Agreement.INCONCLUSIVE, 4)
     (one,) = found.divergences
     assert one.reason == "apply home() did not return within 0.3 seconds"
 
 
-def test_limits_say_what_was_driven() -> None:
+def held_until(stop: Callable[[], None], **options: float):
+    """Conform, with a first step that returns only after `stop` has been called and noticed."""
+    begun, noticed = threading.Event(), threading.Event()
+    ticks = iter([stop])
+
+    def tick(_: str) -> None:
+        if begun.is_set():
+            next(ticks, noticed.set)()
+
+    held = Building(lambda *_: (begun.set(), noticed.wait()))
+    return conform(LIFT, held, progress=tick, **options)
+
+
+def test_limits_say_what_was_driven(manual_clock) -> None:
     found = conform(LIFT, Building(), max_states=1)
     assert (found.agreement, found.driven, found.states) == (Agreement.INCONCLUSIVE, 2, 2)
     assert found.reasons == ("the limit of 1 state was reached",)
-    slow = Building(lambda *_: time.sleep(0.3))
-    late = conform(LIFT, slow, time_limit=0.5)
+    late = held_until(lambda: manual_clock.advance(1), time_limit=0.5)
     assert late.agreement is Agreement.INCONCLUSIVE
     assert 0 < late.driven < 5
     assert late.reasons == ("the limit of 0.5 seconds was reached",)
@@ -257,11 +276,10 @@ def test_limits_say_what_was_driven() -> None:
 
 
 def test_an_interrupt_leaves_what_was_driven() -> None:
-    def interrupt(text: str) -> None:
-        if "steps" in text:
-            raise KeyboardInterrupt
+    def interrupt() -> None:
+        raise KeyboardInterrupt
 
-    found = conform(LIFT, Building(lambda *_: time.sleep(0.3)), progress=interrupt)
+    found = held_until(interrupt)
     assert found.reasons == ("interrupted",)
     assert found.agreement is Agreement.INCONCLUSIVE
     assert found.driven < 5

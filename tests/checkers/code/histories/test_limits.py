@@ -1,8 +1,6 @@
 """A search that cannot end stops at a limit, and says how far it came."""
 
-from itertools import count
 from random import Random
-from types import SimpleNamespace
 
 import pytest
 
@@ -33,11 +31,8 @@ def test_the_memory_limit():
     assert "known to be linearizable: the 81 events before line 82" in str(found)
 
 
-def test_the_time_limit_is_looked_at_within_the_search(monkeypatch):
-    clock = count(step=0.25)
-    monkeypatch.setattr(
-        "quorate.support.limits.time", SimpleNamespace(monotonic=lambda: next(clock))
-    )
+def test_the_time_limit_is_looked_at_within_the_search(manual_clock):
+    manual_clock.tick = 0.25
     found = check_history(HARD, "counter", time_limit=100)
     assert (found.word, found.reason) == ("not decided", "the time limit of 100 s was reached")
     assert 0 < found.configurations < 1_000_000

@@ -10,6 +10,7 @@ from tempfile import mkdtemp
 from quorate.checkers.code.stress.run import StressRunResult, StressSettings, run
 from quorate.checkers.code.stress.schedule import ScheduledFault
 from quorate.cli.catalog.targets import find_target, with_settings
+from quorate.support.limits import Deadline
 
 NODES = "n1", "n2", "n3"
 
@@ -27,7 +28,7 @@ def strike(
     name, faults, seconds, *settings, maelstrom=None, workload=None, flaws=()
 ) -> StressRunResult:
     target = with_settings(find_target(name, maelstrom, workload), settings, flaws)
-    setup = StressSettings(target, 0, time.monotonic() + 600)
+    setup = StressSettings(target, 0, Deadline(600))
     for longer in (0, 2, 8, 30):
         found = run(setup, faults, Path(mkdtemp(dir=".")), seconds + longer)
         if found.violated or not found.nothing:

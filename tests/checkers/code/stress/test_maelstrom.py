@@ -9,7 +9,6 @@ import re
 import shlex
 import shutil
 import sys
-import time
 from pathlib import Path
 
 import pytest
@@ -18,6 +17,7 @@ from quorate.checkers.code.stress.maelstrom import DEFINITE, MaelstromRouter, gr
 from quorate.checkers.code.stress.run import StressSettings, _StressRun, run
 from quorate.checkers.code.stress.schedule import ScheduledFault
 from quorate.cli.catalog.targets import find_target, with_settings
+from quorate.support.limits import Deadline
 from quorate.tests.checkers.code.stress.runs import crash, isolate, strike, troubles
 from quorate.tests.depth import when_deep
 
@@ -70,9 +70,7 @@ def test_a_system_that_never_comes_back_has_shown_nothing():
 
 def test_nodes_that_had_no_time_to_agree_have_shown_nothing(monkeypatch):
     recover = _StressRun._recover
-    monkeypatch.setattr(
-        _StressRun, "_recover", lambda self, _: recover(self, time.monotonic() + 0.5)
-    )
+    monkeypatch.setattr(_StressRun, "_recover", lambda self, _: recover(self, Deadline(0.5)))
     found = once_only(f"{NODE} silent", "broadcast", [], 0.4, ["rate=1000", "patience=60"])
     assert found.nothing
     assert not found.violated
@@ -80,7 +78,7 @@ def test_nodes_that_had_no_time_to_agree_have_shown_nothing(monkeypatch):
 
 def once_only(command, workload, faults, seconds, settings):
     target = with_settings(find_target(None, command, workload), settings, ())
-    return run(StressSettings(target, 0, time.monotonic() + 600), faults, Path(), seconds)
+    return run(StressSettings(target, 0, Deadline(600)), faults, Path(), seconds)
 
 
 def test_a_restarted_node_is_greeted_again():

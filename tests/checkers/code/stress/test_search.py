@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-import time
 from itertools import islice, pairwise, takewhile
 from statistics import mean
 
@@ -15,6 +14,7 @@ from quorate.checkers.code.stress.run import StressRunResult, StressSettings
 from quorate.checkers.code.stress.schedule import CLIENTS, USUAL, draw, only, packed
 from quorate.cli.catalog.targets import find_target
 from quorate.harness.simulation import Faults
+from quorate.support.limits import Deadline
 from quorate.tests.checkers.code.stress.runs import NODES, crash
 
 
@@ -63,11 +63,11 @@ def test_shrinking(needed, misses, tmp_path, monkeypatch):
         )
 
     monkeypatch.setattr(search, "run", run)
-    setup = StressSettings(find_target("raft", None, None), 0, time.monotonic() + 600)
+    setup = StressSettings(find_target("raft", None, None), 0, Deadline(600))
     found = search.search(setup, tmp_path)
     assert {one.number for one in found.faults} == needed
     assert found.minimal
     assert [*tmp_path.iterdir()] == [found.shrunk.folder]
     seen.clear()
-    late = search.search(StressSettings(setup.target, 0, time.monotonic()), tmp_path)
+    late = search.search(StressSettings(setup.target, 0, Deadline(0)), tmp_path)
     assert (len(late.faults), late.minimal, late.runs) == (12, False, 1)

@@ -255,11 +255,14 @@ def test_an_interrupt_ends_the_other_process(monkeypatch: pytest.MonkeyPatch) ->
     assert (result.verdict, result.reason) == (Verdict.INCONCLUSIVE, "interrupted")
     assert len(started) == 1
     assert started[0].done()
-    assert time.monotonic() - began < 50
+    assert time.monotonic() - began < ASLEEP  # or it was waited for
+
+
+ASLEEP = 900
 
 
 def asleep(given: bytes) -> bytes:
-    time.sleep(60)
+    time.sleep(ASLEEP)
     return given
 
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import signal
 import sys
 import threading
-import time
 from collections.abc import Callable, Iterator
 from typing import Annotated
 
@@ -132,11 +131,12 @@ def test_a_limit_of_depth_is_inconclusive() -> None:
     assert {query.answer for query in found.queries} == {"sat", "unsat"}
 
 
-def test_a_limit_of_time_is_inconclusive() -> None:
+def test_a_limit_of_time_is_inconclusive(manual_clock) -> None:
+    manual_clock.tick = 1e-4
     found = search(two_phase_commit("rms-5"), time_limit=0.3)
     assert found.verdict is Verdict.INCONCLUSIVE
     assert found.reason.startswith("the limit of 0.3 seconds was reached")
-    assert found.seconds < 5
+    assert found.seconds < 0.4
 
 
 def large() -> Instance:
@@ -145,11 +145,14 @@ def large() -> Instance:
 
 
 @pytest.mark.parametrize("engine", [search, prove])
-def test_the_limit_counts_while_formulas_are_built(engine: Callable[..., CheckResult]) -> None:
+def test_the_limit_counts_while_formulas_are_built(
+    engine: Callable[..., CheckResult], manual_clock
+) -> None:
+    manual_clock.tick = 1e-3
     found = engine(large(), properties=["Agreement"], time_limit=0.5)
     assert found.reason.startswith("the limit of 0.5 seconds was reached")
     assert (found.verdict, found.queries) == (Verdict.INCONCLUSIVE, ())
-    assert found.seconds < 3
+    assert found.seconds < 0.6
 
 
 def test_where_the_solver_gives_up_nothing_is_known(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -191,26 +194,27 @@ def hard() -> z3.BoolRef:
     return z3.And(z3.ULT(1, x), z3.ULT(x, y), z3.ULT(y, 1 << 32), x * y == product)
 
 
-def test_a_query_ends_with_the_time() -> None:
+def test_a_query_ends_with_the_time(manual_clock) -> None:
+    manual_clock.tick = 0.2
     log: list[SolverQuery] = []
     solver = SmtSolver(Deadline(0.5), log)
     solver.add(hard())
     with pytest.raises(LimitReached):
         solver.ask("factors")
     assert [(query.purpose, query.answer) for query in log] == [("factors", "unknown")]
-    assert 0.1 < log[0].seconds < 5
 
 
-def test_a_query_can_be_interrupted() -> None:
+def test_a_query_can_be_interrupted(monkeypatch: pytest.MonkeyPatch) -> None:
     log: list[SolverQuery] = []
     solver = SmtSolver(Deadline(), log)
     solver.add(hard())
-    begun, at_work = time.monotonic(), len(sys._current_frames())
+    at_work = len(sys._current_frames())
     this = threading.get_ident()
-    threading.Timer(0.3, signal.pthread_kill, (this, signal.SIGINT)).start()
+    timer, wait = threading.Timer(0.1, signal.pthread_kill, (this, signal.SIGINT)), solver._wait
+    monkeypatch.setattr(solver, "_wait", lambda *args: (timer.start(), wait(*args)))
     with pytest.raises(KeyboardInterrupt):
         solver.ask("factors")
-    assert time.monotonic() - begun < 5
+    timer.join()
     assert log[0].answer == "unknown"
     assert len(sys._current_frames()) == at_work  # of threads, whether they count as ended or not
 

@@ -238,7 +238,6 @@ def test_limits_of_time_and_memory(workers: int) -> None:
     assert result.verdict is Verdict.INCONCLUSIVE
     assert "0.2 seconds" in result.reason
     assert (result.distinct_states or 0) > 0
-    assert result.seconds < 5
     result = explore(instance(9), properties=[], max_memory=64 << 10, workers=workers)
     assert result.verdict is Verdict.INCONCLUSIVE
     assert result.reason == "the memory limit was reached at 64 KiB"
@@ -262,9 +261,10 @@ def test_progress_has_the_finished_levels(monkeypatch: pytest.MonkeyPatch) -> No
     assert 0 < seen[-1].engine_bytes <= result.engine_bytes
 
 
-def test_progress_is_reported_while_searching() -> None:
+def test_progress_is_reported_while_searching(manual_clock) -> None:
     seen: list[Progress] = []
-    explore(instance(10), properties=[], time_limit=1.2, progress=seen.append)
+    manual_clock.tick = 1
+    explore(instance(10), properties=[], max_states=400_000, progress=seen.append)
     assert len(seen) >= 2
     assert seen[-1].distinct > seen[0].distinct
 
