@@ -6,7 +6,6 @@ import pickle
 import pytest
 
 from quorate.language.ir.capacity import Capacity, OutOfCapacity, RoomLimitError
-from quorate.support import limits
 from quorate.support.limits import Deadline, Limit, LimitReached
 
 

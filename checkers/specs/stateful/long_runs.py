@@ -19,7 +19,7 @@ from .walk import RandomWalk
 ENGINE = "simulate"
 STEPS, SECONDS = 1000, 10.0
 """The default length of a walk, and the default time for all walks."""
-AGAIN = 10_000
+AGAIN = 100_000
 """Steps spent looking for a shorter walk to the same violation."""
 
 

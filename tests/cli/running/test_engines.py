@@ -8,10 +8,11 @@ from pathlib import Path
 
 import pytest
 
+from quorate.checkers.specs.symbolic.queries import SmtSolver
 from quorate.tests.cli.commands.test_check import COUNTER
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST, write
-from quorate.tests.cli.terminal.test_interrupts import interrupted, long_search
+from quorate.tests.cli.terminal.test_interrupts import interrupted, write_long_search
 from quorate.tests.depth import when_deep
 
 
@@ -147,9 +148,9 @@ def test_a_manifest_says_what_is_inductive(quorate: Quorate, tmp_path: Path) -> 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, *when_deep(signal.SIGTERM)])
 def test_an_interrupt_while_the_solver_works(tmp_path: Path, number: int) -> None:
-    searching = long_search(tmp_path)
+    write_long_search(tmp_path, SmtSolver.ask)
     words = ["check", "counter.py:Many", "--set", "nodes=12", "--engine", "bmc", "--json", "-"]
-    status, out, err = interrupted(tmp_path, *words, when=searching, number=number)
+    status, out, err = interrupted(tmp_path, *words, number=number)
     found = json.loads(out)
     assert (status, found["engine"], found["verdict"]) == (3, "bmc", "inconclusive")
     assert found["reason"].startswith("interrupted")

@@ -14,6 +14,7 @@ from pathlib import Path
 
 import pytest
 
+from quorate.checkers.specs.explorer.bfs.search import Search
 from quorate.tests.cli.commands.test_check import COUNTER, KEYS
 from quorate.tests.cli.specs import write
 from quorate.tests.depth import when_deep
@@ -23,9 +24,10 @@ SAID = "interrupted: inconclusive\n"
 
 # A module of another name is loaded first, and takes its time.
 SLOW_TYPER = """
-import sys, time
+import os, sys, time
 open({ready!r}, "w").close()
-time.sleep(1)
+while not os.path.exists("signalled"):
+    time.sleep(0.01)
 sys.path.remove({folder!r})
 del sys.modules["typer"]
 import typer
@@ -64,6 +66,7 @@ def interrupted(
     when = when or (folder / "ready").exists
     environ: Mapping[str, str] = {**os.environ, **environment}
     pipe = subprocess.PIPE
+    (folder / "signalled").unlink(missing_ok=True)
     with subprocess.Popen(
         [str(PROGRAM), *map(str, words)],
         cwd=folder,
@@ -76,6 +79,7 @@ def interrupted(
         while not when() and ran.poll() is None and time.monotonic() < deadline:
             time.sleep(0.02)
         ran.send_signal(number)
+        (folder / "signalled").touch()
         try:
             out, err = ran.communicate(timeout=60)
         finally:
@@ -119,25 +123,25 @@ def test_while_the_spec_loads(tmp_path: Path) -> None:
     inconclusive((tmp_path / "out.json").read_text())
 
 
-def long_search(tmp_path: Path) -> Callable[[], bool]:
-    """Write `counter.py`; the result becomes true two seconds after it is imported."""
-    ready = f"open({str(tmp_path / 'ready')!r}, 'w').close()\n"
-    write(tmp_path, "counter.py", COUNTER + ready)
-    started = time.monotonic()
+def write_long_search(tmp_path: Path, method: Callable[..., object]) -> None:
+    """Write `counter.py`, which makes the file `ready` once an engine calls a method."""
+    owner = method.__qualname__.partition(".")[0]
+    hook = f"""
+from {method.__module__} import {owner}
 
-    def searching() -> bool:
-        if not (tmp_path / "ready").exists():
-            nonlocal started
-            started = time.monotonic()
-        return time.monotonic() - started > 2
+def ready(*args, work={method.__qualname__}, **options):
+    open("ready", "w").close()
+    return work(*args, **options)
 
-    return searching
+{method.__qualname__} = ready
+"""
+    write(tmp_path, "counter.py", COUNTER + hook)
 
 
 def test_while_it_searches(tmp_path: Path) -> None:
-    searching = long_search(tmp_path)
+    write_long_search(tmp_path, Search._advance)
     words = ["check", "counter.py:Many", "--set", "nodes=12", "--json", "-"]
-    status, out, _ = interrupted(tmp_path, *words, when=searching)
+    status, out, _ = interrupted(tmp_path, *words)
     assert status == 3
     found = json.loads(out)
     assert (found["verdict"], found["reason"]) == ("inconclusive", "interrupted")

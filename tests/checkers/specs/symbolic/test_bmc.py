@@ -132,7 +132,7 @@ def test_a_limit_of_depth_is_inconclusive() -> None:
 
 
 def test_a_limit_of_time_is_inconclusive(manual_clock) -> None:
-    manual_clock.tick = 1e-4
+    manual_clock.tick = 1e-3
     found = search(two_phase_commit("rms-5"), time_limit=0.3)
     assert found.verdict is Verdict.INCONCLUSIVE
     assert found.reason.startswith("the limit of 0.3 seconds was reached")

@@ -261,9 +261,9 @@ def test_progress_has_the_finished_levels(monkeypatch: pytest.MonkeyPatch) -> No
     assert 0 < seen[-1].engine_bytes <= result.engine_bytes
 
 
-def test_progress_is_reported_while_searching(manual_clock) -> None:
+def test_progress_is_reported_while_searching(monkeypatch: pytest.MonkeyPatch) -> None:
     seen: list[Progress] = []
-    manual_clock.tick = 1
+    monkeypatch.setattr(search_module, "_EVERY", -1.0)
     explore(instance(10), properties=[], max_states=400_000, progress=seen.append)
     assert len(seen) >= 2
     assert seen[-1].distinct > seen[0].distinct
