@@ -17,7 +17,7 @@ from typing import Any, NoReturn
 from .frames import caller
 from .schedule import LOSS
 from .scheduler import PendingEvent, Scheduler, TaskGroup, here
-from .threads import actor, group, wait
+from .threads import actor, current_group, wait
 
 FIRST_FD = 1 << 24
 """Above any real descriptor."""
@@ -119,7 +119,7 @@ class SocketEndpoint:
             scheduler.escape("it opens a socket that is neither TCP, UDP nor a Unix socket")
         self.network, self.family, self.kind = network, family, kind
         self.name = name or scheduler.numbered(f"{actor()} socket ")
-        self.group: TaskGroup | None = group()
+        self.group: TaskGroup | None = current_group()
         self.home = self.group.name if self.group else ""
         self.local: Any = None
         self.remote: Any = None
@@ -166,7 +166,7 @@ class SocketEndpoint:
         )
         lossy = not stream and LOSS in self.network.scheduler.chooser.schedule.faults
         event.lane, event.is_datagram = None if lossy else self, not stream
-        event.group = group()
+        event.group = current_group()
         event.ends = (self.home, to.home) if to is not None and to.home != self.home else ()
         self.network.scheduler.issue(event)
 

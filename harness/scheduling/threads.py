@@ -74,7 +74,7 @@ class ScheduledThread:
 
     def __init__(self, threads: ThreadScheduler, real: threading.Thread, name: str) -> None:
         self.threads, self.real, self.name, self.actor = threads, real, name, name
-        self.group: TaskGroup | None = group() if name else None
+        self.group: TaskGroup | None = current_group() if name else None
         self._go, self._back, self._done = _thread.allocate_lock(), _thread.allocate_lock(), False
         self._go.acquire()
         self._back.acquire()
@@ -185,7 +185,7 @@ def actor() -> str:
     return "callback"
 
 
-def group() -> TaskGroup | None:
+def current_group() -> TaskGroup | None:
     """The group of the task or thread that runs."""
     return TASK_GROUP.get() if local.thread is None else local.thread.group
 
@@ -229,7 +229,7 @@ def submit(
     scheduler: Scheduler, pool: Any, function: Callable[..., Any], /, *args: Any, **options: Any
 ) -> Future[Any]:
     """`ThreadPoolExecutor.submit`. The pool's own code keeps its order and its size."""
-    threads, owner, side = local.threads, actor(), group()
+    threads, owner, side = local.threads, actor(), current_group()
     name = scheduler.numbered(f"{owner} job ")
 
     def job() -> Any:

@@ -8,7 +8,7 @@ from random import Random
 from ...checkers.code.stress import Call, Calls, Operation, Workload
 
 
-class Leaders(Workload):
+class ElectionWorkload(Workload):
     """Clients ask for the leader. A partition may give two, but never in one election."""
 
     needs = ("read",)

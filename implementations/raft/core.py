@@ -32,7 +32,7 @@ from .log import RaftLog
 from .messages import Entry, Message, Snapshot
 from .options import Options
 from .records import Record
-from .rules import Rules
+from .rules import RaftRules
 from .server import Role
 
 _MEMBERS, _LEARNER = "members", "learner"
@@ -56,7 +56,7 @@ class Raft(BaseCore[Effect]):
         `voters` is the initial configuration, the same on all its members. It is empty for a server
         that joins later. The driver must start the election timer; `recover` returns that effect.
         """
-        self._server = Rules(name, options or Options(), Configuration.of(voters))
+        self._server = RaftRules(name, options or Options(), Configuration.of(voters))
         switch_to_flawed(self._server, self._server.options.flaws)
         self._called_in = 0
         """The term of the open calls."""

@@ -25,11 +25,11 @@ from .messages import (
 )
 from .options import Flaw
 from .records import EntriesRecord, Record, TermRecord
-from .rules import Rules
+from .rules import RaftRules
 from .server import FollowerProgress, PendingRead, Role
 
 
-class FlawedRules(Rules, Flawed, of=Rules):
+class FlawedRules(RaftRules, Flawed, of=RaftRules):
     """The rules with the mistakes in `Options.flaws`."""
 
     # A flaw leads to impossible messages and logs. Rejecting them would hide its consequences.

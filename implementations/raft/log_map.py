@@ -1,4 +1,4 @@
-"""Maps the event logs that `Recorder` writes to steps of the model `raft`."""
+"""Maps the event logs that `RaftRecorder` writes to steps of the model `raft`."""
 
 from __future__ import annotations
 

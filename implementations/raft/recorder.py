@@ -13,7 +13,7 @@ from .events import ClientRequest, Event, Timer
 from .messages import AppendEntries, Command, Message
 
 
-class Recorder:
+class RaftRecorder:
     """Logs a line for each event that changes a server, and for each AppendEntries it sends."""
 
     def __init__(self, log: EventLog) -> None:

@@ -44,7 +44,7 @@ from .records import CheckpointRecord, EntriesRecord, Record, TermRecord, comple
 from .server import Role
 
 
-class Rules(ElectionRules, CompactionRules, MembershipChanges, MessageChecks):
+class RaftRules(ElectionRules, CompactionRules, MembershipChanges, MessageChecks):
     """A server with all its rules. Each base class covers one part of the protocol."""
 
     def handle(self, event: Event) -> tuple[Effect, ...]:

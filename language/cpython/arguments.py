@@ -49,7 +49,7 @@ Attempt = Callable[[ActionRule, Snapshot, Callable[[SnapshotReader], list[Any]]]
 """Runs a step on the arguments that a function makes."""
 
 
-class _Unbound(NamedTuple):
+class _FreeParameter(NamedTuple):
     """A parameter without a value yet. If it may be an int, `span` is its range."""
 
     kind: DeclaredType
@@ -71,8 +71,8 @@ class _Unbound(NamedTuple):
             yield value
 
 
-Partial = tuple[FrozenObject | _Unbound, ...]
-Options = list[tuple[int, Iterable[FrozenObject | _Unbound]]]
+Partial = tuple[FrozenObject | _FreeParameter, ...]
+Options = list[tuple[int, Iterable[FrozenObject | _FreeParameter]]]
 """Ways to bind an open parameter, or to narrow it, that together miss no binding."""
 
 
@@ -88,24 +88,24 @@ class ArgumentEnumerator:
         self.narrowed: set[str] = set()
         """The parameters that a step uses ahead of the guard which has given their values."""
         self._partial: list[Any] = list(product(*map(self._first, rule.parameters.values())))
-        self.vary = any(isinstance(one, _Unbound) for row in self._partial for one in row)
+        self.vary = any(isinstance(one, _FreeParameter) for row in self._partial for one in row)
         """True if the bindings depend on the state."""
 
-    def _first(self, kind: DeclaredType) -> list[FrozenObject | _Unbound]:
+    def _first(self, kind: DeclaredType) -> list[FrozenObject | _FreeParameter]:
         """The values of the small variants of a type, its ints, and the rest."""
-        found: list[FrozenObject | _Unbound] = []
+        found: list[FrozenObject | _FreeParameter] = []
         large = []
         for one in _variants(kind):
             if one.count <= FEW and not (isinstance(one, DeclaredRecord) and one.is_mutable):
                 found += self._every(one)
             elif isinstance(one, DeclaredInt):
-                found.append(_Unbound(one, (one.low, one.high)))
+                found.append(_FreeParameter(one, (one.low, one.high)))
             elif one is ANYTHING:
-                found.append(_Unbound(one, (-math.inf, math.inf)))
+                found.append(_FreeParameter(one, (-math.inf, math.inf)))
             else:
                 large.append(one)
         return (
-            [*found, _Unbound(large[0] if len(large) == 1 else DeclaredUnion(large), None)]
+            [*found, _FreeParameter(large[0] if len(large) == 1 else DeclaredUnion(large), None)]
             if large
             else found
         )
@@ -138,7 +138,7 @@ class ArgumentEnumerator:
         return store.variable(-1, value)
 
     def _completed(self, partial: Partial, snapshot: Snapshot) -> Iterator[Binding]:
-        left = {at: one for at, one in enumerate(partial) if isinstance(one, _Unbound)}
+        left = {at: one for at, one in enumerate(partial) if isinstance(one, _FreeParameter)}
         if not left:
             yield partial  # type: ignore[misc]
             return
@@ -152,7 +152,7 @@ class ArgumentEnumerator:
             for one in options:
                 yield from self._completed((*partial[:place], one, *partial[place + 1 :]), snapshot)
 
-    def _probed(self, partial: Any, left: dict[int, _Unbound], snapshot: Snapshot) -> Options:
+    def _probed(self, partial: Any, left: dict[int, _FreeParameter], snapshot: Snapshot) -> Options:
         """The values that the step compares its probes with; none if it does more with them."""
         met: dict[int, list[tuple[SnapshotReader, list[Any]]]] = {at: [] for at in left}
         probes: dict[int, int] = {}
@@ -179,13 +179,19 @@ class ArgumentEnumerator:
             kind, span = left[at := probes[id(split.probe)]]
             assert span is not None
             return [
-                (at, [_Unbound(kind, (span[0], split.at - 1)), _Unbound(kind, (split.at, span[1]))])
+                (
+                    at,
+                    [
+                        _FreeParameter(kind, (span[0], split.at - 1)),
+                        _FreeParameter(kind, (split.at, span[1])),
+                    ],
+                )
             ]
         except ProbeValueNeeded:
             pass
         return []
 
-    def _read(self, partial: Any, left: dict[int, _Unbound], snapshot: Snapshot) -> Options:
+    def _read(self, partial: Any, left: dict[int, _FreeParameter], snapshot: Snapshot) -> Options:
         """The values that the text of a guard gives a parameter; none if there is no such guard."""
         live, thawing = self._objects.live(snapshot)
         known = {next(iter(inspect.signature(self._rule.function).parameters)): live}
@@ -207,7 +213,9 @@ class ArgumentEnumerator:
     def _changing(self) -> frozenset[str]:
         return mutating_names(self._objects.reach.functions)
 
-    def _others(self, at: int, open_: _Unbound, named: list[FrozenObject]) -> list[FrozenObject]:
+    def _others(
+        self, at: int, open_: _FreeParameter, named: list[FrozenObject]
+    ) -> list[FrozenObject]:
         """One value besides the named ones, to stand for all on which the step fails."""
         kind = DeclaredInt(*open_.span) if open_.span else open_.kind
         some = (self._frozen(one, None) for one in islice(_samples(kind), len(named) + 1))
@@ -222,14 +230,14 @@ class ArgumentEnumerator:
         return DeclarationError(message, self._rule.owner, self._rule.name, advice)
 
     def _fitting(
-        self, open_: _Unbound, met: list[tuple[SnapshotReader, list[Any]]]
+        self, open_: _FreeParameter, met: list[tuple[SnapshotReader, list[Any]]]
     ) -> list[FrozenObject]:
         pairs = (
             (one, thawing) for thawing, values in met for v in values for one in open_.admitted(v)
         )
         return list(dict.fromkeys(self._frozen(one, thawing) for one, thawing in pairs))
 
-    def _exhausted(self, at: int, open_: _Unbound, snapshot: Snapshot) -> Options:
+    def _exhausted(self, at: int, open_: _FreeParameter, snapshot: Snapshot) -> Options:
         """All values of a parameter."""
         name = self._names[at]
         if open_.size > MOST:

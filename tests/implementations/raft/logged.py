@@ -6,7 +6,7 @@ from dataclasses import replace
 from typing import Any
 
 from quorate.implementations import raft
-from quorate.implementations.raft.recorder import Recorder
+from quorate.implementations.raft.recorder import RaftRecorder
 from quorate.runtime.event_log import EventLog
 from quorate.tests.harness.simulation.deployment import Deployment, vocabulary
 from quorate.tests.implementations.raft.service import FAULTS, TIMERS
@@ -22,7 +22,7 @@ class Lines(list[str]):
 class RecordedRaft(raft.Raft):
     """Records its steps, and attaches its vector clock to every message."""
 
-    recorder: Recorder
+    recorder: RaftRecorder
 
     def handle(self, event: Any) -> Any:
         heard = None
@@ -43,7 +43,7 @@ class Logging(Deployment):
 
     vocabulary = vocabulary(journal=raft.Journal, timers=TIMERS)
     options: raft.Options
-    recorders: dict[str, Recorder]
+    recorders: dict[str, RaftRecorder]
     lines: Lines
     events: int
 
@@ -52,7 +52,7 @@ class Logging(Deployment):
             name, self.names, raft.Journal(log).load(), self.options
         )
         assert isinstance(core, RecordedRaft)
-        core.recorder = self.recorders.setdefault(name, Recorder(EventLog(name, self.lines)))
+        core.recorder = self.recorders.setdefault(name, RaftRecorder(EventLog(name, self.lines)))
         return core, effects
 
     def start(self) -> None:

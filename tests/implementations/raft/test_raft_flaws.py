@@ -20,7 +20,7 @@ from quorate.implementations.raft import (
     Timer,
 )
 from quorate.implementations.raft.flaws import FlawedRules
-from quorate.implementations.raft.rules import Rules
+from quorate.implementations.raft.rules import RaftRules
 from quorate.tests.implementations.raft import (
     flaws_of_elections,
     flaws_of_membership,
@@ -58,7 +58,7 @@ def test_a_flaw_is_one_guard(flaw: Flaw) -> None:
 
 
 def test_only_flaws_select_the_flawed_rules() -> None:
-    assert type(Cluster(1)[1]._server) is Rules
+    assert type(Cluster(1)[1]._server) is RaftRules
     assert type(Cluster(1, flaws=frozenset({Flaw.MAJORITY_HALF}))[1]._server) is FlawedRules
 
 
@@ -67,7 +67,7 @@ def test_an_eager_leader_does_not_send_for_ever_at_the_snapshot_boundary() -> No
     core.handle(ClientRequest(b"x"))
     core.handle(Received("b", AppendEntriesReply(1, True, 1)))
     core.handle(Compact(1, b"state"))
-    with patch.object(Rules, "send", side_effect=[None] * 10) as send:  # The eleventh raises.
+    with patch.object(RaftRules, "send", side_effect=[None] * 10) as send:  # The eleventh raises.
         core.handle(TimedOut(Timer.HEARTBEAT))
         core.handle(TimedOut(Timer.HEARTBEAT))
     assert send.call_count == 4

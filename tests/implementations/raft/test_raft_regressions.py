@@ -9,7 +9,7 @@ import pytest
 
 from quorate.harness.simulation import SETTLES
 from quorate.implementations.raft.adapters.membership import MembershipSession
-from quorate.implementations.raft.rules import Rules
+from quorate.implementations.raft.rules import RaftRules
 from quorate.tests.depth import by_depth, sample, when_deep
 from quorate.tests.implementations.conforming import divergences, violation
 
@@ -17,8 +17,8 @@ AT_APPLY: Any = {"membership": "joint", "max_applied": 3}
 
 
 def records_apart(patch: pytest.MonkeyPatch) -> None:
-    patch.setattr(Rules, "join_records", lambda self, records: None)
-    patch.setattr(Rules, "known_committed", lambda server: 0)
+    patch.setattr(RaftRules, "join_records", lambda self, records: None)
+    patch.setattr(RaftRules, "known_committed", lambda server: 0)
 
 
 def candidates_wait(patch: pytest.MonkeyPatch) -> None:

@@ -106,7 +106,7 @@ def test_the_systems_have_every_core():
                 mine = isinstance(kind, type) and kind.__module__ == f"{package}.{module.name}"
                 if mine and hasattr(kind, "handle") and not issubclass(kind, c.Flawed):
                     found.add(f"{path.parent.name}.{module.name}.{kind.__name__}")
-    assert found - {"raft.rules.Rules", "paxos.role.PaxosRole"} == set(SITES)
+    assert found - {"raft.rules.RaftRules", "paxos.role.PaxosRole"} == set(SITES)
 
 
 @pytest.mark.parametrize("name", SYSTEMS)

@@ -15,7 +15,7 @@ from quorate.checkers.code.stress.workloads import (
     RegisterWorkload,
 )
 from quorate.cli.catalog.targets import find_target
-from quorate.implementations.leader_election.stress import Leaders
+from quorate.implementations.leader_election.stress import ElectionWorkload
 
 
 def done(f, value, call, end, result=None, key=None):
@@ -114,8 +114,8 @@ def test_the_workload_of_the_guide():
 
 def test_a_leader_that_is_slow_to_answer_may_still_be_followed():
     follows = {name: [done("read", None, 0, 1, (name, 1, ()))] for name in ("n1", "n3")}
-    assert not [*Leaders().unsettled([], {"n1": follows["n3"], "n2": follows["n3"]})]
-    assert [*Leaders().unsettled([], {"n1": follows["n1"], "n2": follows["n3"]})]
+    assert not [*ElectionWorkload().unsettled([], {"n1": follows["n3"], "n2": follows["n3"]})]
+    assert [*ElectionWorkload().unsettled([], {"n1": follows["n1"], "n2": follows["n3"]})]
 
 
 def test_reads_of_missing_keys_test_nothing():
