@@ -22,8 +22,9 @@ from hypothesis import strategies as st
 from quorate.language import instantiate
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Const, SpecIR, Variable
-from quorate.language.ir.types import BOOL, NodeType
+from quorate.language.ir.types import BOOL, BagType, NodeType
 from quorate.language.ir.walk import types_of
+from quorate.language.values.core import FrozenBag
 from quorate.models.atomic_commit.two_phase import TwoPhaseCommit
 from quorate.tests.traces.shop import Ballot, Bully, NoOp, Probe, Renamed, Reply, Shop
 from quorate.tests.traces.support import (
@@ -251,6 +252,12 @@ def test_what_tlc_wrote_is_written_the_same() -> None:
     for mine, other in zip(ours["counterexample"]["action"], theirs["action"], strict=True):
         del other[1]["location"]  # a place in the module
         assert mine == other
+
+
+def test_a_function_of_true_alone_is_not_written_as_a_sequence() -> None:
+    kind = BagType(BOOL, 1)
+    spec = SpecIR("Any", (), (Variable("x", kind, Const(BOOL, False)),), ())
+    assert TlcValueWriter(spec).value(FrozenBag({True: 1}), kind) == {"TRUE": 1}
 
 
 @given(st.data())

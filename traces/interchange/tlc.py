@@ -98,7 +98,8 @@ class TlcValueWriter:
     def _function(self, value: Value, key: Type, inner: Type) -> Json:
         keys = sorted(value, key=order_key)
         values = [self.value(value[one], inner) for one in keys]
-        if [self.value(one, key) for one in keys] == list(range(1, len(keys) + 1)):
+        domain = [self.value(one, key) for one in keys]
+        if domain == list(range(1, len(keys) + 1)) and bool not in map(type, domain):  # True == 1
             return values
         names = (text(TlaLiteralWriter(self._words).term(one, key)).strip('"') for one in keys)
         return dict(zip(names, values, strict=True))
