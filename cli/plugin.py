@@ -234,7 +234,7 @@ def _failing_plainly(check: Callable[P, T]) -> Callable[P, T]:
     """Wrap a check so that it fails with its message and no traceback."""
     from ..checkers.errors import SpecProblem
     from ..language.base.diagnostics import SpecErrors
-    from ..language.ir.capacity import RoomLimitError
+    from ..language.ir.capacity import CapacityLimitReached
     from ..support.errors import UsageError
     from ..support.escaping import plain
     from .testing import NotAsExpected
@@ -243,7 +243,13 @@ def _failing_plainly(check: Callable[P, T]) -> Callable[P, T]:
         __tracebackhide__ = True
         try:
             return check(*args, **kwargs)
-        except (NotAsExpected, UsageError, SpecErrors, SpecProblem, RoomLimitError) as failure:
+        except (
+            NotAsExpected,
+            UsageError,
+            SpecErrors,
+            SpecProblem,
+            CapacityLimitReached,
+        ) as failure:
             told = str(failure)
         pytest.fail(plain(told), pytrace=False)  # here, or pytest shows the first exception too
 

@@ -22,10 +22,10 @@ from .implicit_parameters import with_parameters
 from .ir.capacity import (
     MOST_CELLS,
     MOST_STRINGS,
+    CapacityLimitReached,
     CapacityTable,
     Key,
     OutOfCapacity,
-    RoomLimitError,
     Stored,
     StringFact,
     cells,
@@ -130,21 +130,21 @@ class Instance:
         return self._origin is not None and bool(self._origin.shape.resolver.capacities.used)
 
     def grow(self, short: OutOfCapacity) -> None:
-        """Translate again with more provisional capacity. Raises RoomLimitError, SpecErrors.
+        """Translate again with more provisional capacity. Raises CapacityLimitReached, SpecErrors.
 
         The meaning stays the same. The change is in place, so that a caller of an engine can use
         `ir` and `reference()` with the traces that it gets back.
         """
         origin = self._origin
         if origin is None or origin.ir is not self.ir:
-            raise RoomLimitError(short)
+            raise CapacityLimitReached(short)
         capacities = origin.shape.resolver.capacities
         grown = self._surveyed(origin, short) or origin.again(
             capacities.grown(short, followed=origin.followed)
         )
         sizes = [cells(one.type) for one in grown.ir.variables if is_growable(one.type)]
         if not origin.followed and max(sizes, default=0) > MOST_CELLS:
-            raise RoomLimitError(short)
+            raise CapacityLimitReached(short)
         vars(self).update(vars(grown))
 
     def _surveyed(self, origin: _TranslationSource, short: OutOfCapacity) -> Instance | None:

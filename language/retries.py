@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Concatenate, ParamSpec, TypeVar, cast
 
 from ..support.limits import Deadline
 from .base.diagnostics import Code, SpecErrors
-from .ir.capacity import OutOfCapacity, RoomLimitError
+from .ir.capacity import CapacityLimitReached, OutOfCapacity
 
 if TYPE_CHECKING:
     from .instance import Instance
@@ -25,7 +25,7 @@ _under_way: ContextVar[frozenset[int]] = ContextVar("under_way", default=frozens
 def with_capacity(instance: Instance, work: Callable[[], R], seconds: float | None = None) -> R:
     """Run `work`, and again with a grown instance each time that it runs out of capacity.
 
-    No further attempt begins after `seconds`. Raises RoomLimitError.
+    No further attempt begins after `seconds`. Raises CapacityLimitReached.
     """
     if id(instance) in _under_way.get():
         # The outermost work starts over: half a proof with less capacity proves nothing.
@@ -40,7 +40,7 @@ def with_capacity(instance: Instance, work: Callable[[], R], seconds: float | No
             except OutOfCapacity as error:
                 short = error.with_traceback(None)  # frees the states of this attempt
             if deadline.is_over:
-                raise RoomLimitError(short, "the time limit was reached")
+                raise CapacityLimitReached(short, "the time limit was reached")
             instance.grow(short)
     except SpecErrors as errors:
         first = errors.diagnostics[0]
@@ -48,7 +48,9 @@ def with_capacity(instance: Instance, work: Callable[[], R], seconds: float | No
             raise
         line = f" (line {first.span.line})" if first.span else ""
         advice = f": {first.advice}" if first.advice else ""
-        raise RoomLimitError(short, f"with more room, {first.message}{line}{advice}") from None
+        raise CapacityLimitReached(
+            short, f"with more room, {first.message}{line}{advice}"
+        ) from None
     finally:
         _under_way.reset(token)
 
@@ -73,7 +75,7 @@ class GrowingEvaluator:
         self._made = self._instance.ir, self._instance.evaluator()
 
     def __call__(self, work: Callable[[Semantics], R]) -> R:
-        """Do some work with the evaluator. Raises RoomLimitError."""
+        """Do some work with the evaluator. Raises CapacityLimitReached."""
         return with_capacity(self._instance, lambda: work(self.evaluator()))
 
     def evaluator(self) -> Semantics:

@@ -16,7 +16,7 @@ from ...harness.lockstep.coverage import pending_lines, unshown_lines
 from ...harness.replay import ReplayResult
 from ...language.base.diagnostics import SpecErrors
 from ...language.instance import Instance
-from ...language.ir.capacity import RoomLimitError
+from ...language.ir.capacity import CapacityLimitReached
 from ...reports.judged import Judged, SourceLine, Standing
 from ...support.errors import UsageError
 from ...support.plurals import counted
@@ -120,7 +120,7 @@ def judge_code(case: CodeCase, limits: Limits, trace_dir: Path, *, cache: bool =
             _keep(_key(case, model, limits, source), found)
     except (UsageError, SpecErrors, SpecProblem) as error:
         return case.failed(str(error))
-    except RoomLimitError as limit:
+    except CapacityLimitReached as limit:
         return case.unanswered(str(limit))
     return found
 

@@ -20,7 +20,7 @@ from ...harness.judgement import judge_replay, of_correct, same_end
 from ...harness.lockstep.coverage import unshown_lines
 from ...language import Spec
 from ...language.instance import Instance
-from ...language.ir.capacity import RoomLimitError
+from ...language.ir.capacity import CapacityLimitReached
 from ...language.ir.nodes import Kind
 from ...reports.contents import Case, Conformed, Fault, Flaw, Glossary, OutOfReach, Protocol
 from ...reports.counterexample import STILL_RUNNING, Counterexample, counterexample
@@ -306,6 +306,6 @@ def _listing(model: Model, instance: Instance, entry: str, effort: Effort) -> Li
     path = Path(sys.modules[model.spec.__module__].__file__ or "")
     try:
         lines = line_coverage(instance, max_states=effort.max_states, time_limit=effort.seconds)
-    except (SpecProblem, RoomLimitError):
+    except (SpecProblem, CapacityLimitReached):
         return None
     return listing(path, relative(str(path)), entry, lines)

@@ -139,7 +139,7 @@ class OutOfCapacity(BaseException):
         return f"{self.subject or 'a collection'} grows to {self.needed:,} elements"
 
 
-class RoomLimitError(LimitReached):
+class CapacityLimitReached(LimitReached):
     """More room is needed than can be given: the answer is inconclusive."""
 
     def __init__(self, short: OutOfCapacity, why: str = "") -> None:
@@ -177,12 +177,12 @@ class CapacityTable:
         return Capacity(max(self.least, self.sizes.get(key, 0)), key)
 
     def grown(self, short: OutOfCapacity, *, followed: bool = False) -> CapacityTable:
-        """The table with more for the key that ran out. Raises RoomLimitError."""
+        """The table with more for the key that ran out. Raises CapacityLimitReached."""
         key = short.capacity.key
         if isinstance(key, Stored):
             text = key.subject
             if len(self.stored) >= MOST_STRINGS or len(text) > MOST or key in self.sizes:
-                raise RoomLimitError(short)
+                raise CapacityLimitReached(short)
             texts = {text}.union(*(group for group in self.related if text in group))
             return CapacityTable(
                 {**self.sizes, **{Stored(one): 1 for one in sorted(texts)}}, self.least
@@ -191,7 +191,7 @@ class CapacityTable:
         most = MOST_STEPPED if followed or key == RANGE else MOST
         most = LONGEST_CHAIN if isinstance(key, Chain) else most
         if now >= most or short.needed > most:
-            raise RoomLimitError(short)
+            raise CapacityLimitReached(short)
         # Spare capacity costs memory in every state, and each attempt costs a compilation.
         size = max(short.needed, now * (2 if now < 64 else 4))
         return CapacityTable({**self.sizes, key: min(most, size)}, self.least)

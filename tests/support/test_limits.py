@@ -5,7 +5,7 @@ import pickle
 
 import pytest
 
-from quorate.language.ir.capacity import Capacity, OutOfCapacity, RoomLimitError
+from quorate.language.ir.capacity import Capacity, CapacityLimitReached, OutOfCapacity
 from quorate.support.limits import Deadline, Limit, LimitReached
 
 
@@ -52,6 +52,6 @@ def test_a_handler_lets_other_kinds_pass(kind):
 def test_the_kind_survives_the_way_from_a_worker():
     copy = pickle.loads(pickle.dumps(LimitReached("why", Limit.MEMORY, 7)))
     assert (str(copy), copy.limit, copy.done) == ("why", Limit.MEMORY, 7)
-    full = RoomLimitError(OutOfCapacity(Capacity(4, "queue"), 5, "queue"), "why")
+    full = CapacityLimitReached(OutOfCapacity(Capacity(4, "queue"), 5, "queue"), "why")
     copy = pickle.loads(pickle.dumps(full))
     assert (str(copy), copy.limit) == ("queue grows to 5 elements; why", Limit.CAPACITY)

@@ -7,12 +7,13 @@ from dataclasses import dataclass
 import numpy as np
 
 from ....support.errors import FileError
+from ....support.limits import Limit, LimitReached
 from ..explorer.bfs.expansion import Rows
 from .rates import INSTANT, RACE, START
 from .solving import clock
 from .solving.elimination import Flags, Floats, Ints
 from .solving.process import MarkovProcess
-from .steps import GraphTooLarge, RowNumbering
+from .steps import RowNumbering
 from .transitions import RateAndCosts, RateAssigner, RatedTransitions
 
 _BATCH = 4096
@@ -178,7 +179,7 @@ class _MarkovChainBuilder:
 
 
 def chain_of(mover: RateAssigner, most: int) -> MarkovChain:
-    """The chain of all reachable states. Raises TooLarge beyond `most`, LimitReached, FileError."""
+    """The chain of all reachable states. Raises FileError, and LimitReached beyond `most`."""
     builder = _MarkovChainBuilder(mover)
     builder.begin()
     if _follows_every_step(mover):
@@ -194,7 +195,7 @@ def chain_of(mover: RateAssigner, most: int) -> MarkovChain:
         builder.expand(rows, done)
         done, batches, edges = done + len(rows), batches + taken, edges + len(builder.edges[-1][0])
         if len(builder.numbering) > most or edges > _EDGES_A_STATE * max(most, 10**6):
-            raise GraphTooLarge
+            raise LimitReached("the graph is too large to store", Limit.STATES)
     mover.require_all_used()
     return builder.chain()
 

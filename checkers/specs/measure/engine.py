@@ -15,7 +15,7 @@ from .rates import RateTables
 from .simulation import simulated
 from .solving import clock
 from .solving.elimination import UnsolvableChain
-from .steps import AsymmetricStep, GraphTooLarge, stepper_of
+from .steps import AsymmetricStep, stepper_of
 from .transitions import RateAssigner
 
 MOST_STATES = 2_000_000
@@ -76,7 +76,7 @@ def _measured(
         found = computed(chain, instance.ir, question)
         found.notes += mover.unchosen()
         return found
-    except GraphTooLarge:
+    except Limit.STATES.reached():
         why = f"the graph is too large to store (--max-states {most})"
     except UnsolvableChain as problem:
         why = str(problem)

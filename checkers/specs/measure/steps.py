@@ -20,6 +20,7 @@ from ....language.ir.walk import has_choice, rewritten, with_sorts
 from ....language.outline import semantics_of
 from ....language.values.core import State
 from ....language.values.labels import Label, Trap, Trapped
+from ....support.limits import Limit, LimitReached
 from ...errors import AsymmetricSpec, InternalDisagreement, SpecProblem
 from ..explorer.bfs.expansion import Expansion, Rows, found_by
 from ..explorer.bfs.search import Goals, Limits, Reason, Search
@@ -31,10 +32,6 @@ from .solving.elimination import Flags, Ints
 
 K = TypeVar("K", bound=Hashable)
 _OF_TWO = ctypes.CFUNCTYPE(ctypes.c_int64, ctypes.c_int64, ctypes.c_int64)
-
-
-class GraphTooLarge(Exception):
-    """The graph has more states than may be stored."""
 
 
 class AsymmetricStep(Exception):
@@ -135,7 +132,7 @@ class BatchStepper:
         return self._rows(list(dict.fromkeys(states)))
 
     def every_state(self, most: int, seconds: float | None) -> Rows | None:
-        """All states, if there is a quicker way to them than step by step. Raises GraphTooLarge."""
+        """All states, if there is a quicker way to them than step by step. Raises LimitReached."""
         return None
 
     def judged(self, rows: Rows) -> tuple[Flags, Flags]:
@@ -230,7 +227,7 @@ class NativeBatchStepper(BatchStepper):
             if reason is Reason.INTERRUPTED:
                 raise KeyboardInterrupt
             if reason in (Reason.MAX_STATES, Reason.MEMORY, Reason.ENDLESS):
-                raise GraphTooLarge
+                raise LimitReached("the graph is too large to store", Limit.STATES)
             return found_by(search) if reason is Reason.COMPLETE else None
         finally:
             search.close()

@@ -17,7 +17,7 @@ from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.symbolic.bmc import search
 from quorate.checkers.specs.symbolic.induction import prove
 from quorate.language import Instance, SpecErrors
-from quorate.language.ir.capacity import RoomLimitError
+from quorate.language.ir.capacity import CapacityLimitReached
 from quorate.language.ir.nodes import Property
 from quorate.language.retries import with_capacity
 from quorate.support.errors import UsageError
@@ -92,7 +92,7 @@ def test_engines_say_what_python_does(seed: int) -> None:
         found = with_capacity(
             instance, lambda: reference_search(instance.reference(), [item], MOST)
         )
-    except RoomLimitError:
+    except CapacityLimitReached:
         return
     if instance.provisional:
         instance = wild_instance(seed)  # the engines find the room themselves

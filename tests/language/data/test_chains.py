@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from quorate.language import SpecErrors
-from quorate.language.ir.capacity import OutOfCapacity, RoomLimitError
+from quorate.language.ir.capacity import CapacityLimitReached, OutOfCapacity
 from quorate.language.ir.verifier import verify
 from quorate.tests.generated.chains import step
 from quorate.tests.generated.sources import instance_of
@@ -76,7 +76,7 @@ def test_a_chain_gets_room_up_to_the_limit(semantics: str) -> None:
         except OutOfCapacity as short:
             try:
                 made.grow(short)
-            except RoomLimitError:
+            except CapacityLimitReached:
                 break
     assert state[0].height() == 32
 

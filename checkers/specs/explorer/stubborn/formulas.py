@@ -13,7 +13,7 @@ from enum import IntEnum
 from itertools import groupby
 from operator import attrgetter
 
-from .....support.limits import NO_DEADLINE
+from .....support.limits import NO_DEADLINE, Limit, LimitReached
 from .places import Place, Route, Via
 
 _CHECK_EVERY = 1024  # operations: reading the clock costs as much as one
@@ -22,10 +22,6 @@ MOST_WORK = 1_500_000
 
 No clock decides, so that counts are reproducible.
 """
-
-
-class TooLargeError(Exception):
-    """The analysis would take too long."""
 
 
 class Form(IntEnum):
@@ -108,10 +104,10 @@ class Formulas:
         self._bases: dict[object, Basis] = {(): NOTHING}
 
     def spend(self, work: int) -> None:
-        """Count operations. Raises TooLargeError, or LimitReached after the deadline."""
+        """Count operations. Raises LimitReached if they are too many, or after the deadline."""
         self.work += work
         if self.work > MOST_WORK:
-            raise TooLargeError
+            raise LimitReached("the analysis would take too long", Limit.STEPS)
         if self.work % _CHECK_EVERY < work:
             self.deadline.check()
 

@@ -54,7 +54,7 @@ def rules_of(
 ) -> Rules:
     """Analyse a spec whose properties are invariants and witnesses.
 
-    Raises TooLargeError, or LimitReached after the deadline.
+    Raises LimitReached if it has too many cases, or after the deadline.
     """
     builder = _Builder(spec, universe, initial, deadline)
     builder.add_transitions()

@@ -8,7 +8,7 @@ from functools import partial
 from typing import Any
 
 from .....language.ir.nodes import PropertyKind, SpecIR
-from .....support.limits import Deadline, Limit
+from .....support.limits import Deadline, Limit, LimitReached
 from .....support.memory import without_collector
 from ..bfs.search import Goals, Limits, Reason, Search, initial_states
 from ..compiled import Compiled
@@ -16,7 +16,6 @@ from ..jit.functions import Functions
 from ..jit.native import NativeSpec
 from ..symmetry import orbits
 from .expansion import ReducedExpansion
-from .formulas import TooLargeError
 from .rules import Rules, rules_of
 
 PRESERVED = (PropertyKind.ALWAYS, PropertyKind.SOMETIMES)
@@ -56,7 +55,7 @@ def searcher(
             rules = rules_of(spec, universe, initial, deadlock, deadline)
     except Limit.TIME.reached():
         return Search, "the time ran out while the steps were analysed"
-    except (TooLargeError, RecursionError):
+    except (LimitReached, RecursionError):
         return Search, "the steps have too many cases to analyse; tighter bounds may help"
     return partial(ReducedSearch, native, rules), ""
 
