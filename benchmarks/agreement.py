@@ -24,10 +24,11 @@ from ..cli.catalog.manifest import InstanceEntry
 from ..cli.catalog.registry import Model, from_manifest, manifests
 from ..cli.catalog.settings import settle
 from ..cli.running.instances import build
-from ..cli.terminal.status import Status, outcome, quit_with
+from ..cli.terminal.status import outcome, quit_with
 from ..language import Instance
 from ..language.tla.module import TlcChecks, write_module
 from ..support.errors import UsageError
+from ..support.results import Status
 from . import tlc
 
 

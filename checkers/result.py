@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
-from enum import Enum
+from dataclasses import dataclass, field, replace
 from typing import Self
 
 from ..language.declare.processes import ALL_ENDED
+from ..support.omissions import Omission, OmissionKind, sentences
 from ..support.plurals import counted
+from ..support.results import Status, VerdictEnum
 from ..traces.trace import Trace
 
 
-class Verdict(Enum):
+class Verdict(VerdictEnum):
     """The overall answer of a check.
 
     HOLDS: all requested properties hold, to the extent given in `covered`; there may be none.
@@ -20,20 +21,20 @@ class Verdict(Enum):
     `reason`), or random runs found nothing. ERROR: a value left its declared bound.
     """
 
-    HOLDS = "holds"
-    VIOLATED = "violated"
-    INCONCLUSIVE = "inconclusive"
-    ERROR = "error"
+    HOLDS = "holds", Status.HOLDS
+    VIOLATED = "violated", Status.VIOLATED
+    INCONCLUSIVE = "inconclusive", Status.INCONCLUSIVE
+    ERROR = "error", Status.USAGE
 
 
-class PropertyVerdict(Enum):
+class PropertyVerdict(VerdictEnum):
     """The answer about one property; REACHED and UNREACHED are for witnesses."""
 
-    HOLDS = "holds"
-    VIOLATED = "violated"
-    REACHED = "reached"
-    UNREACHED = "unreached"
-    INCONCLUSIVE = "inconclusive"
+    HOLDS = "holds", Status.HOLDS
+    VIOLATED = "violated", Status.VIOLATED
+    REACHED = "reached", Status.HOLDS
+    UNREACHED = "unreached", Status.VIOLATED
+    INCONCLUSIVE = "inconclusive", Status.INCONCLUSIVE
 
 
 @dataclass(frozen=True)
@@ -112,25 +113,34 @@ class SecondOpinion:
     obstacle: str = ""
     unconfirmed: tuple[str, ...] = ()
 
-    def lines(self) -> list[str]:
-        """The opinion in words; the first line alone if there is nothing to doubt."""
+    @property
+    def summary(self) -> str:
+        """The reach of the opinion, in words."""
         if self.difference:
-            return [f"CPython decides, since compiled code differs from it: {self.difference}"]
+            return f"CPython decides, since compiled code differs from it: {self.difference}"
         states = counted(self.states, "state")
         told = f"confirmed by CPython on {states}" if self.states else "not confirmed by CPython"
         if self.whole:
-            told = f"confirmed by CPython on {'all ' * (self.states != 1)}{states}"
-        elif self.failed and not self.obstacle:
-            told = "confirmed by CPython up to the failure"
-        elif self.obstacle:
-            told += f": {self.obstacle}"
-        elif self.states:
-            told += f": {counted(self.depth, 'level')} and {counted(self.runs, 'random run')}"
-        if not self.unconfirmed:
-            return [told]
+            return f"confirmed by CPython on {'all ' * (self.states != 1)}{states}"
+        if self.obstacle:
+            return f"{told}: {self.obstacle}"
+        if self.failed:
+            return "confirmed by CPython up to the failure"
+        runs = f": {counted(self.depth, 'level')} and {counted(self.runs, 'random run')}"
+        return told + runs * bool(self.states)
+
+    def lines(self) -> list[str]:
+        """The opinion in words; the first line alone if there is nothing to doubt."""
         doubt = "may share a mutable object or change its class, where compiled code copies"
         where = ", in other sizes" if self.whole else ": see --confirm all"
-        return [told, f"a store into {', '.join(self.unconfirmed)} {doubt}{where}"]
+        stores = f"a store into {', '.join(self.unconfirmed)} {doubt}{where}"
+        return [self.summary, *[stores] * bool(self.unconfirmed)]
+
+    def doubts(self) -> list[Omission]:
+        """The reasons why compiled code may still differ from CPython."""
+        cut = [self.summary] * bool(self.obstacle and not (self.whole or self.difference))
+        shared = OmissionKind.SHARED_OBJECT.each(self.unconfirmed)
+        return [*OmissionKind.UNCONFIRMED.each(cut), *shared]
 
 
 MAY_LIE_BEYOND = "a `within` leaves out steps on the way from there: the goal may lie beyond it"
@@ -165,9 +175,6 @@ class RandomCoverage:
 WITNESSES_REACHED = "a run to each witness was found"
 """The value of `covered` when a random search answers "holds"."""
 
-NOT_ASKED_FOR = "properties not asked for: "
-"""Prefix of the note that lists the properties that were not selected."""
-
 EVERY_STATE = "every reachable state was checked"
 """The value of `covered` after an exhaustive search."""
 
@@ -176,9 +183,6 @@ NOTHING_CLAIMED = "nothing was claimed"
 
 NO_START = "there is no initial state"
 """The reason given when every property would hold vacuously."""
-
-BEYOND_CONSTRAINT = "what follows states outside the constraint"
-"""The note about a state constraint that cut a search, or may have."""
 
 
 @dataclass(frozen=True)
@@ -192,7 +196,8 @@ class CheckResult:
     3. `properties` has every requested property. Those still undecided when a violation stops the
        search are inconclusive.
     4. `witnesses` has the length in states of a shortest run to each reached witness.
-    5. `covered` is the evidence for "holds". `queries` are the solver queries, in order.
+    5. `covered` is the evidence for "holds", and `omissions` are its limits and doubts; commands
+       add those of the settings. `queries` are the solver queries, in order.
     6. `events` counts simulated events.
     7. `obligations` are the parts of a proof. `unproved` has a counterexample to induction for each
        failed proof. `assumptions` lists the proof's premises and method, `any_value` the parameters
@@ -231,7 +236,7 @@ class CheckResult:
     levels: tuple[int, ...] = ()
     engine_bytes: int = 0
     coverage: Mapping[str, int] = field(default_factory=dict)
-    not_checked: tuple[str, ...] = ()
+    omissions: tuple[Omission, ...] = ()
     witnesses: Mapping[str, int] = field(default_factory=dict)
     witness_traces: Mapping[str, Trace] = field(default_factory=dict)
     covered: str = EVERY_STATE
@@ -261,6 +266,15 @@ class CheckResult:
     disk_bytes: int = field(default=0, compare=False)
     exchanged_bytes: int = field(default=0, compare=False)
 
+    @property
+    def not_checked(self) -> tuple[str, ...]:
+        """The omissions in words."""
+        return sentences(self.omissions)
+
+    def omitting(self, *omissions: Omission) -> Self:
+        """Return the result with further omissions."""
+        return replace(self, omissions=(*self.omissions, *omissions))
+
     def never_taken(self) -> list[str]:
         """The actions without a step; none where the search had no time to reach them."""
         idle = [name for name, n in self.coverage.items() if not n and name != ALL_ENDED]
@@ -275,6 +289,12 @@ class CheckResult:
         if self.reason.startswith(INTERRUPTED):
             raise KeyboardInterrupt
         return self
+
+
+def bound_felt(bound: str, steps: int, *, at_least: bool = False) -> Omission:
+    """The omission for the steps that a bound of the model has cut off."""
+    told = counted(steps, "step was left out", "steps were left out")
+    return OmissionKind.BOUND.of(bound, "at least " * at_least + told)
 
 
 def premises(assumed: Iterable[str], fair_run: bool | None) -> list[str]:

@@ -7,7 +7,8 @@ Paths are relative to pytest's root folder. Counterexamples go to the test's `tm
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar
 
@@ -19,6 +20,7 @@ if TYPE_CHECKING:
     from ..checkers.result import CheckResult
     from ..language.spec import Spec
     from ..reports.judged import Judged
+    from ..support.omissions import Omission
     from ..traces.trace import Setting
     from .judging.specs import Case
 
@@ -28,6 +30,7 @@ T = TypeVar("T")
 _MARKER = "quorate"
 _CASE = "check_instance"
 _INTERLEAVE = "interleave"
+_DOUBT = "quorate doubt"
 _FUNCTION = pytest.StashKey[Any]()
 
 
@@ -71,6 +74,29 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
     return True
 
 
+def _record(item: pytest.Item, omissions: Iterable[Omission]) -> None:
+    """Keep doubts as properties of a test. A warning would fail it under `-W error`."""
+    from ..support.escaping import plain
+    from ..support.omissions import doubt_lines
+
+    item.user_properties += [(_DOUBT, plain(line)) for line in doubt_lines(omissions)]
+
+
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
+    """List the doubts of all tests above the summary, also under `-q` and with several workers."""
+    reports = (one for some in terminalreporter.stats.values() for one in some)
+    lines = [
+        f"{report.outcome.upper()} {report.nodeid} - {text}"
+        for report in reports
+        if isinstance(report, pytest.TestReport) and report.when == "call"
+        for name, text in report.user_properties
+        if name == _DOUBT
+    ]
+    if lines:
+        terminalreporter.section("doubts of Quorate", yellow=True)
+        terminalreporter.line("\n".join(dict.fromkeys(lines)))
+
+
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     """Generate a test for each instance selected by a marker."""
     if _CASE not in metafunc.fixturenames:
@@ -108,7 +134,8 @@ def check_instance(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[.
     from .testing import judged_as_expected
 
     def check(*, time_limit: float | None = None) -> Judged:
-        return judged_as_expected(request.param, Limits(time_limit=time_limit), tmp_path)
+        limits, doubted = Limits(time_limit=time_limit), partial(_record, request.node)
+        return judged_as_expected(request.param, limits, tmp_path, doubted)
 
     return _failing_plainly(check)
 
@@ -140,6 +167,7 @@ def check_spec(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..., 
             violates=violates,
             time_limit=time_limit,
             trace_dir=tmp_path,
+            doubted=partial(_record, request.node),
         )
 
     return _failing_plainly(check)
@@ -169,6 +197,7 @@ def check_code(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..., 
             flaws=flaws,
             time_limit=time_limit,
             trace_dir=tmp_path,
+            doubted=partial(_record, request.node),
         )
 
     return _failing_plainly(check)
@@ -186,7 +215,7 @@ def replay_corpus(request: pytest.FixtureRequest) -> Callable[..., int]:
     def replay(*paths: str | Path, against: str | None = None, fixed: bool = False) -> int:
         places = [_from_root(request.config, path) for path in paths]
         code = against and _found(request.config, against)
-        return replayed(places, against=code, fixed=fixed)
+        return replayed(places, against=code, fixed=fixed, doubted=partial(_record, request.node))
 
     return _failing_plainly(replay)
 

@@ -7,7 +7,7 @@ import os
 import re
 import shutil
 import warnings
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -15,14 +15,16 @@ from ..checkers.code.conformance import Conformance
 from ..checkers.result import CheckResult, Verdict, Violation
 from ..checkers.specs.growth import growth_note
 from ..harness.judgement import CodeGrade
-from ..harness.lockstep.coverage import unshown_lines
 from ..language.spec import Spec
 from ..reports.findings import findings
 from ..reports.judged import Judged
 from ..support.errors import UsageError
+from ..support.omissions import Omission, OmissionKind, sentences, within
+from ..support.results import Status
 from ..traces.display.render import diagram_text
 from ..traces.trace import Setting
 from .catalog.layers import counterpart, select
+from .catalog.locations import located
 from .catalog.named_code import replay_command
 from .catalog.registry import find, from_class
 from .catalog.settings import assignments
@@ -33,10 +35,13 @@ from .running.divergences import cause_in, decisive, differs
 from .running.engines import Limits
 from .running.instances import CORRECT
 from .running.results import CheckReport
-from .terminal.status import Status
 
 if TYPE_CHECKING:
     from ..checkers.code.histories import Judgement
+
+
+Doubted = Callable[[Iterable[Omission]], None]
+"""Receives the omissions of a check, to show its doubts beside the test's outcome."""
 
 
 class NotAsExpected(AssertionError):
@@ -53,6 +58,7 @@ def checked(
     violates: str | None,
     time_limit: float | None,
     trace_dir: Path,
+    doubted: Doubted = lambda _: None,
 ) -> CheckResult:
     """Explore an instance: everything holds, or `violates` is violated. Raises NotAsExpected.
 
@@ -64,6 +70,7 @@ def checked(
     report = run(model, settings, limits=limits, trace_dir=trace_dir, quiet=True)
     result = report.result
     found = [violation.property for violation in result.violations]
+    doubted(report.omissions)
     wanted = Verdict.HOLDS if violates is None else Verdict.VIOLATED
     if result.verdict is not wanted or (violates is not None and violates not in found):
         raise NotAsExpected("\n".join(_told(report, violates)))
@@ -81,6 +88,7 @@ def conformed(
     flaws: Sequence[str],
     time_limit: float | None,
     trace_dir: Path,
+    doubted: Doubted = lambda _: None,
 ) -> Conformance:
     """Drive an implementation through a state graph and require agreement after every step.
 
@@ -92,9 +100,10 @@ def conformed(
     against = against or named.only_implementation()
     asked = conform.Asked(counterpart(against, named, model), time_limit=time_limit)
     report, _ = conform.run(model, settings, asked, trace_dir, quiet=True)
-    if conform.status_of(report.result) is not Status.HOLDS:
+    doubted(report.omissions)
+    if report.result.agreement.status is not Status.HOLDS:
         raise NotAsExpected("\n".join(_parted(report)))
-    for line in unshown_lines(report.result.never_shown):
+    for line in sentences(OmissionKind.HIDDEN_STATE.each(report.result.never_shown)):
         warnings.warn(f"{against}: {line}", stacklevel=2)
     return report.result
 
@@ -135,9 +144,12 @@ def _violation(report: CheckReport, violation: Violation) -> Iterator[str]:
         yield f"trace: {report.saved[violation.property]}"
 
 
-def judged_as_expected(case: Case, limits: Limits, trace_dir: Path) -> Judged:
+def judged_as_expected(
+    case: Case, limits: Limits, trace_dir: Path, doubted: Doubted = lambda _: None
+) -> Judged:
     """Judge an instance of a manifest. Raises NotAsExpected."""
     judged = judge(case, limits, trace_dir)
+    doubted(judged.omissions)
     lines: list[str] = []
     for finding in findings([judged]):
         trace = finding.trace()
@@ -150,7 +162,13 @@ def judged_as_expected(case: Case, limits: Limits, trace_dir: Path) -> Judged:
     return judged
 
 
-def replayed(paths: Sequence[Path], *, against: str | None, fixed: bool = False) -> int:
+def replayed(
+    paths: Sequence[Path],
+    *,
+    against: str | None,
+    fixed: bool = False,
+    doubted: Doubted = lambda _: None,
+) -> int:
     """Replay traces and return their number. Raises NotAsExpected for an unexpected outcome.
 
     With `fixed`, the implementation must have none of the mistakes that they show.
@@ -164,6 +182,7 @@ def replayed(paths: Sequence[Path], *, against: str | None, fixed: bool = False)
     for path in traces:
         loaded = replay.load(path, anywhere=True)
         result = replay.run(loaded, against)
+        doubted(within(path.name, located(loaded.model, result.omissions)))
         told = replay.read(loaded, result, against)
         good = told is not None and told.mark is CodeGrade.GOOD if fixed else result.as_expected
         if not good:

@@ -7,19 +7,19 @@ a flaw enabled should follow the flawed design, and other code should not.
 from __future__ import annotations
 
 from dataclasses import dataclass
-from enum import Enum
 
+from ..support.results import Status, VerdictEnum
 from ..traces.formatting import step_text
 from ..traces.trace import Outcome, TraceMeta
 from .replay import ReplayResult
 
 
-class CodeGrade(Enum):
+class CodeGrade(VerdictEnum):
     """GOOD: the code behaves correctly. BAD: it does not. OPEN: undecided."""
 
-    GOOD = "good"
-    BAD = "bad"
-    OPEN = "open"
+    GOOD = "good", Status.HOLDS
+    BAD = "bad", Status.VIOLATED
+    OPEN = "open", Status.INCONCLUSIVE
 
 
 @dataclass(frozen=True)

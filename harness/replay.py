@@ -17,6 +17,7 @@ from ..language.semantics import Semantics
 from ..language.values.core import State
 from ..language.values.labels import Label, Transition, Trap
 from ..language.values.universe import Universe
+from ..support.omissions import Omission, OmissionKind, sentences
 from ..traces.claims.disabled import DisabledReason, why_not
 from ..traces.claims.lassos import LassoCycle
 from ..traces.claims.lifted import LiftedTrace
@@ -27,7 +28,7 @@ from ..traces.partial_states import IGNORE, Named
 from ..traces.trace import OF_RUNS, Outcome, Trace, TraceError
 from .adapter import AnyAdapter, Control, TrustingAdapter
 from .coroutines import strict_awaiting
-from .lockstep.coverage import ComparisonCoverage, pending_lines, shows_anything, unshown_lines
+from .lockstep.coverage import ComparisonCoverage, pending_work, shows_anything
 from .lockstep.fair_runs import FairnessProbe
 from .lockstep.session_run import (
     LONG_WAIT,
@@ -67,7 +68,8 @@ class ReplayResult:
     steps on which both agreed. `expected` comes from the trace's header. For code without the
     trace's flaws, `allowed` means that the correct spec takes the step too, so the code is wrong.
     `shown` has the states of an implementation that agreed to the end; `blind` explains why that
-    proves nothing (see `unproven`). With `lifted`, steps are those of that run.
+    proves nothing (see `unproven`). With `lifted`, steps are those of that run. `omissions` are
+    the doubts that hidden state and unfinished work leave; `notes` has them in words too.
     """
 
     outcome: Outcome
@@ -88,6 +90,7 @@ class ReplayResult:
         default_factory=ComparisonCoverage, repr=False, compare=False
     )
     lifted: LiftedTrace | None = field(default=None, repr=False, compare=False)
+    omissions: tuple[Omission, ...] = ()
 
     @property
     def as_expected(self) -> bool:
@@ -153,13 +156,14 @@ def replay(
     code = _CodeReplay(trace, ir, adapter, judge, step_limit, semantics, universe)
     result = code.replay(chosen, LONG_WAIT)
     if result.outcome in _FOLLOWED:
-        result = _with_notes(result, pending_lines(result.compared.pending))
+        result = _omitting(result, pending_work(result.compared.pending))
     if trace.meta.property or result.outcome is not Outcome.REPRODUCED:
         return result
     # This trace claims only that the states agree.
     if not result.compared.times:
         return changed(result, outcome=Outcome.INCONCLUSIVE, reason=NOTHING_SHOWN)
-    return _with_notes(result, unshown_lines(result.compared.never_shown(trace.variables)))
+    hidden = result.compared.never_shown(trace.variables)
+    return _omitting(result, OmissionKind.HIDDEN_STATE.each(hidden))
 
 
 def follow(
@@ -301,7 +305,7 @@ class _CodeReplay:
         if result.outcome in _FOLLOWED:
             outcome = Outcome.RAISED if run.has_raised else Outcome.ADAPTER_ERROR
             return changed(result, outcome=outcome, reason=problem)
-        return _with_notes(result, (problem,))
+        return changed(result, notes=(*result.notes, problem))
 
     def _finished(self, run: SessionRun, result: ReplayResult, wait: float) -> ReplayResult:
         last = len(self.trace.states) - 1
@@ -365,8 +369,8 @@ class _CodeReplay:
             return result
         reason = f"{agree}, and the implementation has no further step that fairness demands"
         unseen = [one for one in trace.variables if not shows_anything(shown.get(one, IGNORE))]
-        note = f"progress in what the adapter does not show would be missed: {', '.join(unseen)}"
-        return _with_notes(changed(result, reason=reason), (note,) if unseen else ())
+        doubts = [OmissionKind.HIDDEN_PROGRESS.of(name) for name in unseen]
+        return _omitting(changed(result, reason=reason), doubts)
 
     def _tear(self, run: SessionRun, before: State) -> None:
         """Try crashes within the last step again: conformance may have found one of them."""
@@ -448,8 +452,7 @@ class _CodeReplay:
         hidden = ", ".join([*unseen, *sorted(parts)])
         if not hidden:
             return result
-        note = f"{name} also reads what the adapter does not show: {hidden}"
-        return _with_notes(result, (note,))
+        return _omitting(result, [OmissionKind.HIDDEN_INPUT.of(name, hidden)])
 
     def _agreed(self, outcome: Outcome, last: int, reason: str) -> ReplayResult:
         return changed(self._ended(outcome, last, reason), steps=last)
@@ -491,5 +494,6 @@ def unproven(trace: Trace, shown: Sequence[Named], correct: Semantics) -> str:
     return ""
 
 
-def _with_notes(result: ReplayResult, notes: tuple[str, ...]) -> ReplayResult:
-    return changed(result, notes=(*result.notes, *notes))
+def _omitting(result: ReplayResult, doubts: list[Omission]) -> ReplayResult:
+    notes, omissions = (*result.notes, *sentences(doubts)), (*result.omissions, *doubts)
+    return changed(result, notes=notes, omissions=omissions)

@@ -1,15 +1,17 @@
-"""Findings as GitHub Actions annotations."""
+"""Findings and doubts as GitHub Actions annotations."""
 
 from __future__ import annotations
 
 import contextlib
 import os
 import secrets
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator, Sequence
 from typing import IO
 
 from ..support.escaping import plain
-from .findings import ReportedFinding, findings
+from ..support.omissions import SourceLine
+from .doubts import placed_doubts
+from .findings import findings
 from .judged import Judged
 from .repository import from_root, shown
 
@@ -31,20 +33,27 @@ def without_commands(stream: IO[str]) -> Iterator[None]:
     stream.write(f"::{token}::\n")
 
 
-def workflow_commands(judged: Iterable[Judged]) -> str:
-    """A line for each finding: GitHub Actions reads them from what a step prints."""
-    return "".join(f"{line}\n" for line in map(_command, findings(judged)))
+def workflow_commands(judged: Sequence[Judged]) -> str:
+    """A line for each finding and doubt: GitHub Actions reads them from what a step prints."""
+    lines = []
+    for one in findings(judged):
+        text = one.text + f"\ncheck again: {one.command}" * bool(one.command)
+        lines.append(
+            _command("warning" if one.open else "error", one.title, shown(one.places), text)
+        )
+    for doubt in placed_doubts(judged):
+        text = f"doubt: {doubt}; {doubt.remedy}"
+        lines.append(_command("warning", doubt.scope, doubt.place, text))
+    return "".join(lines)
 
 
-def _command(finding: ReportedFinding) -> str:
-    facts = {"title": finding.title}
-    place = shown(finding.places)
+def _command(level: str, title: str, place: SourceLine | None, text: str) -> str:
+    facts = {"title": title}
     if place is not None:
         inside = from_root(place) or place
         facts = {"file": inside.file, "line": str(inside.line), **facts}
     told = ",".join(f"{name}={_escaped(value, ':,')}" for name, value in facts.items())
-    lines = [finding.text, *([f"check again: {finding.command}"] if finding.command else [])]
-    return f"::{'warning' if finding.open else 'error'} {told}::{_escaped(chr(10).join(lines))}"
+    return f"::{level} {told}::{_escaped(text)}\n"
 
 
 def _escaped(text: str, more: str = "") -> str:

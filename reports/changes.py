@@ -46,14 +46,19 @@ def _facts(protocol: Protocol) -> Iterator[tuple[str, str, str, str]]:
     for case in protocol.cases:
         judged, name = case.judged, case.judged.instance
         if not case.is_proof:
-            yield "Verdict", f"instance {name}", judged.document.get("verdict", "error"), name
+            yield (
+                "Verdict",
+                f"instance {name}",
+                judged.verdict.value if judged.verdict else "error",
+                name,
+            )
             yield from _asked(case)
         # The count of a search that a limit has ended differs from run to run.
         if (count := states(case)) and judged.standing is not Standing.INCONCLUSIVE:
             yield "States", name, f"{count:,}", name
         if case.shown:
             yield "Counterexample", name, _run(case.shown), name
-        for claim, texts in judged.document.get("assumed", {}).items():
+        for claim, texts in judged.result.assumed.items():
             yield "Assumption", f"of {claim} in {name}", "\n".join(texts), "assumptions"
     for text in protocol.assumptions:
         yield "Assumption", text, "a condition on the parameters", "assumptions"
@@ -67,15 +72,15 @@ def _facts(protocol: Protocol) -> Iterator[tuple[str, str, str, str]]:
 
 def _asked(case: Case) -> Iterator[tuple[str, str, str, str]]:
     """The claims that an instance is checked for, and its parameters and flaws."""
-    document, name = case.judged.document, case.judged.instance
-    if document:
-        given = [f"{key}={value}".lower() for key, value in sorted(document["parameters"].items())]
+    check, name = case.judged.check, case.judged.instance
+    if case.judged.evidence:
+        given = [f"{key}={value}".lower() for key, value in sorted(check.inputs.parameters.items())]
         given += sorted(f"+{one.switch}" for one in case.flaws)
         yield "Assumption", f"parameters of {name}", " ".join(given) or "none", name
         yield (
             "Claim",
             f"checked in {name}",
-            ", ".join(sorted(document["properties"])) or "none",
+            ", ".join(sorted(check.result.properties)) or "none",
             name,
         )
 

@@ -6,8 +6,12 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
 
+from ..checkers.result import Verdict
 from ..checkers.specs.review.result import ReviewResult
+from ..support.omissions import Omission, OmissionKind, sentences
+from ..support.results import Status
 from .counterexample import Counterexample
+from .doubts import omissions_of
 from .implementations import Implementation
 from .judged import Claim, Judged, Standing
 from .listing import Listing
@@ -15,8 +19,8 @@ from .measures import Measurement
 
 GOOD = ("holds", "reached")
 _VERDICTS = ("violated", "unreached", "inconclusive", "limited", *GOOD, "not checked")
-_SAID_OF_ALL = ("other parameters than ", "the flaws: ")
-"""Prefixes of notes that apply to a single search, but not to the report as a whole."""
+_OF_ONE_SEARCH = OmissionKind.OTHER_PARAMETERS, OmissionKind.FLAW
+"""Limits that apply to a single search, but not to the report as a whole."""
 
 
 @dataclass(frozen=True)
@@ -43,7 +47,7 @@ class Case:
     @property
     def holds(self) -> bool:
         """True if properties were checked and all of them hold."""
-        return self.judged.document.get("verdict") == "holds" and not self.judged.claims_nothing
+        return self.judged.verdict is Verdict.HOLDS and not self.judged.claims_nothing
 
     @property
     def is_broken(self) -> bool:
@@ -53,7 +57,7 @@ class Case:
     @property
     def is_proof(self) -> bool:
         """True if the result is a proof, which covers more than this instance."""
-        return bool(self.judged.document.get("obligations"))
+        return bool(self.judged.result.obligations)
 
 
 @dataclass(frozen=True)
@@ -187,13 +191,17 @@ class Protocol:
         return next((one for one in order if self.count(one)), Standing.EXPECTED)
 
     @property
+    def judged(self) -> list[Judged]:
+        """The results of its instances and implementations."""
+        return [*(one.judged for one in self.cases), *(j for one in self.code for j in one.judged)]
+
+    @property
     def not_checked(self) -> dict[str, tuple[str, ...]]:
         """Map each gap in coverage to the instances it applies to; empty means all."""
         notes: dict[str, list[str]] = {}
         for case in self.clean:
-            for note in case.judged.document.get("not_checked", ()):
-                if not note.startswith(_SAID_OF_ALL):
-                    notes.setdefault(note, []).append(case.judged.instance)
+            for note in sentences(o for o in case.judged.omissions if o.kind not in _OF_ONE_SEARCH):
+                notes.setdefault(note, []).append(case.judged.instance)
         whole = len(self.clean)
         return {note: () if len(of) == whole else tuple(of) for note, of in notes.items()}
 
@@ -205,7 +213,7 @@ class Protocol:
             for case in self.cases
             if not case.flaws
             for name, lines in case.judged.premises.items()
-            for line in lines[len(case.judged.document["assumed"][name]) :]
+            for line in lines[len(case.judged.result.assumed[name]) :]
         )
         return tuple(dict.fromkeys(found))
 
@@ -223,10 +231,9 @@ class Protocol:
         return {one.claim.name: one.claim.text for one in self.claims if one.claim.text}
 
     def _answers(self, name: str) -> Iterator[tuple[Case, ...]]:
-        asked = [(one, one.judged.document.get("properties", {}).get(name)) for one in self.cases]
-        yield tuple(one for one, answer in asked if answer in GOOD)
-        yield tuple(one for one, answer in asked if answer in ("violated", "unreached"))
-        yield tuple(one for one, answer in asked if answer == "inconclusive")
+        asked = [(one, one.judged.result.properties.get(name)) for one in self.cases]
+        for status in (Status.HOLDS, Status.VIOLATED, Status.INCONCLUSIVE):
+            yield tuple(one for one, answer in asked if answer and answer.status is status)
 
 
 @dataclass(frozen=True)
@@ -269,7 +276,7 @@ class Answer:
     @property
     def proofs(self) -> tuple[str, ...]:
         """The scope of each proof of the property."""
-        return tuple(one.judged.document["covered"] for one in self.holds if one.is_proof)
+        return tuple(one.judged.result.covered for one in self.holds if one.is_proof)
 
     @property
     def largest(self) -> Case | None:
@@ -303,8 +310,12 @@ class Contents:
     since: str = ""
     changes: tuple[Change, ...] = ()
 
+    @property
+    def omissions(self) -> tuple[Omission, ...]:
+        """The limits and doubts of all its verdicts."""
+        return omissions_of(one for protocol in self.protocols for one in protocol.judged)
+
 
 def states(case: Case) -> int | None:
     """The distinct states of an instance; None where its engine counts none."""
-    found: int | None = case.judged.document.get("distinct_states")
-    return found
+    return case.judged.result.distinct_states

@@ -6,12 +6,14 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from ..checkers.result import Verdict
 from ..checkers.specs.growth import growth_note
+from ..support.omissions import SourceLine
 from ..support.plurals import counted
 from ..traces.itf.document import ItfDocument, read_document
 from ..traces.itf.untyped import as_trace
 from ..traces.trace import Trace, TraceError
-from .judged import Judged, SourceLine, Standing
+from .judged import Judged, Standing
 
 INSTANCE = "instance"
 """The subject of a finding that concerns no single property."""
@@ -51,7 +53,7 @@ class ReportedFinding:
     @property
     def command(self) -> str:
         """The command that reproduces the finding, or an empty string."""
-        return str(self.judged.document.get("command") or "")
+        return self.judged.command
 
     def trace(self) -> Trace | None:
         """The counterexample, as far as it can be read without its spec."""
@@ -75,9 +77,9 @@ def findings(judged: Iterable[Judged]) -> Iterator[ReportedFinding]:
             case Standing.FAILED:
                 yield ReportedFinding(one, INSTANCE, f"cannot be judged: {one.problem}", one.place)
             case Standing.INCONCLUSIVE:
-                reason = f"inconclusive: {one.document['reason']}"
-                if names := one.document.get("growing"):
-                    reason += f"\n{growth_note(names, one.document.get('growth_limits'))}"
+                reason = f"inconclusive: {one.reason}"
+                if names := one.result.growing:
+                    reason += f"\n{growth_note(names, one.result.growth_limits)}"
                 yield ReportedFinding(one, INSTANCE, reason, _place(one, one.violates), open=True)
             case Standing.SURPRISING:
                 yield from _surprising(one)
@@ -85,7 +87,7 @@ def findings(judged: Iterable[Judged]) -> Iterator[ReportedFinding]:
 
 def is_broken(judged: Judged) -> bool:
     """True if a spec violates a claim in an instance that should hold."""
-    return judged.expected == "holds" and judged.document.get("verdict") == "violated"
+    return judged.expected == "holds" and judged.verdict is Verdict.VIOLATED
 
 
 def _of_code(judged: Judged, advice: list[str]) -> Iterator[ReportedFinding]:
@@ -95,7 +97,7 @@ def _of_code(judged: Judged, advice: list[str]) -> Iterator[ReportedFinding]:
         case Standing.FAILED:
             yield ReportedFinding(judged, name, f"cannot be judged: {judged.problem}", judged.place)
         case Standing.INCONCLUSIVE:
-            reason = f"inconclusive: {judged.document['reason']}"
+            reason = f"inconclusive: {judged.reason}"
             yield ReportedFinding(judged, name, reason, judged.place, open=True)
         case Standing.SURPRISING:
             told = "\n".join([*judged.surprises, *_cause(judged), *advice])
@@ -114,17 +116,17 @@ def _cause(judged: Judged) -> Iterator[str]:
 def _surprising(judged: Judged) -> Iterator[ReportedFinding]:
     """Yield a finding per unexpected violation, or else one for the remaining differences."""
     details = "\n".join(judged.surprises)
-    unexpected = [v for v in judged.document["violations"] if v["property"] != judged.violates]
+    unexpected = [v for v in judged.check.violations if v.property != judged.violates]
     for violation in unexpected:
-        name, length = violation["property"], violation["length"]
-        text = violation["message"] + (f" ({counted(length - 1, 'step')})" if length else "")
+        name, length = violation.property, violation.length
+        text = violation.message + (f" ({counted(length - 1, 'step')})" if length else "")
         text = "\n".join([text, *judged.premises.get(name, ())])
         yield _shown_by(
             name, ReportedFinding(judged, name, f"{text}\n{details}", _place(judged, name))
         )
     if not unexpected:
         wanted = judged.violates
-        missed = wanted if wanted in judged.document["properties"] else None
+        missed = wanted if wanted in judged.result.properties else None
         about = INSTANCE if wanted in judged.counterexamples or missed is None else missed
         yield _shown_by(
             wanted or "", ReportedFinding(judged, about, details, _place(judged, wanted))

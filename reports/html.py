@@ -13,6 +13,7 @@ from types import SimpleNamespace
 from jinja2 import Environment, FileSystemLoader, StrictUndefined, Template
 from markupsafe import Markup
 
+from ..support.omissions import doubt_lines
 from ..support.plurals import counted
 from ..traces.differences import FieldDiff
 from .charts import Chart, by_depth, by_size
@@ -87,6 +88,7 @@ def _environment() -> Environment:
         engines=_ENGINES,
         faults=_FAULTS,
         states=states,
+        doubt_lines=doubt_lines,
         figure=_figure,
         most=_most,
         count=counted,
@@ -160,14 +162,14 @@ def _most(protocol: Protocol) -> str:
 
 def _deepest(protocol: Protocol) -> Case | None:
     """Of the instances without flaws, the one with the most states that has them by depth."""
-    known = [one for one in protocol.clean if not one.flaws and one.judged.document.get("levels")]
+    known = [one for one in protocol.clean if not one.flaws and one.judged.result.levels]
     return max(known, key=lambda one: states(one) or 0, default=None)
 
 
 def _charts(protocol: Protocol) -> tuple[Chart | None, Chart | None]:
     """States by depth, and by instance; None where there are too few for a chart."""
     deepest = _deepest(protocol)
-    levels = deepest.judged.document["levels"] if deepest else []
+    levels = deepest.judged.result.levels if deepest else ()
     sizes = [
         (one.judged.instance, count)
         for one in protocol.clean

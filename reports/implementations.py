@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable
 from dataclasses import dataclass
 
 from ..harness.judgement import CodeGrade
 from .judged import Judged, Standing
-
-DIFFERENT = ("diverged", "differs")
-"""The conformance and replay verdicts for code that diverges from its spec."""
+from .summaries import ReplayPair
 
 _GRAVEST = (Standing.FAILED, Standing.SURPRISING, Standing.INCONCLUSIVE, Standing.EXPECTED)
 
@@ -37,7 +34,7 @@ class Implementation:
                 return "cannot be judged"
             case Standing.INCONCLUSIVE:
                 return "inconclusive"
-            case Standing.SURPRISING if wrong[0].document["verdict"] in DIFFERENT:
+            case Standing.SURPRISING if wrong[0].diverges:
                 return "differs from the spec"
             case Standing.SURPRISING if (
                 wrong[0].readings and wrong[0].readings[0].mark is CodeGrade.BAD
@@ -47,12 +44,9 @@ class Implementation:
                 return "is not as expected"
         if any(one.expected == "wrong" for one in self.judged):
             return "has only the bugs its manifest lists"
-        if any("lifted" in one.document.get("with_flaws", ()) for one in self.judged):
-            return "replays as expected"  # conformance is judged with the model that it belongs to
-        hidden = (name for one in self.judged for name in one.document.get("never_shown", ()))
-        # Only the variables: the list of their hidden parts is too long for a summary.
-        names = ", ".join(dict.fromkeys(re.split(r"[\[. ]", one)[0] for one in hidden))
-        return f"conforms (not fully shown: {names})" if names else "conforms"
+        pairs = (one.evidence for one in self.judged if isinstance(one.evidence, ReplayPair))
+        # The conformance of a lift is judged with the model that it belongs to.
+        return "replays as expected" if any(one.with_flaws.lifted for one in pairs) else "conforms"
 
 
 def implementations(judged: Iterable[Judged]) -> list[Implementation]:

@@ -4,35 +4,28 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from enum import Enum
 from pathlib import Path
-from typing import Any
 
-from ..checkers.result import EVERY_STATE, premises
+from ..checkers.result import EVERY_STATE, CheckResult, Verdict, premises
 from ..harness.judgement import ReplayVerdict
+from ..support.omissions import Omission, SourceLine
+from ..support.results import Status, VerdictEnum
 from ..traces.itf.document import ItfDocument
+from .json_objects import Json, check_json, conformance_json, replay_pair_json
+from .summaries import CheckSummary, ConformanceSummary, MistakeVerdict, ReplayPair, RunInputs
 
 
-class Standing(Enum):
+class Standing(VerdictEnum):
     """A result compared with the manifest's expectation.
 
     EXPECTED: as it should be, which may be a flaw that was found. SURPRISING: another verdict,
     another property, other counts. INCONCLUSIVE: a limit was reached. FAILED: it cannot be judged.
     """
 
-    EXPECTED = "expected"
-    SURPRISING = "surprising"
-    INCONCLUSIVE = "inconclusive"
-    FAILED = "failed"
-
-
-@dataclass(frozen=True)
-class SourceLine:
-    """A source location. Project files have relative paths. `text` is the line, if it is quoted."""
-
-    file: str
-    line: int
-    text: str = field(default="", compare=False)
+    EXPECTED = "expected", Status.HOLDS
+    SURPRISING = "surprising", Status.VIOLATED
+    INCONCLUSIVE = "inconclusive", Status.INCONCLUSIVE
+    FAILED = "failed", Status.USAGE
 
 
 @dataclass(frozen=True)
@@ -54,8 +47,8 @@ class Judged:
     """The result for one instance of a manifest.
 
     `model`, `title`, `source`, `expected` and `violates` come from the manifest, and `surprises`
-    lists the differences from it. `document` is the object of `quorate check --json`; if the check
-    could not run, it is empty, and `problem` and `place` give the error. `cached` marks a reused
+    lists the differences from it. `verdict` and `reason` rest on the `evidence`; if the check could
+    not run, there is no verdict, and `problem` and `place` give the error. `cached` marks a reused
     verdict.
 
     `traces` has the counterexample files by property. Those that could not be saved are
@@ -63,10 +56,9 @@ class Judged:
     implementation's functions for each step of each counterexample. `roles` name its life lines.
 
     If `implementation` is set, the result is for that code, and `engine` is `conform` or `replay`.
-    `document` then holds that command's JSON; a replay has it with and without the flaw. `readings`
-    interpret the replays, first without the flaw. `expected` is `right`, or `wrong` for a known
-    bug. `breaks` has the claims that are false of the code's state where it diverges, each with the
-    hidden variables that were taken from the spec.
+    `readings` interpret the replays, first without the flaw. `expected` is `right`, or `wrong` for
+    a known bug. `breaks` has the claims that are false of the code's state where it diverges, each
+    with the hidden variables that were taken from the spec.
     """
 
     model: str
@@ -77,7 +69,9 @@ class Judged:
     expected: str
     violates: str | None
     claims: tuple[Claim, ...]
-    document: Mapping[str, Any] = field(default_factory=dict)
+    evidence: CheckSummary | ConformanceSummary | ReplayPair | None = None
+    verdict: VerdictEnum | None = None
+    reason: str = ""
     surprises: tuple[str, ...] = ()
     traces: Mapping[str, Path] = field(default_factory=dict)
     problem: str = ""
@@ -99,11 +93,55 @@ class Judged:
         return {**self.traces, **self.in_memory}
 
     @property
+    def check(self) -> CheckSummary:
+        """The check of the spec; an empty one if none has run."""
+        if isinstance(self.evidence, CheckSummary):
+            return self.evidence
+        return CheckSummary.unanswered(RunInputs(self.model), self.engine, self.problem)
+
+    @property
+    def result(self) -> CheckResult:
+        """The engine's result of that check."""
+        return self.check.result
+
+    @property
+    def command(self) -> str:
+        """The command that repeats the run, or an empty string."""
+        found = self.evidence
+        about = found if isinstance(found, ReplayPair | None) else found.inputs
+        return (about and about.command) or ""
+
+    @property
+    def seconds(self) -> float:
+        """The time of the search, or of the code's steps."""
+        found = self.evidence
+        timed = found if isinstance(found, ReplayPair | None) else found.result
+        return timed.seconds if timed else 0.0
+
+    @property
+    def omissions(self) -> tuple[Omission, ...]:
+        """The limits and doubts of the verdict."""
+        return self.evidence.omissions if self.evidence else ()
+
+    @property
+    def document(self) -> Json:
+        """The JSON object of the check, the conformance test or the replays."""
+        told = {"verdict": self.verdict.value, "reason": self.reason} if self.verdict else {}
+        match self.evidence:
+            case CheckSummary():
+                return check_json(self.evidence)
+            case ConformanceSummary():
+                return conformance_json(self.evidence) | told
+            case ReplayPair():
+                return replay_pair_json(self.evidence) | told
+        return told
+
+    @property
     def premises(self) -> dict[str, list[str]]:
         """The assumptions of each claim of progress, and if a run satisfies them."""
-        assumed, fair = self.document.get("assumed", {}), self.document.get("fair_runs", {})
+        assumed, fair = self.result.assumed, self.result.fair_runs
         found = {name: premises(texts, fair.get(name)) for name, texts in assumed.items()}
-        for remark in self.document.get("assumptions", ()):
+        for remark in self.result.assumptions:
             name, _, text = remark.partition(": ")
             if name in found:
                 found[name].append(text)
@@ -112,20 +150,28 @@ class Judged:
     @property
     def claims_nothing(self) -> bool:
         """True if the search completed without checking any property."""
-        found = self.document
-        return found.get("verdict") == "holds" and found.get("properties") == {}
+        return self.verdict is Verdict.HOLDS and not self.result.properties
 
     @property
     def covered(self) -> str:
         """The scope of a `holds` verdict that does not cover every state; otherwise empty."""
-        told = str(self.document.get("covered", ""))
-        return told if self.document.get("verdict") == "holds" and told != EVERY_STATE else ""
+        told = self.result.covered
+        return told if self.verdict is Verdict.HOLDS and told != EVERY_STATE else ""
 
     @property
     def standing(self) -> Standing:
         """The verdict compared with the expectation."""
-        if self.problem or not self.document:
+        if self.problem or self.verdict is None:
             return Standing.FAILED
-        if self.document["verdict"] == "inconclusive":
+        if self.verdict.status is Status.INCONCLUSIVE:
             return Standing.INCONCLUSIVE
         return Standing.SURPRISING if self.surprises else Standing.EXPECTED
+
+    @property
+    def diverges(self) -> bool:
+        """True for code that leaves its spec, in a conformance test or a replay."""
+        driven = (
+            isinstance(self.evidence, ConformanceSummary)
+            and self.evidence.verdict.status is Status.VIOLATED
+        )
+        return driven or self.verdict is MistakeVerdict.DIFFERS

@@ -7,6 +7,8 @@ from collections.abc import Sequence
 from itertools import groupby
 from xml.etree import ElementTree
 
+from ..checkers.result import PropertyVerdict
+from ..support.omissions import doubt_lines
 from .findings import INSTANCE, ReportedFinding, findings
 from .judged import Judged, Standing
 
@@ -18,7 +20,7 @@ def junit(judged: Sequence[Judged]) -> str:
     """Render a suite per model, a class per instance and a case per property or implementation.
 
     Inconclusive results are skipped, never passed. Properties left undecided by an expected
-    violation are omitted.
+    violation are omitted. The doubts of an instance are the output of each of its cases.
     """
     root = ElementTree.Element("testsuites", name="quorate")
     for model, instances in groupby(sorted(judged, key=_model), _model):
@@ -42,17 +44,17 @@ def _cases(judged: Judged) -> list[ElementTree.Element]:
     cases = []
     if judged.implementation:
         cases.append(_case(judged, judged.implementation, wrong.pop(judged.implementation, None)))
-    for name, verdict in judged.document.get("properties", {}).items():
+    for name, verdict in judged.result.properties.items():
         if name in wrong:
             cases.append(_case(judged, name, wrong.pop(name)))
-        elif verdict != "inconclusive":
+        elif verdict is not PropertyVerdict.INCONCLUSIVE:
             cases.append(_case(judged, name))
         elif judged.standing is Standing.INCONCLUSIVE:
             cases.append(_case(judged, name, whole))
     cases += [_case(judged, name, finding) for name, finding in wrong.items()]
     if whole is not None or not cases:
         cases.insert(0, _case(judged, INSTANCE, whole))
-    cases[0].set("time", f"{judged.document.get('seconds', 0.0):.3f}")
+    cases[0].set("time", f"{judged.seconds:.3f}")
     return cases
 
 
@@ -63,19 +65,17 @@ def _case(judged: Judged, name: str, finding: ReportedFinding | None = None) -> 
         name=f"{name} ({judged.engine})",
         time="0.000",
     )
-    if finding is None:
-        if name in judged.premises:
-            told = "\n".join(judged.premises[name])
-            ElementTree.SubElement(case, "system-out").text = _UNPRINTABLE.sub("?", told)
-        return case
-    kind = "skipped" if finding.open else _FAILED
-    if judged.standing is Standing.FAILED:
-        kind = "error"
-    text = _UNPRINTABLE.sub("?", finding.text)
-    result = ElementTree.SubElement(case, kind, message=text.partition("\n")[0])
-    if kind != "skipped":
-        result.set("type", judged.standing.value)
-        result.text = "\n".join([text, *_next(finding)])
+    if finding is not None:
+        kind = "skipped" if finding.open else _FAILED
+        kind = "error" if judged.standing is Standing.FAILED else kind
+        text = _UNPRINTABLE.sub("?", finding.text)
+        result = ElementTree.SubElement(case, kind, message=text.partition("\n")[0])
+        if kind != "skipped":
+            result.set("type", judged.standing.value)
+            result.text = "\n".join([text, *_next(finding)])
+    premises = () if finding else judged.premises.get(name, ())
+    if told := "\n".join([*doubt_lines(judged.omissions), *premises]):
+        ElementTree.SubElement(case, "system-out").text = _UNPRINTABLE.sub("?", told)
     return case
 
 

@@ -7,8 +7,10 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 
 from ..support.escaping import plain
+from ..support.omissions import doubt_lines
 from ..support.plurals import counted
 from ..traces.display.mermaid import mermaid
+from .doubts import omissions_of
 from .findings import ReportedFinding, findings
 from .implementations import implementations, instances
 from .judged import Judged, Standing
@@ -43,8 +45,13 @@ _OPEN = {Standing.FAILED: "could not be checked", Standing.INCONCLUSIVE: "inconc
 
 
 def _head(judged: Sequence[Judged]) -> Iterator[str]:
-    yield f"## Quorate: {headline(judged)}"
+    doubts = doubt_lines(omissions_of(judged))
+    yield f"## Quorate: {headline(judged)}" + f", with {counted(len(doubts), 'doubt')}" * bool(
+        doubts
+    )
     yield ""
+    yield from (f"- {_plain(' '.join(one.splitlines()))}" for one in doubts)
+    yield from [""] * bool(doubts)
 
 
 def _findings(found: Sequence[ReportedFinding]) -> Iterator[str]:
@@ -75,8 +82,8 @@ def _table(judged: Sequence[Judged]) -> Iterator[str]:
         own = [one for one in instances(judged) if one.model == model]
         told = ", ".join(f"{one.name} {one.word}" for one in code if one.model == model)
         good = sum(one.standing is Standing.EXPECTED for one in own)
-        states = sum(one.document.get("distinct_states") or 0 for one in own)
-        seconds = sum(one.document.get("seconds") or 0.0 for one in own)
+        states = sum(one.result.distinct_states or 0 for one in own)
+        seconds = sum(one.seconds for one in own)
         yield (
             f"| {_plain(model)} | {len(own):,} | {good:,} | {states:,} | {seconds:.1f} "
             f"| {_plain(told)} |"

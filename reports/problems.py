@@ -4,17 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from typing import Any
 
 from ..checkers.specs.review.result import FindingKind
 from ..harness.judgement import CodeGrade
+from ..support.omissions import SourceLine
 from ..support.plurals import counted
 from ..traces.differences import FieldDiff
 from ..traces.trace import Outcome
 from .contents import Case, Protocol
 from .counterexample import Counterexample
 from .findings import SPEC_FIRST, is_broken
-from .judged import Judged, SourceLine, Standing
+from .judged import Judged, Standing
+from .summaries import ConformanceSummary, MistakeVerdict, ReplayPair, ViolationSummary
 
 WRONG, OPEN, KNOWN = "wrong", "open", "known"
 """A problem is new, or it is not decided if there is one, or the manifest lists it."""
@@ -89,12 +90,12 @@ def _of_design(protocol: Protocol) -> Iterator[Problem]:
             told = f"The design could not be checked: {judged.problem}"
             yield Problem(WRONG, told, link, judged.place)
         elif judged.standing is Standing.INCONCLUSIVE:
-            told = f"The check of {judged.instance} has no answer: {judged.document['reason']}."
+            told = f"The check of {judged.instance} has no answer: {judged.reason}."
             yield Problem(OPEN, told, link)
         elif judged.standing is Standing.SURPRISING:
             yield from _surprises(protocol, case, link)
         elif not case.flaws:
-            for one in judged.document.get("violations", ()):
+            for one in judged.check.violations:
                 yield _violation(protocol, case, one, KNOWN, link)
     for finding in protocol.review.findings if protocol.review else ():
         if finding.kind.is_empty:
@@ -106,8 +107,8 @@ def _of_design(protocol: Protocol) -> Iterator[Problem]:
 
 def _surprises(protocol: Protocol, case: Case, link: str) -> Iterator[Problem]:
     judged = case.judged
-    violations = judged.document["violations"]
-    new = [one for one in violations if one["property"] != judged.violates]
+    violations = judged.check.violations
+    new = [one for one in violations if one.property != judged.violates]
     for one in new:
         yield _violation(protocol, case, one, WRONG, link)
     if new:
@@ -122,9 +123,9 @@ def _surprises(protocol: Protocol, case: Case, link: str) -> Iterator[Problem]:
 
 
 def _violation(
-    protocol: Protocol, case: Case, violation: dict[str, Any], weight: str, link: str
+    protocol: Protocol, case: Case, violation: ViolationSummary, weight: str, link: str
 ) -> Problem:
-    name, kind, length = violation["property"], violation["kind"], violation["length"]
+    name, kind, length = violation.property, violation.kind, violation.length
     said = promise(protocol, name)
     steps = "at the very start" if length == 1 else f"after {counted((length or 1) - 1, 'step')}"
     if kind.startswith("sometimes"):
@@ -132,8 +133,8 @@ def _violation(
     elif kind == "deadlock":
         told = f"can get stuck: nothing more can happen {steps}"
     elif kind in ("bounds", "assertion"):
-        told = f"fails {steps}: {violation['message']}"
-    elif violation["loop"] is not None:
+        told = f"fails {steps}: {violation.message}"
+    elif violation.loop is not None:
         told = f"breaks its promise {said} in a run that never ends"
     else:
         told = f"breaks its promise {said}" + f" {steps}" * bool(length)
@@ -167,7 +168,7 @@ def _case_of(protocol: Protocol, judged: Judged) -> Case | None:
 
 
 def _undecided(protocol: Protocol, judged: Judged, subject: str) -> str:
-    reason, case = judged.document["reason"], _case_of(protocol, judged)
+    reason, case = judged.reason, _case_of(protocol, judged)
     if not (judged.readings and case and case.flaws):
         return f"{subject} was compared only in part: {reason}."
     why = reason.partition(": ")[2] or reason
@@ -176,10 +177,10 @@ def _undecided(protocol: Protocol, judged: Judged, subject: str) -> str:
 
 def _follows(judged: Judged) -> bool:
     """True if code without flaws follows a counterexample to its end."""
-    mistaken = (
-        judged.document.get("verdict") == "mistaken" and judged.readings[0].mark is CodeGrade.BAD
-    )
-    return mistaken and judged.document["without_flaws"]["outcome"] == "reproduced"
+    if judged.verdict is not MistakeVerdict.MISTAKEN or not isinstance(judged.evidence, ReplayPair):
+        return False
+    followed = judged.evidence.without_flaws.outcome is Outcome.REPRODUCED
+    return followed and judged.readings[0].mark is CodeGrade.BAD
 
 
 def broken_by_code(protocol: Protocol) -> dict[str, str]:
@@ -202,16 +203,19 @@ def _wrong_code(protocol: Protocol, judged: Judged, subject: str) -> Problem:
         told = f"{subject} does not do what the design says{_parting(shown)}."
         if names := [promise(protocol, name) for name in judged.breaks]:
             told += f" That breaks the promise {' and '.join(names)}."
-        if (race := judged.document.get("overlaps")) and race["table"]:
-            told = f"{subject} has a race: {race['reason']}."
+        if (
+            isinstance(judged.evidence, ConformanceSummary)
+            and (race := judged.evidence.race) is not None
+        ):
+            told = f"{subject} has a race: {race.reason}."
         told += f" {SPEC_FIRST}" * any(is_broken(case.judged) for case in protocol.cases)
         link = f"{protocol.name}/code/{judged.implementation}"
         return Problem(weight, told, link, judged.place, has_run=True)
     case, link = _case_of(protocol, judged), f"{protocol.name}/{judged.instance}"
     if case and _follows(judged):
         told = f"{subject} breaks the promise {promise(protocol, case.judged.violates or '')}"
-        if judged.document.get("fails_without_flaws"):  # the design's own problem says it all
-            name = case.judged.violates or ""
+        if isinstance(judged.evidence, ReplayPair) and judged.evidence.fails_without_flaws:
+            name = case.judged.violates or ""  # the design's own problem says it all
             return Problem(weight, f"{told}, as does the design.", link, claim=name)
         told += "".join(f": {one.text}" for one in case.flaws)
         return Problem(weight, f"{told}.", link, judged.place, has_run=case.shown is not None)

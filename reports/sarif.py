@@ -13,15 +13,17 @@ import hashlib
 import json
 from collections.abc import Iterator, Sequence
 from pathlib import Path
-from typing import Any
 from urllib.parse import quote
 
+from ..support.omissions import Omission, SourceLine
 from ..support.version import VERSION
 from ..traces.display.events import events_of, lanes
 from ..traces.formatting import show
 from ..traces.trace import Trace
+from .doubts import placed_doubts
 from .findings import ReportedFinding, findings
-from .judged import Judged, SourceLine, Standing
+from .json_objects import Json
+from .judged import Judged, Standing
 from .repository import from_root, shown
 
 _SCHEMA = "https://json.schemastore.org/sarif-2.1.0.json"
@@ -30,15 +32,16 @@ _HELP = (
     "The steps of a finding lead from the initial state to the violation, through "
     "the lines of the spec that take them. The command in its text shows them again, with states."
 )
-Json = dict[str, Any]
 
 
 def sarif(judged: Sequence[Judged]) -> str:
-    """Render the document. Failed and inconclusive checks become notifications."""
+    """Render the document. Doubts are warnings; checks without a verdict are notifications."""
     found = list(findings(judged))
     wrong = [one for one in found if one.judged.standing is Standing.SURPRISING]
     aside = [one for one in found if one.judged.standing is not Standing.SURPRISING]
     rules = {_rule_name(finding): _rule(finding) for finding in wrong}
+    doubts = list(placed_doubts(judged))
+    rules |= {_doubt_name(one): _doubt_rule(one) for one in doubts}
     numbers = {name: number for number, name in enumerate(rules)}
     same: dict[str, list[ReportedFinding]] = {}
     for finding in wrong:
@@ -57,8 +60,11 @@ def sarif(judged: Sequence[Judged]) -> str:
             }
         ],
         "results": [
-            _result(first, more, fingerprint, numbers[_rule_name(first)])
-            for fingerprint, (first, *more) in same.items()
+            *(
+                _result(one, more, key, numbers[_rule_name(one)])
+                for key, (one, *more) in same.items()
+            ),
+            *(_doubt(one, numbers[_doubt_name(one)]) for one in doubts),
         ],
         "columnKind": "unicodeCodePoints",
     }
@@ -98,12 +104,42 @@ def _result(
         "level": "error",
         "message": {"text": "\n".join(lines)},
         "locations": _locations(finding),
-        # GitHub reads the second only.
-        "partialFingerprints": {"quorate/v1": fingerprint, "primaryLocationLineHash": fingerprint},
+        "partialFingerprints": _fingerprints(fingerprint),
     }
     if trace is not None and len(trace) > 1:
         result["codeFlows"] = [{"threadFlows": list(_flows(finding, trace))}]
     return result
+
+
+def _doubt_name(doubt: Omission) -> str:
+    return f"doubt/{doubt.kind.name.lower()}"
+
+
+def _doubt_rule(doubt: Omission) -> Json:
+    text = {"text": f"A verdict rests on a doubt: {doubt.kind.name.lower().replace('_', ' ')}."}
+    rule = {
+        "id": _doubt_name(doubt),
+        "name": doubt.kind.name.lower(),
+        "help": {"text": doubt.remedy},
+    }
+    return rule | {"shortDescription": text, "fullDescription": text}
+
+
+def _doubt(doubt: Omission, rule: int) -> Json:
+    fingerprint = hashlib.sha256(str(doubt).encode()).hexdigest()
+    return {
+        "ruleId": _doubt_name(doubt),
+        "ruleIndex": rule,
+        "level": "warning",
+        "message": {"text": f"doubt: {doubt}; {doubt.remedy}"},
+        "locations": [_location(doubt.place or SourceLine(".", 1))],
+        "partialFingerprints": _fingerprints(fingerprint),
+    }
+
+
+def _fingerprints(fingerprint: str) -> Json:
+    # GitHub reads the second only.
+    return {"quorate/v1": fingerprint, "primaryLocationLineHash": fingerprint}
 
 
 def _notification(finding: ReportedFinding) -> Json:

@@ -18,9 +18,10 @@ from ..cli.catalog.registry import Model, from_manifest, manifests
 from ..cli.catalog.settings import settle
 from ..cli.running.check import run
 from ..cli.running.engines import Limits
-from ..cli.terminal.status import Status, outcome, quit_with, tell
+from ..cli.terminal.status import outcome, quit_with, tell
 from ..support.errors import UsageError
 from ..support.plurals import counted
+from ..support.results import Status
 from ..traces import itf
 from ..traces.trace import Outcome, Trace
 

@@ -18,9 +18,11 @@ from ..cli.commands import replay
 from ..cli.running.check import run
 from ..cli.running.engines import Limits
 from ..cli.running.instances import CORRECT
-from ..cli.running.present import present
+from ..cli.running.present import check_details, check_result
 from ..cli.running.results import CheckReport
-from ..cli.terminal.status import Status, outcome, quit_with, tell
+from ..cli.terminal.screen import present
+from ..cli.terminal.status import outcome, quit_with, tell
+from ..support.results import Status
 
 HOLD = (
     "two-phase-commit",
@@ -64,7 +66,7 @@ def _flaw(name: str, instance: str, folder: Path) -> Status:
     flaws = model.instance(instance).flaws
     tell(f"{name} with a flaw switched on, {', '.join(model.flaws[flaw] for flaw in flaws)}:\n")
     report = _checked(model, instance, folder)
-    present(report, sys.stdout)
+    present(check_result(report), check_details)
     entry = report.settings.entry
     if entry is None or entry.implementation is None or surprises(entry, report.result):
         return Status.VIOLATED
@@ -74,7 +76,7 @@ def _flaw(name: str, instance: str, folder: Path) -> Status:
     tell("\nand on the code as it should be, which takes another step:\n")
     correct = replay.replay_all([path], against=f"{entry.implementation}{CORRECT}", json=None)
     _where(report, path, entry.implementation)
-    as_it_should = flawed is Status.HOLDS and correct is Status.VIOLATED
+    as_it_should = flawed.status is Status.HOLDS and correct.status is Status.VIOLATED
     return Status.HOLDS if as_it_should else Status.VIOLATED
 
 

@@ -18,9 +18,10 @@ from ..cli.catalog.manifest import InstanceEntry, Manifest
 from ..cli.catalog.registry import Model, from_manifest, manifests
 from ..cli.running.instances import CORRECT
 from ..cli.running.replay import load, run
-from ..cli.terminal.status import Status, outcome, quit_with
+from ..cli.terminal.status import outcome, quit_with
 from ..support.installation import ROOT
 from ..support.plurals import counted
+from ..support.results import Status
 from ..traces.itf.document import read_document
 from ..traces.trace import OF_RUNS, Outcome
 

@@ -19,9 +19,10 @@ from ..checkers.specs.mutation.sites import MutationSite
 from ..cli.catalog.registry import find, manifests
 from ..cli.catalog.survivors import reasons, score
 from ..cli.judging.code_mutation import together
-from ..cli.terminal.status import Status, outcome, quit_with
+from ..cli.terminal.status import outcome, quit_with
 from ..support.errors import UsageError
 from ..support.installation import ROOT
+from ..support.results import Status
 
 DOCUMENT = ROOT / "benchmarks" / "mutation.md"
 

@@ -15,10 +15,11 @@ from ..cli.catalog.built_in import CORPUS
 from ..cli.catalog.manifest import DefectEntry, Manifest
 from ..cli.catalog.registry import from_manifest, manifests
 from ..cli.judging.scripted_runs import follow
-from ..cli.terminal.status import Status, outcome, quit_with
+from ..cli.terminal.status import outcome, quit_with
 from ..support.files import write_whole
 from ..support.installation import ROOT
 from ..support.plurals import counted
+from ..support.results import Status
 from ..traces import itf
 from ..traces.itf.document import read_document
 

@@ -52,6 +52,7 @@ def _answer(
     # Processes that only compile import the explorer's package, and need none of these.
     from ...language.retries import with_capacity
     from ...support.memory import peak_memory
+    from ...support.omissions import OmissionKind
     from ..result import CheckResult, PropertyVerdict, Verdict
 
     assert instance.compiled, "an outline has no bodies, so every claim would hold"
@@ -64,8 +65,8 @@ def _answer(
         if any(one.kind == "bounds" and one.trace is None for one in result.violations):
             instance.evaluator().initial_states()  # no trace has shown that the trap is real
         if instance.difference:
-            note = f"the spec under CPython, where {instance.difference} differs (--engine python)"
-            return replace(result, not_checked=(*result.not_checked, note))
+            note = f"not confirmed by CPython, where {instance.difference} differs"
+            return result.omitting(OmissionKind.UNCONFIRMED.of(note))
         return result
 
     begun, attempts = time.perf_counter(), itertools.count()

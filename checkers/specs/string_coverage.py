@@ -10,13 +10,14 @@ from ...language.instance import Instance
 from ...language.ir.analysis.guard_values import candidates_of
 from ...language.ir.capacity import parts
 from ...language.ir.types import is_string
+from ...support.omissions import Omission, OmissionKind
 
 _LISTED = 6
 """Strings that a note lists, at most."""
 
 
-def untried_strings(instance: Instance) -> Iterator[str]:
-    """A note for `not checked`, if no guard gives the values of such a parameter."""
+def untried_strings(instance: Instance) -> Iterator[Omission]:
+    """A doubt for each such parameter whose values no guard gives."""
     if (shape := instance.shape) is None:
         return
     hints = {one.name: one.function.__annotations__ for one in shape.methods}
@@ -33,4 +34,5 @@ def untried_strings(instance: Instance) -> Iterator[str]:
         names = sorted(named_strings(shape.spec))
         more = f" and {len(names) - _LISTED} more" if len(names) > _LISTED else ""
         listed = ", ".join(map(repr, names[:_LISTED]))
-        yield f"strings other than {listed}{more} in {', '.join(free)}"
+        untried = f"strings other than {listed}{more} were not tried"
+        yield from (OmissionKind.UNTRIED_VALUE.of(place, untried) for place in free)

@@ -13,27 +13,31 @@ from __future__ import annotations
 import functools
 import hashlib
 import importlib.metadata
-import json
+import pickle
 import platform
 import sys
 from collections.abc import Mapping
-from dataclasses import asdict, dataclass, fields, replace
+from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Any
+from typing import TypeVar
 
-from ...checkers.result import NOT_ASKED_FOR, CheckResult, PropertyVerdict, SecondOpinion, Verdict
+from ...checkers.result import CheckResult, Verdict
+from ...checkers.specs.assertions import TRAP_KINDS
 from ...checkers.specs.explorer.jit.cache import cache_directory, read, write
 from ...checkers.specs.explorer.queries.structure import Meaning
+from ...reports.summaries import CheckSummary, RunInputs
 from ...support.files import write_whole
 from ...support.installation import ROOT, TOOL_PACKAGES
+from ...support.omissions import OmissionKind
 from ..catalog.manifest import InstanceEntry
 from ..catalog.registry import Model
 from ..catalog.settings import Settings, full
 from ..running.engines import Limits
 from ..running.opinions import budget
-from ..running.result_json import about, document, remembered
-from ..running.results import CheckReport, command_line
+from ..running.results import CheckReport, command_line, inputs_of, omissions_of
 from .digests import identity
+
+T = TypeVar("T")
 
 
 @functools.cache
@@ -75,21 +79,35 @@ class Question:
         parameters = sorted(full(self.model, settings.parameters).items())
         return _key("meaning", source, parameters, settings.flaws, settings.properties)
 
-    def surroundings(self) -> dict[str, Any]:
-        """The facts about the model that appear in a counterexample and its notes."""
+    def inputs(self) -> RunInputs:
+        """The inputs of the check, as its summary has them."""
         parameters = full(self.model, self.settings.parameters)
         command = command_line(self.model, self.settings, parameters, self.limits)
-        known = about(self.model, self.settings, parameters, self.limits, command)
-        return {**known, "flaws of": list(self.model.flaws), "of": list(self.model.properties)}
+        inputs = inputs_of(self.model, self.settings, parameters, command)
+        return replace(inputs, workers=self.limits.workers)
+
+    def surroundings(self) -> object:
+        """The facts about the model that appear in a counterexample and its notes."""
+        return self.inputs(), list(self.model.flaws), list(self.model.properties)
 
 
 @dataclass(frozen=True)
 class Known:
-    """A check's JSON object and counterexample files; `earlier` is True if it was cached."""
+    """A check and its counterexample files; `earlier` is True if it was cached."""
 
-    document: Mapping[str, Any]
+    check: CheckSummary
     traces: Mapping[str, Path]
     earlier: bool = False
+
+
+@dataclass(frozen=True)
+class _CachedCheck:
+    """A check, the inputs that it displays, and the name and text of each counterexample file."""
+
+    check: CheckSummary
+    meaning: Meaning
+    surroundings: object
+    traces: Mapping[str, tuple[str, str]]
 
 
 def source_of(model: Model) -> str | None:
@@ -111,54 +129,40 @@ def code_key(model: Model, implementation: str, *asked: object) -> str | None:
 
 def meaning_of_source(question: Question, source: str | None) -> Meaning | None:
     """The cached meaning of these sources, if they were translated before."""
-    entry = None if source is None else kept(question.source_key(source))
-    return None if entry is None else Meaning(**entry)
+    return None if source is None else kept(question.source_key(source), Meaning)
 
 
 def recall(question: Question, meaning: Meaning, trace_dir: Path) -> Known | None:
     """Return a cached verdict that is still valid, and restore its counterexample files."""
-    entry = kept(question.key(meaning))
+    entry = kept(question.key(meaning), _CachedCheck)
     if entry is None:
         return None
-    found = entry["document"]
-    if found["unreduced"] and (entry["names"], entry["places"]) != (meaning.names, meaning.places):
+    result = entry.check.result
+    shows_places = result.unreduced or any(one.kind in TRAP_KINDS for one in entry.check.violations)
+    holds = result.verdict is Verdict.HOLDS
+    shows_names = shows_places or result.proposed_bounds or result.assumed or not holds
+    if shows_names and entry.meaning.names != meaning.names:
         return None
-    if (found.get("proposed_bounds") or found["assumed"]) and entry["names"] != meaning.names:
+    if shows_places and entry.meaning.places != meaning.places:
         return None
-    if found["verdict"] == Verdict.HOLDS.value:
-        result = _result(question, found, entry["notes"])
-        return Known(
-            remembered(question.model, question.settings, question.limits, result), {}, earlier=True
-        )
-    trapped = any(one["kind"] in ("bounds", "assertion") for one in found["violations"])
-    same_places = entry["places"] == meaning.places or not trapped
-    if entry["names"] != meaning.names or not same_places:
+    if holds:
+        return Known(_for_present_model(question, result), {}, earlier=True)
+    if entry.surroundings != question.surroundings():
         return None
-    if entry["surroundings"] != question.surroundings():
-        return None
-    traces = {name: trace_dir / file for name, (file, _) in entry["traces"].items()}
+    traces = {name: trace_dir / file for name, (file, _) in entry.traces.items()}
     try:
         trace_dir.mkdir(parents=True, exist_ok=True)
-        for name, (_, text) in entry["traces"].items():
+        for name, (_, text) in entry.traces.items():
             write_whole(traces[name], text)
     except OSError:
         return None  # the search says what is wrong with the folder
-    for violation in found["violations"]:
-        violation["trace"] = str(traces[violation["property"]]) if violation["trace"] else None
-    return Known(found, traces, earlier=True)
+    return Known(entry.check.saved_in(traces), traces, earlier=True)
 
 
 def keep(question: Question, meaning: Meaning, report: CheckReport) -> None:
     """Cache an expected result."""
     traces = {n: (p.name, p.read_text(encoding="utf-8")) for n, p in report.saved.items()}
-    entry = {
-        "document": document(report),
-        "notes": report.result.not_checked,
-        "names": meaning.names,
-        "places": meaning.places,
-        "surroundings": question.surroundings(),
-        "traces": traces,
-    }
+    entry = _CachedCheck(report.summary(), meaning, question.surroundings(), traces)
     keep_answer(question.key(meaning), entry)
 
 
@@ -168,35 +172,26 @@ def keep_meaning(question: Question, meaning: Meaning, source: str | None) -> No
     Locations are left out, since the sources may move to another folder.
     """
     if source is not None and source == source_of(question.model):
-        keep_answer(question.source_key(source), asdict(replace(meaning, places="")))
+        keep_answer(question.source_key(source), replace(meaning, places=""))
 
 
-def _result(question: Question, found: Mapping[str, Any], notes: list[str]) -> CheckResult:
-    """Rebuild a cached `holds` result, with notes that reflect the current properties."""
-    asked = question.settings.properties
-    left = [n for n in question.model.properties if asked is not None and n not in asked]
-    now = [f"{NOT_ASKED_FOR}{', '.join(left)}"] if left else []
-    now += [note for note in notes if not note.startswith(NOT_ASKED_FOR)]
-    names = {field.name for field in fields(CheckResult)}
-    told = {
-        **{name: value for name, value in found.items() if name in names},
-        "verdict": Verdict.HOLDS,
-        "reason": "",
-        "properties": {n: PropertyVerdict(verdict) for n, verdict in found["properties"].items()},
-        "violations": (),
-        "second_opinion": _opinion(found["second_opinion"]),
-        "not_checked": tuple(now),
-    }
-    return CheckResult(**told)
+def _for_present_model(question: Question, result: CheckResult) -> CheckSummary:
+    """Summarise a cached `holds`, with the omissions of the model as it is now."""
+    model, asked, unasked = (
+        question.model,
+        question.settings.properties,
+        OmissionKind.UNASKED_PROPERTY,
+    )
+    left = unasked.each(n for n in model.properties if asked is not None and n not in asked)
+    own = (one for one in result.omissions if one.kind is not unasked)
+    result, inputs = replace(result, omissions=(*left, *own)), question.inputs()
+    return CheckSummary(
+        inputs, result, omissions_of(model, question.settings, inputs.parameters, result)
+    )
 
 
-def _opinion(found: Mapping[str, Any] | None) -> SecondOpinion | None:
-    return (
-        found and SecondOpinion(**{one.name: found[one.name] for one in fields(SecondOpinion)})
-    ) or None
-
-
-# Entries: the key and a digest of the content, then the content
+# Entries: the key and a digest of the content, then the content. It is pickled, since the key
+# covers the sources of its classes, and the folder is trusted with machine code already.
 
 
 def _key(*facts: object) -> str:
@@ -204,21 +199,19 @@ def _key(*facts: object) -> str:
 
 
 def _path(key: str) -> Path:
-    return cache_directory() / f"{key[:40]}.json"
+    return cache_directory() / f"{key[:40]}.verdict"
 
 
-def kept(key: str) -> dict[str, Any] | None:
+def kept(key: str, kind: type[T]) -> T | None:
     """Read a cache entry; None if it is missing or damaged."""
     head, _, body = (read(_path(key)) or b"").partition(b"\n")
-    if head != _head(key, body):
-        return None
-    entry: dict[str, Any] = json.loads(body)
-    return entry
+    entry = pickle.loads(body) if head == _head(key, body) else None
+    return entry if isinstance(entry, kind) else None
 
 
-def keep_answer(key: str, answer: Mapping[str, Any]) -> None:
-    """Write JSON data to the cache."""
-    body = json.dumps(answer).encode()
+def keep_answer(key: str, answer: object) -> None:
+    """Write an entry to the cache."""
+    body = pickle.dumps(answer)
     write(_path(key), _head(key, body) + b"\n" + body)
 
 

@@ -11,6 +11,7 @@ from typing import Annotated, Any
 from ...checkers.result import INTERRUPTED
 from ...harness.replay import SPEC
 from ...support.errors import UsageError
+from ...support.results import Status
 from ...support.suggestions import unknown
 from ...traces.formatting import step_text
 from ...traces.trace import Outcome
@@ -20,7 +21,7 @@ from ..terminal.options import JsonOption, TracedOption, path_argument, text_opt
 from ..terminal.outputs import JsonOutput
 from ..terminal.progress import Progress
 from ..terminal.screen import show, verdict
-from ..terminal.status import Status, guarded, say
+from ..terminal.status import guarded, say
 
 _UNDECIDED = (Outcome.ADAPTER_ERROR, Outcome.INCONCLUSIVE, Outcome.RAISED)
 _VERDICTS = {

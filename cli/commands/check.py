@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import sys
-from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Annotated, Any
@@ -11,13 +9,15 @@ from typing import Annotated, Any
 import typer
 
 from ...checkers.result import INTERRUPTED
+from ...reports.json_objects import check_json
+from ...reports.summaries import CheckSummary, RunInputs
+from ...support.results import CommandResult
 from ..catalog.layers import counterpart, select
-from ..catalog.registry import Model, find
-from ..catalog.settings import Settings
+from ..catalog.registry import find
 from ..running.check import run
-from ..running.engines import EXPLORE, Limits, require_options
-from ..running.result_json import document, unanswered
-from ..running.results import status_of
+from ..running.engines import Limits, require_options
+from ..running.present import check_details, check_result
+from ..running.results import CheckReport
 from ..running.saving import say_unsaved
 from ..terminal.options import (
     ClusterOption,
@@ -38,7 +38,8 @@ from ..terminal.options import (
     text_option,
 )
 from ..terminal.outputs import JsonOutput, require_trace_dir
-from ..terminal.status import Status, guarded
+from ..terminal.screen import publish
+from ..terminal.status import guarded
 
 _ENGINE_HELP = (
     "explore: every reachable state. python: the same, under CPython alone. "
@@ -73,7 +74,10 @@ ActorsOption = Annotated[
 
 
 def _on_interrupt(model: str, instance: str | None, flaw: list[str] | None, **given: Any) -> None:
-    interrupted(model, instance, flaw or (), given["workers"] or 1, given["json"], given["engine"])
+    """Write the JSON object, with the model as typed: it may not have been resolved yet."""
+    inputs = RunInputs(model, instance, {}, tuple(flaw or ()), given["workers"] or 1)
+    summary = CheckSummary.unanswered(inputs, given["engine"], INTERRUPTED)
+    JsonOutput(given["json"]).write(check_json(summary), summary.omissions)
 
 
 @guarded(interrupted=_on_interrupt, doing="checking the model")
@@ -115,7 +119,7 @@ def command(
     confirm: ConfirmOption = None,
     trace_dir: TraceDirOption = None,
     json: JsonOption = None,
-) -> Status:
+) -> CommandResult[CheckReport]:
     """Check the properties of a model on a bounded instance."""
     named = find(model)
     found, settings = select(named, instance, set_, flaw, property_, symmetry=symmetry, shown=True)
@@ -127,50 +131,12 @@ def command(
     limits = replace(
         limits, checkpoint=checkpoint, checkpoint_every=checkpoint_every, resume=resume
     )
-    return check(found, settings, engine=engine, limits=limits, trace_dir=trace_dir, json=json)
-
-
-def check(
-    model: Model,
-    settings: Settings,
-    *,
-    engine: str = "explore",
-    limits: Limits,
-    trace_dir: Path | None,
-    json: str | None,
-) -> Status:
-    """Check, print, save. Raises UsageError, SpecErrors before anything is written."""
     require_options(engine, settings, limits)
     output = JsonOutput(json)
     require_trace_dir(trace_dir)
     report = run(
-        model,
-        settings,
-        engine=engine,
-        limits=limits,
-        trace_dir=trace_dir,
-        quiet=output.on_stdout,
+        found, settings, engine=engine, limits=limits, trace_dir=trace_dir, quiet=output.on_stdout
     )
-    if not output.on_stdout:
-        from ..running.present import present
-
-        present(report, sys.stdout)
-    output.write(document(report))
+    result = publish(check_result(report), output, check_details, CheckReport.document)
     say_unsaved(report.unsaved, trace_dir)
-    return status_of(report.result)
-
-
-def interrupted(
-    model: str,
-    instance: str | None,
-    flaws: Sequence[str],
-    workers: int,
-    json: str | None,
-    engine: str = EXPLORE,
-) -> None:
-    """Write the JSON object of a check that was interrupted outside its search.
-
-    `model` and `flaws` are as typed, because they may not have been resolved yet.
-    """
-    about = {"model": model, "instance": instance, "flaws": list(flaws), "workers": workers}
-    JsonOutput(json).write(unanswered(about, INTERRUPTED, engine))
+    return result

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import re
 import sys
 import time
 from collections.abc import Iterator, Sequence
@@ -15,7 +14,8 @@ from typing import IO, Annotated, Any
 from rich.text import Text
 
 from ...reports.annotations import in_github, without_commands, workflow_commands
-from ...reports.findings import findings
+from ...reports.doubts import omissions_of
+from ...reports.findings import ReportedFinding, findings
 from ...reports.implementations import implementations, instances
 from ...reports.judged import Judged, Standing
 from ...reports.junit import junit
@@ -23,16 +23,13 @@ from ...reports.markdown import headline, markdown
 from ...reports.sarif import sarif
 from ...support.errors import UsageError
 from ...support.plurals import counted
-from ...support.processes import Pool
-from ...support.suggestions import brief
+from ...support.results import CommandResult, Status, gravest
 from ...traces.display.diagram import sketch
 from ...traces.display.render import trace_lines
 from ..catalog.configuration import Configuration, changed, manifests_of, read_configuration
 from ..catalog.manifest import Manifest
-from ..judging.implementations import CodeCase, code_cases
-from ..judging.parallel import AnyCase, Budget, judge_all
-from ..judging.specs import Case, cases_of, unreadable
-from ..running.saving import say_unsaved
+from ..judging.project import Part, judge_cases, judge_implementations
+from ..judging.specs import cases_of, unreadable
 from ..running.spreading import pool_for_manifests, require_one_of
 from ..terminal.detail import is_verbose
 from ..terminal.options import (
@@ -45,19 +42,10 @@ from ..terminal.options import (
     output_option,
     text_option,
 )
-from ..terminal.outputs import DEFAULT_TRACE_DIR, JsonOutput, Output, require_writable, warned
-from ..terminal.progress import Progress
+from ..terminal.outputs import JsonOutput, Output
 from ..terminal.screen import Part as Piece
-from ..terminal.screen import more, show, to_copy, verdict, window
-from ..terminal.status import Status, gravest, guarded, say, unread
-
-STATUS_OF = {
-    Standing.EXPECTED: Status.HOLDS,
-    Standing.SURPRISING: Status.VIOLATED,
-    Standing.INCONCLUSIVE: Status.INCONCLUSIVE,
-    Standing.FAILED: Status.USAGE,
-}
-
+from ..terminal.screen import more, present, to_copy, window
+from ..terminal.status import guarded, say, unread
 
 _MODELS = 12
 """Models that are listed although nothing is wrong with them."""
@@ -103,34 +91,18 @@ class _Writers:
             if files.count(file) > 1:
                 raise UsageError(f"two of the results cannot go to {file}: name a file for each")
 
-    def write(self, judged: Sequence[Judged], status: Status) -> None:
+    def write(self, result: CommandResult[Sequence[Judged]]) -> None:
         """Write every output. An internal error in one is raised after the others are written."""
         faults = []
         for output, text in self._texts:
             if output.wanted:
                 try:
-                    output.write_text(text(judged))
+                    output.write_text(text(result.evidence))
                 except Exception as fault:  # noqa: BLE001 - raised below
                     faults.append(fault)
-        self._json.write(_document(judged, status))
+        self._json.write(_document(result.evidence, result.status), result.omissions)
         if faults:
             raise faults[0]
-
-
-@dataclass(frozen=True)
-class Part:
-    """A shard of the instances: the `number`-th of `of`."""
-
-    number: int = 1
-    of: int = 1
-
-    @classmethod
-    def named(cls, text: str) -> Part:
-        """Parse `K/N`. Raises UsageError."""
-        found = re.fullmatch(r"([0-9]{1,6})/([0-9]{1,6})", text)
-        if found is None or not 1 <= int(found[1]) <= int(found[2]):
-            raise UsageError(f"--part {brief(text)}: write K/N, the K-th of N parts (1/4 to 4/4)")
-        return cls(int(found[1]), int(found[2]))
 
 
 @guarded(doing="checking instances")
@@ -145,7 +117,7 @@ def command(
     sarif: Annotated[str | None, output_option("Write SARIF.")] = None,
     markdown: Annotated[str | None, output_option("Write a Markdown summary.")] = None,
     json: JsonOption = None,
-) -> Status:
+) -> CommandResult[Sequence[Judged]]:
     """Check a project's instances and implementations against the expectations in its manifests."""
     require_one_of(cluster, workers_given=workers is not None)
     configuration, folder = read_configuration(config)
@@ -162,7 +134,7 @@ def ci(
     cache: bool = True,
     part: Part = Part(),
     cluster: str | None = None,
-) -> Status:
+) -> CommandResult[Sequence[Judged]]:
     """Judge, print, write. Raises UsageError before anything is judged."""
     writers = _Writers(asked)
     known = list(manifests_of(configuration, folder))
@@ -191,131 +163,37 @@ def ci(
             began=began,
             cluster=pool,
         )
-    status = gravest([STATUS_OF[one.standing] for one in judged])
+    result = _result(judged, time.perf_counter() - began)
     if not writers.on_stdout:
         with unread(), without_commands(sys.stdout):
-            show(_parts(judged, status, time.perf_counter() - began))
+            present(result, partial(_details, result.covered))
     _tell_github(judged, sys.stderr if writers.on_stdout else sys.stdout)
-    writers.write(judged, status)
-    return status
+    writers.write(result)
+    return result
 
 
-def judge_cases(
-    cases: Sequence[Case],
-    configuration: Configuration,
-    *,
-    cache: bool = True,
-    quiet: bool = False,
-    cluster: Pool | None = None,
-) -> list[Judged]:
-    """Judge the cases and return them in order. An interrupt leaves the rest inconclusive.
-
-    Raises UsageError if the configured trace folder cannot be a folder.
-    """
-    traces = Path(configuration.trace_dir)
-    if traces != DEFAULT_TRACE_DIR:
-        with warned():
-            require_writable(traces, f"[tool.quorate] trace_dir = {str(traces)!r}", create=True)
-    budget = Budget(
-        total=configuration.total_time or None,
-        seconds=configuration.time_limit or None,
-        max_states=configuration.max_states,
-    )
-    return _judged(cases, configuration, budget, cache=cache, quiet=quiet, cluster=cluster)
+def _sorted_findings(judged: Sequence[Judged]) -> list[ReportedFinding]:
+    return sorted(findings(judged), key=lambda one: (one.open, not one.judged.problem))
 
 
-def judge_implementations(
-    manifests: Sequence[Manifest],
-    judged: Sequence[Judged],
-    configuration: Configuration,
-    *,
-    cache: bool = True,
-    quiet: bool = False,
-    part: Part = Part(),
-    began: float | None = None,
-    cluster: Pool | None = None,
-) -> list[Judged]:
-    """Test each implementation for conformance and replay the counterexamples in `judged` on it.
-
-    `began` is the start of the whole run, for `total_time`. A failure or divergence is reported
-    once per implementation, not once per counterexample.
-    """
-    cases = code_cases(manifests, judged, slow=configuration.slow)
-    driven = [case for case in cases if case.trace is None]
-    elsewhere = [case for case in driven if case not in driven[part.number - 1 :: part.of]]
-    cases = [case for case in cases if case not in elsewhere]
-    total: float | None = configuration.total_time or None
-    if total is not None and began is not None:
-        total = max(0.0, began + total - time.perf_counter())
-    budget = Budget(total, configuration.code_time or None, configuration.max_states or _MOST)
-    if any(one.document.get("reason") == _INTERRUPTED for one in judged):
-        return [case.unanswered(_INTERRUPTED) for case in cases]
-    found: dict[tuple[str, str, str], Judged] = {}
-    answers = _judged(cases, configuration, budget, cache=cache, quiet=quiet, cluster=cluster)
-    differ = {(a.model, a.implementation) for a in answers if _verdict(a) == "diverged"}
-    for one in answers:
-        if _verdict(one) == "differs" and (one.model, one.implementation) in differ:
-            continue
-        about = "" if one.problem else f"{one.engine} {one.instance}"
-        found.setdefault((one.model, one.implementation, about), one)
-    return list(found.values())
-
-
-def _verdict(judged: Judged) -> object:
-    return judged.document.get("verdict")
-
-
-_INTERRUPTED = "interrupted"
-_MOST = 100_000
-"""Default state limit for a conformance graph; larger ones take too long to drive."""
-
-
-def _judged(
-    cases: Sequence[AnyCase],
-    configuration: Configuration,
-    budget: Budget,
-    *,
-    cache: bool,
-    quiet: bool,
-    cluster: Pool | None,
-) -> list[Judged]:
-    found: dict[tuple[str, ...], Judged] = {}
-    with Progress(quiet=quiet) as progress:
-        try:
-            for one in judge_all(
-                cases,
-                budget=budget,
-                workers=configuration.workers or os.cpu_count() or 1,
-                trace_dir=Path(configuration.trace_dir),
-                cache=cache,
-                cluster=cluster,
-            ):
-                found[one.model, one.instance, one.engine, one.implementation] = one
-                progress.say(f"{len(found)} of {len(cases)}: {one.model}/{one.instance}")
-        except KeyboardInterrupt:
-            say("interrupted: inconclusive")
-    for problem in dict.fromkeys(one.unsaved for one in found.values()):
-        say_unsaved(problem, Path(configuration.trace_dir))
-    return [found.get(_key(case)) or case.unanswered(_INTERRUPTED) for case in cases]
-
-
-def _key(case: AnyCase) -> tuple[str, ...]:
-    code = case.code.name if isinstance(case, CodeCase) else ""
-    return case.manifest.name, case.entry.name, case.engine, code
-
-
-def _parts(judged: Sequence[Judged], status: Status, seconds: float) -> Iterator[Piece]:
-    """The verdict, the findings with one counterexample, and a line for each model."""
-    found = sorted(findings(judged), key=lambda one: (one.open, not one.judged.problem))
-    if found:
+def _result(judged: Sequence[Judged], seconds: float) -> CommandResult[Sequence[Judged]]:
+    """The result of the whole project. Its reason is the first finding, if there is one."""
+    covered = f"{headline(judged)}, {seconds:.1f} s"
+    word, reason = "passed", covered
+    if found := _sorted_findings(judged):
         others = f"; and {counted(len(found) - 1, 'more finding')}" * (len(found) > 1)
-        first = found[0].text.partition("\n")[0].removeprefix("inconclusive: ")
-        word = "inconclusive" if found[0].open else "failed"
+        first = found[0].judged.reason if found[0].open else found[0].text
+        first = first.partition("\n")[0]
         where = found[0].title.removesuffix(f": {found[0].about}" * (found[0].about in first))
-        yield verdict(word, status, f"{where}: {first}{others}")
-        yield f"{headline(judged)}, {seconds:.1f} s"
-    else:
-        yield verdict("passed", status, f"{headline(judged)}, {seconds:.1f} s")
+        word, reason = "inconclusive" if found[0].open else "failed", f"{where}: {first}{others}"
+    status = gravest([one.standing.status for one in judged])
+    return CommandResult(status, word, reason, judged, covered, omissions_of(judged))
+
+
+def _details(covered: str, judged: Sequence[Judged]) -> Iterator[Piece]:
+    """A line for each model, and the findings with one counterexample."""
+    found = _sorted_findings(judged)
+    yield from [covered] * bool(found)
     yield from _models(judged)
     drawn = False
     for finding in found:
@@ -382,7 +260,7 @@ def _document(judged: Sequence[Judged], status: Status) -> dict[str, Any]:
                 "surprises": list(one.surprises),
                 "problem": one.problem or None,
                 "cached": one.cached,
-                "result": dict(one.document) or None,
+                "result": one.document or None,
             }
             for one in instances(judged)
         ],
@@ -398,7 +276,7 @@ def _document(judged: Sequence[Judged], status: Status) -> dict[str, Any]:
                 "readings": [reading.text for reading in one.readings],
                 "problem": one.problem or None,
                 "cached": one.cached,
-                "result": dict(one.document) or None,
+                "result": one.document or None,
             }
             for one in judged
             if one.implementation

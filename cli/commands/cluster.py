@@ -14,14 +14,10 @@ from ...runtime.node.cluster import LocalCluster, LocalNode
 from ...runtime.node.config import USUAL_TIMEOUT
 from ...support.errors import UsageError
 from ...support.limits import Deadline
-from ..running.serving import (
-    ProtocolArgument,
-    SettingOption,
-    TimeoutOption,
-    needing_the_runtime,
-)
+from ...support.results import Status
+from ..running.serving import ProtocolArgument, SettingOption, TimeoutOption, needing_the_runtime
 from ..terminal.options import FlawOption, int_option, path_option, seconds_option
-from ..terminal.status import Status, guarded, say, tell
+from ..terminal.status import guarded, say, tell
 
 _HIDDEN = ("node", "ready", "peers", "connections", "open_requests", "log_bytes", "store_bytes")
 _STARTING = 3.0  # seconds for which the states of a starting cluster are no news

@@ -3,17 +3,16 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from pathlib import Path
 from typing import Annotated, Any
 
 import typer
 
+from ...support.results import CommandResult
 from ..catalog.layers import counterpart, select
 from ..catalog.manifest import ImplementationEntry
 from ..catalog.registry import Model, find
-from ..catalog.settings import Settings
-from ..running.conform import Asked, document, run, status_of
-from ..running.divergences import present
+from ..running.conform import Asked, ConformanceReport, run
+from ..running.divergences import conformance_details, conformance_result
 from ..running.instances import CORRECT
 from ..running.saving import say_unsaved
 from ..terminal.options import (
@@ -31,7 +30,8 @@ from ..terminal.options import (
     text_option,
 )
 from ..terminal.outputs import JsonOutput, require_trace_dir
-from ..terminal.status import Status, guarded
+from ..terminal.screen import publish
+from ..terminal.status import guarded
 
 _AGAINST_HELP = f"{AGAINST_HELP} Default: the only one."
 _COVER_HELP = "edges: every transition. actions: every action once. paths: every pair of steps."
@@ -58,7 +58,7 @@ def command(
     time_limit: TimeLimitOption = None,
     trace_dir: TraceDirOption = None,
     json: JsonOption = None,
-) -> Status:
+) -> CommandResult[ConformanceReport]:
     """Make an implementation take a model's steps, and compare the states after each."""
     named = find(model)
     against = against or named.only_implementation()
@@ -70,21 +70,13 @@ def command(
     asked = Asked(
         against, cover, beyond, workers, max_states, time_limit, by_itself, schedules, seed
     )
-    return conform(found, settings, asked, trace_dir=trace_dir, json=json)
-
-
-def conform(
-    model: Model, settings: Settings, asked: Asked, *, trace_dir: Path | None, json: str | None
-) -> Status:
-    """Drive, print, save. Raises UsageError, SpecErrors before anything is written."""
     output = JsonOutput(json)
     require_trace_dir(trace_dir)
-    report, problem = run(model, settings, asked, trace_dir, quiet=output.on_stdout)
-    if not output.on_stdout:
-        present(report)
-    output.write(document(report))
+    report, problem = run(found, settings, asked, trace_dir, quiet=output.on_stdout)
+    result = conformance_result(report)
+    publish(result, output, conformance_details, ConformanceReport.document)
     say_unsaved(problem, trace_dir, "traces")
-    return status_of(report.result)
+    return result
 
 
 def small_instance(model: Model, against: str) -> str | None:

@@ -10,6 +10,7 @@ from typing import Annotated
 import typer
 
 from ...support.errors import UsageError
+from ...support.results import Status
 from ..exploring.questions import Options, Question
 from ..terminal.options import (
     MODEL_HELP,
@@ -21,7 +22,7 @@ from ..terminal.options import (
     seconds_option,
 )
 from ..terminal.outputs import DEFAULT_TRACE_DIR
-from ..terminal.status import Status, guarded, say, tell
+from ..terminal.status import guarded, say, tell
 
 SECONDS = 20.0
 

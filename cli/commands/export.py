@@ -21,6 +21,7 @@ from ...language.tla.module import TlaModule, TlcChecks, write_module
 from ...support.errors import UsageError
 from ...support.escaping import plain
 from ...support.files import write_whole
+from ...support.results import Status
 from ...traces.display.mermaid import mermaid
 from ...traces.interchange.shiviz import shiviz
 from ...traces.interchange.tlc import tlc_json
@@ -45,7 +46,7 @@ from ..terminal.options import (
     text_option,
 )
 from ..terminal.outputs import Output, require_writable
-from ..terminal.status import Status, guarded, say, unread
+from ..terminal.status import guarded, say, unread
 
 TLA = "tla"
 OF_TRACES = ("mermaid", "shiviz", "tlc")

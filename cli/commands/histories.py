@@ -18,6 +18,7 @@ from ...checkers.code.histories.models import MODELS, SequentialModel
 from ...checkers.result import Verdict
 from ...support.errors import UsageError
 from ...support.plurals import counted
+from ...support.results import Status, gravest
 from ...support.suggestions import unknown
 from ...traces.display.fitting import Line
 from ..terminal.detail import is_verbose
@@ -33,7 +34,7 @@ from ..terminal.options import (
 )
 from ..terminal.outputs import JsonOutput, Output, stdout_is_ours
 from ..terminal.screen import more, show, verdict, window
-from ..terminal.status import Status, gravest, guarded, say
+from ..terminal.status import guarded, say
 
 EPILOG = (
     "Exit status: 0 linearizable, 1 not, 2 wrong input, 3 not decided. "

@@ -10,6 +10,7 @@ from typing import Annotated
 from ...language.retries import with_capacity
 from ...support.errors import UsageError
 from ...support.plurals import counted
+from ...support.results import Status
 from ...traces import itf
 from ...traces.display.fitting import Line
 from ...traces.interchange.matching import broken_earlier, match_trace
@@ -33,7 +34,7 @@ from ..terminal.options import (
 )
 from ..terminal.outputs import DEFAULT_TRACE_DIR, Output, require_writable
 from ..terminal.screen import show, to_copy
-from ..terminal.status import Status, guarded
+from ..terminal.status import guarded
 
 
 @guarded(doing="importing")

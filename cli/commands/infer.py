@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Annotated, Any
 from ...language.ir.nodes import PropertyKind
 from ...support.errors import UsageError
 from ...support.files import read_text, write_whole
+from ...support.results import CommandResult
 from ...traces.trace import Setting
 from ..catalog.layers import select
 from ..catalog.registry import Model, find
@@ -18,9 +19,8 @@ from ..catalog.settings import Settings, instance_options
 from ..running.engines import Limits
 from ..running.instances import build
 from ..running.opinions import require_same
-from ..running.present import parts_of
-from ..running.result_json import document
-from ..running.results import CheckReport, finished, status_of
+from ..running.present import check_details, check_result
+from ..running.results import CheckReport, finished
 from ..running.saving import say_unsaved
 from ..terminal.detail import is_quiet
 from ..terminal.options import (
@@ -36,8 +36,8 @@ from ..terminal.options import (
 )
 from ..terminal.outputs import JsonOutput, require_trace_dir, require_writable, warned
 from ..terminal.progress import Progress
-from ..terminal.screen import Part, show
-from ..terminal.status import Status, guarded, say, tell, unread
+from ..terminal.screen import Part, present
+from ..terminal.status import guarded, say, tell, unread
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -66,7 +66,7 @@ def command(
     out: Annotated[Path | None, path_option("FILE.py", "Write the invariants here.")] = None,
     trace_dir: TraceDirOption = None,
     json: JsonOption = None,
-) -> Status:
+) -> CommandResult[CheckReport]:
     """Find auxiliary invariants that make a property inductive."""
     from ...checkers.specs.symbolic.infer.clauses import ClauseTemplate
 
@@ -91,7 +91,7 @@ def infer(
     out: Path | None,
     trace_dir: Path | None,
     json: str | None,
-) -> Status:
+) -> CommandResult[CheckReport]:
     """Infer, print, save. Raises UsageError, SpecErrors before anything is written."""
     output = JsonOutput(json)
     if out is not None:
@@ -119,15 +119,16 @@ def infer(
         except OSError as error:
             say(f"error: --out {out}: not written: {error.strerror}")
             out = None  # then they are printed
+    result = check_result(report)
     if not output.on_stdout:
-        show(_parts(report, found, out))
+        present(result, lambda one: _parts(one, found, out))
         if found.found.names and out is None and not is_quiet():
             with unread():  # source, which is neither wrapped nor shortened
                 tell(f"\n{found.found.text}", nl=False)
     lemmas = {"learnt": found.learnt, "lemmas": list(found.found.names), "source": found.found.text}
-    output.write({**document(report), **lemmas})
+    output.write({**report.document(), **lemmas}, result.omissions)
     say_unsaved(report.unsaved, trace_dir)
-    return status_of(found.result)
+    return result
 
 
 def _ours(file: Path) -> bool:
@@ -197,7 +198,7 @@ def _command(model: Model, settings: Settings, template: ClauseTemplate) -> str:
 
 
 def _parts(report: CheckReport, found: InferenceResult, out: Path | None) -> Iterator[Part]:
-    yield from parts_of(report)
+    yield from check_details(report)
     if found.learnt:
         yield f"\nlearnt from {found.learnt}"
     if found.found.names and out is not None:

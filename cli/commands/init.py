@@ -9,10 +9,11 @@ from typing import Annotated
 import typer
 
 from ...support.errors import UsageError
+from ...support.results import Status
 from ..catalog.schema import schema_text
 from ..starting.project import planned, write
 from ..terminal.options import path_argument
-from ..terminal.status import Status, guarded, tell
+from ..terminal.status import guarded, tell
 
 _NEXT = """\
   quorate check election                      the design holds

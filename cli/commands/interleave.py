@@ -18,6 +18,7 @@ from ...checkers.code.interleaving.result import SavedSchedule
 from ...checkers.code.interleaving.running import Program
 from ...checkers.code.interleaving.search import TIME_LIMIT
 from ...support.errors import UsageError
+from ...support.results import Status
 from ...traces.display.fitting import Line
 from ..catalog.loading import load_module, member, split
 from ..catalog.packages import installed
@@ -33,7 +34,7 @@ from ..terminal.options import (
 from ..terminal.outputs import DEFAULT_TRACE_DIR, JsonOutput, require_trace_dir
 from ..terminal.progress import Progress
 from ..terminal.screen import show, to_copy, verdict, window
-from ..terminal.status import Status, guarded, say
+from ..terminal.status import guarded, say
 
 EPILOG = "Exit status: 1 a failure was found, 2 wrong input, 3 none was, or it cannot be scheduled."
 

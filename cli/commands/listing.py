@@ -13,6 +13,7 @@ from rich.text import Text
 from ...language.base.diagnostics import SpecErrors
 from ...support.errors import UsageError
 from ...support.plurals import counted
+from ...support.results import Status
 from ...traces.display.fitting import Line, first_that_fits
 from ..catalog.built_in import is_built_in
 from ..catalog.manifest import InstanceEntry, Manifest
@@ -22,7 +23,7 @@ from ..terminal.detail import is_verbose
 from ..terminal.options import MODEL_HELP, JsonOption
 from ..terminal.outputs import JsonOutput
 from ..terminal.screen import heading, more, show, window
-from ..terminal.status import Status, guarded, say
+from ..terminal.status import guarded, say
 
 
 @guarded()

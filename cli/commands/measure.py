@@ -12,6 +12,7 @@ from rich.text import Text
 
 from ...reports.measures import Measurement
 from ...support.errors import UsageError
+from ...support.results import Status
 from ...traces.display.fitting import Line
 from ..catalog.layers import select
 from ..catalog.manifest import MeasureEntry
@@ -40,7 +41,7 @@ from ..terminal.options import (
 )
 from ..terminal.outputs import JsonOutput, Output
 from ..terminal.screen import heading, more, show, verdict
-from ..terminal.status import Status, guarded
+from ..terminal.status import guarded
 
 if TYPE_CHECKING:  # it needs SciPy
     from ...checkers.specs.measure.chain import MarkovChain

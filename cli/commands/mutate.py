@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Annotated, Any
 from ...support.errors import UsageError
 from ...support.files import from_here
 from ...support.plurals import counted
+from ...support.results import Status
 from ...traces.display.fitting import Line
 from ..catalog.manifest import InstanceEntry
 from ..catalog.registry import Model, find, inherited_files
@@ -24,7 +25,7 @@ from ..terminal.options import JobsOption, JsonOption, ModelArgument, int_option
 from ..terminal.outputs import JsonOutput
 from ..terminal.progress import Progress
 from ..terminal.screen import heading, more, show, verdict
-from ..terminal.status import Status, guarded, say
+from ..terminal.status import guarded, say
 
 if TYPE_CHECKING:
     from ...checkers.specs.mutation.judging import ExpectedResults, MutantVerdict

@@ -3,29 +3,35 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from contextlib import nullcontext
 from pathlib import Path
 from typing import Annotated, Any
 
 import typer
 
-from ...harness.judgement import CodeGrade, ReplayVerdict
+from ...checkers.result import INTERRUPTED
+from ...harness.judgement import ReplayVerdict
 from ...harness.replay import ReplayResult
 from ...language.base.diagnostics import SpecErrors
+from ...reports.json_objects import Json, replay_json
 from ...support.errors import UsageError
+from ...support.results import CommandResult, Status
 from ...traces.trace import Outcome
 from ..running.instances import CORRECT
-from ..running.replay import describe, files_of, load, read, run, status_of
-from ..running.replayed import Replayed, Replays
+from ..running.replay import files_of, load, read, run, status_of
+from ..running.replayed import Replayed, TraceOutcome, outcome_of, replay_details, replay_result
+from ..terminal.detail import Detail, detailed
 from ..terminal.options import AGAINST_HELP, JsonOption, TracedOption, path_argument, text_option
 from ..terminal.outputs import JsonOutput
+from ..terminal.screen import present
 from ..terminal.stages import shown
-from ..terminal.status import Status, gravest, guarded, say
+from ..terminal.status import guarded, say
 
 
 def _on_interrupt(
     traces: Sequence[Path], against: str | None = None, json: str | None = None, **_: Any
 ) -> None:
-    interrupted(traces, against, json)
+    JsonOutput(json).write(_document(_unfinished(traces), against, Status.INCONCLUSIVE))
 
 
 EPILOG = """\
@@ -49,7 +55,7 @@ def command(
     model: TracedOption = None,
     fixed: Annotated[bool, typer.Option("--fixed", help=_FIXED_HELP)] = False,
     json: JsonOption = None,
-) -> Status:
+) -> CommandResult[list[TraceOutcome]]:
     """Replay traces on their spec, then on an implementation, comparing each state."""
     return replay_all(traces, against=against, json=json, model=model, fixed=fixed)
 
@@ -61,14 +67,23 @@ def replay_all(
     json: str | None,
     model: str | None = None,
     fixed: bool = False,
-) -> Status:
-    """Replay every trace, even if some are unusable. Return the worst status. Raises UsageError."""
+) -> CommandResult[list[TraceOutcome]]:
+    """Replay every trace, even if some are unusable, and print the result. Raises UsageError."""
     output = JsonOutput(json)
-    paths = list(files_of(traces))
-    documents: list[dict[str, Any]] = []
-    statuses = []
-    said: set[str] = set()
-    replays = Replays(len(paths), fixed=fixed)
+    with detailed(Detail.QUIET) if output.on_stdout else nullcontext():
+        outcomes = _outcomes(list(files_of(traces)), against, model, fixed)
+    result = replay_result(outcomes, fixed=fixed)
+    if not output.on_stdout and any(one.summary for one in result.evidence):
+        present(result, replay_details)
+    against = _corrected(against) if fixed and against else against
+    output.write(_document(result.evidence, against, result.status), result.omissions)
+    return result
+
+
+def _outcomes(
+    paths: Sequence[Path], against: str | None, model: str | None, fixed: bool
+) -> list[TraceOutcome]:
+    outcomes: list[TraceOutcome] = []
     for number, path in enumerate(paths):
         if number:
             shown(f"replaying trace {number + 1} of {len(paths)}", read=False)
@@ -78,59 +93,43 @@ def replay_all(
             result = run(loaded, code)
             told = read(loaded, result, code)
             status = _status_if_fixed(result, told) if fixed else status_of(result)
-            if not output.on_stdout:  # it may run the code again, and be interrupted
-                replays.add(Replayed(loaded, result, code, told, status))
+            all_good = all(one.status is Status.HOLDS for one in outcomes if one.summary)
+            replayed = Replayed(loaded, result, code, told, status)
+            first_wrong = all_good and status is not Status.HOLDS
+            outcomes.append(outcome_of(replayed, alone=len(paths) == 1, first_wrong=first_wrong))
         except KeyboardInterrupt:
             say("interrupted: inconclusive")
-            documents += _unfinished(paths[number:])
-            statuses.append(Status.INCONCLUSIVE)
-            break
+            return outcomes + _unfinished(paths[number:])
         except (UsageError, SpecErrors) as error:
-            if str(error) not in said:  # as a wrong --against, which every trace would repeat
+            # Every trace would repeat a wrong --against.
+            if all(one.reason != str(error) for one in outcomes):
                 say(str(error) if isinstance(error, SpecErrors) else f"error: {error}")
-            said.add(str(error))
-            statuses.append(Status.USAGE)
-            documents.append({"trace": str(path), "outcome": "error", "reason": str(error)})
-            continue
-        statuses.append(status)
-        about = {"code": None if told is None else told.mark.value}
-        about["reading"] = None if told is None else told.text
-        documents.append(describe(loaded, result, code) | about)
-    status = gravest(statuses)
-    replays.show(status)
-    output.write(
-        _document(documents, _corrected(against) if fixed and against else against, status)
-    )
-    return status
+            outcomes.append(TraceOutcome(path, Status.USAGE, str(error), "error"))
+    return outcomes
 
 
 def _corrected(against: str) -> str:
     return f"{against.removesuffix(CORRECT)}{CORRECT}"
 
 
-def interrupted(traces: Iterable[Path], against: str | None, json: str | None) -> None:
-    """Write the JSON object of a replay that was interrupted before it began."""
-    documents = _unfinished(traces)
-    JsonOutput(json).write(_document(documents, against, Status.INCONCLUSIVE))
+def _unfinished(paths: Iterable[Path]) -> list[TraceOutcome]:
+    return [TraceOutcome(one, Status.INCONCLUSIVE, INTERRUPTED, "inconclusive") for one in paths]
 
 
-def _unfinished(paths: Iterable[Path]) -> list[dict[str, Any]]:
-    outcome = Outcome.INCONCLUSIVE.value
-    return [{"trace": str(p), "outcome": outcome, "reason": "interrupted"} for p in paths]
+def _document(outcomes: list[TraceOutcome], against: str | None, status: Status) -> Json:
+    return {"traces": [*map(_of_trace, outcomes)], "against": against, "status": int(status)}
 
 
-def _document(
-    documents: list[dict[str, Any]], against: str | None, status: Status
-) -> dict[str, Any]:
-    return {"traces": documents, "against": against, "status": int(status)}
+def _of_trace(one: TraceOutcome) -> Json:
+    if one.summary is None:
+        return {"trace": str(one.path), "outcome": one.word, "reason": one.reason}
+    code, reading = (one.reading.mark.value, one.reading.text) if one.reading else (None, None)
+    return replay_json(one.summary) | {"code": code, "reading": reading}
 
 
 def _status_if_fixed(result: ReplayResult, told: ReplayVerdict | None) -> Status:
     """The exit status of a replay on code that must be free of the trace's mistake."""
     if result.outcome is Outcome.ADAPTER_ERROR:
         return Status.USAGE
-    if (
-        told is None or told.mark is CodeGrade.OPEN
-    ):  # None: it ended on the spec, before the code ran
-        return Status.INCONCLUSIVE
-    return Status.HOLDS if told.mark is CodeGrade.GOOD else Status.VIOLATED
+    # Without a reading it ended on the spec, before the code ran.
+    return Status.INCONCLUSIVE if told is None else told.mark.status

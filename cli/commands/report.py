@@ -25,12 +25,14 @@ from ...reports.judged import Judged
 from ...reports.problems import KNOWN, assurance, problems
 from ...support.errors import UsageError
 from ...support.processes import ProcessDied, apart
+from ...support.results import CommandResult, Status, gravest
 from ...support.version import VERSION
 from ..catalog.configuration import Configuration, changed, manifests_of, read_configuration
+from ..catalog.locations import relative
 from ..catalog.manifest import MANIFEST, Manifest, ManifestError, load
 from ..catalog.registry import find
 from ..judging.implied import implied
-from ..judging.locations import relative
+from ..judging.project import judge_cases, judge_implementations
 from ..judging.report_data import Effort, protocol_of, without_more
 from ..judging.revisions import Copy, Revision
 from ..judging.specs import Case, cases_of
@@ -48,9 +50,8 @@ from ..terminal.options import (
 )
 from ..terminal.outputs import Output
 from ..terminal.progress import Progress
-from ..terminal.screen import show, verdict
-from ..terminal.status import Status, gravest, guarded, outcome, quit_with
-from .ci import STATUS_OF, judge_cases, judge_implementations
+from ..terminal.screen import present
+from ..terminal.status import guarded, outcome, quit_with
 
 DEFAULT_OUT = Path("quorate-report.html")
 _TRIALS = "Time per model for checks without each of its assumptions, and again for its review."
@@ -72,7 +73,7 @@ def command(
         str | None, text_option("REVISION", "Also show what has changed since this commit of git.")
     ] = None,
     trials: Annotated[int, int_option(_TRIALS, 0, metavar="SECONDS")] = int(Effort.trials),
-) -> Status:
+) -> CommandResult[Contents]:
     """Write an HTML page with verdicts and step-by-step counterexamples, for a design review."""
     if models and config is None:
         configuration, folder = Configuration(()), Path()
@@ -94,7 +95,7 @@ def report(
     since: str | None = None,
     effort: Effort | None = None,
     set_: Sequence[str] = (),
-) -> Status:
+) -> CommandResult[Contents]:
     """Judge `models`, or else the configured manifests, and write the page.
 
     Configured paths are relative to `folder`. Raises UsageError, SpecErrors before anything is
@@ -121,14 +122,18 @@ def report(
         found = changes(before, facts_of(protocols))
         contents = replace(contents, since=revision.title, changes=found)
     written = output.write_text(render(contents))
-    status = gravest([STATUS_OF[protocol.standing] for protocol in protocols])
+    status = gravest([protocol.standing.status for protocol in protocols])
     told = [one.text for one in problems(protocols) if one.weight != KNOWN]
+    covered = assurance(protocols)
+    first, *others = told or [covered]
+    result = CommandResult(status, first, "", contents, covered, contents.omissions)
     if not output.on_stdout:
-        first, *others = told or [assurance(protocols)]
-        show([verdict(first, status), *others, *[Text(str(out), no_wrap=True)] * written])
-    elif told:
-        show(told, sys.stderr)
-    return Status.USAGE if status is Status.HOLDS and not written else status
+        present(result, lambda _: [*others, *[Text(str(out), no_wrap=True)] * written])
+    elif told or result.doubts:
+        present(result, lambda _: others, sys.stderr)
+    return (
+        replace(result, status=Status.USAGE) if status is Status.HOLDS and not written else result
+    )
 
 
 def _manifests_then(

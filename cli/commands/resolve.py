@@ -10,11 +10,12 @@ from typing import Annotated
 import typer
 
 from ...support.plurals import counted
+from ...support.results import Status
 from ..running.serving import needing_the_runtime
 from ..terminal.options import JsonOption, path_option, text_option
 from ..terminal.outputs import JsonOutput
 from ..terminal.screen import show, verdict
-from ..terminal.status import Status, guarded
+from ..terminal.status import guarded
 
 EPILOG = "Exit status: 0 none is left in doubt, 1 logs contradict each other, 3 some are in doubt."
 

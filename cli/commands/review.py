@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from typing import Annotated, Any
 
 from ...checkers.specs.review.result import ClaimStrength, FindingKind, ReviewFinding, ReviewResult
+from ...support.results import Status
 from ...traces.display.fitting import Line
 from ..catalog.registry import find
 from ..judging.reviewing import subject_of
@@ -24,7 +25,7 @@ from ..terminal.options import (
 from ..terminal.outputs import JsonOutput
 from ..terminal.progress import Progress
 from ..terminal.screen import heading, show, verdict
-from ..terminal.status import Status, guarded, say
+from ..terminal.status import guarded, say
 
 SECONDS = 45.0
 """The default time limit. With the start of the program, a review ends within a minute."""

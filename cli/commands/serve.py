@@ -6,14 +6,10 @@ from pathlib import Path
 from typing import Annotated
 
 from ...runtime.node.config import USUAL_TIMEOUT, NodeConfig
-from ..running.serving import (
-    ProtocolArgument,
-    SettingOption,
-    TimeoutOption,
-    needing_the_runtime,
-)
+from ...support.results import Status
+from ..running.serving import ProtocolArgument, SettingOption, TimeoutOption, needing_the_runtime
 from ..terminal.options import FlawOption, int_option, path_option, text_option
-from ..terminal.status import Status, guarded
+from ..terminal.status import guarded
 
 _ADDRESS = "HOST:PORT"
 

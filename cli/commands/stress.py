@@ -21,6 +21,7 @@ from ...reports.timeline import page, timeline
 from ...support.errors import UsageError
 from ...support.limits import Deadline
 from ...support.plurals import counted
+from ...support.results import Status
 from ...traces.display.fitting import Line
 from ..catalog.targets import faults_named, find_target, with_settings
 from ..terminal import interrupts, stages
@@ -43,7 +44,7 @@ from ..terminal.outputs import (
     stdout_is_ours,
 )
 from ..terminal.screen import more, show, to_copy, verdict, window
-from ..terminal.status import Status, guarded
+from ..terminal.status import guarded
 
 EPILOG = "Exit status: 1 violated, 2 wrong input, 3 no violation found or nothing shown."
 

@@ -12,9 +12,10 @@ from typing import Annotated, Any, NamedTuple
 import typer
 from typer.core import TyperCommand, TyperGroup
 
+from ...support.results import Status
 from ...support.version import VERSION
 from ..terminal.options import with_detail
-from ..terminal.status import Status, outcome, prepare_process, quit_with, say
+from ..terminal.status import outcome, prepare_process, quit_with, say
 from ..watching.option import with_watch
 
 

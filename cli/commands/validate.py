@@ -25,6 +25,7 @@ from ...harness.log_map import LogMap
 from ...language.instance import Instance
 from ...support.errors import UsageError
 from ...support.plurals import counted
+from ...support.results import Status
 from ...support.suggestions import unknown
 from ...traces.claims.lassos import finite_runs_note
 from ...traces.display.fitting import Line
@@ -47,7 +48,7 @@ from ..terminal.options import (
 )
 from ..terminal.outputs import JsonOutput, stdout_is_ours
 from ..terminal.screen import heading, more, show, verdict
-from ..terminal.status import Status, guarded, say
+from ..terminal.status import guarded, say
 
 STATES = 3
 """Maximum number of possible states to print."""
@@ -218,7 +219,7 @@ def _not_checked(report: ValidationReport) -> list[str]:
     said = [f"the order by {one.value} (--order {one.value})" for one in found.unused]
     if found.untold:
         said.append(f"variables that the log never shows: {', '.join(found.untold)}")
-    return said + finite_runs_note(report.instance.ir)
+    return [*said, *map(str, finite_runs_note(report.instance.ir))]
 
 
 def _lines(report: ValidationReport) -> Iterator[Line]:

@@ -6,12 +6,12 @@ from types import ModuleType
 from typing import TYPE_CHECKING
 
 from ...language.instance import Instance
-from ...reports.judged import SourceLine
+from ...support.omissions import SourceLine
 from ...traces.display.events import infer_event
 from ...traces.trace import Trace
+from ..catalog.locations import relative
 from ..catalog.registry import Model
 from ..running.causes import Cause, cause_of
-from .locations import relative
 
 if TYPE_CHECKING:
     from ...checkers.code.interleaving import Interleaving

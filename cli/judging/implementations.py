@@ -10,20 +10,24 @@ from pathlib import Path
 from typing import Any
 
 from ...checkers.errors import SpecProblem
+from ...checkers.result import Verdict
 from ...harness.adapter import Control
 from ...harness.judgement import CodeGrade, ReplayVerdict, judge_replay, of_correct
-from ...harness.lockstep.coverage import pending_lines, unshown_lines
 from ...harness.replay import ReplayResult
 from ...language.base.diagnostics import SpecErrors
 from ...language.instance import Instance
 from ...language.ir.capacity import CapacityLimitReached
-from ...reports.judged import Judged, SourceLine, Standing
+from ...reports.judged import Judged, Standing
+from ...reports.summaries import ConformanceSummary, MistakeVerdict, ReplayPair
 from ...support.errors import UsageError
+from ...support.omissions import SourceLine, sentences
 from ...support.plurals import counted
+from ...support.results import Status
 from ...traces.display.glossary import roles_of
 from ...traces.itf.document import ItfDocument
 from ...traces.trace import Outcome, Trace
 from ..cache.verdicts import code_key, keep_answer, kept, source_of
+from ..catalog.locations import actions, entry_in
 from ..catalog.manifest import ImplementationEntry, InstanceEntry, Manifest
 from ..catalog.named_code import replay_command
 from ..catalog.registry import Model, from_manifest
@@ -36,8 +40,6 @@ from ..running.instances import CORRECT
 from ..running.lifts import lift_of
 from ..running.saving import in_memory
 from .code_lines import lines_in, raced_lines
-from .locations import entry_in
-from .specs import actions
 
 REPLAY = "replay"
 
@@ -67,7 +69,7 @@ class CodeCase:
 
     def unanswered(self, reason: str) -> Judged:
         """The result for a case that hit a limit."""
-        return _judged(self, document={"verdict": "inconclusive", "reason": reason})
+        return _judged(self, verdict=Verdict.INCONCLUSIVE, reason=reason)
 
 
 def code_cases(
@@ -149,11 +151,11 @@ def _source(model: Model, name: str) -> str | None:
 
 
 def _recalled(case: CodeCase, model: Model, limits: Limits, source: str | None) -> Judged | None:
-    entry = None if source is None else kept(_key(case, model, limits, source))
+    entry = None if source is None else kept(_key(case, model, limits, source), Judged)
     if entry is None:
         return None
-    readings = tuple(ReplayVerdict(CodeGrade(mark), text) for mark, text in entry["readings"])
-    return _judged(case, document=entry["document"], readings=readings, cached=True)
+    known = {name: getattr(entry, name) for name in ("evidence", "verdict", "reason", "readings")}
+    return _judged(case, **known, cached=True)
 
 
 def _keep(key: str, judged: Judged) -> None:
@@ -161,15 +163,16 @@ def _keep(key: str, judged: Judged) -> None:
 
     External programs are not cached: the imported files do not determine their behaviour.
     """
-    document = judged.document
-    control = document.get("control") or document.get("with_flaws", {}).get("control")
-    if judged.standing is not Standing.EXPECTED or judged.counterexamples or control not in _HERE:
-        return
-    readings = [(one.mark.value, one.text) for one in judged.readings]
-    keep_answer(key, {"document": dict(document), "readings": readings})
+    control = None
+    if isinstance(judged.evidence, ConformanceSummary):
+        control = judged.evidence.result.control
+    elif isinstance(judged.evidence, ReplayPair):
+        control = judged.evidence.with_flaws.control
+    if judged.standing is Standing.EXPECTED and not judged.counterexamples and control in _HERE:
+        keep_answer(key, judged)
 
 
-_HERE = Control.IN_PROCESS.value, Control.SCHEDULED.value
+_HERE = Control.IN_PROCESS, Control.SCHEDULED
 
 
 def _key(case: CodeCase, model: Model, limits: Limits, source: str) -> str:
@@ -194,30 +197,24 @@ def _driven(case: CodeCase, model: Model, limits: Limits, trace_dir: Path) -> Ju
     )
     report, unsaved = conform.run(model, settings, asked, trace_dir, quiet=True)
     result = report.result
-    gaps = *unshown_lines(result.never_shown), *pending_lines(result.pending)
-    reason = "; ".join(result.reasons or gaps)
-    document = {**conform.document(report), "reason": reason}
-    if document["verdict"] == "error":
+    verdict, doubts = result.agreement, (one for one in report.omissions if one.is_doubt)
+    if verdict.status is Status.USAGE:
         return case.failed(summary(report))
-    if document["verdict"] == "inconclusive":
+    reason = "; ".join(result.reasons or sentences(doubts))
+    found = _judged(case, evidence=report.summary(), verdict=verdict, reason=reason)
+    if verdict.status is Status.INCONCLUSIVE:
         wanted = counted(result.wanted, "step was tried", "steps were tried")
-        left = f"{result.covered:,} of {wanted}"
         reasons = [*result.reasons, *(group.first.reason for group in result.groups)]
         if not result.groups:  # else it is the code that keeps steps from being judged
             reasons.append("a smaller `instance` under [[implementations]] may help")
-        return _judged(case, document={**document, "reason": f"{left}: {'; '.join(reasons)}"})
-    diverged = document["verdict"] == "diverged"
-    if not diverged and case.code.expected == "diverges":
+        return replace(found, reason=f"{result.covered:,} of {wanted}: {'; '.join(reasons)}")
+    if verdict.status is Status.HOLDS:
         told = f"{case.code.name} conforms, but its manifest says that it diverges"
-        return _judged(case, document=document, surprises=(f"{told} ({case.code.because})",))
-    if not diverged:
-        return _judged(case, document=document)
-    group, saved = result.groups[0], report.saved[0]
-    instance = report.instance
-    assert instance is not None
-    found = _judged(
-        case,
-        document=document,
+        stale = (f"{told} ({case.code.because})",) * (case.code.expected == "diverges")
+        return replace(found, surprises=stale)
+    group, saved, instance = result.groups[0], report.saved[0], report.instance
+    found = replace(
+        found,
         surprises=() if case.code.expected == "diverges" else tuple(differs(report)),
         traces={} if saved is None else {case.code.name: saved},
         unsaved=unsaved,
@@ -242,13 +239,6 @@ def _replayed(case: CodeCase, model: Model, trace: Path | ItfDocument) -> Judged
     correct = replay.run(loaded, f"{name}{CORRECT}") if about.flaws else flawed
     readings = [of_correct(about, correct, accepted=replay.accepted(loaded))]
     readings += [judge_replay(about, flawed, correct)] if about.flaws else []
-    document: dict[str, Any] = {
-        "reason": "",
-        "command": replay_command(trace, about.model, name) if isinstance(trace, Path) else "",
-        "seconds": time.perf_counter() - began,
-        "with_flaws": replay.describe(loaded, flawed, name),
-        "without_flaws": replay.describe(loaded, correct, f"{name}{CORRECT}"),
-    }
     broken = [one.reason for one in (correct, flawed) if one.outcome is Outcome.ADAPTER_ERROR]
     if broken:
         return case.failed(broken[0])
@@ -256,13 +246,22 @@ def _replayed(case: CodeCase, model: Model, trace: Path | ItfDocument) -> Judged
     undecided = [one.text for one in readings if one.mark is CodeGrade.OPEN]
     wrong = any(one.mark is CodeGrade.BAD for one in readings)  # expected or not
     parts = correct.allowed and correct.outcome is not Outcome.REPRODUCED
-    document["fails_without_flaws"] = correct.allowed and not parts
-    document["verdict"] = "differs" if parts else "mistaken" if wrong else "correct"
+    verdict = MistakeVerdict.MISTAKEN if wrong else MistakeVerdict.CORRECT
+    verdict, reason = MistakeVerdict.DIFFERS if parts else verdict, ""
     if undecided and not surprises and _said(case.entry, case.code) != "inconclusive":
-        document |= {"verdict": "inconclusive", "reason": undecided[0]}
+        verdict, reason = MistakeVerdict.INCONCLUSIVE, undecided[0]
+    pair = ReplayPair(
+        command=replay_command(trace, about.model, name) if isinstance(trace, Path) else "",
+        seconds=time.perf_counter() - began,
+        with_flaws=replay.summarise(loaded, flawed, name),
+        without_flaws=replay.summarise(loaded, correct, f"{name}{CORRECT}"),
+        fails_without_flaws=correct.allowed and not parts,
+    )
     found = _judged(
         case,
-        document=document,
+        evidence=pair,
+        verdict=verdict,
+        reason=reason,
         surprises=surprises,
         traces={name: trace} if surprises and isinstance(trace, Path) else {},
         in_memory={name: trace} if surprises and isinstance(trace, ItfDocument) else {},

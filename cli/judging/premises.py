@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from ...checkers.errors import SpecProblem
-from ...checkers.result import CheckResult, Verdict
+from ...checkers.result import CheckResult, PropertyVerdict, Verdict
 from ...language.base.diagnostics import SpecErrors
 from ...language.declare.assumptions import Assumption
 from ...language.declare.declarations import assume
@@ -73,8 +73,7 @@ def premises(
 
 
 def _parameters(case: Case) -> Mapping[str, Any]:
-    found: Mapping[str, Any] = case.judged.document.get("parameters", {})
-    return found
+    return case.judged.check.inputs.parameters
 
 
 def _settings(case: Case, names: Sequence[str]) -> str:
@@ -96,7 +95,7 @@ def _limits(
         differences = [
             (one, tuple(key for key, value in own.items() if _parameters(one).get(key) != value))
             for one in holding
-            if name in one.judged.document["properties"]
+            if name in one.judged.result.properties
         ]
         nearest, names = min(differences, key=lambda one: len(one[1]), default=(case, ()))
         alone = [_alone(key, nearest, case, name, trials) for key in names if names[1:]]
@@ -139,7 +138,7 @@ def _of_progress(
     """Fairness and the like. Each is tried where its claims hold, until one breaks."""
     uses: dict[str, list[tuple[Case, str, list[str]]]] = {}
     for case in sorted(cases, key=lambda one: states(one) or 0):
-        assumed = case.judged.document.get("assumed", {})
+        assumed = case.judged.result.assumed
         for text in dict.fromkeys(text for texts in assumed.values() for text in texts):
             if not text.startswith("no fairness"):
                 claims = [name for name in assumed if text in assumed[name]]
@@ -154,8 +153,10 @@ def _of_progress(
             continue
         told = []
         for case, own, names in used:
-            verdicts = case.judged.document["properties"]
-            if not (names := [name for name in names if verdicts.get(name) == "holds"]):
+            verdicts = case.judged.result.properties
+            if not (
+                names := [name for name in names if verdicts.get(name) is PropertyVerdict.HOLDS]
+            ):
                 told.append(f"In the instance {case.judged.instance}, nothing holds even with it.")
                 continue
             search = partial(_without, trials.model, case.judged.instance, own, names)

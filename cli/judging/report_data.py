@@ -12,12 +12,11 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from ...checkers.code.interleaving.timeline import TimelineRow, table_lines
+from ...checkers.code.interleaving.timeline import table_lines
 from ...checkers.errors import SpecProblem
 from ...checkers.result import PYTHON
 from ...checkers.specs.review.result import ReviewResult
 from ...harness.judgement import judge_replay, of_correct, same_end
-from ...harness.lockstep.coverage import unshown_lines
 from ...language import Spec
 from ...language.instance import Instance
 from ...language.ir.capacity import CapacityLimitReached
@@ -27,11 +26,14 @@ from ...reports.counterexample import STILL_RUNNING, Counterexample, counterexam
 from ...reports.implementations import implementations, instances
 from ...reports.judged import Judged, Standing
 from ...reports.listing import Listing, listing
+from ...reports.summaries import ConformanceSummary
 from ...support.errors import UsageError
+from ...support.omissions import OmissionKind, sentences
 from ...support.plurals import counted
 from ...traces.display.glossary import attribute_meanings, step_kinds, step_meanings, summary
 from ...traces.itf.document import ItfDocument
 from ..catalog.flaws import named, source_of
+from ..catalog.locations import relative
 from ..catalog.manifest import Manifest
 from ..catalog.registry import Model, from_manifest, manifests
 from ..catalog.settings import settle
@@ -41,7 +43,6 @@ from ..running.instances import CORRECT as WITHOUT_FLAWS
 from ..running.instances import runnable
 from ..running.measure import for_report
 from .implementations import REPLAY
-from .locations import relative
 from .premises import FAULT_SWITCHES, premises
 from .reviewing import subject_of
 from .specs import claims
@@ -119,7 +120,7 @@ def protocol_of(manifest: Manifest, judged: Sequence[Judged], effort: Effort) ->
 def _review(model: Model, cases: Iterable[Case], seconds: float) -> ReviewResult | None:
     """Review the instances that hold as they should, unless only CPython may run them."""
     held = (one for one in cases if one.holds and not one.flaws and not one.is_proof)
-    names = [one.judged.instance for one in held if one.judged.document["engine"] != PYTHON]
+    names = [one.judged.instance for one in held if one.judged.result.engine != PYTHON]
     names = [one.name for one in model.instances if one.name in names and not one.violates]
     if not (names and seconds):
         return None
@@ -255,10 +256,10 @@ def _faults(model: Model, cases: Sequence[Case]) -> Iterator[Fault]:
         action
         for one in cases
         if not one.flaws
-        for action, times in one.judged.document.get("coverage", {}).items()
+        for action, times in one.judged.result.coverage.items()
         if times
     }
-    given = (one.judged.document.get("parameters", {}) for one in cases if not one.flaws)
+    given = (one.judged.check.inputs.parameters for one in cases if not one.flaws)
     switched = {name for parameters in given for name, value in parameters.items() if value is True}
     for kind in _FAULTS:
         actions = [name for name, own in step_kinds(model.spec).items() if own is kind]
@@ -269,31 +270,32 @@ def _faults(model: Model, cases: Sequence[Case]) -> Iterator[Fault]:
 
 def _conformed(judged: Judged) -> Conformed:
     """An implementation that was driven through a state graph, with the run to a difference."""
-    name, document = judged.implementation, judged.document
-    if judged.problem:
-        return Conformed(name, judged.instance, "not compared", 0, 0, (judged.problem,))
+    name, test = judged.implementation, judged.evidence
+    if not isinstance(test, ConformanceSummary):
+        answer = judged.verdict.value if judged.verdict else "not compared"
+        return Conformed(name, judged.instance, answer, 0, 0, (judged.problem or judged.reason,))
+    result, overlaps = test.result, test.result.overlaps
     notes = [
-        f"in {counted(one['count'], 'step')}, {one['reason'].partition(STILL_RUNNING)[0]}"
-        for one in document.get("groups", ())
+        f"in {counted(one.count, 'step')}, {one.reason.partition(STILL_RUNNING)[0]}"
+        for one in test.groups
     ]
-    gaps = [*document["reasons"], *unshown_lines(document["never_shown"])] if notes else ()
-    notes += gaps if document["verdict"] == "diverged" else filter(None, [document["reason"]])
+    gaps = *result.reasons, *sentences(OmissionKind.HIDDEN_STATE.each(result.never_shown))
+    notes += gaps if judged.diverges else filter(None, [judged.reason])
     trace = judged.counterexamples.get(name)
     shown = None if trace is None else _shown(trace, name)
-    if shown and (race := document.get("overlaps")) and race["table"]:
-        table = table_lines([TimelineRow(**one) for one in race["table"]], _WIDE)
-        lanes = (replace(one, notes=(*race["decisions"], *table)) for one in shown.lanes)
-        shown = replace(shown, lanes=tuple(lanes))
+    if shown and (race := test.race) is not None and race.failure:
+        course = *race.failure.told, *table_lines(race.failure.rows, _WIDE)
+        shown = replace(shown, lanes=tuple(replace(one, notes=course) for one in shown.lanes))
     return Conformed(
         implementation=name,
         instance=judged.instance,
-        answer=document["verdict"],
-        edges=document.get("edges", 0),
-        driven=document.get("edges_driven", 0),
+        answer=test.verdict.value,
+        edges=result.edges,
+        driven=result.driven,
         notes=tuple(notes),
         shown=shown,
-        overlapped=document.get("steps_overlapped", False),
-        same_node=(document.get("overlaps") or {}).get("same_node", False),
+        overlapped=bool(overlaps and overlaps.cases),
+        same_node=bool(overlaps and overlaps.same_node),
     )
 
 

@@ -21,12 +21,12 @@ from ...support.errors import UsageError
 from ...support.installation import ROOT
 from ...support.suggestions import unknown
 from ...traces.trace import Setting
+from ..catalog.locations import place_of
 from ..catalog.manifest import DEADLOCK, InstanceEntry
 from ..catalog.registry import Model, extended, inherited_files
 from ..catalog.settings import Settings, full, settle, values
 from ..catalog.survivors import is_explained
 from ..running.instances import runnable
-from .locations import place_of
 
 
 def subject_of(

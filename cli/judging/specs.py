@@ -2,20 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
 from ...checkers.errors import SpecProblem
+from ...checkers.result import Verdict
 from ...checkers.specs.explorer.compiled import chosen
 from ...checkers.specs.explorer.queries.structure import Meaning, meaning
 from ...checkers.specs.second_opinion.aliasing import may_differ
 from ...language.base.diagnostics import SpecErrors
-from ...language.declare.declarations import mark_of
 from ...language.instance import Instance
-from ...reports.judged import Claim, Judged, SourceLine
+from ...reports.judged import Claim, Judged
+from ...reports.summaries import CheckSummary, RunInputs
 from ...support.errors import UsageError
+from ...support.omissions import SourceLine
 from ...traces.display.glossary import roles_of
 from ...traces.itf.document import ItfDocument
 from ..cache.verdicts import (
@@ -28,17 +30,15 @@ from ..cache.verdicts import (
     source_of,
 )
 from ..catalog.expectations import surprises
+from ..catalog.locations import actions, entry_in, place_of, relative
 from ..catalog.manifest import DEADLOCK, InstanceEntry, Manifest
 from ..catalog.registry import Model, from_manifest
 from ..catalog.settings import Settings, settle
 from ..running.check import run
 from ..running.engines import EXPLORE, Limits
 from ..running.instances import build, runnable
-from ..running.result_json import document, unanswered
-from ..running.results import CheckReport, status_of
+from ..running.results import CheckReport
 from ..running.saving import in_memory
-from ..terminal.status import Status
-from .locations import entry_in, place_of, relative
 
 
 @dataclass(frozen=True)
@@ -60,13 +60,10 @@ class Case:
 
     def unanswered(self, reason: str) -> Judged:
         """The result for a case that hit a limit."""
-        about = {
-            "model": self.manifest.name,
-            "instance": self.entry.name,
-            "parameters": dict(self.entry.parameters),
-            "flaws": list(self.entry.flaws),
-        }
-        return _judged(self, document=unanswered(about, reason, self.engine))
+        entry = self.entry
+        inputs = RunInputs(self.manifest.name, entry.name, entry.parameters, entry.flaws)
+        check = CheckSummary.unanswered(inputs, self.engine, reason)
+        return _judged(self, evidence=check, verdict=Verdict.INCONCLUSIVE, reason=reason)
 
 
 def cases_of(manifests: Iterable[Manifest], *, slow: bool = False) -> list[Case]:
@@ -122,11 +119,12 @@ def judge(case: Case, limits: Limits, trace_dir: Path, *, cache: bool = True) ->
         return case.failed(str(error), place)
     except (UsageError, SpecProblem) as error:
         return case.failed(str(error))
-    limited = status_of(report.result) is Status.INCONCLUSIVE
+    limited = report.result.verdict is Verdict.INCONCLUSIVE
     found = () if limited else tuple(surprises(case.entry, report.result))
-    if means is not None and not (limited or found or report.unsaved):
+    opinion = report.result.second_opinion  # A busy machine may be its obstacle.
+    if means and not (limited or found or report.unsaved or (opinion and opinion.obstacle)):
         keep(question, means, report)
-    told = _told(case, question, Known(document(report), report.saved), found)
+    told = _told(case, question, Known(report.summary(), report.saved), found)
     told = replace(told, unsaved=report.unsaved, in_memory=_not_saved(report))
     return replace(told, code=_code(case, model, report)) if found else told
 
@@ -193,7 +191,9 @@ def _told(case: Case, question: Question, known: Known, surprises: tuple[str, ..
         claims=claims(question.model, question.settings),
         actions=actions(question.model),
         roles=roles_of(question.model.spec),
-        document=known.document,
+        evidence=known.check,
+        verdict=known.check.result.verdict,
+        reason=known.check.result.reason,
         surprises=surprises,
         traces=dict(known.traces),
         cached=known.earlier,
@@ -225,14 +225,3 @@ def claims(model: Model, settings: Settings) -> tuple[Claim, ...]:
     if settings.deadlock:
         found.append(Claim(DEADLOCK, DEADLOCK, "Some step is always possible.", "", 0))
     return tuple(found)
-
-
-def actions(model: Model) -> Mapping[str, SourceLine]:
-    """The source line of each action."""
-    found = {}
-    for owner in reversed((*model.spec.__mro__, *model.flawed.__mro__)):
-        for name, function in vars(owner).items():
-            mark = mark_of(function)
-            if mark is not None and mark.role == "action":
-                found[name] = place_of(function.__code__)
-    return found

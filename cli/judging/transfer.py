@@ -9,6 +9,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from ...reports.judged import Judged
+from ...reports.summaries import CheckSummary
 from ...support.files import write_whole
 from ...traces.itf.document import document_of
 
@@ -38,9 +39,8 @@ def saved_here(judged: Judged, texts: Texts) -> Judged:
         write_all({file: texts[file] for file in own.values()})
     except OSError as error:
         kept = {n: document_of(json.loads(texts[file]), "(not saved)") for n, file in own.items()}
-        document = dict(judged.document)
-        if "violations" in document:
-            document["violations"] = [{**one, "trace": None} for one in document["violations"]]
+        if isinstance(judged.evidence, CheckSummary):
+            judged = replace(judged, evidence=judged.evidence.saved_in({}))
         why = f"{next(iter(own.values())).parent}: {error.strerror}"
-        return replace(judged, document=document, traces={}, in_memory=kept, unsaved=why)
+        return replace(judged, traces={}, in_memory=kept, unsaved=why)
     return judged

@@ -1,34 +1,39 @@
-"""Runs one conformance test, and describes its result as JSON."""
+"""Runs one conformance test, and saves the traces of its divergences."""
 
 from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
+from functools import cached_property
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
+from ...checkers.result import SecondOpinion
 from ...language.ir.bounds import bounds
+from ...reports.json_objects import Json, conformance_json
+from ...reports.summaries import ConformanceSummary, DivergenceSummary
 from ...support.errors import UsageError
+from ...support.omissions import Omission, OmissionKind, as_limits
+from ...support.results import Status
 from ...support.suggestions import unknown
 from ...traces.formatting import step_text
 from ...traces.trace import Setting
+from ..catalog.locations import located
 from ..catalog.named_code import replay_command
 from ..catalog.registry import Model
 from ..catalog.settings import Settings, instance_options, numbers, stored
 from ..terminal.outputs import DEFAULT_TRACE_DIR, stdout_is_ours
 from ..terminal.progress import Progress
-from ..terminal.status import Status
 from .instances import build, implementation, under_python
-from .opinions import trusted
-from .results import sign
+from .opinions import remarks_on, trusted
+from .results import inputs_of, sign
 from .saving import file_name, save
 
 if TYPE_CHECKING:
     from ...checkers.code.conformance import Conformance, Group
-    from ...checkers.code.conformance.result import OverlapCoverage
     from ...language.instance import Instance
 
 ENGINE = "conform"
@@ -38,7 +43,7 @@ SECONDS, STATES = 45.0, 100_000
 """Default limits if no instance is named, so that the command ends within a minute."""
 STEP_LIMIT = 10.0
 """Timeout in seconds for an adapter call, and for a session to become quiet."""
-NO_OVERLAP = "steps never overlapped: each ended before the next began, so no race was tried"
+_UNREACHED = OmissionKind.UNDRIVEN_ACTION, OmissionKind.UNREFUSED_ACTION
 
 
 @dataclass(frozen=True)
@@ -74,9 +79,57 @@ class ConformanceReport:
     result: Conformance
     saved: tuple[Path | None, ...]
     command: str
-    instance: Instance | None = None
-    standing: Sequence[str] = ()
-    """Lines on the spec's side: that it runs under CPython, or is not confirmed by it."""
+    instance: Instance
+    opinion: SecondOpinion
+    """The word of CPython on the compiled spec."""
+
+    @cached_property
+    def omissions(self) -> tuple[Omission, ...]:
+        """The limits and doubts. None can turn a divergence, but for those about the spec."""
+        own = tuple(self.result.omissions(beyond=self.asked.beyond))
+        if self.result.agreement.status in (Status.VIOLATED, Status.USAGE):
+            own = as_limits(own)
+        elif self.result.reasons:  # the limit explains what was not reached
+            own = tuple(
+                replace(one, is_doubt=one.is_doubt and one.kind not in _UNREACHED) for one in own
+            )
+        shared = OmissionKind.SHARED_OBJECT.each(self.opinion.unconfirmed)
+        return located(self.model, (*shared, *own))
+
+    def summary(self) -> ConformanceSummary:
+        """The test without its traces."""
+        result = self.result
+        return ConformanceSummary(
+            inputs_of(self.model, self.settings, self.parameters, self.command),
+            self.asked.against,
+            result.agreement,
+            replace(result, divergences=(), groups=()),
+            self.omissions,
+            len(result.divergences),
+            tuple(map(self._group, range(len(result.groups)))),
+            (*remarks_on(self.instance, self.opinion), *self.opinion.lines()[1:]),
+        )
+
+    def document(self) -> Json:
+        """The JSON object of the test."""
+        return conformance_json(self.summary())
+
+    def _group(self, number: int) -> DivergenceSummary:
+        group, path = self.result.groups[number], self.saved[number]
+        first = group.first
+        return DivergenceSummary(
+            action=first.label.action if first.label else None,
+            outcome=first.outcome,
+            beyond=first.beyond,
+            fields=first.fields,
+            count=group.count,
+            step=step_text(first.label) if first.label else None,
+            reason=first.reason,
+            diff=first.diff,
+            length=len(group.trace),
+            trace=None if path is None else str(path),
+            replay=self.replayed(number),
+        )
 
     def replayed(self, number: int) -> str | None:
         """The command that shows a group's divergence again."""
@@ -96,7 +149,7 @@ def run(
     kinds = [one.value for one in Cover]
     if asked.cover not in kinds:
         raise unknown("kind of cover", asked.cover, kinds)
-    instance, standing = trusted(model, settings)
+    instance, opinion = trusted(model, settings)
     adapter, flaws = implementation(model, asked.against, settings.flaws)
     max_states, time_limit = asked.limits
     with Progress(quiet=quiet) as progress, stdout_is_ours():
@@ -130,7 +183,7 @@ def run(
     places = tuple(saved.get(str(number)) for number in range(len(groups)))
     result = replace(result, groups=groups)
     about = model, settings, asked, parameters
-    return ConformanceReport(*about, result, places, command, instance, standing), problem
+    return ConformanceReport(*about, result, places, command, instance, opinion), problem
 
 
 def _roomy(model: Model, settings: Settings, instance: Instance) -> Instance | None:
@@ -175,94 +228,3 @@ def _command(
     words += ["--schedules", str(asked.schedules)] if asked.schedules else []
     words += ["--seed", str(asked.seed)] if asked.seed else []
     return shlex.join(words)
-
-
-def status_of(result: Conformance) -> Status:
-    """The exit status of an answer."""
-    from ...checkers.code.conformance import Agreement
-
-    match result.agreement:
-        case Agreement.CONFORMS:
-            return Status.HOLDS
-        case Agreement.DIVERGED:
-            return Status.VIOLATED
-        case Agreement.INCONCLUSIVE:
-            return Status.INCONCLUSIVE
-        case Agreement.ERROR:
-            return Status.USAGE
-
-
-# -- as data --------------------------------------------------------------------------------------
-
-
-def document(report: ConformanceReport) -> dict[str, Any]:
-    """The JSON object of a report."""
-    result, entry, overlaps = report.result, report.settings.entry, report.result.overlaps
-    return {
-        "model": report.model.name,
-        "instance": entry.name if entry else None,
-        "parameters": dict(report.parameters),
-        "flaws": list(report.settings.flaws),
-        "against": report.asked.against,
-        "control": result.control.value,
-        "cover": result.cover.value,
-        "verdict": result.agreement.value,
-        "reasons": list(result.reasons),
-        "not_driven": list(result.not_driven),
-        "not_checked": list(result.not_checked),
-        "states": result.states,
-        "edges": result.edges,
-        "edges_driven": result.driven,
-        "wanted": result.wanted,
-        "covered": result.covered,
-        "actions": {name: {"driven": d, "edges": e} for name, (d, e) in result.actions.items()},
-        "steps": result.steps,
-        "least_steps": result.least,
-        "sessions": result.sessions,
-        "attempts": result.attempts,
-        "bounded": result.bounded,
-        "excused": dict(result.excused),
-        "refused": dict(result.refused),
-        "refused_halfway": dict(result.halfway),
-        "compared": dict(result.compared),
-        "never_shown": list(result.never_shown),
-        "steps_overlapped": bool(overlaps and overlaps.cases),
-        "overlaps": overlaps and _overlaps(overlaps),
-        "about_the_spec": list(report.standing),
-        "pending": list(result.pending),
-        "effects_not_looked_at": list(result.overlooked),
-        "crashes_within_steps": result.tears,
-        "graph_seconds": result.graph_seconds,
-        "seconds": result.seconds,
-        "steps_per_second": _rate(result),
-        "divergences": len(result.divergences),
-        "groups": [_described(report, number) for number in range(len(result.groups))],
-        "command": report.command,
-    }
-
-
-def _overlaps(overlaps: OverlapCoverage) -> dict[str, Any]:
-    about = {"cases": overlaps.cases, "left_out": overlaps.left_out}
-    return {**about, "same_node": overlaps.same_node, **overlaps.search.document()}
-
-
-def _described(report: ConformanceReport, number: int) -> dict[str, Any]:
-    group, path = report.result.groups[number], report.saved[number]
-    first = group.first
-    return {
-        "action": first.label.action if first.label else None,
-        "outcome": first.outcome.value,
-        "beyond": first.beyond,
-        "fields": list(first.fields),
-        "count": group.count,
-        "step": step_text(first.label) if first.label else None,
-        "reason": first.reason,
-        "diff": list(first.diff),
-        "length": len(group.trace),
-        "trace": None if path is None else str(path),
-        "replay": report.replayed(number),
-    }
-
-
-def _rate(result: Conformance) -> float:
-    return result.steps / result.seconds if result.seconds > 0 else 0.0

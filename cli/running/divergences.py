@@ -10,20 +10,22 @@ from typing import TYPE_CHECKING
 
 from rich.text import Text
 
-from ...harness.lockstep.coverage import pending_lines, unshown_lines
 from ...harness.lockstep.session_run import STATES_DIFFER, STILL_RUNNING
+from ...support.omissions import Omission, merged
 from ...support.plurals import counted
+from ...support.results import CommandResult, Status
 from ...traces.differences import FieldDiff
 from ...traces.display.changes import contrast
 from ...traces.display.diagram import sketch
-from ...traces.display.fitting import Line, clipped
+from ...traces.display.fitting import Line
 from ...traces.display.render import trace_lines
 from ...traces.formatting import step_text
 from ...traces.trace import Outcome
 from ..terminal.detail import is_verbose
-from ..terminal.screen import Part, heading, more, show, to_copy, verdict, window
+from ..terminal.screen import Part, heading, more, to_copy, window
 from .causes import Cause, cause_of
-from .conform import NO_OVERLAP, ConformanceReport, status_of
+from .conform import ConformanceReport
+from .opinions import remarks_on
 from .present import title
 
 if TYPE_CHECKING:
@@ -33,19 +35,21 @@ if TYPE_CHECKING:
 _COVERED = {"edges": "transitions", "actions": "actions", "paths": "pairs of transitions"}
 
 
-def present(report: ConformanceReport) -> None:
-    """Print a finished conformance test."""
-    show(_parts(report))
+def conformance_result(report: ConformanceReport) -> CommandResult[ConformanceReport]:
+    """The result of `quorate conform`."""
+    verdict, covered = report.result.agreement, _coverage(report.result)
+    reason = summary(report)
+    return CommandResult(verdict.status, verdict.value, reason, report, covered, report.omissions)
 
 
-def _parts(report: ConformanceReport) -> Iterator[Part]:
+def conformance_details(report: ConformanceReport) -> Iterator[Part]:
+    """The lines below the verdict."""
     result = report.result
-    yield verdict(result.agreement.value, status_of(result), summary(report))
     first = decisive(result)
     if first is not None:
         yield from (f"  {line}" for line in explanation(report, first))
     yield title(report.model, report.settings, report.parameters)
-    yield from report.standing
+    yield from remarks_on(report.instance, report.opinion)
     if is_verbose():
         yield from _everything(report)
     elif first is not None:
@@ -53,16 +57,13 @@ def _parts(report: ConformanceReport) -> Iterator[Part]:
     else:
         yield _coverage(result)
         yield from _overlapped(result.overlaps)
-        yield from (clipped(line, window().width) for line in pending_lines(result.pending))
-        yield from _unseen(report)
-        yield from (f"not checked: {note}" for note in result.not_checked)
-        yield from _beyond_bounds(result)
+        yield f"not checked: {'; '.join(one.brief for one in _limits(report))}"
         yield from more("the figures of each action and variable")
 
 
 def decisive(result: Conformance) -> Group | None:
     """The first divergence among those that the verdict rests on."""
-    wanted = {"error": 0, "diverged": 1}.get(result.agreement.value, 2)
+    wanted = {Status.USAGE: 0, Status.VIOLATED: 1}.get(result.agreement.status, 2)
 
     def rank(group: Group) -> tuple[bool, bool]:
         kind = {Outcome.ADAPTER_ERROR: 0, Outcome.INCONCLUSIVE: 2}.get(group.first.outcome, 1)
@@ -75,11 +76,11 @@ def summary(report: ConformanceReport) -> str:
     """Explain the verdict in one line."""
     result, name = report.result, report.asked.against
     group = decisive(result)
-    if group is None or result.agreement.value == "inconclusive":
+    if group is None or result.agreement.status is Status.INCONCLUSIVE:
         undecided = [f"{counted(len(result.divergences), 'step')} undecided"] * bool(group)
         reasons = "; ".join([*result.reasons, *undecided])
         return reasons or f"{name} agreed with the spec after every step"
-    if result.agreement.value == "error":
+    if result.agreement.status is Status.USAGE:
         return group.first.reason
     return f"{name} {_does(group)}"
 
@@ -113,7 +114,7 @@ def explanation(report: ConformanceReport, group: Group) -> Iterator[str]:
 def cause_in(report: ConformanceReport, group: Group) -> Iterator[str]:
     """Run the code up to a divergence again, and name the broken claims and the line."""
     # A step that did not end would be waited for once more, and has no line to blame.
-    if report.instance is not None and group.first.outcome is not Outcome.INCONCLUSIVE:
+    if group.first.outcome is not Outcome.INCONCLUSIVE:
         about = report.model, report.asked.against, report.instance
         yield from cause_lines(cause_of(*about, group.trace, report.settings.flaws))
 
@@ -177,9 +178,8 @@ def _everything(report: ConformanceReport) -> Iterator[Line]:
     result = report.result
     yield _coverage(result)
     yield from _overlapped(result.overlaps)
-    yield from pending_lines(result.pending)
     yield from _figures(result)
-    yield from _unseen(report)
+    yield from (f"not checked: {one}" for one in _limits(report))
     yield from _actions(result)
     for number in range(len(result.groups)):
         yield from _group(report, number)
@@ -197,17 +197,10 @@ def _coverage(result: Conformance) -> str:
 
 def _overlapped(overlaps: OverlapCoverage | None) -> Iterator[str]:
     """Say how far races were looked for."""
-    if overlaps is None or not overlaps.cases:
-        yield NO_OVERLAP
-    else:
+    if overlaps is not None and overlaps.cases:
         search, cases = overlaps.search, counted(overlaps.cases, "combination")
         runs = f"{counted(search.schedules, 'run')} ({search.different:,} different)"
         yield f"steps overlapped in {runs} of {cases}; that is a sample of the schedules"
-    if overlaps is not None and not overlaps.same_node:
-        yield "not overlapped: two steps of the same node (`concurrent = True` in the adapter)"
-    if overlaps is not None and overlaps.left_out:
-        cases = counted(overlaps.left_out, "combination")
-        yield f"not overlapped: {cases} in which a step disables another that the code then takes"
 
 
 def _left_out(report: ConformanceReport) -> str:
@@ -220,27 +213,8 @@ def _left_out(report: ConformanceReport) -> str:
     return f"left out: {larger}{beyond}"
 
 
-def _unseen(report: ConformanceReport) -> Iterator[str]:
-    """List the gaps in the comparison."""
-    result = report.result
-    yield from unshown_lines(result.never_shown)
-    if result.overlooked:
-        yield f"effects that were not compared: {', '.join(result.overlooked)}"
-    idle = [name for name, (driven, _) in result.actions.items() if not driven]
-    if idle:
-        yield f"never taken: {', '.join(idle)}"
-    if not report.asked.beyond:
-        yield "not tried: whether it refuses what the spec does not allow (--beyond)"
-    elif missing := [name for name, times in result.refused.items() if not times]:
-        yield f"never refused: {', '.join(missing)}"
-    if result.halfway:
-        steps = ", ".join(f"{name} ({_times(times)})" for name, times in result.halfway.items())
-        yield f"not judged (refused after partly changing the state): {steps}"
-
-
-def _beyond_bounds(result: Conformance) -> Iterator[str]:
-    if result.not_driven:
-        yield f"not tried, since it is out of bounds: {'; '.join(result.not_driven)}"
+def _limits(report: ConformanceReport) -> list[Omission]:
+    return merged(one for one in report.omissions if not one.is_doubt)
 
 
 def _figures(result: Conformance) -> Iterator[str]:
@@ -262,10 +236,6 @@ def _figures(result: Conformance) -> Iterator[str]:
             told += f"; {result.bounded:,} were taken that only the bounds of the instance forbid:"
         yield told
         yield from (f"  {step}, {_times(number)}" for step, number in result.excused.items())
-    yield from (f"not checked: {note}" for note in result.not_checked)
-    yield from _beyond_bounds(result)
-    if result.agreement.value in ("diverged", "error"):
-        yield from (f"not all was tried: {reason}" for reason in result.reasons)
 
 
 def _actions(result: Conformance) -> Iterator[Line]:

@@ -38,7 +38,7 @@ from ..catalog.registry import Model, manifests
 from ..catalog.settings import Settings, assignments, settle
 from ..terminal.outputs import stdout_is_ours
 from ..terminal.stages import doing
-from .opinions import trusted
+from .opinions import remarks_on, trusted
 
 if TYPE_CHECKING:  # it needs SciPy
     from ...checkers.specs.measure.chain import MarkovChain
@@ -199,10 +199,10 @@ def _measured(
         limits.symmetry, limits.max_states, limits.time_limit, limits.seed, on_chain
     )
     with stdout_is_ours():
-        instance, remarks = trusted(_as_properties(model, question), settings)
+        instance, opinion = trusted(_as_properties(model, question), settings)
         with doing("building and solving the chain"):
             found = measure(instance, rates, question, options)
-    found.notes += remarks
+    found.notes += [*remarks_on(instance, opinion), *opinion.lines()[1:]]
     return found
 
 

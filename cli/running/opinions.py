@@ -130,12 +130,21 @@ def require_same(model: Model, instance: Instance) -> Instance:
     return instance
 
 
-def trusted(model: Model, settings: Settings) -> tuple[Instance, list[str]]:
-    """An instance to compare code with, and the lines that say why if it is not compiled."""
+def trusted(model: Model, settings: Settings) -> tuple[Instance, SecondOpinion]:
+    """An instance to compare code with: compiled, unless it cannot be or CPython differs."""
     instance = runnable(model, settings.parameters, settings.flaws)
     if not instance.compiled:
-        return instance, [instance.not_compiled]
+        return instance, SecondOpinion()
     python = partial(under_python, model, settings.parameters, settings.flaws)
     with BackgroundCrossCheck(instance, python, (), budget()) as asking:
         opinion = asking.opinion()
-    return (python(), opinion.lines()) if opinion.difference else (instance, opinion.lines()[1:])
+    return python() if opinion.difference else instance, opinion
+
+
+def remarks_on(instance: Instance, opinion: SecondOpinion) -> list[str]:
+    """The lines that say why an instance from `trusted` is not compiled."""
+    return (
+        [opinion.summary]
+        if opinion.difference
+        else [instance.not_compiled] * (not instance.compiled)
+    )

@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-import re
 import shlex
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from functools import partial
-from typing import IO
 
 from rich.text import Text
 
@@ -21,7 +19,9 @@ from ...checkers.result import (
 )
 from ...checkers.specs.growth import growth_note
 from ...support.memory import size
+from ...support.omissions import Omission, merged, sentences
 from ...support.plurals import counted
+from ...support.results import CommandResult
 from ...traces.claims.verification import variables_read
 from ...traces.display.diagram import sketch
 from ...traces.display.fitting import Line
@@ -34,27 +34,36 @@ from ..catalog.registry import Model
 from ..catalog.settings import Settings, assignments, chosen
 from ..terminal.detail import is_verbose
 from ..terminal.progress import not_reduced
-from ..terminal.screen import Part, heading, more, show, to_copy, verdict, window
-from ..terminal.status import Status
-from .results import CheckReport, left_out_by_refinements, standing, status_of
+from ..terminal.screen import Part, heading, more, to_copy, window
+from .results import CheckReport, left_out_by_refinements
 
 _BOUNDS_PAY = 100_000  # states
 _GOOD = {"holds", "reached"}
-_SHORT_NOTE = 45  # characters
-_VACUOUS = ": `when` is never true"
-_DETAILS = re.compile(r": |(?<=^other parameters) than ")
 
 
-def present(report: CheckReport, file: IO[str]) -> None:
-    """Print the report. Colours only on a terminal."""
-    show(parts_of(report), file)
+def check_result(report: CheckReport) -> CommandResult[CheckReport]:
+    """The result of `quorate check`: the verdict, with all that it must not be read without."""
+    result = report.result
+    word, reason = result.verdict.value, result.reason
+    if result.verdict is Verdict.HOLDS and not result.properties:
+        word = result.covered
+    elif result.verdict is Verdict.HOLDS:
+        felt = sum(map(bool, result.left_out.values()))
+        reason = result.covered + f", within {counted(felt, 'bound')}" * bool(felt)
+    elif result.verdict is Verdict.VIOLATED:
+        reason = ", ".join(dict.fromkeys(v.property for v in result.violations))
+        if len(result.violations) == 1 and (trace := result.violations[0].trace):
+            reason += f" {when(trace)}"
+        reason += ", as the manifest expects" * _expected(report)
+    reason += "".join(f"\nnot as the manifest says: {one}" for one in _surprises(report))
+    status = result.verdict.status
+    return CommandResult(status, word, reason, report, result.covered, report.omissions)
 
 
-def parts_of(report: CheckReport) -> Iterator[Part]:
-    """The report, for `show`."""
+def check_details(report: CheckReport) -> Iterator[Part]:
+    """The lines below the verdict."""
     result = report.result
     failures = *result.violations, *result.unproved
-    yield _verdict(report)
     for one in () if is_verbose() else failures:
         yield from _claimed(report, one, named=len(failures) > 1)
     yield title(report.model, report.settings, report.parameters)
@@ -70,21 +79,25 @@ def parts_of(report: CheckReport) -> Iterator[Part]:
 
 
 def _evidence(report: CheckReport, *, sparse: bool) -> Iterator[Line]:
-    """The figures, and the doubts. With `sparse`, the doubts alone."""
-    result = report.result
-    is_cut = result.second_opinion is not None and result.second_opinion.obstacle
-    for note in standing(result):
-        if is_cut or not (sparse and note.startswith("confirmed")):
-            yield Text(note, style="" if note.startswith("confirmed") else "yellow")
+    """The second opinion, the figures and the warnings. With `sparse`, the warnings alone."""
+    result, opinion = report.result, report.result.second_opinion
+    if result.not_compiled:
+        yield Text(result.not_compiled, style="yellow")
+    if opinion is not None and not any(
+        one.subject == opinion.summary for one in report.omissions if one.is_doubt
+    ):
+        is_confirmed = opinion.states and not (opinion.difference or opinion.obstacle)
+        if not (sparse and is_confirmed):
+            yield Text(opinion.summary, style="" if is_confirmed else "yellow")
     if not sparse:
         yield figures(result, brief=not is_verbose())
         yield from _savings(result)
-    doubts = [*left_out_by_refinements(report.model, result), *map(not_reduced, result.unreduced)]
+    warnings = [*left_out_by_refinements(report.model, result), *map(not_reduced, result.unreduced)]
     if result.unskipped:
-        doubts.append(f"partial order reduction not used: {result.unskipped}")
+        warnings.append(f"partial order reduction not used: {result.unskipped}")
     if result.growing:
-        doubts.append(growth_note(result.growing, result.growth_limits))
-    yield from (Text(one, style="yellow") for one in doubts)
+        warnings.append(growth_note(result.growing, result.growth_limits))
+    yield from (Text(one, style="yellow") for one in warnings)
     if result.resumable:
         yield f"to go on, run this check with --resume {shlex.quote(result.resumable)}"
 
@@ -111,26 +124,6 @@ def title(model: Model, settings: Settings, parameters: Mapping[str, Setting]) -
         text.append(f"  (instance {settings.entry.name})", style="dim")
     elif settings.bounds is not None:
         text.append(f"  (bounds of {settings.bounds})", style="dim")
-    return text
-
-
-def _verdict(report: CheckReport) -> Text:
-    """The verdict, with all that it must not be read without."""
-    result = report.result
-    word, status, reason = result.verdict.value, status_of(result), result.reason
-    if result.verdict is Verdict.HOLDS and not result.properties:
-        word, status, reason = result.covered, Status.INCONCLUSIVE, ""
-    elif result.verdict is Verdict.HOLDS:
-        felt = sum(map(bool, result.left_out.values()))
-        reason = result.covered + f", within {counted(felt, 'bound')}" * bool(felt)
-    elif result.verdict is Verdict.VIOLATED:
-        reason = ", ".join(dict.fromkeys(v.property for v in result.violations))
-        if len(result.violations) == 1 and (trace := result.violations[0].trace):
-            reason += f" {when(trace)}"
-        reason += ", as the manifest expects" * _expected(report)
-    text = verdict(word, status, reason)
-    for surprise in _surprises(report):
-        text.append(f"\nnot as the manifest says: {surprise}", style="bold yellow")
     return text
 
 
@@ -244,7 +237,7 @@ def _first_failure(report: CheckReport, failures: tuple[Violation, ...]) -> Iter
 
 
 def _brief_verdicts(report: CheckReport) -> Iterator[Part]:
-    """The properties by verdict, with assumptions, warnings and limits."""
+    """The properties by verdict, with assumptions and limits."""
     result = report.result
     rows = {
         one.value: ", ".join(name for name, found in result.properties.items() if found is one)
@@ -252,14 +245,9 @@ def _brief_verdicts(report: CheckReport) -> Iterator[Part]:
     }
     assumed = dict.fromkeys(text for texts in result.assumed.values() for text in texts)
     rows["assumes"] = "; ".join(assumed)
-    unknown = [name for name in result.assumed if name not in result.fair_runs]
-    if unknown:
-        rows["not known"] = f"whether a run satisfies the assumptions of {', '.join(unknown)}"
-    vacuous = [one for one in result.assumptions if _VACUOUS in one]
-    rows["evidence"] = "\n".join(one for one in result.assumptions if one not in vacuous)
-    rows["warning"] = "\n".join([*vacuous, *_warnings(result)])
-    notes = (one for one in report.not_checked if not one.startswith("actions never taken"))
-    rows["not checked"] = "; ".join(dict.fromkeys(map(_brief, notes)))
+    doubts = sentences(one for one in report.omissions if one.is_doubt)
+    rows["evidence"] = "\n".join(one for one in result.assumptions if one not in doubts)
+    rows["not checked"] = "; ".join(dict.fromkeys(one.brief for one in _limits(report)))
     rows = {name: text for name, text in rows.items() if text}
     width = max(map(len, rows), default=0)
     yield ""
@@ -275,9 +263,8 @@ def _brief_verdicts(report: CheckReport) -> Iterator[Part]:
     yield from more("each property, the steps taken, and these limits in full")
 
 
-def _brief(note: str) -> str:
-    """A note on what was not checked, without its details if they are long."""
-    return note if len(note) <= _SHORT_NOTE else _DETAILS.split(note)[0]
+def _limits(report: CheckReport) -> list[Omission]:
+    return merged(one for one in report.omissions if not one.is_doubt)
 
 
 def _everything(report: CheckReport) -> Iterator[Line]:
@@ -291,9 +278,9 @@ def _everything(report: CheckReport) -> Iterator[Line]:
         yield from (f"  {one}" for one in result.assumptions)
     for violation in (*result.unproved, *result.violations):
         yield from _counterexample(report, violation)
-    if report.not_checked:
+    if limits := _limits(report):
         yield heading("not checked")
-        yield from (f"  {note}" for note in report.not_checked)
+        yield from (f"  {one}" for one in limits)
 
 
 def _properties(report: CheckReport) -> Iterator[Text]:
@@ -360,13 +347,6 @@ def _coverage(result: CheckResult) -> Iterator[Text]:
     digits = max(len(f"{times:,}") for times in result.coverage.values())
     for name, times in result.coverage.items():
         yield Text(f"  {name:<{width}}  {times:>{digits},}")
-    yield from (Text(f"  warning: {one}", style="yellow") for one in _warnings(result))
-
-
-def _warnings(result: CheckResult) -> Iterator[str]:
-    if (idle := result.never_taken()) and not result.skipped_steps:
-        yield f"never taken: {', '.join(idle)}"
-    yield from result.reach.warnings if result.reach is not None else ()
 
 
 def _counterexample(report: CheckReport, violation: Violation) -> Iterator[Line]:

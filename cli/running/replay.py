@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import TypeVar
 
 from ...checkers.code.lifting.engine import TraceLifter
 from ...harness.adapter import Adapter, Control
@@ -15,7 +15,9 @@ from ...harness.judgement import ReplayVerdict, judge_replay, of_correct
 from ...harness.replay import IMPLEMENTATION, PARTED, ReplayResult, follow, replay, unproven
 from ...language.instance import Instance
 from ...language.retries import with_capacity
+from ...reports.summaries import ReplaySummary
 from ...support.errors import UsageError
+from ...support.results import Status
 from ...traces import itf
 from ...traces.claims.continuation import can_continue, escape_path
 from ...traces.claims.lifted import LiftedTrace
@@ -24,10 +26,10 @@ from ...traces.display.glossary import roles_of
 from ...traces.formatting import step_text
 from ...traces.itf.document import ItfDocument, read_document
 from ...traces.trace import OF_RUNS, Outcome, Trace, TraceError, TraceMeta
+from ..catalog.locations import located
 from ..catalog.named_code import named
 from ..catalog.registry import Model, find
 from ..terminal.outputs import stdout_is_ours
-from ..terminal.status import Status
 from .instances import CORRECT, build, implementation, under_python, without_flaws
 from .lifts import Lift, lift_of
 from .saving import SUFFIX
@@ -272,32 +274,33 @@ def status_of(result: ReplayResult) -> Status:
             return Status.VIOLATED
 
 
-def describe(loaded: Loaded, result: ReplayResult, against: str | None) -> dict[str, Any]:
-    """One replay as JSON data."""
+def summarise(loaded: Loaded, result: ReplayResult, against: str | None) -> ReplaySummary:
+    """One replay, without values of the spec."""
     meta = loaded.trace.meta
-    return {
-        "trace": str(loaded.path),
-        "model": meta.model,
-        "parameters": dict(meta.parameters),
-        "flaws": list(meta.flaws),
-        "property": meta.property,
-        "length": len(loaded.trace),
-        "loop": loaded.trace.loop,
-        "against": against,
-        "outcome": result.outcome.value,
-        "expected": result.expected.value,
-        "as_expected": result.as_expected,
-        "on": result.on,
-        "step": result.step,
-        "label": None if result.label is None else step_text(result.label),
-        "reason": result.reason,
-        "steps": result.steps,
-        "diff": list(result.diff),
-        "why_not": [] if result.why_not is None else list(result.why_not.lines()),
-        "control": None if result.control is None else result.control.value,
-        "notes": list(result.notes),
-        **({"lifted": result.lifted.document()} if result.lifted else {}),
-    }
+    return ReplaySummary(
+        trace=str(loaded.path),
+        model=meta.model,
+        parameters=meta.parameters,
+        flaws=meta.flaws,
+        property=meta.property,
+        length=len(loaded.trace),
+        loop=loaded.trace.loop,
+        against=against,
+        outcome=result.outcome,
+        expected=result.expected,
+        as_expected=result.as_expected,
+        on=result.on,
+        step=result.step,
+        label=None if result.label is None else step_text(result.label),
+        reason=result.reason,
+        steps=result.steps,
+        diff=result.diff,
+        why_not=() if result.why_not is None else tuple(result.why_not.lines()),
+        control=result.control,
+        notes=result.notes,
+        lifted=result.lifted.document() if result.lifted else None,
+        omissions=located(loaded.model, result.omissions),
+    )
 
 
 def files_of(given: Iterable[Path]) -> Iterator[Path]:

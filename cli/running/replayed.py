@@ -6,12 +6,16 @@ from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import partial
+from pathlib import Path
 
 from rich.text import Text
 
 from ...harness.judgement import CodeGrade, ReplayVerdict
 from ...harness.replay import ALL_AGREE, IMPLEMENTATION, PARTED, ReplayResult
+from ...reports.summaries import ReplaySummary
+from ...support.omissions import sentences, within
 from ...support.plurals import counted
+from ...support.results import CommandResult, Status, gravest
 from ...traces.display.changes import contrast
 from ...traces.display.diagram import sketch
 from ...traces.display.fitting import Line, clipped
@@ -20,17 +24,11 @@ from ...traces.formatting import step_text
 from ...traces.trace import Outcome
 from ..catalog.settings import assignments, chosen
 from ..terminal.detail import is_quiet, is_verbose
-from ..terminal.screen import Part, more, show, verdict, window
-from ..terminal.status import Status
+from ..terminal.screen import Part, more, verdict, window
 from .causes import cause_of
 from .divergences import cause_lines, difference_lines
-from .replay import Loaded
+from .replay import Loaded, summarise
 
-_STATUS = {
-    CodeGrade.GOOD: Status.HOLDS,
-    CodeGrade.BAD: Status.VIOLATED,
-    CodeGrade.OPEN: Status.INCONCLUSIVE,
-}
 _COUNTED = {
     Status.VIOLATED: "did not",
     Status.INCONCLUSIVE: "inconclusive",
@@ -49,50 +47,71 @@ class Replayed:
     status: Status
 
 
-class Replays:
-    """Collects the text for `asked` traces. It keeps no instances, which are large."""
+@dataclass(frozen=True)
+class TraceOutcome:
+    """The outcome for one file, with its lines for the terminal.
 
-    def __init__(self, asked: int, *, fixed: bool) -> None:
-        self._asked, self._good = asked, "passed" if fixed else "ended as recorded"
-        self._told: list[tuple[Status, list[Part]]] = []
+    It keeps no instance, since those are large. `summary` is None if the trace was unusable or
+    not begun; `reason` then says why.
+    """
 
-    def add(self, one: Replayed) -> None:
-        """Describe a replay: in full if it is the only one, or the first that is wrong."""
-        is_first = all(status is Status.HOLDS for status, _ in self._told)
-        path = Text(str(one.loaded.path), no_wrap=True)
-        parts: list[Part]
-        if is_quiet():  # the details would run the code again
-            parts = [_verdict(one)]
-        elif self._asked == 1:
-            parts = [*_one(one), *[path] * is_verbose(), *_steps(one)]
-        elif is_verbose():
-            parts = ["", path, *(Text("  ") + line for line in _one(one)), *_steps(one)]
-        elif is_first and one.status is not Status.HOLDS:
-            parts = [path, *(Text("  ") + line for line in _one(one))]
-        else:
-            parts = [path, Text("  ") + clipped(_verdict(one), window().width - 2)]
-        self._told.append((one.status, parts))
-
-    def show(self, status: Status) -> None:
-        """Print the replays, the wrong ones first. Others were unusable, or not begun."""
-        counts, left = Counter(one for one, _ in self._told), self._asked - len(self._told)
-        told = [f"{counts[Status.HOLDS]:,} of {counted(self._asked, 'trace')} {self._good}"]
-        told += [f"{counts[one]:,} {word}" for one, word in _COUNTED.items() if counts[one]]
-        told += [f"{left:,} not replayed"] * bool(left)
-        ordered = sorted(self._told, key=lambda one: one[0] is Status.HOLDS)
-        parts = [part for _, some in ordered for part in some]
-        if self._asked > 1:
-            parts = [verdict(", ".join(told), status), *parts, *more("each in full")]
-        if self._told:
-            show(parts)
+    path: Path
+    status: Status
+    reason: str
+    word: str = ""
+    summary: ReplaySummary | None = None
+    reading: ReplayVerdict | None = None
+    details: tuple[Part, ...] = ()
 
 
-def _verdict(replayed: Replayed) -> Text:
-    reading, result = replayed.reading, replayed.result
-    if reading is not None:
-        word, _, reason = reading.text.partition(": ")
-        return verdict(word, _STATUS[reading.mark], reason)
-    return verdict(_ended(replayed), replayed.status, result.reason)
+def outcome_of(one: Replayed, *, alone: bool, first_wrong: bool) -> TraceOutcome:
+    """Describe a replay: in full if it is the only one, or the first that is wrong."""
+    word, _, reason = (
+        one.reading.text.partition(": ") if one.reading else (_ended(one), "", one.result.reason)
+    )
+    head = verdict(word, one.reading.mark.status if one.reading else one.status, reason)
+    path = Text(str(one.loaded.path), no_wrap=True)
+    parts: list[Part]
+    if is_quiet():  # the details would run the code again
+        parts = []
+    elif alone:
+        parts = [*_one(one), *[path] * is_verbose(), *_steps(one)]
+    elif is_verbose():
+        parts = ["", path, *(Text("  ") + line for line in (head, *_one(one))), *_steps(one)]
+    elif first_wrong:
+        parts = [path, *(Text("  ") + line for line in (head, *_one(one)))]
+    else:
+        parts = [path, Text("  ") + clipped(head, window().width - 2)]
+    summary = summarise(one.loaded, one.result, one.against)
+    return TraceOutcome(
+        one.loaded.path, one.status, reason, word, summary, one.reading, tuple(parts)
+    )
+
+
+def replay_result(
+    outcomes: list[TraceOutcome], *, fixed: bool
+) -> CommandResult[list[TraceOutcome]]:
+    """The result of `quorate replay`."""
+    status = gravest([one.status for one in outcomes])
+    done = [(one, one.summary.omissions) for one in outcomes if one.summary]
+    covered = f"{len(done):,} of {counted(len(outcomes), 'trace')}"
+    if len(outcomes) == 1:
+        only, omissions = done[0] if done else (outcomes[0], ())
+        return CommandResult(status, only.word, only.reason, outcomes, covered, omissions)
+    counts, left = Counter(one.status for one, _ in done), len(outcomes) - len(done)
+    good = "passed" if fixed else "ended as recorded"
+    told = [f"{counts[Status.HOLDS]:,} of {counted(len(outcomes), 'trace')} {good}"]
+    told += [f"{counts[one]:,} {word}" for one, word in _COUNTED.items() if counts[one]]
+    told += [f"{left:,} not replayed"] * bool(left)
+    omissions = tuple(each for one, found in done for each in within(one.path.name, found))
+    return CommandResult(status, ", ".join(told), "", outcomes, covered, omissions)
+
+
+def replay_details(outcomes: list[TraceOutcome]) -> Iterator[Part]:
+    """The lines below the verdict: the replays, the wrong ones first."""
+    for one in sorted(outcomes, key=lambda one: one.status is Status.HOLDS):
+        yield from one.details
+    yield from more("each in full") if outcomes[1:] else ()
 
 
 def _ended(replayed: Replayed) -> str:
@@ -106,7 +125,6 @@ def _ended(replayed: Replayed) -> str:
 def _one(replayed: Replayed) -> Iterator[Line]:
     loaded, result, reading = replayed.loaded, replayed.result, replayed.reading
     meta, width = loaded.trace.meta, window().width - 2
-    yield _verdict(replayed)
     is_told = reading is None or result.reason in reading.text or result.reason == ALL_AGREE
     reason = "" if is_told else result.reason
     if result.on == IMPLEMENTATION:
@@ -117,7 +135,7 @@ def _one(replayed: Replayed) -> Iterator[Line]:
     details += result.why_not.lines() if result.why_not else ()
     details += result.lifted.lines(loaded.trace) if result.lifted else ()
     yield from (f"  {line}" for line in details)
-    for note in result.notes:
+    for note in (one for one in result.notes if one not in sentences(result.omissions)):
         yield f"  {note}" if is_verbose() else Text("  ") + clipped(note, 2 * width - 10)
     settings = assignments(chosen(loaded.model, meta.parameters))
     about = " ".join([meta.model, *settings, *(f"+{flaw}" for flaw in meta.flaws)])

@@ -6,21 +6,24 @@ import dataclasses
 import math
 import platform
 import shlex
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from ...checkers.result import PYTHON, CheckResult, Verdict, Violation
+from ...checkers.result import PYTHON, CheckResult, PropertyVerdict, Verdict, Violation
 from ...language.declare.temporal import left_out_of
 from ...language.instance import Instance
 from ...language.progress import assumptions
+from ...reports.json_objects import Json, check_json
+from ...reports.summaries import CheckSummary, RunInputs, ViolationSummary
+from ...support.omissions import Omission, OmissionKind, as_limits
 from ...support.version import VERSION
 from ...traces.display.glossary import roles_of
 from ...traces.trace import Setting, Trace
+from ..catalog.locations import located
 from ..catalog.registry import Model
 from ..catalog.settings import Settings, assignments, instance_options, stored
 from ..terminal.outputs import DEFAULT_TRACE_DIR
-from ..terminal.status import Status
 from .engines import EXPLORE, Limits
 from .instances import build
 from .saving import file_name, save
@@ -40,9 +43,33 @@ class CheckReport:
     saved: Mapping[str, Path]
     """Path of each property's counterexample."""
     command: str
-    not_checked: tuple[str, ...]
+    omissions: tuple[Omission, ...]
     unsaved: str = ""
     """The reason if some counterexamples could not be saved."""
+
+    def summary(self) -> CheckSummary:
+        """The check without its traces."""
+        result = self.result
+        inputs = inputs_of(self.model, self.settings, self.parameters, self.command)
+        return CheckSummary(
+            dataclasses.replace(inputs, workers=self.limits.workers),
+            dataclasses.replace(result, violations=(), unproved=(), witness_traces={}),
+            self.omissions,
+            tuple(ViolationSummary.of(one, self.saved) for one in result.violations),
+            tuple(ViolationSummary.of(one, self.saved) for one in result.unproved),
+        )
+
+    def document(self) -> Json:
+        """The JSON object of the check."""
+        return check_json(self.summary())
+
+
+def inputs_of(
+    model: Model, settings: Settings, parameters: Mapping[str, Setting], command: str
+) -> RunInputs:
+    """The inputs of a run, as its summary has them."""
+    instance = settings.entry.name if settings.entry else None
+    return RunInputs(model.name, instance, parameters, settings.flaws, command=command)
 
 
 def finished(
@@ -92,20 +119,9 @@ def finished(
         return build(model, trace.meta.parameters, settings.flaws)
 
     saved, unsaved = save(traces, names, instance_of, trace_dir or DEFAULT_TRACE_DIR)
-    silent = not_checked_by(model, settings, parameters, result)
-    return CheckReport(
-        model,
-        settings,
-        limits,
-        parameters,
-        instance,
-        result,
-        engine,
-        saved,
-        command,
-        silent,
-        unsaved,
-    )
+    omissions = omissions_of(model, settings, parameters, result)
+    about = model, settings, limits, parameters, instance
+    return CheckReport(*about, result, engine, saved, command, omissions, unsaved)
 
 
 def _lassos(result: CheckResult) -> list[Violation]:
@@ -136,19 +152,6 @@ def sign(
         roles=roles_of(model.spec),
     )
     return dataclasses.replace(trace, meta=meta)
-
-
-def status_of(result: CheckResult) -> Status:
-    """The exit status of a verdict. A value outside its bound is a fault of the spec."""
-    match result.verdict:
-        case Verdict.HOLDS:
-            return Status.HOLDS
-        case Verdict.VIOLATED:
-            return Status.VIOLATED
-        case Verdict.INCONCLUSIVE:
-            return Status.INCONCLUSIVE
-        case Verdict.ERROR:
-            return Status.USAGE
 
 
 def command_line(
@@ -190,12 +193,6 @@ def command_line(
     return shlex.join(words)
 
 
-def standing(result: CheckResult) -> list[str]:
-    """The lines below a verdict that say who has given it, and how far CPython agrees."""
-    opinion = result.second_opinion
-    return [*filter(None, [result.not_compiled]), *(opinion.lines() if opinion else ())]
-
-
 def left_out_by_refinements(model: Model, result: CheckResult) -> list[str]:
     """For each refinement that was checked, what it does not cover of its abstract spec."""
     kinds = {name: one.kind for name, one in model.properties.items()}
@@ -203,32 +200,44 @@ def left_out_by_refinements(model: Model, result: CheckResult) -> list[str]:
     return [told for name in checked if (told := left_out_of(model.spec, name))]
 
 
-def not_checked_by(
+def omissions_of(
     model: Model, settings: Settings, parameters: Mapping[str, Setting], result: CheckResult
-) -> tuple[str, ...]:
+) -> tuple[Omission, ...]:
     """List everything the check does not cover, according to the engine and the settings."""
-    notes = [*result.not_checked, *left_out_by_refinements(model, result)]
+    found = [*result.omissions, *_limits(model, settings, parameters, result), *_doubts(result)]
+    if any(one.trace for one in result.violations):  # CPython has confirmed it
+        return as_limits(found)
+    return located(model, found)
+
+
+def _limits(
+    model: Model, settings: Settings, parameters: Mapping[str, Setting], result: CheckResult
+) -> Iterator[Omission]:
+    yield from OmissionKind.OUT_OF_SCOPE.each(left_out_by_refinements(model, result))
     if result.not_compiled:
-        notes.append(f"compiled code, as the spec is {result.not_compiled}")
-    if result.second_opinion and (names := result.second_opinion.unconfirmed):
-        notes.append(f"objects that Python may share or keep in another class: {', '.join(names)}")
-    bound = {n: value for n, value in parameters.items() if n not in result.any_value}
-    if bound:
-        given = ", ".join(assignments(bound))
-        notes.append(f"other parameters than {given}")
-    drawn = result.events is not None or result.reach is not None  # these add their own note
+        yield OmissionKind.NOT_COMPILED.of(result.not_compiled)
+    if bound := {n: value for n, value in parameters.items() if n not in result.any_value}:
+        yield OmissionKind.OTHER_PARAMETERS.of(", ".join(assignments(bound)))
+    drawn = result.events is not None or result.reach is not None  # these add their own
     if result.verdict is Verdict.INCONCLUSIVE and not (result.obligations or drawn):
         if not result.is_open_for(result.assumed):
-            notes.append(f"states not reached yet: {result.reason}")
+            yield OmissionKind.STOPPED.of("states not reached yet", result.reason)
     elif result.engine in (EXPLORE, PYTHON) and _lassos(result):
         pass  # lassos are looked for after a complete search
     elif not result.any_value and any(violation.trace for violation in result.violations):
-        notes.append(f"states beyond depth {result.depth}: the search stops at the first violation")
-    if idle := result.never_taken():
-        never = "enabled in no visited state" if result.skipped_steps else "never taken"
-        notes.append(f"actions {never}: {', '.join(idle)}")
+        beyond = f"states beyond depth {result.depth}"
+        yield OmissionKind.OUT_OF_SCOPE.of(beyond, "the search stops at the first violation")
     if model.flaws and not settings.flaws:
-        notes.append(f"the flaws: {', '.join(model.flaws)}")
-    if model.unclaimed:
-        notes.append(f"properties of base specs only: {', '.join(model.unclaimed)}")
-    return tuple(notes)
+        yield OmissionKind.FLAW.of(", ".join(model.flaws))
+    yield from OmissionKind.BASE_PROPERTY.each(model.unclaimed)
+
+
+def _doubts(result: CheckResult) -> Iterator[Omission]:
+    if result.verdict is Verdict.HOLDS and not result.properties:
+        yield OmissionKind.NO_CLAIM.of()
+    yield from result.second_opinion.doubts() if result.second_opinion else ()
+    idle = OmissionKind.UNSEEN_ACTION if result.skipped_steps else OmissionKind.UNTAKEN_ACTION
+    yield from idle.each(result.never_taken())
+    yield from OmissionKind.POOR_SAMPLE.each(result.reach.warnings if result.reach else ())
+    holding = [n for n in result.assumed if result.properties[n] is PropertyVerdict.HOLDS]
+    yield from OmissionKind.UNKNOWN_FAIR_RUN.each(n for n in holding if not result.fair_runs.get(n))

@@ -21,6 +21,7 @@ from ...checkers.result import (
 )
 from ...checkers.specs.stateful.coverage import never_taken
 from ...support.errors import UsageError
+from ...support.omissions import OmissionKind
 from ...support.plurals import counted
 from ...support.processes import Pool, ProcessDied
 
@@ -77,7 +78,7 @@ class Searches:
         if len(self.seeds) == 1:
             return result
         note = f"seeds above {seed}, which is the first that finds a violation"
-        return replace(result, not_checked=(*result.not_checked, note))
+        return result.omitting(OmissionKind.SAMPLE.of(note))
 
     def _merged(self, results: Mapping[int, CheckResult], seconds: float) -> CheckResult:
         """Add up inconclusive results."""
@@ -97,7 +98,7 @@ class Searches:
         nothing = f"nothing found in {counted(steps, 'step')} of seeds {seed} to {max(results)}"
         holds = bool(self.wanted) and witnesses.keys() >= set(self.wanted or ())
         judged = counted(steps, "step was judged", "steps were judged")
-        notes = dict.fromkeys(note for one in every for note in one.not_checked)
+        notes = dict.fromkeys(note for one in every for note in one.omissions)
         return replace(
             first,
             verdict=Verdict.HOLDS if holds else Verdict.INCONCLUSIVE,
@@ -107,7 +108,7 @@ class Searches:
             peak_memory_bytes=max(one.peak_memory_bytes for one in every),
             properties={**first.properties, **dict.fromkeys(witnesses, PropertyVerdict.REACHED)},
             coverage=dict(coverage),
-            not_checked=tuple(note for note in notes if note not in witnesses),
+            omissions=tuple(note for note in notes if note.subject not in witnesses),
             witnesses=witnesses,
             covered=WITNESSES_REACHED if holds else judged,
             assumptions=tuple(f"{line} (seed {seed})" for line in first.assumptions),

@@ -35,6 +35,7 @@ from ...harness.simulation import (
 from ...language.instance import Instance
 from ...support.errors import UsageError
 from ...support.memory import peak_memory
+from ...support.omissions import OmissionKind
 from ...support.plurals import counted
 from ...traces.trace import Trace, stored
 from ..catalog.registry import Model
@@ -266,11 +267,12 @@ class Simulating:
         judge = cluster.judge
         answers = dict.fromkeys(judged(self.settings, self.instance), PropertyVerdict.INCONCLUSIVE)
         events = f"{counted(done.events, 'event')} of {self.against}, up to seed {done.last}"
-        never = f"; never taken: {', '.join(sorted(done.never))}" if done.never else ""
+        never = f"; never taken: {', '.join(sorted(done.never or ()))}" if done.never else ""
         reason = reason or self._unjudged(answers, judge) or f"nothing found in {events}{never}"
         verdict, reason = of_random_runs(answers.values(), reason)
         answers |= {one.property: PropertyVerdict.VIOLATED for one in violations}
         trace = violations[0].trace if violations else None
+        unjudged = OmissionKind.UNJUDGED_PROPERTY
         return CheckResult(
             engine="simulate",
             verdict=Verdict.VIOLATED if violations else verdict,
@@ -284,11 +286,12 @@ class Simulating:
             properties=answers,
             violations=violations,
             coverage={name: times for name, times in sorted(done.happened.items()) if times},
-            not_checked=(
-                *(f"{name}: {reason}" for name, reason in judge.not_judged.items()),
-                *([_UNASSERTED] if asserts(self.instance.ir) else []),
-                *_not_simulated(cluster),
-                "states that no seed reached",
+            omissions=(
+                *(unjudged.of(name, why) for name, why in judge.not_judged.items()),
+                *OmissionKind.OUT_OF_SCOPE.each([_UNASSERTED] * asserts(self.instance.ir)),
+                *OmissionKind.OUT_OF_SCOPE.each(_not_simulated(cluster)),
+                OmissionKind.SAMPLE.of("states that no seed reached"),
+                *OmissionKind.UNDRIVEN_ACTION.each(sorted(done.never or ())),
             ),
             covered=f"{events} were judged",
             events=done.events,

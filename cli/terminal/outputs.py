@@ -10,13 +10,14 @@ import json
 import os
 import sys
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Any
 
 from ...support.errors import UsageError
 from ...support.escaping import plain
 from ...support.files import write_whole
+from ...support.omissions import Omission, omission_keys
 from .interrupts import answered
 from .stages import erase
 from .status import result_is_in, say, unread
@@ -92,9 +93,9 @@ class JsonOutput(Output):
     ) -> None:
         super().__init__(target, "--json", excused=excused)
 
-    def write(self, document: dict[str, Any]) -> bool:
-        """Write the one object, as `write_text` does."""
-        return self.write_text(json.dumps(document, indent=2) + "\n")
+    def write(self, document: dict[str, Any], omissions: Iterable[Omission] = ()) -> bool:
+        """Write the one object with its doubts and limits, as `write_text` does."""
+        return self.write_text(json.dumps(document | omission_keys(omissions), indent=2) + "\n")
 
 
 @contextlib.contextmanager

@@ -7,24 +7,67 @@ import os
 import shlex
 import sys
 from collections.abc import Callable, Iterable, Iterator
-from typing import IO
+from typing import IO, Any, TypeVar
 
 from rich.cells import cell_len
 from rich.text import Text
 
+from ...support.omissions import doubt_lines
+from ...support.results import CommandResult, Status
 from ...traces.display.fitting import Line, TextWindow, all_wrapped, shortened
 from ...traces.display.render import console_for, print_lines
 from .detail import is_quiet, is_verbose
+from .outputs import JsonOutput
 from .stages import end
-from .status import Status, unread
+from .status import unread
 
 Part = Line | Callable[[TextWindow], Iterable[Line]]
 """A piece of a result. A function gets the room that the other pieces leave."""
+
+E = TypeVar("E")
 
 _USUAL = TextWindow(100, 40)  # of a file or a pipe
 _SMALLEST = TextWindow(40, 20)
 _LEAST_ROOM = 8  # lines
 _COLOURS = {Status.HOLDS: "green", Status.VIOLATED: "red", Status.INCONCLUSIVE: "yellow"}
+
+
+def publish(
+    result: CommandResult[E],
+    output: JsonOutput,
+    details: Callable[[E], Iterable[Part]],
+    document: Callable[[E], dict[str, Any]],
+) -> CommandResult[E]:
+    """Render a result for the terminal and for `--json`, and return it."""
+    if not output.on_stdout:
+        present(result, details)
+    output.write(document(result.evidence), result.omissions)
+    return result
+
+
+def present(
+    result: CommandResult[E],
+    details: Callable[[E], Iterable[Part]],
+    file: IO[str] | None = None,
+    *,
+    whole: bool = False,
+) -> None:
+    """Print the verdict, every doubt, and the details; under `-q` one line, without details.
+
+    Details that would scroll are shortened, except under `-v` or with `whole`. Doubts never are.
+    """
+    file = file or sys.stdout
+    first = verdict(result.outcome, result.status, result.reason)
+    if result.doubts and result.status is Status.HOLDS:
+        first.stylize("yellow", 0, len(result.outcome))
+    doubts = [Text(one, "yellow") for one in doubt_lines(result.omissions, advice=not is_quiet())]
+    if is_quiet():
+        lines = [Text(" ").join(Text("; ").join([first, *doubts]).split("\n"))]
+    else:
+        lines = _laid_out([first, *doubts], list(details(result.evidence)), file, whole=whole)
+    end()
+    with unread():
+        print_lines(lines, console_for(file))
 
 
 def show(parts: Iterable[Part], file: IO[str] | None = None, *, whole: bool = False) -> None:
@@ -39,15 +82,17 @@ def show(parts: Iterable[Part], file: IO[str] | None = None, *, whole: bool = Fa
         assert isinstance(first, Line)
         lines = [Text(" ").join((Text() + first).split("\n"))]
     else:
-        lines = _laid_out(list(rest), file, whole=whole)
+        lines = _laid_out([], list(rest), file, whole=whole)
     end()
     with unread():
         print_lines(lines, console_for(file))
 
 
-def _laid_out(parts: list[Part], file: IO[str], *, whole: bool) -> list[Text]:
+def _laid_out(head: list[Text], parts: list[Part], file: IO[str], *, whole: bool) -> list[Text]:
     width, height, strict = window(file)
-    height = sys.maxsize if is_verbose() else height - 1  # the prompt takes a line
+    head = all_wrapped(head, width)
+    height = max(height - len(head) - 1, _LEAST_ROOM)  # the prompt takes a line
+    height = sys.maxsize if is_verbose() else height
     fixed = [all_wrapped([one], width) if isinstance(one, Line) else [] for one in parts]
     room, lines = height - sum(map(len, fixed)), []
     for part, found in zip(parts, fixed, strict=True):
@@ -55,7 +100,7 @@ def _laid_out(parts: list[Part], file: IO[str], *, whole: bool) -> list[Text]:
             found += all_wrapped(part(TextWindow(width, max(room, _LEAST_ROOM), strict)), width)
             room -= len(found)
         lines += found
-    return shortened(lines, height) if strict and not whole else lines
+    return head + (shortened(lines, height) if strict and not whole else lines)
 
 
 def window(file: IO[str] | None = None) -> TextWindow:
@@ -77,7 +122,8 @@ def _variable(name: str) -> int:
 def verdict(word: str, status: Status, reason: str = "") -> Text:
     """The first line of a result, in the colour of an exit status."""
     style = f"bold {_COLOURS.get(status, 'magenta')}"
-    return Text.assemble((word, style), f": {reason}" if reason else "")
+    first, newline, more = reason.partition("\n")
+    return Text.assemble((word, style), f": {first}" * bool(first), (newline + more, "bold yellow"))
 
 
 def heading(text: str) -> Text:

@@ -8,8 +8,7 @@ import functools
 import os
 import sys
 import traceback
-from collections.abc import Callable, Collection, Iterator
-from enum import IntEnum
+from collections.abc import Callable, Iterator
 from typing import NoReturn, ParamSpec
 
 from ...checkers.errors import SpecProblem
@@ -19,27 +18,12 @@ from ...support.errors import UsageError
 from ...support.escaping import plain
 from ...support.limits import LimitReached
 from ...support.memory import is_out_of_memory
+from ...support.results import CommandResult, Status
 from .detail import is_quiet
 from .interrupts import answered, began, ours, release
 from .stages import begin, end, erase, seen
 
 P = ParamSpec("P")
-
-
-class Status(IntEnum):
-    """The exit status of a command."""
-
-    HOLDS = 0  # as expected
-    VIOLATED = 1  # or, of a replay, diverged
-    USAGE = 2  # a wrong command, a bad spec, a value outside its declared bounds
-    INCONCLUSIVE = 3  # a limit was reached, or the run was interrupted
-    INTERNAL = 4  # our bug
-
-
-def gravest(statuses: Collection[Status]) -> Status:
-    """The worst of several statuses; HOLDS if there are none."""
-    order = (Status.INTERNAL, Status.USAGE, Status.VIOLATED, Status.INCONCLUSIVE)
-    return next((status for status in order if status in statuses), Status.HOLDS)
 
 
 _FULL = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.EIO, errno.EROFS)
@@ -129,14 +113,14 @@ def guarded(
     interrupted: Callable[..., None] | None = None,
     *,
     doing: str = "",
-) -> Callable[[Callable[P, Status]], Callable[P, None]]:
+) -> Callable[[Callable[P, Status | CommandResult[object]]], Callable[P, None]]:
     """Decorate a command so that it always exits with a `Status`.
 
     `interrupted` receives the command's arguments if an interrupt leaves no result. `doing` is the
     progress text; `-q` suppresses it, as does a result on stdout where stderr is not a terminal.
     """
 
-    def guard(command: Callable[P, Status]) -> Callable[P, None]:
+    def guard(command: Callable[P, Status | CommandResult[object]]) -> Callable[P, None]:
         @functools.wraps(command)
         def run(*args: P.args, **kwargs: P.kwargs) -> None:
             wanted = sys.stderr.isatty() or "-" not in kwargs.values()
@@ -146,7 +130,8 @@ def guarded(
             def heard() -> Status:
                 try:
                     release()
-                    return command(*args, **kwargs)
+                    result = command(*args, **kwargs)
+                    return result if isinstance(result, Status) else result.status
                 except KeyboardInterrupt:
                     if interrupted is not None:
                         interrupted(*args, **kwargs)

@@ -14,7 +14,8 @@ from pathlib import Path
 
 from ...support import lifeline
 from ...support.files import from_here
-from ..terminal.status import Status, say
+from ...support.results import Status
+from ..terminal.status import say
 from .files import SOURCES, Stamp, Use, drop_bytecode, record, saved, stamp
 
 _FOLDER = "_QUORATE_WATCHED"

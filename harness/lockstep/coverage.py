@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections import Counter, deque
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 
 from ...language.values.core import Value
+from ...support.omissions import Omission, OmissionKind
 from ...traces.differences import FieldDiff, differences, state_differences
 from ...traces.formatting import record_fields, show
 from ...traces.partial_states import IGNORE, AnyOf, Named
@@ -87,14 +88,9 @@ class ComparisonCoverage:
             self.hidden[name] = self.hidden.get(name, other.hidden[name]) & other.hidden[name]
 
 
-def unshown_lines(hidden: Sequence[str]) -> tuple[str, ...]:
-    """The line with which every tool names hidden variables; none if there are none."""
-    return (f"never shown by the adapter: {', '.join(hidden)}",) if hidden else ()
-
-
-def pending_lines(pending: Collection[str]) -> tuple[str, ...]:
-    """The line with which every tool names unfinished work; none if there is none."""
-    return (f"still pending at the end of a step: {listed(pending)}",) if pending else ()
+def pending_work(pending: Collection[str]) -> list[Omission]:
+    """The doubt about tasks, timers and threads that were unfinished, if there are any."""
+    return [OmissionKind.PENDING_WORK.of(listed(pending))] if pending else []
 
 
 def shows_anything(value: Value) -> bool:

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from quorate.cli.catalog import registry
-from quorate.cli.terminal.status import Status
+from quorate.support.results import Status
 from quorate.tools import demo
 
 

@@ -20,7 +20,7 @@ from quorate.cli.catalog.registry import Model, from_manifest, manifests
 from quorate.cli.catalog.settings import settle
 from quorate.cli.running.check import run
 from quorate.cli.running.engines import Limits
-from quorate.cli.terminal.status import Status
+from quorate.support.results import Status
 from quorate.tools import corpus, flaw_table
 from quorate.tools.flaw_table import (
     TABLE,

@@ -16,10 +16,11 @@ from quorate.cli.judging.specs import cases_of, judge
 from quorate.cli.running.engines import Limits
 from quorate.reports.annotations import workflow_commands
 from quorate.reports.findings import findings
-from quorate.reports.judged import Claim, Judged, SourceLine, Standing
+from quorate.reports.judged import Claim, Judged, Standing
 from quorate.reports.junit import junit
 from quorate.reports.markdown import markdown
 from quorate.reports.sarif import sarif
+from quorate.support.omissions import SourceLine
 from quorate.tests.cli.specs import LOCK, MANIFEST, write
 
 MORE = """

@@ -16,6 +16,7 @@ from ...language.semantics import Semantics
 from ...language.values.core import Value
 from ...language.values.labels import Label, Transition, Trapped
 from ...language.values.universe import Universe
+from ...support.omissions import Omission, OmissionKind
 from ..formatting import show, step_text
 from ..trace import Trace
 
@@ -81,10 +82,11 @@ def case_text(name: str, arguments: tuple[Value, ...]) -> str:
     return f"{name}({', '.join(map(show, arguments))})" if arguments else name
 
 
-def finite_runs_note(ir: SpecIR) -> list[str]:
-    """The note, if one is due, of a command that looks at finite runs only."""
+def finite_runs_note(ir: SpecIR) -> list[Omission]:
+    """The limit, if there is one, of a command that looks at finite runs only."""
     names = ", ".join(item.name for item in ir.properties if item.kind.of_runs)
-    return [f"fairness and progress, which finite runs cannot show: {names}"] if names else []
+    subject = "fairness and progress, which finite runs cannot show"
+    return [OmissionKind.OUT_OF_SCOPE.of(subject, names)] if names else []
 
 
 def obligations_of(fairness: Fairness, labels: Iterable[Label]) -> Obligations:

@@ -14,11 +14,11 @@ from ....harness.lockstep.session_run import LONG_WAIT, call_limit
 from ....language.instance import Instance
 from ....language.ir.bounds import bounds
 from ....support.limits import NO_DEADLINE, Deadline
+from ....support.omissions import OmissionKind
 from ....support.plurals import counted
 from ....traces.claims.lassos import finite_runs_note
 from ....traces.claims.verification import variables_read
 from ....traces.trace import stored
-from ...result import BEYOND_CONSTRAINT
 from ...specs.explorer.bfs.search import Reason
 from ...specs.explorer.queries.graph import Graph, graph_of
 from ...specs.second_opinion.graph import python_graph
@@ -95,8 +95,8 @@ def _with_overlaps(result: Conformance, engine: _ConformanceEngine) -> Conforman
         reasons.append(f"steps overlap only beyond a declared bound, so raise it: {pairs}")
     if overlaps.blind:
         cases = counted(overlaps.blind, "combination")
-        note = f"races in {cases} of steps that can exceed a declared bound"
-        result = replace(result, not_checked=(*result.not_checked, note))
+        doubt = OmissionKind.UNJUDGED_OVERLAP.of(cases)
+        result = replace(result, unjudged=(*result.unjudged, doubt))
     return replace(result, overlaps=overlaps, reasons=(*result.reasons, *reasons))
 
 
@@ -293,10 +293,13 @@ class _ConformanceEngine:
             compared={name: done.compared.times.get(name, 0) for name in shown},
             hidden=tuple(sorted(set().union(*done.compared.hidden.values()))),
             reasons=tuple(self._reasons()),
-            not_driven=(*bounds(ir), *([BEYOND_CONSTRAINT] if ir.constraint else [])),
+            not_driven=(
+                *bounds(ir),
+                *([str(OmissionKind.CONSTRAINT.of())] if ir.constraint else []),
+            ),
             overlooked=tuple(sorted(n for n, seen in done.compared.effects.items() if not seen)),
             tears=done.tears,
-            not_checked=tuple(finite_runs_note(ir)),
+            unjudged=tuple(finite_runs_note(ir)),
             halfway=done.compared.halfway,
             pending=tuple(sorted(done.compared.pending)),
         )

@@ -3,15 +3,20 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from enum import Enum
 from typing import TYPE_CHECKING
 
 from ....harness.adapter import Control
+from ....harness.lockstep.coverage import pending_work
+from ....harness.lockstep.session_run import ALL_EFFECTS
 from ....harness.replay import IMPLEMENTATION, SPEC
 from ....language.values.core import State
 from ....language.values.labels import Label
+from ....support.omissions import Omission, OmissionKind, sentences
+from ....support.plurals import counted
+from ....support.results import Status, VerdictEnum
 from ....traces.differences import FieldDiff, unified
 from ....traces.trace import Outcome, Trace
 
@@ -31,7 +36,7 @@ class Cover(Enum):
     PATHS = "paths"
 
 
-class Agreement(Enum):
+class Agreement(VerdictEnum):
     """The verdict of a conformance check.
 
     CONFORMS: coverage is complete and all states agreed. DIVERGED: a step was refused, reached
@@ -39,10 +44,10 @@ class Agreement(Enum):
     coverage is incomplete. ERROR: the adapter failed.
     """
 
-    CONFORMS = "conforms"
-    DIVERGED = "diverged"
-    INCONCLUSIVE = "inconclusive"
-    ERROR = "error"
+    CONFORMS = "conforms", Status.HOLDS
+    DIVERGED = "diverged", Status.VIOLATED
+    INCONCLUSIVE = "inconclusive", Status.INCONCLUSIVE
+    ERROR = "error", Status.USAGE
 
 
 @dataclass(frozen=True)
@@ -128,7 +133,7 @@ class Conformance:
     9. `tears` counts the crashes tried between two effects of a step.
     10. `halfway` counts, per action, the attempts that ended between two events of one step, in a
        state that the spec cannot judge.
-    11. `not_checked` names the claims that agreement on every step does not carry over,
+    11. `unjudged` names the claims that agreement on every step does not carry over,
        and the overlaps that the spec cannot judge.
     12. `pending` names the tasks, timers and threads that were unfinished at the end of a step.
     13. `overlaps` is None unless the adapter is `SCHEDULED` and single steps have agreed.
@@ -160,7 +165,7 @@ class Conformance:
     overlooked: tuple[str, ...] = ()
     tears: int = 0
     halfway: Mapping[str, int] = field(default_factory=dict)
-    not_checked: tuple[str, ...] = ()
+    unjudged: tuple[Omission, ...] = ()
     pending: tuple[str, ...] = ()
     overlaps: OverlapCoverage | None = None
 
@@ -168,6 +173,41 @@ class Conformance:
     def never_shown(self) -> tuple[str, ...]:
         """The variables, and the parts of others, that the adapter hid in every state."""
         return (*(name for name, times in self.compared.items() if not times), *self.hidden)
+
+    @property
+    def not_checked(self) -> tuple[str, ...]:
+        """The `unjudged` claims and overlaps, in words."""
+        return sentences(self.unjudged)
+
+    def omissions(self, *, beyond: bool) -> Iterator[Omission]:
+        """List the limits and doubts. `beyond` is true if forbidden steps were to be tried."""
+        yield from OmissionKind.HIDDEN_STATE.each(self.never_shown)
+        for effect in self.overlooked:
+            is_all = effect == ALL_EFFECTS
+            yield OmissionKind.EFFECTS.of() if is_all else OmissionKind.UNCOMPARED_EFFECT.of(effect)
+        yield from OmissionKind.UNDRIVEN_ACTION.each(
+            n for n, (d, _) in self.actions.items() if not d
+        )
+        yield from OmissionKind.PARTIAL_REFUSAL.each(self.halfway)
+        yield from pending_work(self.pending)
+        if beyond:
+            yield from OmissionKind.UNREFUSED_ACTION.each(
+                n for n, t in self.refused.items() if not t
+            )
+        else:
+            yield OmissionKind.FORBIDDEN_STEP.of()
+        overlaps = self.overlaps
+        if overlaps is None or not overlaps.cases:
+            yield OmissionKind.NO_OVERLAP.of()
+        else:
+            yield OmissionKind.SAMPLE.of("other schedules of overlapping steps")
+        if overlaps is not None and not overlaps.same_node:
+            yield OmissionKind.SAME_NODE_OVERLAP.of()
+        if overlaps is not None and overlaps.left_out:
+            yield OmissionKind.UNGUARDED_OVERLAP.of(counted(overlaps.left_out, "combination"))
+        yield from self.unjudged
+        yield from OmissionKind.BOUND.each(self.not_driven)
+        yield from OmissionKind.STOPPED.each(self.reasons)
 
     @property
     def agreement(self) -> Agreement:

@@ -14,19 +14,19 @@ from ....language.cpython.semantics import ExactState
 from ....support.errors import UsageError
 from ....support.limits import LimitReached
 from ....support.memory import peak_memory
+from ....support.omissions import Omission, OmissionKind, sentences
 from ....support.plurals import counted
 from ....traces.trace import Trace, TraceMeta, TrapStep
 from ...result import (
-    BEYOND_CONSTRAINT,
     EVERY_STATE,
     NO_START,
-    NOT_ASKED_FOR,
     NOTHING_CLAIMED,
     PYTHON,
     CheckResult,
     PropertyVerdict,
     Verdict,
     Violation,
+    bound_felt,
 )
 from .. import growth
 from . import cycles
@@ -37,6 +37,8 @@ DEEPEST = 10_000
 
 _WITNESSES = PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP
 _CLAIMS = PropertyKind.ALWAYS, PropertyKind.STEP
+_GUESSED = "strings other than those that the spec names were not tried"
+_NARROWED = "failures ahead of the guard for other values than it admits were not looked for"
 _SAMPLE = 200  # states of each third of the depth, in which growth is looked for
 
 
@@ -82,7 +84,7 @@ class _InterpretedCheck:
         self._verdicts = dict.fromkeys(names, PropertyVerdict.INCONCLUSIVE)
         self._violations: list[Violation] = []
         self._open: list[str] = []
-        self._remarks: list[str] = []
+        self._empty: list[Omission] = []
         self._fair_runs: dict[str, bool] = {}
         self._next_look = 3.0
 
@@ -127,10 +129,10 @@ class _InterpretedCheck:
             properties=self._verdicts,
             violations=tuple(self._violations),
             coverage=search.coverage,
-            not_checked=tuple(self._not_checked()),
+            omissions=tuple(self._omissions()),
             witnesses={name: len(states) for name, (states, _) in runs.items()},
             covered=self._covered(complete),
-            assumptions=tuple(self._remarks),
+            assumptions=sentences(self._empty),
             fair_runs=self._fair_runs,
             left_out={beyond or "a bound": steps for beyond, steps in search.left_out.items()},
             growing=tuple(sorted(growing)),
@@ -160,7 +162,8 @@ class _InterpretedCheck:
             except (LimitReached, MemoryError) as stop:
                 found = cycles.LivenessVerdict(open=reason_for(stop))
             self._open += [f"{claim.name}: {found.open}"] if found.open else []
-            self._remarks += [f"{claim.name}: {found.remark}"] if found.remark else []
+            if found.remark:
+                self._empty.append(OmissionKind.EMPTY_CLAIM.of(claim.name, found.remark))
             if found.fair_run is not None:
                 self._fair_runs[claim.name] = found.fair_run
             if found.finding is not None:
@@ -219,29 +222,30 @@ class _InterpretedCheck:
             f"{NOTHING_CLAIMED}: no property was judged ({covered.replace('checked', 'visited')})"
         )
 
-    def _not_checked(self) -> Iterator[str]:
+    def _omissions(self) -> Iterator[Omission]:
         search = self._search
-        if self._left:
-            yield f"{NOT_ASKED_FOR}{', '.join(self._left)}"
+        yield from OmissionKind.UNASKED_PROPERTY.each(self._left)
         if not search.deadlock:
-            yield "deadlock"
+            yield OmissionKind.DEADLOCK.of()
         if search.outside:
-            yield BEYOND_CONSTRAINT
+            yield OmissionKind.CONSTRAINT.of()
         for beyond, steps in search.left_out.items():
-            told = counted(steps, "step was left out", "steps were left out")
-            yield f"{beyond or 'a bound'}: {told}"
+            yield bound_felt(beyond or "a bound", steps)
         every = {
             name: self._machine.arguments(rule)
             for name, rule in self._machine.rules.actions.items()
         }
-        if guessed := [f"{name}({n})" for name, one in every.items() for n in sorted(one.guessed)]:
-            yield f"strings other than those that the spec names in {', '.join(guessed)}"
-        if used := [f"{name}({n})" for name, one in every.items() for n in sorted(one.narrowed)]:
-            yield f"failures ahead of the guard for other values than it admits: {', '.join(used)}"
+        for name, one in every.items():
+            for place in (f"{name}({parameter})" for parameter in sorted(one.guessed)):
+                yield OmissionKind.UNTRIED_VALUE.of(place, _GUESSED)
+            for place in (f"{name}({parameter})" for parameter in sorted(one.narrowed)):
+                yield OmissionKind.UNTRIED_VALUE.of(place, _NARROWED)
         if self._machine.objects.trials.sampled:
-            yield f"every order of a set with more than {PERMUTED} elements: some were tried"
+            sets = f"every order of a set with more than {PERMUTED} elements"
+            yield OmissionKind.UNTRIED_ORDER.of(sets, "some were tried")
         if not any(one.kind.of_runs for one in search.claims):
-            yield "liveness: that something happens in the end"
+            yield OmissionKind.LIVENESS.of()
+        yield from self._empty
 
     def _growing(self) -> dict[str, str]:
         search = self._search

@@ -29,8 +29,9 @@ from ....language.ir.walk import find, parts_of, rewritten
 from ....language.retries import with_capacity
 from ....support.errors import UsageError
 from ....support.limits import Limit, LimitReached
+from ....support.omissions import OmissionKind
 from ...errors import SpecProblem
-from ...result import NEVER_TRUE, CheckResult, PropertyVerdict
+from ...result import CheckResult, PropertyVerdict
 from ..cpython.search import Limits
 from ..explorer import explore
 from ..explorer.compiled import Compiled
@@ -159,11 +160,11 @@ class InstanceReviewer:
         result = self._checked(probed, names, effort)
         instance.take_capacities(probed.capacities)
         holding = [name for name in claims if result.properties.get(name) is PropertyVerdict.HOLDS]
+        empty = {one.subject for one in result.omissions if one.kind is OmissionKind.EMPTY_CLAIM}
         idle = {
             name: "its premise is never true"
             for name in holding
-            if any(one.startswith(f"{name}: {NEVER_TRUE}") for one in result.assumptions)
-            or (name in premises and premises[name].name not in result.witnesses)
+            if name in empty or (name in premises and premises[name].name not in result.witnesses)
         }
         idle |= {
             n: "no run satisfies its assumptions" for n, one in result.fair_runs.items() if not one

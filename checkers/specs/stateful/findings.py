@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from ....harness.adapter import AnyAdapter
-from ....harness.lockstep.coverage import ComparisonCoverage, pending_lines, unshown_lines
+from ....harness.lockstep.coverage import ComparisonCoverage, pending_work
 from ....harness.replay import ReplayResult, follow
 from ....language.instance import Instance
 from ....language.ir.nodes import Property, SpecIR
@@ -13,6 +13,7 @@ from ....language.semantics import Semantics
 from ....language.values.core import State
 from ....language.values.labels import Label
 from ....support.errors import UsageError
+from ....support.omissions import OmissionKind, sentences
 from ....traces.trace import Outcome
 from ...result import Violation
 from ..assertions import failure
@@ -57,11 +58,12 @@ class FailureShrinker:
     def unseen(self) -> tuple[str, ...]:
         """A line on the variables that the implementation never showed; none if it showed all."""
         names = (one.name for one in self._instance.ir.variables)
-        return unshown_lines(self._compared.never_shown(names) if self._compared else ())
+        hidden = self._compared.never_shown(names) if self._compared else ()
+        return sentences(OmissionKind.HIDDEN_STATE.each(hidden))
 
     def pending(self) -> tuple[str, ...]:
         """A line on the implementation's work that was unfinished at the end of a step, if any."""
-        return pending_lines(self._compared.pending if self._compared else ())
+        return sentences(pending_work(self._compared.pending if self._compared else ()))
 
     def violated(self, walk: RandomWalk, finding: PropertyHit) -> Violation:
         """Shrink and confirm a failing run."""

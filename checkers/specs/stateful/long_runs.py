@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from ....language.instance import Instance
 from ....language.ir.bounds import bounds
+from ....support.omissions import Omission, OmissionKind
 from ....support.plurals import counted
 from ...result import INTERRUPTED, NO_START, CheckResult, PropertyVerdict, Violation
 from ..capacity import retries_with_capacity
@@ -95,9 +96,12 @@ class _LongRandomWalks(RandomSearch):
         checked.update(self.claims, (witness.name for witness in self.witnesses))
         return [name for name in self._asked if name not in checked]
 
-    def _not_checked(self) -> tuple[str, ...]:
-        late = ["shorter walks to the violation, for lack of time"] * self._is_cut_short
-        return (*self._unanswered(), *late, "states that no random walk came to", *bounds(self.ir))
+    def _omissions(self) -> Iterator[Omission]:
+        yield from OmissionKind.UNJUDGED_PROPERTY.each(self._unanswered())
+        if self._is_cut_short:
+            yield OmissionKind.STOPPED.of("shorter walks to the violation, for lack of time")
+        yield OmissionKind.SAMPLE.of("states that no random walk came to")
+        yield from OmissionKind.BOUND.each(bounds(self.ir))
 
     def _explained(self, reason: str) -> str:
         if reason in (NO_START, INTERRUPTED):

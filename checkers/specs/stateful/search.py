@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import random
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from ....language.instance import Instance
@@ -13,6 +13,7 @@ from ....language.values.labels import Trap
 from ....support.errors import UsageError
 from ....support.limits import Deadline
 from ....support.memory import peak_memory
+from ....support.omissions import Omission, OmissionKind
 from ....support.plurals import counted
 from ....traces.trace import Outcome
 from ...result import (
@@ -214,7 +215,7 @@ class RandomSearch:
             properties=answers,
             violations=tuple(self.violations),
             coverage={name: self.atlas.taken[number] for number, name in enumerate(names)},
-            not_checked=self._not_checked(),
+            omissions=tuple(self._omissions()),
             witnesses={finding.name: length for finding, length in self.witnesses.items()},
             covered=WITNESSES_REACHED
             if verdict is Verdict.HOLDS
@@ -239,16 +240,13 @@ class RandomSearch:
         violated = {violation.property for violation in self.violations}
         return {n: PropertyVerdict.VIOLATED if n in violated else v for n, v in found.items()}
 
-    def _not_checked(self) -> tuple[str, ...]:
-        notes = [
-            "deadlock",
-            *([] if self.claims else ["liveness: that something happens in the end"]),
-            "states that no random run came to",
-            *bounds(self.ir),
-        ]
-        if self.left:
-            notes.insert(0, f"what one run cannot show: {', '.join(self.left)}")
-        return tuple(notes)
+    def _omissions(self) -> Iterator[Omission]:
+        yield from OmissionKind.UNJUDGED_PROPERTY.each(self.left)
+        yield OmissionKind.DEADLOCK.of()
+        if not self.claims:
+            yield OmissionKind.LIVENESS.of()
+        yield OmissionKind.SAMPLE.of("states that no random run came to")
+        yield from OmissionKind.BOUND.each(bounds(self.ir))
 
 
 def judged(

@@ -24,7 +24,6 @@ from ....support.memory import peak_memory
 from ....support.plurals import counted
 from ....traces.trace import Trace
 from ...result import (
-    BEYOND_CONSTRAINT,
     INTERRUPTED,
     NO_START,
     NOTHING_CLAIMED,
@@ -375,7 +374,7 @@ class _BoundedModelChecker:
             peak_memory_bytes=peak_memory(),
             properties=answers,
             violations=tuple(self.violations),
-            not_checked=tuple(self._not_checked()),
+            omissions=(*self.selection.omissions(), *untried_strings(self.instance)),
             witnesses=self.lengths,
             covered=covered if answers else f"{NOTHING_CLAIMED}: {covered}",
             queries=tuple(self.queries),
@@ -427,9 +426,3 @@ class _BoundedModelChecker:
                 f"{', '.join(self.claims)}: no fair lasso of up to {steps},"
                 " which is no proof (--engine explore decides)"
             )
-
-    def _not_checked(self) -> Iterator[str]:
-        yield from self.selection.not_checked("what one run cannot show")
-        yield from untried_strings(self.instance)
-        if self.instance.ir.constraint is not None:
-            yield BEYOND_CONSTRAINT

@@ -9,6 +9,7 @@ from ....language.base.diagnostics import SpecErrors
 from ....language.instance import Instance
 from ....support.interrupts import allowing_interrupts
 from ....support.limits import Deadline
+from ....support.omissions import OmissionKind
 from ....support.plurals import counted
 from ...errors import InternalDisagreement
 from ...result import INTERRUPTED, CheckResult, PropertyVerdict, Verdict
@@ -47,8 +48,8 @@ def cross_checked(instance: Instance, result: CheckResult, deadline: Deadline) -
     try:
         found = explore_within(instance, names, min(SECONDS, max(left, 0.1)), STATES)
     except SpecErrors as errors:
-        note = f"the same by the explorer: {errors.diagnostics[0].message}"
-        return replace(result, not_checked=(*result.not_checked, note))
+        why = errors.diagnostics[0].message
+        return result.omitting(OmissionKind.UNCONFIRMED.of("not confirmed by the explorer", why))
     except KeyboardInterrupt:
         return replace(_withdrawn(result), verdict=Verdict.INCONCLUSIVE, reason=INTERRUPTED)
     runs = [one for one in found.violations if one.kind != "sometimes"]

@@ -18,10 +18,10 @@ from ....support.errors import UsageError
 from ....support.interrupts import deferring_interrupts
 from ....support.limits import Deadline, Limit
 from ....support.memory import peak_memory
+from ....support.omissions import Omission, OmissionKind
 from ....support.plurals import counted
 from ....traces.formatting import show
 from ...result import (
-    BEYOND_CONSTRAINT,
     INTERRUPTED,
     CheckResult,
     ProofObligation,
@@ -233,7 +233,7 @@ class _InductionProof:
             peak_memory_bytes=peak_memory(),
             properties=self._properties(verdict),
             violations=tuple(self.violations),
-            not_checked=tuple(self._not_checked()),
+            omissions=tuple(self._omissions()),
             covered=f"{counted(parts, 'conjunct')}, true at the start and kept by "
             f"{counted(actions, 'action')}{several}",
             queries=tuple(self.queries),
@@ -258,11 +258,9 @@ class _InductionProof:
             for item in self.selection.chosen
         } | assertions.answers(self.instance.ir, self.violations, complete=verdict is Verdict.HOLDS)
 
-    def _not_checked(self) -> Iterator[str]:
-        yield from self.selection.not_checked("properties other than invariants")
+    def _omissions(self) -> Iterator[Omission]:
+        yield from self.selection.omissions()
         yield from untried_strings(self.instance)
-        if self.instance.ir.constraint is not None:
-            yield BEYOND_CONSTRAINT
-        if self.open_bounds:
-            names = ", ".join(self.open_bounds)
-            yield f"that all values stay in their bounds (the conjuncts allow {names} not to)"
+        if names := ", ".join(self.open_bounds):
+            told = "it is not proved that all values stay in their bounds"
+            yield OmissionKind.UNPROVED_SAFETY.of(told, f"the conjuncts allow {names} not to")

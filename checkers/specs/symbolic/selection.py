@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from ....language.ir.bounds import bounds
 from ....language.ir.nodes import Property, PropertyKind, SpecIR
 from ....support.errors import UsageError
-from ...result import NOT_ASKED_FOR
+from ....support.omissions import Omission, OmissionKind
 
 
 @dataclass(frozen=True)
@@ -19,18 +19,17 @@ class PropertySelection:
     chosen: tuple[Property, ...]
     left: tuple[str, ...]
 
-    def not_checked(self, what: str) -> Iterator[str]:
-        """List the things that were not checked. `what` describes the skipped properties."""
-        if self.left:
-            yield f"{what}: {', '.join(self.left)}"
+    def omissions(self) -> Iterator[Omission]:
+        """List the things that were not checked."""
+        yield from OmissionKind.UNJUDGED_PROPERTY.each(self.left)
         here = {*self.left, *(p.name for p in self.chosen)}
-        other = [name for name in _known(self.ir) if name not in here]
-        if other:
-            yield f"{NOT_ASKED_FOR}{', '.join(other)}"
-        yield "deadlock"
-        yield from bounds(self.ir)
+        yield from OmissionKind.UNASKED_PROPERTY.each(n for n in _known(self.ir) if n not in here)
+        yield OmissionKind.DEADLOCK.of()
+        yield from OmissionKind.BOUND.each(bounds(self.ir))
         if not any(item.kind.of_runs for item in self.chosen):
-            yield "liveness: that something happens in the end"
+            yield OmissionKind.LIVENESS.of()
+        if self.ir.constraint is not None:
+            yield OmissionKind.CONSTRAINT.of()
 
 
 def select(

@@ -17,7 +17,7 @@ from quorate.cli.catalog.settings import settle, values
 from quorate.cli.commands import check, listing
 from quorate.cli.running.engines import Limits
 from quorate.cli.terminal.detail import Detail, detailed
-from quorate.cli.terminal.status import Status
+from quorate.support.results import Status
 from quorate.tests.depth import by_depth
 from quorate.traces import Trace, TraceMeta
 

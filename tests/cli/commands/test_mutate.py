@@ -19,8 +19,8 @@ from quorate.cli.catalog.survivors import score
 from quorate.cli.commands.mutate import mutate
 from quorate.cli.judging import code_mutation
 from quorate.cli.judging.code_mutation import code_of
-from quorate.cli.terminal.status import Status
 from quorate.support.errors import UsageError
+from quorate.support.results import Status
 from quorate.tests.cli.conftest import Quorate
 from quorate.tools import mutation_table
 

@@ -15,9 +15,10 @@ import pytest
 
 from quorate.checkers.errors import InternalDisagreement, SpecProblem
 from quorate.cli.terminal.outputs import JsonOutput, require_writable
-from quorate.cli.terminal.status import Status, outcome
+from quorate.cli.terminal.status import outcome
 from quorate.language.base.diagnostics import Code, Diagnostic, SpecErrors
 from quorate.support.errors import UsageError
+from quorate.support.results import Status
 from quorate.tests.cli.conftest import run_program
 
 PROGRAM = Path(sys.executable).parent / "quorate"

@@ -13,9 +13,9 @@ import pytest
 from quorate.cli.catalog.layers import select
 from quorate.cli.catalog.registry import find
 from quorate.cli.commands.validate import Options, validate_log
-from quorate.cli.terminal.status import Status
 from quorate.runtime.node.cluster import LocalCluster
 from quorate.runtime.storage.file import tear
+from quorate.support.results import Status
 from quorate.tests.runtime.node.nodes import PATIENCE, answer, eventually, health, leader_of
 
 OPTIONS = ["--set=snapshot_every=5", "--set=snapshot_chunk=50"]

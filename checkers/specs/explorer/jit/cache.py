@@ -19,7 +19,9 @@ from pathlib import Path
 LIMIT = 512 << 20
 """Bytes of all entries: beyond them, those that were not used for longest go."""
 
-_ENTRY = re.compile(r"[0-9a-f]{40}\.(obj|json)|kernels-(narrow|wide|graph)-[0-9a-f]{24}\.(o|bc)")
+_ENTRY = re.compile(
+    r"[0-9a-f]{40}\.(obj|json|verdict)|kernels-(narrow|wide|graph)-[0-9a-f]{24}\.(o|bc)"
+)
 _NO_HOME = Path(os.devnull)  # under which nothing can be kept
 _UNFINISHED = ".new-"
 _said: set[Path] = set()  # folders

@@ -5,11 +5,9 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from .....language.ir.nodes import Property, PropertyKind
+from .....support.omissions import OmissionKind
 from .....traces.trace import Trace
-from ....result import (
-    PropertyVerdict,
-    Violation,
-)
+from ....result import PropertyVerdict, Violation
 from ... import assertions
 from ..bfs.paths import path_to
 from ..bfs.search import Reason, Search, SearchHit
@@ -120,7 +118,8 @@ class PropertyJudge:
                 name = answer.name
                 verdicts.holds_if(name, not answer.open)
                 verdicts.open += [f"{name}: {answer.open}"] if answer.open else []
-                verdicts.remarks += [f"{name}: {answer.remark}"] if answer.remark else []
+                if answer.remark:
+                    verdicts.empty.append(OmissionKind.EMPTY_CLAIM.of(name, answer.remark))
                 if answer.fair_run is not None:
                     verdicts.fair_runs[name] = answer.fair_run
                 if answer.violation is not None:

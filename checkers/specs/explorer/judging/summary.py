@@ -3,22 +3,23 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from .....language.evaluation.evaluator import IREvaluator
 from .....language.evaluation.traps import ASSERTIONS
 from .....language.ir.bounds import bounds_of
 from .....support.memory import peak_memory, size
+from .....support.omissions import Omission, OmissionKind, sentences
 from .....support.plurals import counted
 from ....result import (
-    BEYOND_CONSTRAINT,
     EVERY_STATE,
     INTERRUPTED,
     NO_START,
-    NOT_ASKED_FOR,
     NOTHING_CLAIMED,
     CheckResult,
     Verdict,
+    bound_felt,
 )
 from ...string_coverage import untried_strings
 from ..bfs.search import Reason, Search
@@ -77,14 +78,14 @@ def result_of(
         properties={n: verdicts.properties[n] for n in order if n in verdicts.properties},
         violations=tuple(verdicts.violations),
         coverage=dict(zip(actions, figures.coverage, strict=False)),  # room for one at least
-        not_checked=_not_checked(compiled, search, left_out),
+        omissions=(*_omissions(compiled, search, left_out), *verdicts.empty),
         skipped_steps=figures.skipped,
         unskipped=unskipped,
         witnesses=verdicts.witness_lengths,
         witness_traces=verdicts.witness_traces,
         unreduced=unreduced(compiled),
         covered=_covered(compiled, search, reason, verdicts),
-        assumptions=tuple(verdicts.remarks),
+        assumptions=sentences(verdicts.empty),
         fair_runs=verdicts.fair_runs,
         left_out=left_out,
         proposed_bounds=growth.proposed,
@@ -166,25 +167,18 @@ def _left_out(compiled: Compiled, search: Search) -> dict[str, int]:
     return dict(left)
 
 
-def _not_checked(compiled: Compiled, search: Search, left_out: dict[str, int]) -> tuple[str, ...]:
-    notes = []
-    ir = compiled.instance.ir
+def _omissions(compiled: Compiled, search: Search, left_out: dict[str, int]) -> Iterator[Omission]:
+    ir, skipped = compiled.instance.ir, bool(search.figures.skipped)
     asked = names_of(compiled.properties, compiled.refinements)
     left = [name for name in names_of(ir.properties, ir.refinements) if name not in asked]
-    if left:
-        notes.append(f"{NOT_ASKED_FOR}{', '.join(left)}")
+    yield from OmissionKind.UNASKED_PROPERTY.each(left)
     if not search.goals.deadlock:
-        notes.append("deadlock")
-    skipped = search.figures.skipped
+        yield OmissionKind.DEADLOCK.of()
     if search.figures.cut or (skipped and ir.constraint is not None):
-        notes.append(BEYOND_CONSTRAINT)
-    for beyond, steps in left_out.items():
-        told = counted(steps, "step was left out", "steps were left out")
-        notes.append(f"{beyond}: {'at least ' if skipped else ''}{told}")
-    if skipped:
-        unmet = (one for one in compiled.native.bounds if one not in left_out)
-        notes += [f"{beyond}: steps may be left out in skipped states" for beyond in unmet]
-    notes += untried_strings(compiled.instance)
+        yield OmissionKind.CONSTRAINT.of()
+    yield from (bound_felt(beyond, steps, at_least=skipped) for beyond, steps in left_out.items())
+    for beyond in (one for one in compiled.native.bounds if skipped and one not in left_out):
+        yield OmissionKind.BOUND.of(beyond, "steps may be left out in skipped states")
+    yield from untried_strings(compiled.instance)
     if not claims_progress(compiled):
-        notes.append("liveness: that something happens in the end")
-    return tuple(notes)
+        yield OmissionKind.LIVENESS.of()

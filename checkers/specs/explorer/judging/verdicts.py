@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
+from .....support.omissions import Omission
 from .....traces.trace import Trace
 from ....result import PropertyVerdict, Violation
 
@@ -17,7 +18,7 @@ class PropertyVerdicts:
     witness_lengths: dict[str, int] = field(default_factory=dict)
     witness_traces: dict[str, Trace] = field(default_factory=dict)
     open: list[str] = field(default_factory=list)  # why not everything was decided
-    remarks: list[str] = field(default_factory=list)
+    empty: list[Omission] = field(default_factory=list)  # claims that hold, but never apply
     fair_runs: dict[str, bool] = field(default_factory=dict)
 
     def violated(self, name: str, kind: str, trace: Trace) -> None:

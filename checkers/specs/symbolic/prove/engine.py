@@ -28,6 +28,7 @@ from .....support.errors import UsageError
 from .....support.interrupts import deferring_interrupts
 from .....support.limits import Deadline, Limit
 from .....support.memory import peak_memory
+from .....support.omissions import Omission, OmissionKind
 from .....support.plurals import counted
 from ....errors import InternalDisagreement
 from ....result import (
@@ -411,13 +412,7 @@ class _ParameterizedProof:
             | self.ranked.verdicts()
             | assertions.answers(self.instance.ir, violations, complete=proved),
             violations=violations,
-            not_checked=(
-                "deadlock",
-                *bounds(self.instance.ir),
-                *untried_strings(self.instance),
-                *self.ranked.not_checked(),
-                "that values stay in their bounds in other sizes",
-            ),
+            omissions=tuple(self._omissions()),
             witnesses=self.evidence.witnesses,
             covered=self._covered(),
             queries=tuple(self.asked.queries),
@@ -428,6 +423,15 @@ class _ParameterizedProof:
             any_value=self._any_value,
             other_sizes=self.others or (),
         )
+
+    def _omissions(self) -> Iterator[Omission]:
+        yield OmissionKind.DEADLOCK.of()
+        yield from OmissionKind.BOUND.each(bounds(self.instance.ir))
+        yield from untried_strings(self.instance)
+        yield from self.ranked.omissions()
+        yield OmissionKind.OUT_OF_SCOPE.of("that values stay in their bounds in other sizes")
+        if self.may_raise:
+            yield OmissionKind.UNPROVED_SAFETY.of(f"steps may raise in {', '.join(self.may_raise)}")
 
     def _covered(self) -> str:
         sizes = ", ".join(self._any_value)

@@ -11,6 +11,7 @@ from .....language.ir.nodes import SpecIR
 from .....language.progress import is_budget
 from .....support.errors import UsageError
 from .....support.limits import Deadline
+from .....support.omissions import Omission, OmissionKind
 from ....errors import InternalDisagreement
 from ....result import ProofObligation, PropertyVerdict, Violation
 from ..queries import SolverAnswer
@@ -110,10 +111,12 @@ class LivenessProver:
         for name, ranking in self._rankings.items():
             yield from (f"{name}: {note}" for note in ranking.notes)
 
-    def not_checked(self) -> Iterator[str]:
+    def omissions(self) -> Iterator[Omission]:
         """Name the claims that were not tried."""
         claims = (item.name for item in self._instance.ir.properties if item.kind.of_runs)
         if left := ", ".join(name for name in claims if name not in self._rankings):
-            yield f"claims of progress without a ranking, or not asked for: {left}"
+            yield OmissionKind.OUT_OF_SCOPE.of(
+                "claims of progress without a ranking, or not asked for", left
+            )
         elif not self._rankings:
-            yield "liveness: that something happens in the end"
+            yield OmissionKind.LIVENESS.of()

@@ -22,7 +22,6 @@ from quorate.checkers.specs.symbolic.queries import SmtSolver, SolverAnswer
 from quorate.cli.catalog.manifest import InstanceEntry
 from quorate.cli.catalog.registry import Model, find
 from quorate.cli.running.instances import build
-from quorate.cli.terminal.status import Status
 from quorate.language import (
     Instance,
     Spec,
@@ -36,6 +35,7 @@ from quorate.language import (
 )
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline, LimitReached
+from quorate.support.results import Status
 from quorate.tests.generated.ir.specs import random_spec
 
 SPECS = 40

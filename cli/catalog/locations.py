@@ -1,0 +1,86 @@
+"""Source locations for reports."""
+
+from __future__ import annotations
+
+import contextlib
+import inspect
+import linecache
+import re
+from collections.abc import Iterable, Mapping
+from dataclasses import replace
+from pathlib import Path
+from types import CodeType
+
+from ...language.base.source_maps import original_line
+from ...language.declare.declarations import mark_of
+from ...language.declare.parts import written_in
+from ...support.files import from_here
+from ...support.omissions import Omission, SourceLine
+from .registry import Model
+
+_NAME = re.compile(r"""\s*name\s*=\s*["']([^"']*)["']""")
+
+
+def place_of(code: CodeType) -> SourceLine:
+    """The line that begins a function, without its decorators."""
+    lines = linecache.getlines(code.co_filename)
+    line = code.co_firstlineno
+    while line < len(lines) and not lines[line - 1].lstrip().startswith(("def ", "async def ")):
+        line += 1
+    file, line = original_line(code.co_filename, line)
+    return SourceLine(relative(written_in(file)), line)
+
+
+def relative(file: str) -> str:
+    """Make a project file's path relative to the current folder; leave other paths unchanged."""
+    return from_here(file)
+
+
+def entry_in(manifest: Path, family: str, name: str) -> SourceLine:
+    """The line of a manifest that names an entry, or line 1 if it is not found."""
+    table, file = "", relative(str(manifest.absolute()))
+    for number, line in enumerate(linecache.getlines(str(manifest)), start=1):
+        if line.lstrip().startswith("["):
+            table = line.strip().strip("[]").strip()
+        found = _NAME.match(line)
+        if table == family and found is not None and found[1] == name:
+            return SourceLine(file, number)
+    return SourceLine(file, 1)
+
+
+def actions(model: Model) -> Mapping[str, SourceLine]:
+    """The source line of each action."""
+    found = {}
+    for owner in reversed((*model.spec.__mro__, *model.flawed.__mro__)):
+        for name, function in vars(owner).items():
+            mark = mark_of(function)
+            if mark is not None and mark.role == "action":
+                found[name] = place_of(function.__code__)
+    return found
+
+
+def located(model: Model, omissions: Iterable[Omission]) -> tuple[Omission, ...]:
+    """Give each doubt the line of the action, property or variable that is its subject."""
+    steps = actions(model)
+
+    def place(subject: str) -> SourceLine | None:
+        if subject in model.properties:
+            return place_of(model.definition(subject).__code__)
+        name = re.split(r"\W", subject)[0] if " " not in subject else ""  # `send(to)`, `log[s1]`
+        return steps.get(name) or _declaration(model.spec, name)
+
+    return tuple(
+        replace(one, place=place(one.subject)) if one.is_doubt else one for one in omissions
+    )
+
+
+def _declaration(spec: type, variable: str) -> SourceLine | None:
+    """The line that annotates a variable in a spec's class, or in one of its bases."""
+    for owner in (one for one in spec.__mro__ if variable in inspect.get_annotations(one)):
+        with contextlib.suppress(OSError, TypeError, StopIteration):  # a class without source
+            lines, first = inspect.getsourcelines(owner)
+            at = next(
+                at for at, line in enumerate(lines) if line.lstrip().startswith(f"{variable}:")
+            )
+            return SourceLine(relative(inspect.getfile(owner)), first + at)
+    return None

@@ -1,0 +1,142 @@
+"""Judges all instances and implementations of a project, within its limits."""
+
+from __future__ import annotations
+
+import os
+import re
+import time
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from ...checkers.result import INTERRUPTED
+from ...reports.doubts import with_doubts_closed
+from ...reports.judged import Judged
+from ...reports.summaries import MistakeVerdict
+from ...support.errors import UsageError
+from ...support.processes import Pool
+from ...support.suggestions import brief
+from ..catalog.configuration import Configuration
+from ..catalog.manifest import Manifest
+from ..running.saving import say_unsaved
+from ..terminal.outputs import DEFAULT_TRACE_DIR, require_writable, warned
+from ..terminal.progress import Progress
+from ..terminal.status import say
+from .implementations import CodeCase, code_cases
+from .parallel import AnyCase, Budget, judge_all
+from .specs import Case
+
+_MOST = 100_000
+"""Default state limit for a conformance graph; larger ones take too long to drive."""
+
+
+@dataclass(frozen=True)
+class Part:
+    """A shard of the instances: the `number`-th of `of`."""
+
+    number: int = 1
+    of: int = 1
+
+    @classmethod
+    def named(cls, text: str) -> Part:
+        """Parse `K/N`. Raises UsageError."""
+        found = re.fullmatch(r"([0-9]{1,6})/([0-9]{1,6})", text)
+        if found is None or not 1 <= int(found[1]) <= int(found[2]):
+            raise UsageError(f"--part {brief(text)}: write K/N, the K-th of N parts (1/4 to 4/4)")
+        return cls(int(found[1]), int(found[2]))
+
+
+def judge_cases(
+    cases: Sequence[Case],
+    configuration: Configuration,
+    *,
+    cache: bool = True,
+    quiet: bool = False,
+    cluster: Pool | None = None,
+) -> list[Judged]:
+    """Judge the cases and return them in order. An interrupt leaves the rest inconclusive.
+
+    Raises UsageError if the configured trace folder cannot be a folder.
+    """
+    traces = Path(configuration.trace_dir)
+    if traces != DEFAULT_TRACE_DIR:
+        with warned():
+            require_writable(traces, f"[tool.quorate] trace_dir = {str(traces)!r}", create=True)
+    budget = Budget(
+        total=configuration.total_time or None,
+        seconds=configuration.time_limit or None,
+        max_states=configuration.max_states,
+    )
+    found = _judged(cases, configuration, budget, cache=cache, quiet=quiet, cluster=cluster)
+    return with_doubts_closed(found)
+
+
+def judge_implementations(
+    manifests: Sequence[Manifest],
+    judged: Sequence[Judged],
+    configuration: Configuration,
+    *,
+    cache: bool = True,
+    quiet: bool = False,
+    part: Part = Part(),
+    began: float | None = None,
+    cluster: Pool | None = None,
+) -> list[Judged]:
+    """Test each implementation for conformance and replay the counterexamples in `judged` on it.
+
+    `began` is the start of the whole run, for `total_time`. A failure or divergence is reported
+    once per implementation, not once per counterexample.
+    """
+    cases = code_cases(manifests, judged, slow=configuration.slow)
+    driven = [case for case in cases if case.trace is None]
+    elsewhere = [case for case in driven if case not in driven[part.number - 1 :: part.of]]
+    cases = [case for case in cases if case not in elsewhere]
+    total: float | None = configuration.total_time or None
+    if total is not None and began is not None:
+        total = max(0.0, began + total - time.perf_counter())
+    budget = Budget(total, configuration.code_time or None, configuration.max_states or _MOST)
+    if any(one.reason == INTERRUPTED for one in judged):
+        return [case.unanswered(INTERRUPTED) for case in cases]
+    found: dict[tuple[str, str, str], Judged] = {}
+    answers = _judged(cases, configuration, budget, cache=cache, quiet=quiet, cluster=cluster)
+    differ = {(a.model, a.implementation) for a in answers if a.diverges and not a.readings}
+    for one in answers:
+        if one.verdict is MistakeVerdict.DIFFERS and (one.model, one.implementation) in differ:
+            continue
+        about = "" if one.problem else f"{one.engine} {one.instance}"
+        found.setdefault((one.model, one.implementation, about), one)
+    return list(found.values())
+
+
+def _judged(
+    cases: Sequence[AnyCase],
+    configuration: Configuration,
+    budget: Budget,
+    *,
+    cache: bool,
+    quiet: bool,
+    cluster: Pool | None,
+) -> list[Judged]:
+    found: dict[tuple[str, ...], Judged] = {}
+    with Progress(quiet=quiet) as progress:
+        try:
+            for one in judge_all(
+                cases,
+                budget=budget,
+                workers=configuration.workers or os.cpu_count() or 1,
+                trace_dir=Path(configuration.trace_dir),
+                cache=cache,
+                cluster=cluster,
+            ):
+                found[one.model, one.instance, one.engine, one.implementation] = one
+                progress.say(f"{len(found)} of {len(cases)}: {one.model}/{one.instance}")
+        except KeyboardInterrupt:
+            say("interrupted: inconclusive")
+    for problem in dict.fromkeys(one.unsaved for one in found.values()):
+        say_unsaved(problem, Path(configuration.trace_dir))
+    return [found.get(_key(case)) or case.unanswered(INTERRUPTED) for case in cases]
+
+
+def _key(case: AnyCase) -> tuple[str, ...]:
+    code = case.code.name if isinstance(case, CodeCase) else ""
+    return case.manifest.name, case.entry.name, case.engine, code

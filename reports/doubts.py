@@ -1,0 +1,61 @@
+"""The limits and doubts of a whole project, from those of its instances and implementations."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
+
+from ..support.omissions import Omission, OmissionKind, merged
+from ..support.plurals import counted
+from .judged import Judged
+from .repository import shown
+from .summaries import CheckSummary
+
+_NAMED = 3  # instances in a scope
+
+
+def with_doubts_closed(judged: Sequence[Judged]) -> list[Judged]:
+    """Turn the doubt about an action into a limit where another instance without flaws takes it."""
+    taken = {
+        (one.model, action)
+        for one in judged
+        for action, times in one.result.coverage.items()
+        if times and not one.check.inputs.flaws
+    }
+
+    def closed(one: Judged) -> Judged:
+        omissions = tuple(
+            replace(each, is_doubt=False)
+            if each.kind is OmissionKind.UNTAKEN_ACTION and (one.model, each.subject) in taken
+            else each
+            for each in one.omissions
+        )
+        return replace(one, evidence=replace(one.check, omissions=omissions))
+
+    return [closed(one) if isinstance(one.evidence, CheckSummary) else one for one in judged]
+
+
+def omissions_of(judged: Iterable[Judged]) -> tuple[Omission, ...]:
+    """List each omission once for a spec or an implementation, with that as its scope."""
+    found: dict[tuple[str, str, Omission], dict[str, None]] = {}
+    for one in judged:
+        for omission in one.omissions:
+            found.setdefault((one.model, one.implementation, omission), {})[one.instance] = None
+    return tuple(
+        replace(omission, scope=f"{code} against {model}" if code else _scope(model, [*instances]))
+        for (model, code, omission), instances in found.items()
+    )
+
+
+def _scope(model: str, instances: list[str]) -> str:
+    if len(instances) > _NAMED:
+        return f"{model} in {counted(len(instances), 'instance')}"
+    return f"{model}/{', '.join(instances)}"
+
+
+def placed_doubts(judged: Sequence[Judged]) -> Iterator[Omission]:
+    """The doubts for code hosts, which need a line: their own, or else that of the manifest."""
+    for owner in dict.fromkeys((one.model, one.implementation) for one in judged):
+        own = [one for one in judged if (one.model, one.implementation) == owner]
+        for doubt in merged(one for one in omissions_of(own) if one.is_doubt):
+            yield replace(doubt, place=shown([*filter(None, (doubt.place, own[0].described))]))

@@ -1,0 +1,99 @@
+"""The JSON objects of checks, conformance tests and replays. Scripts rely on their keys."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import fields, is_dataclass
+from enum import Enum
+from typing import Any
+
+from ..support.omissions import omission_keys, sentences
+from .summaries import CheckSummary, ConformanceSummary, ReplayPair, ReplaySummary, RunInputs
+
+Json = dict[str, Any]
+
+_OF_CHECK = (
+    *("engine", "not_compiled", "verdict", "covered", "distinct_states", "generated_states"),
+    *("depth", "levels", "seconds", "peak_memory_bytes", "engine_bytes", "disk_bytes"),
+    *("exchanged_bytes", "properties", "assumptions", "assumed", "fair_runs", "other_sizes"),
+    *("obligations", "events", "queries", "witnesses", "coverage", "reach", "unreduced"),
+    *("skipped_steps", "unskipped", "left_out", "proposed_bounds", "growing", "growth_limits"),
+)
+_OF_CONFORMANCE = (
+    *("control", "cover", "reasons", "not_driven", "not_checked", "states", "edges", "wanted"),
+    *("covered", "steps", "sessions", "attempts", "bounded", "excused", "refused", "compared"),
+    *("never_shown", "pending", "graph_seconds", "seconds"),
+)
+
+
+def as_json(value: Any) -> Any:
+    """Convert dataclasses, enumerations, mappings and tuples to JSON data."""
+    if is_dataclass(value):
+        return _attributes(value, *(one.name for one in fields(value)))
+    if isinstance(value, Mapping):
+        return {key: as_json(one) for key, one in value.items()}
+    if isinstance(value, tuple | list):
+        return [as_json(one) for one in value]
+    return value.value if isinstance(value, Enum) else value
+
+
+def _attributes(value: object, *names: str) -> Json:
+    return {name: as_json(getattr(value, name)) for name in names}
+
+
+def _inputs(inputs: RunInputs) -> Json:
+    return _attributes(inputs, "model", "instance", "parameters", "flaws", "command")
+
+
+def check_json(check: CheckSummary) -> Json:
+    """The object of `quorate check`."""
+    result, opinion = check.result, check.result.second_opinion
+    counted = result.distinct_states is not None and result.seconds > 0
+    return {
+        **_inputs(check.inputs),
+        **_attributes(result, *_OF_CHECK),
+        **_attributes(check, "violations", "unproved"),
+        "reason": result.reason or None,
+        "second_opinion": opinion and {**as_json(opinion), "lines": opinion.lines()},
+        "workers": max(check.inputs.workers, result.workers),
+        "states_per_second": (result.distinct_states or 0) / result.seconds if counted else None,
+        "resumable": result.resumable or None,
+        "not_checked": list(sentences(check.omissions)),
+        **omission_keys(check.omissions),
+    }
+
+
+def conformance_json(test: ConformanceSummary) -> Json:
+    """The object of `quorate conform`."""
+    result, overlaps = test.result, test.result.overlaps
+    return {
+        **_inputs(test.inputs),
+        **_attributes(test, "against", "verdict", "about_the_spec", "divergences", "groups"),
+        **_attributes(result, *_OF_CONFORMANCE),
+        "edges_driven": result.driven,
+        "actions": {name: {"driven": d, "edges": e} for name, (d, e) in result.actions.items()},
+        "least_steps": result.least,
+        "refused_halfway": dict(result.halfway),
+        "steps_overlapped": bool(overlaps and overlaps.cases),
+        "overlaps": overlaps
+        and _attributes(overlaps, "cases", "left_out", "same_node") | overlaps.search.document(),
+        "effects_not_looked_at": list(result.overlooked),
+        "crashes_within_steps": result.tears,
+        "steps_per_second": result.steps / result.seconds if result.seconds > 0 else 0.0,
+        **omission_keys(test.omissions),
+    }
+
+
+def replay_json(replay: ReplaySummary) -> Json:
+    """The object of one trace in `quorate replay`."""
+    left_out = "omissions", *["lifted"] * (replay.lifted is None)
+    names = (one.name for one in fields(replay) if one.name not in left_out)
+    return _attributes(replay, *names) | omission_keys(replay.omissions)
+
+
+def replay_pair_json(pair: ReplayPair) -> Json:
+    """The object of a counterexample that `quorate ci` has tried on code."""
+    return _attributes(pair, "command", "seconds", "fails_without_flaws") | {
+        "with_flaws": replay_json(pair.with_flaws),
+        "without_flaws": replay_json(pair.without_flaws),
+    }

@@ -1,0 +1,173 @@
+"""The evidence of checks, conformance tests and replays, without values of the user's classes.
+
+A summary can pass from one process to another, or into the cache. Its traces are files.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, Self
+
+from ..checkers.result import CheckResult, Verdict, Violation
+from ..support.omissions import Omission, OmissionKind
+from ..support.results import Status, VerdictEnum
+from ..traces.trace import Outcome, Setting
+
+if TYPE_CHECKING:
+    from ..checkers.code.conformance import Agreement, Conformance
+    from ..checkers.code.interleaving import Interleaving
+    from ..harness.adapter import Control
+
+
+@dataclass(frozen=True)
+class RunInputs:
+    """The model and settings of a run, and the command that repeats it."""
+
+    model: str
+    instance: str | None = None
+    parameters: Mapping[str, Setting] = field(default_factory=dict)
+    flaws: tuple[str, ...] = ()
+    workers: int = 1
+    command: str | None = None
+
+
+@dataclass(frozen=True)
+class ViolationSummary:
+    """A violation with the `length` in states, the `loop` and the file of its trace."""
+
+    property: str
+    kind: str
+    length: int | None
+    loop: int | None
+    trace: str | None
+    message: str
+
+    @classmethod
+    def of(cls, violation: Violation, saved: Mapping[str, Path]) -> Self:
+        """Summarise a violation; `saved` has the files of traces by property."""
+        trace, path = violation.trace, saved.get(violation.property)
+        length, loop = (None, None) if trace is None else (len(trace), trace.loop)
+        file = None if path is None else str(path)
+        return cls(violation.property, violation.kind, length, loop, file, violation.message)
+
+
+@dataclass(frozen=True)
+class CheckSummary:
+    """A check. `omissions` are those of the engine's `result` and those of the settings."""
+
+    inputs: RunInputs
+    result: CheckResult
+    omissions: tuple[Omission, ...]
+    violations: tuple[ViolationSummary, ...] = ()
+    unproved: tuple[ViolationSummary, ...] = ()
+
+    @classmethod
+    def unanswered(cls, inputs: RunInputs, engine: str, reason: str) -> Self:
+        """A check that ended without a verdict."""
+        states = 0 if engine == "explore" else None
+        result = CheckResult(
+            engine, Verdict.INCONCLUSIVE, reason, 0, 0.0, 0, {}, (), states, states
+        )
+        result = replace(result, covered="nothing was checked")
+        return cls(inputs, result, (OmissionKind.STOPPED.of("everything", reason),))
+
+    def saved_in(self, traces: Mapping[str, Path]) -> Self:
+        """Return the summary with other files for its counterexamples, or with none."""
+        files = {name: str(path) for name, path in traces.items()}
+        moved = (replace(one, trace=files.get(one.property)) for one in self.violations)
+        return replace(self, violations=tuple(moved))
+
+
+@dataclass(frozen=True)
+class DivergenceSummary:
+    """`count` divergences of one kind, with the first of them and the file of its trace."""
+
+    action: str | None
+    outcome: Outcome
+    beyond: bool
+    fields: tuple[str, ...]
+    count: int
+    step: str | None
+    reason: str
+    diff: tuple[str, ...]
+    length: int
+    trace: str | None
+    replay: str | None
+
+
+@dataclass(frozen=True)
+class ConformanceSummary:
+    """A conformance test. Its verdict and divergences are here, and no longer in `result`."""
+
+    inputs: RunInputs
+    against: str
+    verdict: Agreement
+    result: Conformance
+    omissions: tuple[Omission, ...]
+    divergences: int
+    groups: tuple[DivergenceSummary, ...]
+    about_the_spec: tuple[str, ...]
+
+    @property
+    def race(self) -> Interleaving | None:
+        """The search through schedules, if it has found a race that has a timeline."""
+        search = self.result.overlaps.search if self.result.overlaps else None
+        return search if search is not None and search.failure and search.failure.rows else None
+
+
+@dataclass(frozen=True)
+class ReplaySummary:
+    """The replay of one trace. See `ReplayResult`; `lifted` is the run of a refining spec."""
+
+    trace: str
+    model: str
+    parameters: Mapping[str, Setting]
+    flaws: tuple[str, ...]
+    property: str | None
+    length: int
+    loop: int | None
+    against: str | None
+    outcome: Outcome
+    expected: Outcome
+    as_expected: bool
+    on: str
+    step: int
+    label: str | None
+    reason: str
+    steps: int
+    diff: tuple[str, ...]
+    why_not: tuple[str, ...]
+    control: Control | None
+    notes: tuple[str, ...]
+    lifted: Mapping[str, Any] | None
+    omissions: tuple[Omission, ...]
+
+
+class MistakeVerdict(VerdictEnum):
+    """The verdict on code that was tried on a counterexample.
+
+    MISTAKEN code has the mistake, and code that DIFFERS leaves a run that the correct spec allows.
+    """
+
+    CORRECT = "correct", Status.HOLDS
+    MISTAKEN = "mistaken", Status.VIOLATED
+    DIFFERS = "differs", Status.VIOLATED
+    INCONCLUSIVE = "inconclusive", Status.INCONCLUSIVE
+
+
+@dataclass(frozen=True)
+class ReplayPair:
+    """A counterexample replayed on code with its flaws switched on, and without."""
+
+    command: str
+    seconds: float
+    with_flaws: ReplaySummary
+    without_flaws: ReplaySummary
+    fails_without_flaws: bool
+
+    @property
+    def omissions(self) -> tuple[Omission, ...]:
+        """The doubts of both replays."""
+        return tuple(dict.fromkeys((*self.without_flaws.omissions, *self.with_flaws.omissions)))

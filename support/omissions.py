@@ -1,0 +1,190 @@
+"""Omissions: the things that a result does not cover, as data."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass, field, replace
+from enum import Enum
+
+_LIMIT, _DOUBT = False, True
+_SHORT = 45  # characters
+
+
+@dataclass(frozen=True)
+class SourceLine:
+    """A source location. Project files have relative paths. `text` is the line, if it is quoted."""
+
+    file: str
+    line: int
+    text: str = field(default="", compare=False)
+
+
+class OmissionKind(Enum):
+    """The kinds of omission: limit or doubt, the words around the subject, and the remedy.
+
+    A limit was chosen by the user, as a bound or a sample of schedules is. A doubt is something
+    ignored, guessed or never reached that could turn the verdict.
+    """
+
+    # Of any check
+    STOPPED = _LIMIT, "{}", "raise the limit, or run it to its end"
+    SAMPLE = _LIMIT, "{}", "run longer, or with other seeds"
+    OUT_OF_SCOPE = _LIMIT, "{}", "use a command or an engine that checks it"
+    BOUND = _LIMIT, "{}", "raise the bound"
+
+    # Of a spec
+    UNASKED_PROPERTY = _LIMIT, "properties not asked for: {}", "name them with --property"
+    BASE_PROPERTY = _LIMIT, "properties of base specs only: {}", "check the base spec"
+    DEADLOCK = _LIMIT, "deadlock", "add --property deadlock"
+    LIVENESS = _LIMIT, "liveness: that something happens in the end", "add a claim of progress"
+    CONSTRAINT = _LIMIT, "what follows states outside the constraint", "widen the constraint"
+    OTHER_PARAMETERS = _LIMIT, "other parameters than {}", "choose others with --set"
+    FLAW = _LIMIT, "the flaws: {}", "switch one on with --flaw"
+    NOT_COMPILED = _LIMIT, "compiled code, as the spec is {}", "rewrite what is not compiled"
+    UNSEEN_ACTION = _LIMIT, "actions enabled in no visited state: {}", "use --no-partial-order"
+    UNTAKEN_ACTION = _DOUBT, "actions never taken: {}", "look at the guards, or raise a bound"
+    POOR_SAMPLE = _DOUBT, "{}", "take more runs, or longer ones"
+    NO_CLAIM = _DOUBT, "no property was judged", "add a property, or name one with --property"
+    EMPTY_CLAIM = _DOUBT, "{}", "look at its premise, or raise a bound"
+    UNKNOWN_FAIR_RUN = _DOUBT, "no run is known to satisfy the assumptions of {}", "explore it"
+    UNJUDGED_PROPERTY = _DOUBT, "properties that this engine cannot judge: {}", "explore them"
+    UNTRIED_VALUE = _DOUBT, "{}", "give the parameter a finite type"
+    UNTRIED_ORDER = _DOUBT, "{}", "sort the set before the loop"
+    UNPROVED_SAFETY = _DOUBT, "{}", "add an invariant that excludes it"
+    SHARED_OBJECT = (
+        _DOUBT,
+        "objects that Python may share or keep in another class: {}",
+        "store copies, or check with --confirm all",
+    )
+    UNCONFIRMED = _DOUBT, "{}", "check with --engine python"
+
+    # Of code that is compared with a spec
+    FORBIDDEN_STEP = _LIMIT, "steps that the spec does not allow (--beyond)", "add --beyond"
+    EFFECTS = _LIMIT, "effects outside the state", "give the session a method `effects`"
+    NO_OVERLAP = _LIMIT, "races: steps never overlapped", "use an adapter with `Control.SCHEDULED`"
+    SAME_NODE_OVERLAP = (
+        _LIMIT,
+        "races within one node (`concurrent = True` in the adapter)",
+        "set `concurrent = True` in the adapter",
+    )
+    UNGUARDED_OVERLAP = (
+        _DOUBT,
+        "no race was tried in {} in which a step disables another that the code then takes",
+        "let the code refuse a step that is disabled",
+    )
+    UNJUDGED_OVERLAP = (
+        _DOUBT,
+        "no race was judged in {} of steps that can exceed a declared bound",
+        "raise the bound",
+    )
+    UNDRIVEN_ACTION = _DOUBT, "actions never taken by the code: {}", "use an instance that has them"
+    UNREFUSED_ACTION = _DOUBT, "actions never refused: {}", "use an instance that forbids them"
+    PARTIAL_REFUSAL = _DOUBT, "refused after a change of state: {}", "refuse before any change"
+    HIDDEN_STATE = _DOUBT, "never shown by the adapter: {}", "return them from `project`"
+    HIDDEN_INPUT = _DOUBT, "{} also reads what the adapter does not show", "show it in `project`"
+    HIDDEN_PROGRESS = (
+        _DOUBT,
+        "progress in what the adapter does not show would be missed: {}",
+        "return them from `project`",
+    )
+    UNCOMPARED_EFFECT = _DOUBT, "effects that were not compared: {}", "map them in the adapter"
+    PENDING_WORK = _DOUBT, "still pending at the end of a step: {}", "await it in the adapter"
+
+    def __init__(self, is_doubt: bool, template: str, remedy: str) -> None:
+        self.is_doubt, self.template, self.remedy = is_doubt, template, remedy
+
+    def of(self, subject: str = "", detail: str = "", place: SourceLine | None = None) -> Omission:
+        """An omission of this kind."""
+        return Omission(self, self.is_doubt, subject, detail, place)
+
+    def each(self, subjects: Iterable[str]) -> list[Omission]:
+        """An omission of this kind for each subject."""
+        return [self.of(subject) for subject in subjects]
+
+
+@dataclass(frozen=True)
+class Omission:
+    """One thing that a result does not cover.
+
+    `subject` is an action, a variable, a property or a phrase, and `place` its line in the user's
+    files. In a result of several runs, `scope` names those that it is true of.
+    """
+
+    kind: OmissionKind
+    is_doubt: bool
+    subject: str = ""
+    detail: str = ""
+    place: SourceLine | None = None
+    scope: str = ""
+
+    @property
+    def remedy(self) -> str:
+        """The step that would close it."""
+        return self.kind.remedy
+
+    def __str__(self) -> str:
+        parts = self.scope, self.kind.template.format(self.subject), self.detail
+        return ": ".join(filter(None, parts))
+
+    @property
+    def brief(self) -> str:
+        """Its text, without a long list or detail."""
+        lead = self.kind.template.removesuffix(" than {}").partition(": ")[0]
+        return (
+            str(self) if len(str(self)) <= _SHORT else lead.format(self.subject.partition(": ")[0])
+        )
+
+
+def as_limits(omissions: Iterable[Omission]) -> tuple[Omission, ...]:
+    """The omissions beside a verdict that they cannot turn, such as a confirmed counterexample."""
+    return tuple(replace(one, is_doubt=False) for one in omissions)
+
+
+def within(scope: str, omissions: Iterable[Omission]) -> tuple[Omission, ...]:
+    """The omissions of one run, as part of a result of several."""
+    return tuple(replace(one, scope=scope) for one in omissions)
+
+
+def merged(omissions: Iterable[Omission]) -> list[Omission]:
+    """Make one omission of those whose subjects form a list in one sentence."""
+    groups: dict[Omission, list[Omission]] = {}
+    for one in dict.fromkeys(omissions):
+        is_listed = one.kind.template != "{}" and not one.detail
+        groups.setdefault(replace(one, subject="", place=None) if is_listed else one, []).append(
+            one
+        )
+    return [
+        replace(key, subject=", ".join(one.subject for one in some)) if some[1:] else some[0]
+        for key, some in groups.items()
+    ]
+
+
+def sentences(omissions: Iterable[Omission]) -> tuple[str, ...]:
+    """The omissions in words."""
+    return tuple(map(str, merged(omissions)))
+
+
+def doubt_lines(omissions: Iterable[Omission], *, advice: bool = True) -> list[str]:
+    """A line for each doubt, for any form of output; with `advice`, its place and its remedy."""
+    lines = []
+    for one in merged(one for one in omissions if one.is_doubt):
+        place = f" ({one.place.file}:{one.place.line})" if one.place else ""
+        lines.append(f"doubt: {one}" + f"{place}; {one.remedy}" * advice)
+    return lines
+
+
+def omission_keys(omissions: Iterable[Omission]) -> dict[str, list[dict[str, object]]]:
+    """The keys `doubts` and `limits`, which the JSON object of every command has."""
+    keys: dict[str, list[dict[str, object]]] = {"doubts": [], "limits": []}
+    for one in dict.fromkeys(omissions):
+        keys["doubts" if one.is_doubt else "limits"].append(
+            {
+                "kind": one.kind.name.lower(),
+                "subject": one.subject,
+                "place": one.place and {"file": one.place.file, "line": one.place.line},
+                "scope": one.scope or None,
+                "text": str(one),
+                "remedy": one.remedy,
+            }
+        )
+    return keys
