@@ -91,7 +91,7 @@ class _PatternTerm:
     text: str
     expr: Expr
     kind: Any
-    """Its type without the sizes of the instance (see `prove.lifting`)."""
+    """Its type without the sizes of the instance (see `prove.generalizing`)."""
     holes: tuple[str, ...] = ()
 
     def moved(self, by: int) -> _PatternTerm:
