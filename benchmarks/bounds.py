@@ -26,7 +26,7 @@ Amount = Annotated[int, between(1, 6)]
 Serial = Annotated[int, between(0, 5)]
 
 
-class Bank(Spec):
+class UnboundedBank(Spec):
     """Accounts make six payments, which arrive in any order."""
 
     nodes: Nodes
@@ -58,7 +58,7 @@ class Bank(Spec):
         return sum(self.balance[n] for n in self.nodes) + travelling == 2 * len(self.nodes)
 
 
-class BoundedBank(Bank):
+class BoundedBank(UnboundedBank):
     """The same states, with bounds."""
 
     balance: Map[Node, Annotated[int, between(0, 6)]] = each(2)
@@ -74,7 +74,7 @@ class BoundedBank(Bank):
 
 def main() -> None:
     """Print a line for each of the two."""
-    for spec in (Bank, BoundedBank):
+    for spec in (UnboundedBank, BoundedBank):
         begun = time.perf_counter()
         result = explore(instantiate(spec, {"nodes": 3}), workers=1)
         sys.stdout.write(

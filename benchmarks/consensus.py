@@ -19,19 +19,19 @@ from ..language import Instance, Spec, instantiate
 from ..models.atomic_commit.two_phase import TwoPhaseCommit
 from ..models.paxos.spec import Paxos
 from ..models.raft.calibration import RaftCore, Variant
-from .measure import Known, explored, prepare
+from .measure import KnownStateCounts, explored, prepare
 
 WORKERS = (1, 2)
 STANDARD = "two-phase-commit rms=9"
 
 
 @dataclass
-class Case:
+class ConsensusBenchmark:
     """An instance, its expected counts, and the fastest search per number of workers."""
 
     name: str
     instance: Instance
-    known: Known
+    known: KnownStateCounts
     best: dict[int, CheckResult] = field(default_factory=dict)
 
     def run(self, workers: int) -> None:
@@ -46,37 +46,41 @@ class Case:
         return self.known.distinct / self.best[workers].seconds
 
 
-def cases() -> list[Case]:
+def cases() -> list[ConsensusBenchmark]:
     """All that is measured. Known figures: TLC's for raft-core, an independent search's for
     two-phase commit; Paxos is beyond both, its figures are those of other layouts and workers.
     """
     raft: dict[str, Any] = {"servers": 3, "values": 1, "max_term": 2}
     raft |= {"max_messages": 1, "max_copies": 1}
     return [
-        _case(STANDARD, TwoPhaseCommit, {"rms": 9}, Known(10_340_352, 123_558_402, 29)),
-        _paxos(1, 3, Known(68_921, 497_494, 25)),
-        _paxos(2, 3, Known(185_369, 1_361_380, 25)),
-        _paxos(2, 4, Known(8_220_065, 70_696_917, 33)),
-        _raft("proto", raft | {"max_log": 0}, Known(61_805, 528_679, 40)),
-        _raft("proto", raft | {"max_log": 1}, Known(341_387, 2_690_854, 48)),
-        _raft("full", raft | {"max_log": 0}, Known(617_361, 7_680_091, 39)),
+        _case(STANDARD, TwoPhaseCommit, {"rms": 9}, KnownStateCounts(10_340_352, 123_558_402, 29)),
+        _paxos(1, 3, KnownStateCounts(68_921, 497_494, 25)),
+        _paxos(2, 3, KnownStateCounts(185_369, 1_361_380, 25)),
+        _paxos(2, 4, KnownStateCounts(8_220_065, 70_696_917, 33)),
+        _raft("proto", raft | {"max_log": 0}, KnownStateCounts(61_805, 528_679, 40)),
+        _raft("proto", raft | {"max_log": 1}, KnownStateCounts(341_387, 2_690_854, 48)),
+        _raft("full", raft | {"max_log": 0}, KnownStateCounts(617_361, 7_680_091, 39)),
     ]
 
 
-def _paxos(values: int, ballots: int, known: Known) -> Case:
+def _paxos(values: int, ballots: int, known: KnownStateCounts) -> ConsensusBenchmark:
     parameters = {"acceptors": 3, "values": values, "ballots": ballots}
     return _case(
         f"paxos, 3 acceptors, values={values}, ballots={ballots}", Paxos, parameters, known
     )
 
 
-def _raft(variant: str, parameters: Mapping[str, Any], known: Known) -> Case:
+def _raft(
+    variant: str, parameters: Mapping[str, Any], known: KnownStateCounts
+) -> ConsensusBenchmark:
     name = f"raft-core {variant}, 3 servers, max_log={parameters['max_log']}"
     return _case(name, RaftCore, {**parameters, "variant": Variant(variant)}, known)
 
 
-def _case(name: str, spec: type[Spec], parameters: Mapping[str, Any], known: Known) -> Case:
-    return Case(name, instantiate(spec, parameters), known)
+def _case(
+    name: str, spec: type[Spec], parameters: Mapping[str, Any], known: KnownStateCounts
+) -> ConsensusBenchmark:
+    return ConsensusBenchmark(name, instantiate(spec, parameters), known)
 
 
 def main(arguments: Sequence[str] | None = None) -> None:
@@ -94,7 +98,7 @@ def main(arguments: Sequence[str] | None = None) -> None:
     show(measured)
 
 
-def show(measured: Sequence[Case]) -> None:
+def show(measured: Sequence[ConsensusBenchmark]) -> None:
     """Print the table."""
     standard = next(case for case in measured if case.name == STANDARD)
     print(f"{'':40}{'distinct':>12}{'generated':>13}{'M states/s':>12}{'M steps/s':>11}", end="")

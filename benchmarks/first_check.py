@@ -41,7 +41,7 @@ COMMANDS = (
 )
 
 
-class Spent(NamedTuple):
+class ElapsedTime(NamedTuple):
     """Wall-clock and processor seconds."""
 
     clock: float
@@ -51,14 +51,14 @@ class Spent(NamedTuple):
         return f"{self.clock:.2f} ({self.processor:.2f})"
 
 
-def spent(work: Callable[[], object]) -> Spent:
+def spent(work: Callable[[], object]) -> ElapsedTime:
     """Measure wall-clock time and the processor time of child processes."""
     before = os.times()
     work()
     after = os.times()
     processor = after.children_user + after.children_system
     processor -= before.children_user + before.children_system
-    return Spent(after.elapsed - before.elapsed, processor)
+    return ElapsedTime(after.elapsed - before.elapsed, processor)
 
 
 def run(words: str, folder: Path) -> None:
@@ -77,7 +77,7 @@ def run(words: str, folder: Path) -> None:
         raise RuntimeError(f"{' '.join(command)} failed: {ran.stderr}")
 
 
-def one_round(words: str) -> tuple[Spent, Spent, Spent]:
+def one_round(words: str) -> tuple[ElapsedTime, ElapsedTime, ElapsedTime]:
     """A command with nothing written before, with an empty cache, and once more."""
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
@@ -87,16 +87,16 @@ def one_round(words: str) -> tuple[Spent, Spent, Spent]:
         return first, spent(partial(run, words, folder)), spent(partial(run, words, folder))
 
 
-def by_tlc(command: Sequence[str]) -> Spent:
+def by_tlc(command: Sequence[str]) -> ElapsedTime:
     """TLC's search of the smaller model."""
     found = find(SMALL)
     module = module_of(found, settle(found))
     return spent(partial(counted_by_tlc, module, command, 600))
 
 
-def least(rounds: Sequence[Spent]) -> Spent:
+def least(rounds: Sequence[ElapsedTime]) -> ElapsedTime:
     """The least of each figure."""
-    return Spent(min(one.clock for one in rounds), min(one.processor for one in rounds))
+    return ElapsedTime(min(one.clock for one in rounds), min(one.processor for one in rounds))
 
 
 def main(arguments: Sequence[str] | None = None) -> None:

@@ -26,7 +26,7 @@ MODELS = ("two-phase-commit", "paxos", "raft-core", "zab")
 _FEWEST = 100_000  # states
 
 
-class Size(NamedTuple):
+class SizedInstance(NamedTuple):
     """An instance of a model, and its number of states."""
 
     model: str
@@ -35,22 +35,24 @@ class Size(NamedTuple):
     states: int
 
 
-def sizes(name: str, most: int) -> Iterator[Size]:
+def sizes(name: str, most: int) -> Iterator[SizedInstance]:
     """The instances of a model by size. Two-phase commit has up to `most` resource managers."""
     model = find(name)
     cases = [*map(commit, range(7, most + 1)), paxos(3), paxos(4)]
     if own := [case for case in cases if case.model == name]:
         for case in own:
             given = [f"{parameter}={value}" for parameter, value in case.parameters.items()]
-            yield Size(name, given[-1], settle(model, set_=given, symmetry=False), case.states)
+            yield SizedInstance(
+                name, given[-1], settle(model, set_=given, symmetry=False), case.states
+            )
         return
     for entry in sorted(model.instances, key=lambda entry: entry.distinct or 0):
         if entry.distinct and entry.distinct >= _FEWEST and entry.expected == "holds":
             title = entry.name + (", symmetry" if entry.symmetry else "")
-            yield Size(name, title, settle(model, instance=entry.name), entry.distinct)
+            yield SizedInstance(name, title, settle(model, instance=entry.name), entry.distinct)
 
 
-def search(size: Size, workers: int) -> tuple[float, int, int]:
+def search(size: SizedInstance, workers: int) -> tuple[float, int, int]:
     """The seconds of a search, the engine's bytes, and the growth of this process."""
     settings = size.settings
     instance = build(find(size.model), settings.parameters, settings.flaws)

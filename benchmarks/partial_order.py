@@ -15,8 +15,8 @@ from functools import partial
 
 from quorate.checkers.result import CheckResult
 from quorate.checkers.specs.explorer import explore
-from quorate.checkers.specs.explorer.compiled import chosen
-from quorate.checkers.specs.explorer.stubborn.search import PRESERVED
+from quorate.checkers.specs.explorer.compiled import restricted_to
+from quorate.checkers.specs.explorer.partial_order.search import PRESERVED
 from quorate.cli.catalog import registry
 from quorate.cli.catalog.settings import settle
 from quorate.cli.running.instances import build
@@ -89,7 +89,7 @@ def _check(name: str, entry: str | None, set_: Sequence[str] = (), only: Sequenc
     model = registry.find(name)
     settings = settle(model, instance=entry, set_=set_, properties=only)
     instance = build(model, settings.parameters, settings.flaws)
-    asked = chosen(instance.ir, settings.properties).properties
+    asked = restricted_to(instance.ir, settings.properties).properties
     return partial(
         explore,
         instance,

@@ -30,8 +30,8 @@ from ..cli.running.instances import build
 from ..language import Instance
 from ..language.tla.module import TlaModule
 from . import tlc
+from .baselines import promela
 from .measure import prepare
-from .twins import promela
 
 _PAN = "-O3 -march=native -w -DSAFETY -DNOREDUCE -DNOFAIR -DNOCLAIM -DNOBOUNDCHECK -DNOCOMP"
 """The fastest options of those tried. `-DBFS` and other hash functions are slower."""
@@ -39,7 +39,7 @@ _LARGE_PAGES = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"}  # the explorer asks
 _TLC_SECONDS = 600.0
 
 
-class Case(NamedTuple):
+class PeerBenchmark(NamedTuple):
     """A built-in model with its parameters and number of states, and the same in Promela."""
 
     model: str
@@ -48,7 +48,7 @@ class Case(NamedTuple):
     promela: str
 
 
-class Run(NamedTuple):
+class SearchTiming(NamedTuple):
     """The figures of one search."""
 
     states: int
@@ -56,26 +56,26 @@ class Run(NamedTuple):
     memory_bytes: float | None = None
 
 
-def commit(rms: int) -> Case:
+def commit(rms: int) -> PeerBenchmark:
     """Two-phase commit."""
     states = 6**rms + 4**rms + 2**rms
-    return Case("two-phase-commit", {"rms": rms}, states, promela.two_phase_commit(rms))
+    return PeerBenchmark("two-phase-commit", {"rms": rms}, states, promela.two_phase_commit(rms))
 
 
-def paxos(ballots: int) -> Case:
+def paxos(ballots: int) -> PeerBenchmark:
     """Paxos with three acceptors and two values."""
     parameters = {"acceptors": 3, "values": 2, "ballots": ballots}
     states = {2: 3921, 3: 185_369, 4: 8_220_065}[ballots]
-    return Case("paxos", parameters, states, promela.paxos(**parameters))
+    return PeerBenchmark("paxos", parameters, states, promela.paxos(**parameters))
 
 
-def by_explorer(instance: Instance) -> Run:
+def by_explorer(instance: Instance) -> SearchTiming:
     """Search with the explorer. The bytes are its own count, as SPIN's are."""
     result = explore(instance, properties=[], workers=1)
-    return Run(result.distinct_states or 0, result.seconds, result.engine_bytes)
+    return SearchTiming(result.distinct_states or 0, result.seconds, result.engine_bytes)
 
 
-def verifier(case: Case, folder: Path) -> list[str]:
+def verifier(case: PeerBenchmark, folder: Path) -> list[str]:
     """Compile SPIN's verifier in a folder, and return the command that runs it."""
     (folder / "model.pml").write_text(case.promela, encoding="utf-8")
     for command in ("spin -a model.pml", f"gcc {_PAN} -o pan pan.c"):
@@ -84,7 +84,7 @@ def verifier(case: Case, folder: Path) -> list[str]:
     return [str(folder / "pan"), "-E", "-n", "-m1000", f"-w{case.states.bit_length() + 1}"]
 
 
-def by_spin(command: Sequence[str]) -> Run:
+def by_spin(command: Sequence[str]) -> SearchTiming:
     """Run a verifier."""
     environment = os.environ | _LARGE_PAGES
     said = subprocess.run(command, env=environment, capture_output=True, text=True, check=True)
@@ -95,23 +95,25 @@ def by_spin(command: Sequence[str]) -> Run:
         return float(found[1])
 
     seconds = max(figure("elapsed time # seconds"), 0.01)  # its clock has hundredths
-    return Run(int(figure("# states, stored")), seconds, figure(r"#\s+memory usage") * 2**20)
+    return SearchTiming(
+        int(figure("# states, stored")), seconds, figure(r"#\s+memory usage") * 2**20
+    )
 
 
-def by_tlc(module: TlaModule, command: Sequence[str]) -> Run:
+def by_tlc(module: TlaModule, command: Sequence[str]) -> SearchTiming:
     """Run TLC, whose default is one worker."""
     began = time.perf_counter()
     counts = tlc.counted_by_tlc(module, command, _TLC_SECONDS)
-    return Run(counts.distinct, time.perf_counter() - began)
+    return SearchTiming(counts.distinct, time.perf_counter() - began)
 
 
-def compare(case: Case, rounds: int, *, spin: bool, java: Sequence[str] | None) -> None:
+def compare(case: PeerBenchmark, rounds: int, *, spin: bool, java: Sequence[str] | None) -> None:
     """Measure a case and print it. Raises AssertionError if a count is wrong."""
     model, given = find(case.model), assignments(case.parameters)
     settings = replace(settle(model, set_=given, symmetry=False), properties=())
     instance = build(model, settings.parameters, ())
     prepare(instance, [])
-    tools: dict[str, Callable[[], Run]] = {"Quorate": partial(by_explorer, instance)}
+    tools: dict[str, Callable[[], SearchTiming]] = {"Quorate": partial(by_explorer, instance)}
     with tempfile.TemporaryDirectory(prefix="quorate-spin-") as folder:
         if spin:
             tools["SPIN"] = partial(by_spin, verifier(case, Path(folder)))

@@ -14,12 +14,12 @@ from collections.abc import Iterator, Sequence
 from contextlib import closing
 from typing import Annotated
 
-from ..checkers.specs.explorer.bfs.search import Goals, Reason, Search
-from ..checkers.specs.explorer.compiled import Compiled
-from ..checkers.specs.explorer.cycles.verdicts import answers
-from ..checkers.specs.explorer.evidence import Witness
+from ..checkers.specs.explorer.bfs.search import BreadthFirstSearch, SearchEnd, SearchGoals
+from ..checkers.specs.explorer.compiled import CompiledCheck
+from ..checkers.specs.explorer.counterexamples import TraceBuilder
 from ..checkers.specs.explorer.jit.codegen import FAST
 from ..checkers.specs.explorer.jit.kernel_code import kernels_of
+from ..checkers.specs.explorer.liveness.verdicts import judge_graph_properties
 from ..cli.catalog.registry import from_manifest, manifests
 from ..cli.running.instances import build
 from ..invariants.zab import quorum_delivers_all
@@ -78,7 +78,7 @@ def can_recover(spec: Zab) -> bool:
     return all(spec.up.values())
 
 
-class Dials(Spec):
+class LivenessStressSpec(Spec):
     """A hard case: nearly all states wait, in a single component."""
 
     dials: Nodes
@@ -110,7 +110,7 @@ def rows() -> Iterator[tuple[str, Instance, list[str]]]:
     commit = instantiate(FairCommit, {"rms": 8})
     for names in (["ends"], ["ends", "learns"], ["can_end"]):
         yield "two-phase commit, 8 managers", commit, names
-    yield "one component", instantiate(Dials, {"dials": 6}), ["stops"]
+    yield "one component", instantiate(LivenessStressSpec, {"dials": 6}), ["stops"]
     possible = {"can_deliver": can_deliver, "can_recover": can_recover}
     sizes = {"servers": 3, "max_joins": 3, "max_transactions": 1, "max_crashes": 1}
     yield "Zab, 3 servers", instantiate(Zab, sizes, (), possible), list(possible)
@@ -128,15 +128,15 @@ def rows() -> Iterator[tuple[str, Instance, list[str]]]:
         yield from ((f"{model} {name}", instance, names) for names in choices)
 
 
-def measured(compiled: Compiled) -> tuple[float, float, int, int]:
+def measured(compiled: CompiledCheck) -> tuple[float, float, int, int]:
     """The seconds of the search and of the analysis, the peak in bytes, and the states."""
-    search = Search(compiled.functions(), Goals())
-    witness = Witness(compiled, "explore")
+    search = BreadthFirstSearch(compiled.functions(), SearchGoals())
+    witness = TraceBuilder(compiled, "explore")
     with closing(search):
         begun = time.process_time()
-        assert search.run() is Reason.COMPLETE
+        assert search.run() is SearchEnd.COMPLETE
         searched = time.process_time()
-        for answer in answers(compiled, search, witness):
+        for answer in judge_graph_properties(compiled, search, witness):
             assert (answer.open, answer.violation) == ("", None)
         after = time.process_time() - searched
     return searched - begun, after, search.figures.engine_bytes, search.figures.distinct
@@ -156,7 +156,7 @@ def main(arguments: Sequence[str] | None = None) -> None:
             continue
         for names in ([], properties):
             prepare(instance, names)
-        both = [Compiled.of(instance, names, False) for names in ([], properties)]
+        both = [CompiledCheck.of(instance, names, False) for names in ([], properties)]
         rounds = [[measured(one) for one in both] for _ in range(options.rounds)]
         search, _, base, states = min(bare for bare, _ in rounds)
         after, peak, _ = min(whole[1:] for _, whole in rounds)

@@ -42,7 +42,7 @@ CLUSTERS: Sequence[tuple[str, str, dict[str, int], int]] = (
 
 
 @dataclass(frozen=True)
-class Measured:
+class SimulationTiming:
     """Some runs of a cluster."""
 
     instance: Instance
@@ -98,7 +98,7 @@ def main() -> None:
     given = parser.parse_args()
     print(f"{'events a second':32}{'not judged':>12}{'judged':>12}")
 
-    def show(name: str, measured: Measured, length: int) -> None:
+    def show(name: str, measured: SimulationTiming, length: int) -> None:
         rates = (measured.rate(length, judged=judged) for judged in (False, True))
         print(f"{name:32}" + "".join(f"{rate:>12,.0f}" for rate in rates), flush=True)
 
@@ -107,7 +107,7 @@ def main() -> None:
         instance = build(model, {**model.instances[0].parameters, **parameters}, ())
         adapter = model.adapter(against)
         events = given.events if name == "raft" else given.events // 10
-        measured = Measured(instance, adapter, events, given.rounds)
+        measured = SimulationTiming(instance, adapter, events, given.rounds)
         show(name, measured, length)
         if name == "raft":
             show("  without faults", replace(measured, faults=NO_FAULTS), length)

@@ -33,7 +33,7 @@ from ..support.errors import UsageError
 HOW = "TLC is not here: set QUORATE_TLC to tla2tools.jar, or have a command `tlc`"
 
 
-class Counts(NamedTuple):
+class StateCounts(NamedTuple):
     """The state counts and depth of a search."""
 
     distinct: int
@@ -50,7 +50,7 @@ def tlc_command() -> list[str] | None:
     return None if found is None else [found]
 
 
-class TooSlowError(UsageError):
+class TlcTimeoutError(UsageError):
     """TLC did not finish in its time."""
 
 
@@ -77,7 +77,7 @@ def _output(module: TlaModule, configuration: str, command: Sequence[str], secon
                 check=False,
             )
         except subprocess.TimeoutExpired:
-            raise TooSlowError(f"TLC takes longer than {seconds:.0f} s") from None
+            raise TlcTimeoutError(f"TLC takes longer than {seconds:.0f} s") from None
     return ran.stdout
 
 
@@ -92,14 +92,14 @@ def progress_by_tlc(module: TlaModule, command: Sequence[str], seconds: float) -
     return True
 
 
-def counted_by_tlc(module: TlaModule, command: Sequence[str], seconds: float) -> Counts:
+def counted_by_tlc(module: TlaModule, command: Sequence[str], seconds: float) -> StateCounts:
     """Run TLC on a module. Raises UsageError with TLC's output if it does not finish."""
     output = _output(module, module.configuration, command, seconds)
     sizes = re.search(r"\n(\d+) states generated, (\d+) distinct states found, 0 states", output)
     depth = re.search(r"complete state graph search is (\d+)", output)
     if sizes is None or depth is None or "Error:" in output:
         raise UsageError(output[-2000:])
-    return Counts(int(sizes[2]), int(sizes[1]), int(depth[1]))
+    return StateCounts(int(sizes[2]), int(sizes[1]), int(depth[1]))
 
 
 def instances(model: Model) -> Iterator[Settings]:
@@ -116,7 +116,7 @@ def instances(model: Model) -> Iterator[Settings]:
             yield replace(settings, properties=tuple(name for name in asked if name not in claims))
 
 
-def counted(model: Model, settings: Settings, most: int) -> Counts | None:
+def counted(model: Model, settings: Settings, most: int) -> StateCounts | None:
     """The explorer's counts; None if there are more than `most` states."""
     instance = build(model, settings.parameters, settings.flaws)
     found = explore(instance, properties=[], max_states=most)
@@ -124,7 +124,7 @@ def counted(model: Model, settings: Settings, most: int) -> Counts | None:
         return None
     assert found.distinct_states is not None
     assert found.generated_states is not None
-    return Counts(found.distinct_states, found.generated_states, found.depth)
+    return StateCounts(found.distinct_states, found.generated_states, found.depth)
 
 
 def main(arguments: Sequence[str] | None = None) -> int:

@@ -20,13 +20,13 @@ from statistics import median
 from ..checkers.specs.explorer import explore
 from ..language import instantiate
 from ..models.atomic_commit.two_phase import TwoPhaseCommit
-from .measure import Known, explored, prepare
-from .twins import yardstick
+from .baselines import yardstick
+from .measure import KnownStateCounts, explored, prepare
 
 KNOWN = {
-    3: Known(288, 1146, 11),
-    5: Known(8832, 58146, 17),
-    9: Known(10_340_352, 123_558_402, 29),
+    3: KnownStateCounts(288, 1146, 11),
+    5: KnownStateCounts(8832, 58146, 17),
+    9: KnownStateCounts(10_340_352, 123_558_402, 29),
 }
 """Distinct and generated states and depth, by resource managers: TLC's (rms=9: an independent
 search's)."""
@@ -52,7 +52,7 @@ def search(rms: int, rounds: int) -> None:
     seconds: dict[str, list[float]] = {"yardstick": [], "one": [], "two": [], "checked": []}
     for _ in range(rounds):
         by_hand = yardstick.run(rms, KNOWN[rms].distinct)
-        assert Known(by_hand.distinct, by_hand.generated, by_hand.depth) == KNOWN[rms]
+        assert KnownStateCounts(by_hand.distinct, by_hand.generated, by_hand.depth) == KNOWN[rms]
         seconds["yardstick"].append(by_hand.seconds)
         for name, workers in (("one", 1), ("two", 2)):
             seconds[name].append(explored(instance, KNOWN[rms], [], workers).seconds)

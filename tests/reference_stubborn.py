@@ -8,9 +8,9 @@ from dataclasses import replace
 from itertools import product
 
 from quorate.checkers.specs.explorer.lowering.marks import keys_of
-from quorate.checkers.specs.explorer.stubborn.places import MISSING, follow
-from quorate.checkers.specs.explorer.stubborn.rules import LOST, POSTPONED, rules_of
-from quorate.checkers.specs.explorer.stubborn.search import PRESERVED
+from quorate.checkers.specs.explorer.partial_order.places import MISSING, follow
+from quorate.checkers.specs.explorer.partial_order.rules import LOST, POSTPONED, rules_of
+from quorate.checkers.specs.explorer.partial_order.search import PRESERVED
 from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.ir.bounds import without_bounds
 from quorate.language.ir.capacity import OutOfCapacity

@@ -11,7 +11,7 @@ from typing import Annotated
 from ...language import Map, Spec, action, between, crash, each, parameter, require, restart
 
 
-class Unit(Enum):
+class RepairUnit(Enum):
     """A part of the cluster that the technician can be busy with."""
 
     LEFT = "left"
@@ -24,7 +24,7 @@ class Unit(Enum):
 Count = Annotated[int, between(0, "size")]
 
 
-class Cluster(Spec):
+class WorkstationCluster(Spec):
     """Two groups of workstations, their switches and a backbone share one technician.
 
     Haverkort, Hermanns and Katoen (2000).
@@ -32,29 +32,31 @@ class Cluster(Spec):
 
     size: int = parameter(2, at_least=1)
 
-    broken: Map[Unit, Count] = each(0)
-    busy_with: Unit | None = None
+    broken: Map[RepairUnit, Count] = each(0)
+    busy_with: RepairUnit | None = None
 
     @crash
-    def fail_station(self, unit: Unit, station: Count) -> None:
+    def fail_station(self, unit: RepairUnit, station: Count) -> None:
         """Any running workstation fails. The parameter only counts them."""
-        require(unit in {Unit.LEFT, Unit.RIGHT} and station < self.size - self.broken[unit])
+        require(
+            unit in {RepairUnit.LEFT, RepairUnit.RIGHT} and station < self.size - self.broken[unit]
+        )
         self.broken[unit] += 1
 
     @crash
-    def fail_link(self, unit: Unit) -> None:
+    def fail_link(self, unit: RepairUnit) -> None:
         """A switch or the backbone fails."""
-        require(unit not in {Unit.LEFT, Unit.RIGHT} and self.broken[unit] == 0)
+        require(unit not in {RepairUnit.LEFT, RepairUnit.RIGHT} and self.broken[unit] == 0)
         self.broken[unit] = 1
 
     @action
-    def inspect(self, unit: Unit) -> None:
+    def inspect(self, unit: RepairUnit) -> None:
         """The technician turns to something that is broken."""
         require(self.busy_with is None and self.broken[unit] > 0)
         self.busy_with = unit
 
     @restart
-    def repair(self, unit: Unit) -> None:
+    def repair(self, unit: RepairUnit) -> None:
         """The technician finishes one repair."""
         require(self.busy_with == unit)
         self.broken[unit] -= 1
@@ -62,9 +64,13 @@ class Cluster(Spec):
 
     def connected(self) -> int:
         """The most running workstations that reach each other."""
-        left = 0 if self.broken[Unit.LEFT_SWITCH] else self.size - self.broken[Unit.LEFT]
-        right = 0 if self.broken[Unit.RIGHT_SWITCH] else self.size - self.broken[Unit.RIGHT]
-        return max(left, right) if self.broken[Unit.BACKBONE] else left + right
+        left = (
+            0 if self.broken[RepairUnit.LEFT_SWITCH] else self.size - self.broken[RepairUnit.LEFT]
+        )
+        right = (
+            0 if self.broken[RepairUnit.RIGHT_SWITCH] else self.size - self.broken[RepairUnit.RIGHT]
+        )
+        return max(left, right) if self.broken[RepairUnit.BACKBONE] else left + right
 
     def premium(self) -> bool:
         """As many workstations are connected as a group has."""
@@ -78,7 +84,7 @@ class Cluster(Spec):
 Station = Annotated[int, between(0, "stations - 1")]
 
 
-class Polling(Spec):
+class PollingServer(Spec):
     """A server goes round stations that hold one job each. Ibe and Trivedi (1990)."""
 
     stations: int = parameter(3, at_least=2)
@@ -117,7 +123,7 @@ Cell = Annotated[int, between(0, 3)]
 Parts = Annotated[int, between(0, "cards")]
 
 
-class Kanban(Spec):
+class KanbanSystem(Spec):
     """Parts pass cell 0, then 1 and 2 together, then 3. Ciardo and Tilgner (1996)."""
 
     cards: int = parameter(1, at_least=1)  # the parts that a cell may hold

@@ -36,7 +36,7 @@ Write = Callable[[int], Awaitable[None]]
 
 
 @dataclass
-class System:
+class BenchmarkedCluster:
     """A running cluster, and a way to connect a client to its leader."""
 
     pids: list[int]
@@ -48,7 +48,7 @@ class System:
 
 
 @dataclass
-class Tally:
+class WriteTotals:
     """The sums over the turns of one system with one number of clients."""
 
     latencies: list[float] = field(default_factory=list)
@@ -58,7 +58,7 @@ class Tally:
 
 
 @contextmanager
-def quorate(*, tls: bool) -> Iterator[System]:
+def quorate(*, tls: bool) -> Iterator[BenchmarkedCluster]:
     """Three nodes of the Raft store."""
     with TemporaryDirectory() as name:
         folder, context = Path(name), None
@@ -72,7 +72,7 @@ def quorate(*, tls: bool) -> Iterator[System]:
         with cluster:
             pids = [one.process.pid for one in cluster.nodes if one.process]
             port = nodes.leader_of(cluster.nodes).port
-            yield System(pids, lambda stack: _http_client(stack, port, context))
+            yield BenchmarkedCluster(pids, lambda stack: _http_client(stack, port, context))
 
 
 async def _http_client(stack: AsyncExitStack, port: int, context: ssl.SSLContext | None) -> Write:
@@ -96,11 +96,13 @@ async def _http_client(stack: AsyncExitStack, port: int, context: ssl.SSLContext
 
 
 @contextmanager
-def peer(program: str) -> Iterator[System]:
+def peer(program: str) -> Iterator[BenchmarkedCluster]:
     """Three members of etcd with its defaults, which sync each write."""
     with etcd.cluster(program) as members:
         port = etcd.leader_of(members).port
-        yield System([one.process.pid for one in members], lambda stack: _grpc_client(stack, port))
+        yield BenchmarkedCluster(
+            [one.process.pid for one in members], lambda stack: _grpc_client(stack, port)
+        )
 
 
 async def _grpc_client(stack: AsyncExitStack, port: int) -> Write:
@@ -116,7 +118,9 @@ async def _grpc_client(stack: AsyncExitStack, port: int) -> Write:
     return write
 
 
-async def turn(system: System, clients: int, seconds: float, tally: Tally) -> None:
+async def turn(
+    system: BenchmarkedCluster, clients: int, seconds: float, tally: WriteTotals
+) -> None:
     """Let the clients write for a while."""
 
     async def client(write: Write, end: float) -> None:
@@ -135,11 +139,11 @@ async def turn(system: System, clients: int, seconds: float, tally: Tally) -> No
         tally.wall += time.perf_counter() - began
 
 
-async def compare(systems: dict[str, System], seconds: float, turns: int) -> None:
+async def compare(systems: dict[str, BenchmarkedCluster], seconds: float, turns: int) -> None:
     """Print a row for each system and number of clients."""
     print("clients  system        writes/cpu s  ratio  writes/s  p50 ms  p90 ms  p99 ms  load")
     for clients in (1, 64):
-        tallies = {name: Tally() for name in systems}
+        tallies = {name: WriteTotals() for name in systems}
         for name in [*systems] * turns:
             await turn(systems[name], clients, seconds, tallies[name])
         rates = {name: len(one.latencies) / one.processor for name, one in tallies.items()}

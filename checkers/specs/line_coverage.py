@@ -19,9 +19,9 @@ from ...language.ir.types import BOOL
 from ...language.ir.walk import children, find
 from ...language.values.universe import Universe
 from .explorer.bfs.expansion import Rows
-from .explorer.bfs.search import Reason
+from .explorer.bfs.search import SearchEnd
 from .explorer.jit.native import NativeSpec, compile_quickly
-from .explorer.queries.graph import Graph, graph_of
+from .explorer.queries.graph import StateGraph, graph_of
 from .explorer.states.layout import StateLayout
 
 Line = tuple[str, int]
@@ -67,7 +67,7 @@ def line_coverage(
     either = frozenset(_either(ir.actions))
     others = (ir.start, ir.constraint, ir.properties, *(one.mapping for one in ir.refinements))
     judged = frozenset([*_spans(others), *_either(others)]) - ran.keys() - either
-    complete = graph.reason is Reason.COMPLETE
+    complete = graph.reason is SearchEnd.COMPLETE
     return LineCoverage(graph.states, graph.edges, complete, dict(ran), either, judged)
 
 
@@ -97,7 +97,7 @@ class _BlockInstrumenter:
         return (set_flag(name), *self.body(body))
 
 
-def _times(graph: Graph, spec: SpecIR, marker: _BlockInstrumenter) -> Counter[str]:
+def _times(graph: StateGraph, spec: SpecIR, marker: _BlockInstrumenter) -> Counter[str]:
     """Count the steps that enter each block."""
     if not marker.lines:
         return Counter()

@@ -24,7 +24,7 @@ from typing import TypeVar
 from ...checkers.result import CheckResult, Verdict
 from ...checkers.specs.assertions import TRAP_KINDS
 from ...checkers.specs.explorer.jit.cache import cache_directory, read, write
-from ...checkers.specs.explorer.queries.structure import Meaning
+from ...checkers.specs.explorer.queries.structure import SpecDigests
 from ...reports.summaries import CheckSummary, RunInputs
 from ...support.files import write_whole
 from ...support.installation import ROOT, TOOL_PACKAGES
@@ -64,7 +64,7 @@ class Question:
     entry: InstanceEntry
     limits: Limits
 
-    def key(self, meaning: Meaning) -> str:
+    def key(self, meaning: SpecDigests) -> str:
         """The cache key of the verdict."""
         entry, settings, limits = self.entry, self.settings, self.limits
         expected = (entry.expected, entry.violates, entry.length, entry.loop, entry.witnesses)
@@ -105,7 +105,7 @@ class _CachedCheck:
     """A check, the inputs that it displays, and the name and text of each counterexample file."""
 
     check: CheckSummary
-    meaning: Meaning
+    meaning: SpecDigests
     surroundings: object
     traces: Mapping[str, tuple[str, str]]
 
@@ -127,12 +127,12 @@ def code_key(model: Model, implementation: str, *asked: object) -> str | None:
     return None if source is None else _key("code", source, implementation, model.adapters, asked)
 
 
-def meaning_of_source(question: Question, source: str | None) -> Meaning | None:
+def meaning_of_source(question: Question, source: str | None) -> SpecDigests | None:
     """The cached meaning of these sources, if they were translated before."""
-    return None if source is None else kept(question.source_key(source), Meaning)
+    return None if source is None else kept(question.source_key(source), SpecDigests)
 
 
-def recall(question: Question, meaning: Meaning, trace_dir: Path) -> Known | None:
+def recall(question: Question, meaning: SpecDigests, trace_dir: Path) -> Known | None:
     """Return a cached verdict that is still valid, and restore its counterexample files."""
     entry = kept(question.key(meaning), _CachedCheck)
     if entry is None:
@@ -159,14 +159,14 @@ def recall(question: Question, meaning: Meaning, trace_dir: Path) -> Known | Non
     return Known(entry.check.saved_in(traces), traces, earlier=True)
 
 
-def keep(question: Question, meaning: Meaning, report: CheckReport) -> None:
+def keep(question: Question, meaning: SpecDigests, report: CheckReport) -> None:
     """Cache an expected result."""
     traces = {n: (p.name, p.read_text(encoding="utf-8")) for n, p in report.saved.items()}
     entry = _CachedCheck(report.summary(), meaning, question.surroundings(), traces)
     keep_answer(question.key(meaning), entry)
 
 
-def keep_meaning(question: Question, meaning: Meaning, source: str | None) -> None:
+def keep_meaning(question: Question, meaning: SpecDigests, source: str | None) -> None:
     """Cache the meaning of a model's sources, unless they changed during translation.
 
     Locations are left out, since the sources may move to another folder.

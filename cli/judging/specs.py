@@ -9,8 +9,8 @@ from typing import Any
 
 from ...checkers.errors import SpecProblem
 from ...checkers.result import Verdict
-from ...checkers.specs.explorer.compiled import chosen
-from ...checkers.specs.explorer.queries.structure import Meaning, meaning
+from ...checkers.specs.explorer.compiled import restricted_to
+from ...checkers.specs.explorer.queries.structure import SpecDigests, spec_digests
 from ...checkers.specs.second_opinion.aliasing import may_differ
 from ...language.base.diagnostics import SpecErrors
 from ...language.instance import Instance
@@ -129,11 +129,11 @@ def judge(case: Case, limits: Limits, trace_dir: Path, *, cache: bool = True) ->
     return replace(told, code=_code(case, model, report)) if found else told
 
 
-def _meaning(instance: Instance, settings: Settings, source: str | None) -> Meaning | None:
+def _meaning(instance: Instance, settings: Settings, source: str | None) -> SpecDigests | None:
     """The key of a verdict. Where equal IR may hide a copy from Python, the source counts."""
     if not instance.compiled:
         return None
-    means = meaning(chosen(instance.ir, settings.properties))
+    means = spec_digests(restricted_to(instance.ir, settings.properties))
     if not may_differ(instance):
         return means
     return None if source is None else replace(means, structure=f"{means.structure} {source}")

@@ -21,7 +21,7 @@ from .stages import erase, shown, speaks
 
 if TYPE_CHECKING:
     from ...checkers.specs.explorer.bfs.search import Progress as Figures
-    from ...checkers.specs.explorer.forecast import Forecast
+    from ...checkers.specs.explorer.forecast import SearchForecast
 
     Adviser = Callable[[Figures], Iterable[str]]
 
@@ -149,7 +149,7 @@ def line(figures: Figures) -> str:
     )
 
 
-def expected(forecast: Forecast, machine: int) -> str:
+def expected(forecast: SearchForecast, machine: int) -> str:
     """A forecast as one line. `machine` are the bytes of memory that there are."""
     lows, highs = zip(*forecast, strict=True)
     formats = _states, _duration, _bytes

@@ -19,8 +19,8 @@ from ....support.plurals import counted
 from ....traces.claims.lassos import finite_runs_note
 from ....traces.claims.verification import variables_read
 from ....traces.trace import stored
-from ...specs.explorer.bfs.search import Reason
-from ...specs.explorer.queries.graph import Graph, graph_of
+from ...specs.explorer.bfs.search import SearchEnd
+from ...specs.explorer.queries.graph import StateGraph, graph_of
 from ...specs.second_opinion.graph import python_graph
 from .driving import PlannedWalk, WalkDriver, WalkFailure, WalkResults
 from .findings import DivergenceCollector
@@ -102,7 +102,7 @@ def _with_overlaps(result: Conformance, engine: _ConformanceEngine) -> Conforman
 
 @dataclass
 class _ConformanceEngine:
-    graph: Graph
+    graph: StateGraph
     adapter: Adapter
     options: ConformanceOptions
     deadline: Deadline
@@ -320,15 +320,15 @@ class _ConformanceEngine:
         elif self.done.compared.idle:
             yield "the adapter shows nothing that a step changes, so little was compared"
         match self.graph.reason:
-            case Reason.MAX_STATES:
+            case SearchEnd.MAX_STATES:
                 yield f"the limit of {counted(options.max_states or 0, 'state')} was reached"
-            case Reason.TIME_LIMIT:
+            case SearchEnd.TIME_LIMIT:
                 seconds = counted(options.time_limit or 0, "second")
                 yield f"the limit of {seconds} was reached while exploring"
-            case Reason.MEMORY:
+            case SearchEnd.MEMORY:
                 yield "the memory limit was reached while exploring"
         match self.ended:
-            case StopReason.LATE if self.graph.reason is not Reason.TIME_LIMIT:
+            case StopReason.LATE if self.graph.reason is not SearchEnd.TIME_LIMIT:
                 yield f"the limit of {counted(options.time_limit or 0, 'second')} was reached"
             case StopReason.INTERRUPTED:
                 yield "interrupted"

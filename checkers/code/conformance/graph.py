@@ -16,7 +16,7 @@ from ....language.values.core import State
 from ....language.values.labels import Label, Trap, Trapped
 from ....traces.claims.disabled import FalseGuard, false_guards
 from ....traces.partial_states import Named
-from ...specs.explorer.queries.graph import Graph
+from ...specs.explorer.queries.graph import StateGraph
 from .moves import CoverageGraph
 
 _KEPT = 1 << 16  # states, and labels of states, that are kept in memory
@@ -31,7 +31,7 @@ class SpecGraph:
 
     def __init__(
         self,
-        graph: Graph,
+        graph: StateGraph,
         moves: CoverageGraph,
         *,
         beyond: bool,

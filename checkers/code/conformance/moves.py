@@ -13,7 +13,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from ...specs.explorer.bfs.expansion import Numbers
-from ...specs.explorer.queries.graph import Graph
+from ...specs.explorer.queries.graph import StateGraph
 
 Mask = NDArray[np.bool_]
 
@@ -47,13 +47,13 @@ class CoverageGraph:
         return np.repeat(np.arange(self.positions), np.diff(self.first))
 
 
-def edge_coverage(graph: Graph) -> CoverageGraph:
+def edge_coverage(graph: StateGraph) -> CoverageGraph:
     """Positions are states, moves are edges."""
     states, edges = np.arange(graph.states), np.arange(graph.edges)
     return CoverageGraph(graph.first, graph.target, states, edges, graph.initial)
 
 
-def pairs(graph: Graph) -> CoverageGraph:
+def pairs(graph: StateGraph) -> CoverageGraph:
     """Positions are initial states, and edges; a move adds an edge to another."""
     starts = len(graph.initial)
     state = np.concatenate([graph.initial, graph.target])

@@ -16,7 +16,7 @@ from ....language.values.labels import Label, Trap, Trapped
 from ...result import MAY_LIE_BEYOND, NEVER_TRUE
 from .search import DecidingRun, InterpretedSearch, PathToState
 
-Duty = tuple[FairnessRule, Hashable]
+Obligation = tuple[FairnessRule, Hashable]
 """One formula of weak or strong fairness."""
 Walk = list[tuple[int, Label]]
 """Steps, each with the state that it leads to."""
@@ -104,10 +104,10 @@ class _LivenessCheck:
         assert search.edges is not None
         self._search, self._claim, self._edges = search, claim, search.edges
         self._fairness = [search.machine.rules.fairness[name] for name in claim.fairness]
-        self._duties: dict[Label, frozenset[Duty]] = {}
+        self._obligations: dict[Label, frozenset[Obligation]] = {}
         self._settled = _where(search, claim, claim.once, ())
-        self._enabled: list[frozenset[Duty]] = []
-        self._repeatable: list[dict[int, tuple[Label, frozenset[Duty]]]] = []
+        self._enabled: list[frozenset[Obligation]] = []
+        self._repeatable: list[dict[int, tuple[Label, frozenset[Obligation]]]] = []
         for at, edges in enumerate(self._edges):
             targets: dict[int, list[Label]] = {}
             for target, label in edges.steps:
@@ -129,12 +129,12 @@ class _LivenessCheck:
     def _repeats(self, label: Label) -> bool:
         return not (self._claim.faults_stop and label.kind.is_fault)
 
-    def _met_by(self, *groups: Iterable[Label]) -> frozenset[Duty]:
-        found: frozenset[Duty] = frozenset()
+    def _met_by(self, *groups: Iterable[Label]) -> frozenset[Obligation]:
+        found: frozenset[Obligation] = frozenset()
         for label in (one for group in groups for one in group):
-            if label not in self._duties:
+            if label not in self._obligations:
                 given = dict(label.parameters)
-                self._duties[label] = frozenset(
+                self._obligations[label] = frozenset(
                     (
                         one,
                         (label.action, label.parameters)
@@ -144,7 +144,7 @@ class _LivenessCheck:
                     for one in self._fairness
                     if label.action in one.actions
                 )
-            found = found | self._duties[label] if found else self._duties[label]
+            found = found | self._obligations[label] if found else self._obligations[label]
         return found
 
     def _is_budget(self, name: str) -> bool:
@@ -249,14 +249,16 @@ class _LivenessCheck:
                 steps = (
                     one for at in part for to, one in self._repeatable[at].items() if to in part
                 )
-                owed = self._owed(part, frozenset[Duty]().union(*(duties for _, duties in steps)))
+                owed = self._owed(
+                    part, frozenset[Obligation]().union(*(obligations for _, obligations in steps))
+                )
                 if not owed:
                     yield part
                 elif all(fairness.strong for fairness, _ in owed):
                     todo.append({at for at in part if owed.isdisjoint(self._enabled[at])})
 
-    def _owed(self, visited: Iterable[int], done: frozenset[Duty]) -> frozenset[Duty]:
-        """The duties that a run neglects which repeats some states, and steps that meet `done`."""
+    def _owed(self, visited: Iterable[int], done: frozenset[Obligation]) -> frozenset[Obligation]:
+        """The obligations neglected by a run that repeats some states and the steps of `done`."""
         due = [self._enabled[at] - done for at in visited]
         return due[0].intersection(*due) | {one for here in due for one in here if one[0].strong}
 
@@ -277,14 +279,14 @@ class _LivenessCheck:
         while True:
             visited = [entry, *(at for at, _ in loop)]
             steps = (self._repeatable[at][to][1] for at, to in pairwise(visited))
-            owed = self._owed(visited, frozenset[Duty]().union(*steps))
+            owed = self._owed(visited, frozenset[Obligation]().union(*steps))
             if not owed:
                 break
-            duty = min(owed, key=repr)
+            obligation = min(owed, key=repr)
 
-            def meets(at: int, to: int, duty: Duty = duty) -> bool:
-                pauses = not duty[0].strong and duty not in self._enabled[to]
-                return pauses or duty in self._repeatable[at][to][1]
+            def meets(at: int, to: int, obligation: Obligation = obligation) -> bool:
+                pauses = not obligation[0].strong and obligation not in self._enabled[to]
+                return pauses or obligation in self._repeatable[at][to][1]
 
             loop += self._round_trip(entry, part, meets)
         beyond = tuple((label, self._search.states[at]) for at, label in (*walk, *loop))

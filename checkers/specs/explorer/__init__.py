@@ -75,17 +75,19 @@ def explore(
     always depends on the order of such nodes, InternalDisagreement where the engine contradicts
     the reference.
     """
-    from .bfs.search import Limits
-    from .check import Options, check
+    from .bfs.search import SearchLimits
+    from .check import ExplorerOptions, check
 
-    limits = Limits(max_states, max_depth, time_limit, max_memory)
-    options = Options(workers, limits, deadlock, witness_traces, once, progress, partial_order)
+    limits = SearchLimits(max_states, max_depth, time_limit, max_memory)
+    options = ExplorerOptions(
+        workers, limits, deadlock, witness_traces, once, progress, partial_order
+    )
     options.validate()
     with ExitStack() as stack:
         if checkpoint or resume or checkpoint_every or cluster or actors is not None:
-            from .resources import Resources
+            from .resources import CheckpointAndCluster
 
-            asked = Resources(checkpoint, checkpoint_every, resume, cluster, actors)
+            asked = CheckpointAndCluster(checkpoint, checkpoint_every, resume, cluster, actors)
             options = asked.opened(instance, options, stack)
         return check(
             instance,

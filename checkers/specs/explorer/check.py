@@ -16,40 +16,40 @@ from ...result import (
     CheckResult,
 )
 from ..capacity import retries_with_capacity
-from .bfs.search import Goals, Limits, Progress, Reason, Search
-from .compiled import Compiled, chosen
-from .evidence import Witness
-from .jit.functions import Functions
+from .bfs.search import BreadthFirstSearch, Progress, SearchEnd, SearchGoals, SearchLimits
+from .compiled import CompiledCheck, restricted_to
+from .counterexamples import TraceBuilder
+from .jit.functions import SpecEntryPoints
 from .jit.native import compile_quickly
+from .jit_tiers import JitTierUpgrade
 from .judging.growth import GrowthMonitor
 from .judging.properties import PropertyJudge
 from .judging.summary import ENGINE, result_of, unreduced
-from .reduction import Doubt
-from .store.space import StoreError
-from .tiers import Upgrade
+from .store.interface import StateStoreError
+from .symmetry_reduction import SymmetryUnsound
 
 if TYPE_CHECKING:
-    from .distributed.team import Team
+    from .distributed.actors import ShardHosts
     from .store.checkpoint import Checkpoint
-    from .store.space import Space
+    from .store.interface import StateStore
 
 DEEPEST = 1_000_000
 """The default depth limit if a variable has no bounds: a lone counter would fill the memory."""
 
 
 @dataclass(frozen=True)
-class Options:
+class ExplorerOptions:
     """The options of a check, as `explore` takes them."""
 
     workers: int | None = 1
-    limits: Limits = field(default_factory=Limits)
+    limits: SearchLimits = field(default_factory=SearchLimits)
     deadlock: bool = False
     witness_traces: bool = False
     once: bool = False
     progress: Callable[[Progress], None] | None = None
     partial_order: bool = False
     checkpoint: Checkpoint | None = None
-    team: Team | None = None
+    team: ShardHosts | None = None
 
     def validate(self) -> None:
         """Raise UsageError for numbers that make no sense."""
@@ -66,8 +66,8 @@ class Options:
                 raise UsageError(f"{name} is {value}; it has to be above 0")
 
 
-def _goals(compiled: Compiled, deadlock: bool) -> Goals:
-    return Goals(
+def _goals(compiled: CompiledCheck, deadlock: bool) -> SearchGoals:
+    return SearchGoals(
         always=compiled.mask(PropertyKind.ALWAYS),
         sometimes=compiled.mask(PropertyKind.SOMETIMES),
         steps=compiled.mask(PropertyKind.STEP) | compiled.mask(PropertyKind.SOMETIMES_STEP),
@@ -80,17 +80,21 @@ def _goals(compiled: Compiled, deadlock: bool) -> Goals:
 class CheckAttempt:
     """One search with its judging. A check begins another if its symmetry reduction is in doubt."""
 
-    def __init__(self, compiled: Compiled, options: Options, spent: float = 0.0) -> None:
+    def __init__(
+        self, compiled: CompiledCheck, options: ExplorerOptions, spent: float = 0.0
+    ) -> None:
         self.compiled = compiled
         self.options = options
-        self.upgrade = Upgrade(compiled)
-        search: Callable[..., Search] = Search
+        self.upgrade = JitTierUpgrade(compiled)
+        search: Callable[..., BreadthFirstSearch] = BreadthFirstSearch
         self.unskipped = ""
         if options.partial_order:
-            from .stubborn.search import searcher  # other checks do not pay for the import
+            from .partial_order.search import (
+                search_factory,  # other checks do not pay for the import
+            )
 
             deadline = Deadline(options.limits.seconds or None, spent)
-            search, self.unskipped = searcher(compiled, options.deadlock, deadline)
+            search, self.unskipped = search_factory(compiled, options.deadlock, deadline)
             spent = deadline.elapsed
         functions = compiled.functions()
         self._code = [compiled.native, *compiled.abstract]
@@ -101,7 +105,7 @@ class CheckAttempt:
             functions = replace(functions, unbounded=self._code[-1].addresses["expand"])
         unbounded = functions.unbounded
 
-        def faster() -> Functions | None:
+        def faster() -> SpecEntryPoints | None:
             found = None if options.once else self.upgrade()
             return found and replace(found, unbounded=unbounded)
 
@@ -118,29 +122,32 @@ class CheckAttempt:
             hopeless=self._reason_to_stop,
         )
         self.judge = PropertyJudge(
-            compiled, self.search, Witness(compiled, ENGINE), witness_traces=options.witness_traces
+            compiled,
+            self.search,
+            TraceBuilder(compiled, ENGINE),
+            witness_traces=options.witness_traces,
         )
         may_be_huge = bool(options.checkpoint or options.team or options.limits.max_states)
         self.growth = GrowthMonitor(
             compiled, self.search, measures=not options.once, may_be_huge=may_be_huge
         )
 
-    def _on_cluster(self, functions: Functions) -> Space | None:
+    def _on_cluster(self, functions: SpecEntryPoints) -> StateStore | None:
         options = self.options
         if options.team is None:
             return None
-        from .distributed.part import Program
-        from .distributed.space import ClusterSpace
+        from .distributed.driver import DistributedStateStore
+        from .distributed.shard import PortableCode
 
         program, folder = (
-            Program.of(functions, self._code),
+            PortableCode.of(functions, self._code),
             options.checkpoint.folder if options.checkpoint else None,
         )
-        return ClusterSpace(
+        return DistributedStateStore(
             options.team, program, options.workers, options.limits.memory_bytes, folder
         )
 
-    def _reason_to_stop(self, states: int) -> Reason | None:
+    def _reason_to_stop(self, states: int) -> SearchEnd | None:
         return self.growth.reason_to_stop(states)
 
     def _progress(self, figures: Progress) -> None:
@@ -153,24 +160,24 @@ class CheckAttempt:
         try:
             reason = self.search.run()
             self.judge.judge(reason)
-            if reason is not Reason.FOUND:
-                self.growth.measure(complete=reason is Reason.COMPLETE)
-            if reason is not Reason.INTERRUPTED:
+            if reason is not SearchEnd.FOUND:
+                self.growth.measure(complete=reason is SearchEnd.COMPLETE)
+            if reason is not SearchEnd.INTERRUPTED:
                 self.upgrade.settle()
         except OutOfCapacity as short:
             self.growth.out_of_capacity(short)
-            self.judge.decide(Reason.MEMORY)
-            short.so_far = self._result(Reason.MEMORY)
+            self.judge.decide(SearchEnd.MEMORY)
+            short.so_far = self._result(SearchEnd.MEMORY)
             raise
-        except StoreError as error:
-            reason, self.search.failure = Reason.STORE, self.search.failure or str(error)
+        except StateStoreError as error:
+            reason, self.search.failure = SearchEnd.STORE, self.search.failure or str(error)
             self.judge.decide(reason)
         finally:
             self.upgrade.close()
             self.search.close()
         return self._result(reason)
 
-    def _result(self, reason: Reason) -> CheckResult:
+    def _result(self, reason: SearchEnd) -> CheckResult:
         verdicts, checkpoint = self.judge.verdicts, self.options.checkpoint
         return result_of(
             self.compiled, self.search, reason, verdicts, self.growth, checkpoint, self.unskipped
@@ -183,7 +190,7 @@ def check(
     *,
     properties: Sequence[str] | None,
     symmetry: bool,
-    options: Options,
+    options: ExplorerOptions,
     time_limit: float | None,
 ) -> CheckResult:
     """Compile and run a check, in what is left of the time limit. See `explore`."""
@@ -194,16 +201,16 @@ def check(
     spent = 0.0
     marked = options.partial_order
     if marked:
-        from .stubborn.search import obstacle
+        from .partial_order.search import why_not_reducible
 
-        marked = not obstacle(chosen(instance.ir, properties), options.deadlock)
+        marked = not why_not_reducible(restricted_to(instance.ir, properties), options.deadlock)
     while True:
-        compiled = Compiled.of(
+        compiled = CompiledCheck.of(
             instance, properties, symmetry, once=options.once, marked=marked, doubted=doubted
         )
         attempt = options
         if options.checkpoint is not None:
-            from .identity import fits
+            from .checkpoint_identity import fits
 
             chosen_by = {"symmetry": symmetry, "deadlock": options.deadlock}
             chosen_by["partial order reduction"] = options.partial_order
@@ -212,6 +219,6 @@ def check(
         under_way = CheckAttempt(compiled, attempt, spent)
         try:
             return under_way.run()
-        except Doubt as doubt:
+        except SymmetryUnsound as doubt:
             doubted.append(doubt.loop)
             spent = under_way.search.deadline.elapsed

@@ -12,15 +12,15 @@ from ....language.ir.nodes import Fairness, For, Property, PropertyKind, Refinem
 from ....language.ir.walk import state_read
 from ....language.values.core import State
 from ....support.errors import UsageError
-from .crew.workers import Words
-from .jit.functions import AbstractFunctions, Functions
+from .jit.functions import RefinementEntryPoints, SpecEntryPoints
 from .jit.native import NativeSpec, compile_quickly
-from .reduction import Reduction
 from .states.layout import LayoutError
+from .symmetry_reduction import SymmetryReduction
+from .threads.workers import Words
 
 
 @dataclass(frozen=True)
-class Compiled:
+class CompiledCheck:
     """A compiled check. `abstract` keeps the code of abstract specs alive, in the order of
     `refinements`; `symmetric` says that states are brought into canonical form. `reduction` is
     there where symmetry was asked for.
@@ -32,7 +32,7 @@ class Compiled:
     native: NativeSpec
     abstract: tuple[NativeSpec, ...]
     symmetric: bool
-    reduction: Reduction | None = None
+    reduction: SymmetryReduction | None = None
 
     @classmethod
     def of(
@@ -46,15 +46,15 @@ class Compiled:
         lenient: bool = False,
         doubted: Sequence[For | Fairness] = (),
         any_order: bool = False,
-    ) -> Compiled:
+    ) -> CompiledCheck:
         """Compile for the named properties, or all. Raises UsageError, SpecErrors.
 
-        Code that is needed `once` is not kept. `doubted` and `any_order`: see `Reduction`.
+        Code that is needed `once` is not kept. `doubted` and `any_order`: see `SymmetryReduction`.
         Partial order reduction needs `marked` code. `lenient` code skips steps that trap.
         """
         try:
-            ir = chosen(instance.ir, names)
-            reduction = Reduction.of(ir, doubted, any_order=any_order) if symmetry else None
+            ir = restricted_to(instance.ir, names)
+            reduction = SymmetryReduction.of(ir, doubted, any_order=any_order) if symmetry else None
             return cls._compiled(instance, ir, reduction, once, marked, lenient)
         except LayoutError as error:
             advice = "give it tighter bounds: between(...), at_most(...)"
@@ -65,11 +65,11 @@ class Compiled:
         cls,
         instance: Instance,
         ir: SpecIR,
-        reduction: Reduction | None,
+        reduction: SymmetryReduction | None,
         once: bool,
         marked: bool,
         lenient: bool,
-    ) -> Compiled:
+    ) -> CompiledCheck:
         ir = ir if reduction is None else reduction.ir
         possible = PropertyKind.ALWAYS_POSSIBLE
         subsets = tuple(dict.fromkeys(p.by for p in ir.properties if p.kind is possible))
@@ -85,11 +85,11 @@ class Compiled:
         symmetric = reduction is not None and "canonical" in native.addresses
         return cls(instance, ir.properties, ir.refinements, native, abstract, symmetric, reduction)
 
-    def functions(self) -> Functions:
+    def functions(self) -> SpecEntryPoints:
         """The entry points and sizes that the search needs."""
         native = self.native
         addresses = native.addresses
-        return Functions(
+        return SpecEntryPoints(
             words=native.words,
             actions=len(native.spec.actions),
             counters=native.counters,
@@ -105,7 +105,7 @@ class Compiled:
             expand_only=native.numbered("expand_only"),
             conditions=native.numbered("conditions"),
             refinements=tuple(
-                AbstractFunctions(
+                RefinementEntryPoints(
                     native.abstract[refinement.name],
                     spec.addresses["expand"],
                     spec.addresses["initial"],
@@ -170,7 +170,7 @@ def names_of(properties: Sequence[Property], refinements: Sequence[Refinement]) 
     return [item.name for item in properties] + [item.name for item in refinements]
 
 
-def chosen(ir: SpecIR, names: Sequence[str] | None) -> SpecIR:
+def restricted_to(ir: SpecIR, names: Sequence[str] | None) -> SpecIR:
     """The spec with the named properties and refinements only. Raises UsageError."""
     if names is None:
         return ir

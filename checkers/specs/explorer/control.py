@@ -64,7 +64,7 @@ STEPS_WANTED = 80  # STEP_MASK without the witnesses that are found
 LAST_STATE = 81  # address of the state in which the predicates were evaluated last
 LAST_HELD = 82  # their bits there
 LAST_STALE = 83  # not zero if there are none
-READ_WORD = 84  # the word and the bits that decide whether a step is right; see `Functions`
+READ_WORD = 84  # the word and the bits that decide whether a step is right; see `SpecEntryPoints`
 READ_MASK = 85
 RIGHT_STEPS = 86  # 2**RIGHT_BITS cache lines; see `kernels/steps.py`
 CHANGES = 87  # 2**CHANGE_BITS pairs of words
@@ -103,7 +103,7 @@ FIELDS = 128
 # What kernels return. Where workers differ, the greatest counts.
 DONE = 0  # all states are expanded
 MORE = 1  # not yet; call again
-NEED_ROOM = 2  # a state has more successors than RAW holds
+RAW_FULL = 2  # a state has more successors than RAW holds
 TREE_FULL = 3
 TABLE_FULL = 4  # a worker has reached its LIMIT
 LEVEL = 5  # a level ended on which something was found, or LEVEL_LIMIT is reached; call again

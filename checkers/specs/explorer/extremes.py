@@ -15,11 +15,19 @@ from ....language.ir.types import RecordType, SetType, UnionType
 from ....language.schema.bound_proposals import ObservedRanges
 from ....language.values.core import State
 from ..growth import growing_variables, is_deep_enough
-from .bfs.expansion import Expansion, Rows, rows_of
-from .bfs.search import Search
-from .compiled import Compiled
-from .crew.workers import Words
-from .states.layout import TAG, Array, Bits, Nullable, Part, Scalar, Struct
+from .bfs.expansion import BatchExpander, Rows, rows_of
+from .bfs.search import BreadthFirstSearch
+from .compiled import CompiledCheck
+from .states.layout import (
+    TAG,
+    ArrayLayout,
+    BitLayout,
+    FieldPosition,
+    NullableLayout,
+    ScalarLayout,
+    StructLayout,
+)
+from .threads.workers import Words
 
 _PART = 1 << 13  # states of a sample
 _LATEST = 16  # states of a level that are unpacked
@@ -27,9 +35,9 @@ _LATEST = 16  # states of a level that are unpacked
 Places = NDArray[np.intp]
 
 
-def proposed(compiled: Compiled, search: Search) -> dict[str, str]:
+def proposed(compiled: CompiledCheck, search: BreadthFirstSearch) -> dict[str, str]:
     """Annotations with the bounds of all stored states, by variable or `Record.field`."""
-    scan, expand = _Scan(compiled), Expansion(compiled.native)
+    scan, expand = _ExtremeValueScan(compiled), BatchExpander(compiled.native)
     for states in search.space.every_state():
         scan.add(part := rows_of(states, compiled.native.words))
         if search.figures.cut:  # states outside the constraint are not stored, but must fit
@@ -37,12 +45,12 @@ def proposed(compiled: Compiled, search: Search) -> dict[str, str]:
     return scan.seen().annotations()
 
 
-def still_growing(compiled: Compiled, search: Search) -> dict[str, str]:
+def still_growing(compiled: CompiledCheck, search: BreadthFirstSearch) -> dict[str, str]:
     """The variables without bounds that keep growing: see `growth.growing`.
 
     It looks at a sample of the states, so that it can be asked during a search.
     """
-    scan, thirds = _Scan(compiled), []
+    scan, thirds = _ExtremeValueScan(compiled), []
     space, words = search.space, compiled.native.words
     depth, starts = len(space.levels), list(accumulate(space.levels, initial=0))
     if not is_deep_enough(depth, search.figures.distinct):
@@ -67,12 +75,12 @@ def still_growing(compiled: Compiled, search: Search) -> dict[str, str]:
     return growing_variables(thirds)
 
 
-class _Scan:
+class _ExtremeValueScan:
     """The states with the least and the greatest code at each place within the variables."""
 
     _rows: Rows
 
-    def __init__(self, compiled: Compiled) -> None:
+    def __init__(self, compiled: CompiledCheck) -> None:
         self._compiled = compiled
         self._best: dict[tuple[str, int], tuple[int, Words]] = {}
 
@@ -91,7 +99,7 @@ class _Scan:
     def states(self) -> list[State]:
         return [self._compiled.unpack(row) for row in {row for _, row in self._best.values()}]
 
-    def _codes(self, part: Part, among: Places) -> Rows:
+    def _codes(self, part: FieldPosition, among: Places) -> Rows:
         words: Rows = self._rows[:, part.word]
         words = words if len(among) == len(words) else words[among]
         if part.layout.width == 64:
@@ -104,32 +112,32 @@ class _Scan:
             if (path, sign) not in self._best or score > self._best[path, sign][0]:
                 self._best[path, sign] = score, tuple(self._rows[among[at]].tolist())
 
-    def _visit(self, part: Part, among: Places, path: str) -> None:
+    def _visit(self, part: FieldPosition, among: Places, path: str) -> None:
         """Scan one value of the states `among`, which all have it."""
         match part.layout if len(among) else None:
-            case Scalar(width=64):
+            case ScalarLayout(width=64):
                 self._note(self._codes(part, among), among, path)
-            case Nullable(width=64, inner=inner):
+            case NullableLayout(width=64, inner=inner):
                 there = among[self._codes(part, among) != 0]
-                self._visit(Part(inner, part.word, part.shift), there, path)
-            case Struct(kind=RecordType(), parts=fields):
+                self._visit(FieldPosition(inner, part.word, part.shift), there, path)
+            case StructLayout(kind=RecordType(), parts=fields):
                 for name, field in fields.items():
                     self._visit(_inside(part, field), among, f"{path}.{name}")
-            case Struct(kind=kind, parts=cases):
+            case StructLayout(kind=kind, parts=cases):
                 tags = self._codes(_inside(part, cases[TAG]), among)
                 for name in cases.keys() - {TAG}:
                     tag = kind.tag(name) if isinstance(kind, UnionType) else 1
                     self._visit(_inside(part, cases[name]), among[tags == tag], f"{path}.{name}")
-            case Array(header=None) as array:
+            case ArrayLayout(header=None) as array:
                 for index in range(array.count):
                     self._visit(_inside(part, _item(array, index)), among, f"{path}[]")
-            case Array(header=Part() as header) as array:
+            case ArrayLayout(header=FieldPosition() as header) as array:
                 sizes = self._codes(_inside(part, header), among)
                 self._note(sizes, among, path)
                 for index in range(int(sizes.max())):
                     item = _inside(part, _item(array, index))
                     self._visit(item, among[sizes > index], f"{path}[]")
-            case Bits(kind=SetType(capacity=int())) as bits:
+            case BitLayout(kind=SetType(capacity=int())) as bits:
                 words = self._rows[among, part.word : part.word + bits.size]
                 words = self._codes(part, among)[:, None] if bits.small else words
                 self._note(
@@ -140,14 +148,14 @@ class _Scan:
                 self._note(words[:, -1], among, f"{path}[]")  # the longest element comes last
 
 
-def _inside(outer: Part, inner: Part) -> Part:
-    return Part(inner.layout, outer.word + inner.word, outer.shift + inner.shift)
+def _inside(outer: FieldPosition, inner: FieldPosition) -> FieldPosition:
+    return FieldPosition(inner.layout, outer.word + inner.word, outer.shift + inner.shift)
 
 
-def _item(array: Array, index: int) -> Part:
+def _item(array: ArrayLayout, index: int) -> FieldPosition:
     if array.small:
-        return Part(array.item, 0, array.origin + index * array.step)
+        return FieldPosition(array.item, 0, array.origin + index * array.step)
     if not array.item.small:
-        return Part(array.item, array.lead + index * array.stride, 0)
+        return FieldPosition(array.item, array.lead + index * array.stride, 0)
     word, slot = divmod(index + array.lead, array.per_word)
-    return Part(array.item, word, slot * array.step)
+    return FieldPosition(array.item, word, slot * array.step)

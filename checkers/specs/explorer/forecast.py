@@ -14,8 +14,8 @@ from typing import TYPE_CHECKING, NamedTuple
 from ....language.instance import Instance
 from ....language.symmetry.order_dependence import symmetric_sorts
 from ...errors import AsymmetricSpec
-from .compiled import chosen
-from .reduction import Reduction
+from .compiled import restricted_to
+from .symmetry_reduction import SymmetryReduction
 
 if TYPE_CHECKING:
     from .bfs.search import Progress
@@ -27,22 +27,22 @@ _FARTHEST = 6  # times the depth so far; the line says nothing about a later end
 _DRIFT = 1.5  # factor by which the speed and the bytes of a state may still change
 
 
-class Range(NamedTuple):
+class ForecastRange(NamedTuple):
     """The likely ends of a figure. `high` is infinite while no end of the search is in sight."""
 
     low: float
     high: float
 
 
-class Forecast(NamedTuple):
+class SearchForecast(NamedTuple):
     """The figures of a whole search that finds nothing and stays in memory, from its start."""
 
-    states: Range
-    seconds: Range
-    memory_bytes: Range
+    states: ForecastRange
+    seconds: ForecastRange
+    memory_bytes: ForecastRange
 
 
-def forecast(now: Progress, before: Progress | None = None) -> Forecast:
+def forecast(now: Progress, before: Progress | None = None) -> SearchForecast:
     """Forecast a search. Its speed is that since `before`, because it starts on slower code."""
     low, high = total_states(now.levels)
     if now.growing or high < now.distinct:
@@ -54,23 +54,25 @@ def forecast(now: Progress, before: Progress | None = None) -> Forecast:
         pace = (now.seconds - before.seconds) / (done - _expanded(before))
     each = max(now.engine_bytes, 1) / max(now.distinct, 1)
 
-    def extended(so_far: float, states: int, cost: float) -> Range:
+    def extended(so_far: float, states: int, cost: float) -> ForecastRange:
         least, most = (low - states) * cost, (high - states) * cost
-        return Range(so_far + least / _DRIFT, so_far + most * _DRIFT)
+        return ForecastRange(so_far + least / _DRIFT, so_far + most * _DRIFT)
 
     seconds = extended(now.seconds, done, pace)
-    return Forecast(Range(low, high), seconds, extended(now.memory_bytes, now.distinct, each))
+    return SearchForecast(
+        ForecastRange(low, high), seconds, extended(now.memory_bytes, now.distinct, each)
+    )
 
 
-def total_states(levels: Sequence[int]) -> Range:
+def total_states(levels: Sequence[int]) -> ForecastRange:
     """The likely number of all states, given the sizes of the first levels."""
     seen = sum(levels)
     rest = _rest(levels) if len(levels) >= _FEWEST_LEVELS else None
     if rest is None:
         rising = len(levels) > 1 and levels[-1] > levels[-2]
-        return Range(2 * seen if rising else seen, math.inf)
+        return ForecastRange(2 * seen if rising else seen, math.inf)
     # The farther the line is extended, the more likely are steps that have not begun to matter.
-    return Range(seen + rest / 3, seen + 2 * rest * (1 + rest / seen))
+    return ForecastRange(seen + rest / 3, seen + 2 * rest * (1 + rest / seen))
 
 
 def _rest(levels: Sequence[int]) -> float | None:
@@ -100,7 +102,7 @@ def _expanded(figures: Progress) -> int:
 def symmetry_gain(instance: Instance, properties: Sequence[str] | None) -> int:
     """The most times fewer states that symmetry reduction gives; 1 where it is not sound."""
     try:
-        ir = Reduction.of(chosen(instance.ir, properties)).ir
+        ir = SymmetryReduction.of(restricted_to(instance.ir, properties)).ir
     except AsymmetricSpec:
         return 1
     stored = {name for variable in ir.variables for name in symmetric_sorts(variable.type)}

@@ -9,15 +9,15 @@ from pathlib import Path
 
 from ....language.instance import Instance
 from ....support.errors import UsageError
-from .check import Options
-from .identity import take_capacities
+from .check import ExplorerOptions
+from .checkpoint_identity import take_capacities
 from .store.checkpoint import Checkpoint
 
 MOST_ACTORS = 1024
 
 
 @dataclass(frozen=True)
-class Resources:
+class CheckpointAndCluster:
     """The parameters of `explore` with these names."""
 
     checkpoint: str | PathLike[str] | None
@@ -26,7 +26,9 @@ class Resources:
     cluster: str | None
     actors: int | None
 
-    def opened(self, instance: Instance, options: Options, stack: ExitStack) -> Options:
+    def opened(
+        self, instance: Instance, options: ExplorerOptions, stack: ExitStack
+    ) -> ExplorerOptions:
         """Options that have them, for as long as a stack is open. Raises UsageError."""
         self._validate(options)
         actors = self.actors
@@ -41,10 +43,10 @@ class Resources:
         if self.cluster is None:
             return options
         from ....support.ray.connection import connect
-        from .distributed.team import Actors
+        from .distributed.actors import RayShardHosts
 
         cluster = stack.enter_context(connect(self.cluster))
-        return replace(options, team=stack.enter_context(closing(Actors(cluster, actors))))
+        return replace(options, team=stack.enter_context(closing(RayShardHosts(cluster, actors))))
 
     def _as_saved(self, checkpoint: Checkpoint) -> int:
         """States stay in their parts, so there are as many actors as before."""
@@ -55,7 +57,7 @@ class Resources:
             raise UsageError(f"{checkpoint.folder} holds a checkpoint of {were}: {how}")
         return parts
 
-    def _validate(self, options: Options) -> None:
+    def _validate(self, options: ExplorerOptions) -> None:
         if (
             self.resume
             and self.checkpoint

@@ -22,11 +22,11 @@ from ....language.values.core import State
 from ....language.values.labels import Label, Trap, Trapped
 from ....support.limits import Limit, LimitReached
 from ...errors import AsymmetricSpec, InternalDisagreement, SpecProblem
-from ..explorer.bfs.expansion import Expansion, Rows, found_by
-from ..explorer.bfs.search import Goals, Limits, Reason, Search
-from ..explorer.compiled import Compiled
+from ..explorer.bfs.expansion import BatchExpander, Rows, states_found_by
+from ..explorer.bfs.search import BreadthFirstSearch, SearchEnd, SearchGoals, SearchLimits
+from ..explorer.compiled import CompiledCheck
 from ..explorer.queries.graph import no_next_state
-from ..explorer.queries.labelled import Labelled
+from ..explorer.queries.labelled import LabelledStepper
 from .rates import RateTables
 from .solving.elimination import Flags, Ints
 
@@ -186,16 +186,16 @@ class NativeBatchStepper(BatchStepper):
         instance = instance.edited(lambda ir: _prepared(ir, rates, methods, named))
         super().__init__(instance, rates, methods)
         try:
-            self._compiled = Compiled.of(instance, methods, symmetry)
+            self._compiled = CompiledCheck.of(instance, methods, symmetry)
         except AsymmetricSpec:
-            self._compiled = Compiled.of(instance, methods, False)
+            self._compiled = CompiledCheck.of(instance, methods, False)
         self.symmetric = self._compiled.symmetric
         self._native = native = self._compiled.native
         self._actions = native.spec.actions
         self._noted = np.array([one.name in self._detailed for one in self._actions], bool)
         self._labelled = None
         if self._detailed:
-            self._labelled = Labelled.of(replace(instance, ir=native.spec), self._detailed)
+            self._labelled = LabelledStepper.of(replace(instance, ir=native.spec), self._detailed)
         self._stepping = self._labelled.native if self._labelled else native
         self._notes, self._noted_steps = RowNumbering(), list[int]()
 
@@ -221,14 +221,16 @@ class NativeBatchStepper(BatchStepper):
 
     def every_state(self, most: int, seconds: float | None) -> Rows | None:
         """See `BatchStepper`."""
-        search = Search(self._compiled.functions(), Goals(), Limits(most, None, seconds))
+        search = BreadthFirstSearch(
+            self._compiled.functions(), SearchGoals(), SearchLimits(most, None, seconds)
+        )
         try:
             reason = search.run()
-            if reason is Reason.INTERRUPTED:
+            if reason is SearchEnd.INTERRUPTED:
                 raise KeyboardInterrupt
-            if reason in (Reason.MAX_STATES, Reason.MEMORY, Reason.ENDLESS):
+            if reason in (SearchEnd.MAX_STATES, SearchEnd.MEMORY, SearchEnd.ENDLESS):
                 raise LimitReached("the graph is too large to store", Limit.STATES)
-            return found_by(search) if reason is Reason.COMPLETE else None
+            return states_found_by(search) if reason is SearchEnd.COMPLETE else None
         finally:
             search.close()
 
@@ -256,7 +258,7 @@ class NativeBatchStepper(BatchStepper):
         """See `BatchStepper`."""
         if not self._actions or (self._detailed and self._labelled is None):
             return super().__call__(rows)
-        expand = Expansion(self._stepping)
+        expand = BatchExpander(self._stepping)
         targets, counts = expand(rows)
         if expand.trapped:
             return self._trapped(rows)

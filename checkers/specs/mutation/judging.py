@@ -17,7 +17,7 @@ from ....support.processes import Pool
 from ...errors import InternalDisagreement, SpecProblem
 from ...result import CheckResult, Verdict
 from ..explorer import explore
-from ..explorer.queries.variants import Ground
+from ..explorer.queries.variants import ReachableStates
 from .sites import MutationSite, place_of
 from .specs import SpecMutation, mutations
 
@@ -53,9 +53,9 @@ class ExpectedResults:
     deadlock: bool = False
 
     @cached_property
-    def reachable(self) -> Ground:
+    def reachable(self) -> ReachableStates:
         """The states in which other versions of the actions are tried."""
-        return Ground.of(self.instance, self.symmetry)
+        return ReachableStates.of(self.instance, self.symmetry)
 
 
 @dataclass(frozen=True)

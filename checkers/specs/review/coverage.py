@@ -14,8 +14,8 @@ from ....language.instance import Instance
 from ....language.ir.nodes import Action, Const, For, If, Require, SourceSpan, SpecIR, Stmt
 from ....language.ir.types import BOOL
 from ....language.ir.walk import conjuncts
-from ..explorer.bfs.expansion import Expansion
-from ..explorer.queries.variants import Ground
+from ..explorer.bfs.expansion import BatchExpander
+from ..explorer.queries.variants import ReachableStates
 from ..line_coverage import compile_with_flags, count_flags, set_flag
 from ..mutation.schema import supplying_guards
 
@@ -55,11 +55,11 @@ class CoverageProbes:
 
     def seen(self, *, symmetry: bool) -> set[Site]:
         """The sites at which the event happens in some reachable state."""
-        ir, states = self.instance.ir, Ground.of(self.instance, symmetry).states
+        ir, states = self.instance.ir, ReachableStates.of(self.instance, symmetry).states
         flags = [name for (_, event), name in self.names.items() if event is not ProbeEvent.REFUSES]
         spec = SpecIR(ir.name, ir.sorts, ir.variables, self._actions)
         native = compile_with_flags(spec, flags, self.instance.universe)
-        expand = Expansion(native)
+        expand = BatchExpander(native)
         steps = (expand(states[at : at + _PART])[0] for at in range(0, len(states), _PART))
         counts = count_flags(native, flags, steps) + expand.left_out
         return {site for site, name in self.names.items() if counts[name]}

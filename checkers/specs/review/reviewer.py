@@ -34,8 +34,8 @@ from ...errors import SpecProblem
 from ...result import CheckResult, PropertyVerdict
 from ..cpython.search import Limits
 from ..explorer import explore
-from ..explorer.compiled import Compiled
-from ..explorer.queries.variants import Ground
+from ..explorer.compiled import CompiledCheck
+from ..explorer.queries.variants import ReachableStates
 from ..mutation.schema import MutantSchema
 from ..mutation.specs import SpecMutation, mutations, mutations_at
 from ..second_opinion.verdict import under_python
@@ -353,12 +353,12 @@ class InstanceReviewer:
 
 def _same_states(ours: Instance, theirs: Instance, *, symmetry: bool) -> bool:
     def states(instance: Instance) -> set[object]:
-        rows = Ground.of(instance, symmetry).states.tolist()
+        rows = ReachableStates.of(instance, symmetry).states.tolist()
         if ours.ir.variables == theirs.ir.variables:
             return set(map(tuple, rows))
         if len(rows) > _UNPACKED:
             raise LimitReached("there are too many states to compare", Limit.STATES)
-        code = Compiled.of(instance, (), symmetry)
+        code = CompiledCheck.of(instance, (), symmetry)
         return {repr(code.unpack(row)) for row in rows}
 
     return states(ours) == states(theirs)

@@ -11,7 +11,7 @@ from typing import Any, Concatenate, ParamSpec, TypeVar, cast
 
 from ....support.limits import Deadline, Limit, LimitReached
 from ....support.processes import Assistant, Pool, ProcessDied
-from ..explorer.jit.native import NativeError
+from ..explorer.jit.native import NativeCompileError
 from .inputs import ReviewedInstance, ReviewedModel
 from .reviewer import BaselineCheck, InstanceReviewer
 from .violations import CheckBudget
@@ -54,7 +54,7 @@ class ReviewScheduler:
     def _work(self, task: tuple[Callable[..., Any], str, Any, Any]) -> tuple[Any, float]:
         step, name, args, kwargs = task
         answer, begun = None, time.process_time()
-        with suppress(LimitReached, NativeError, MemoryError):
+        with suppress(LimitReached, NativeCompileError, MemoryError):
             answer = step(self._benches[name], *args, **kwargs)
         return answer, time.process_time() - begun
 

@@ -21,15 +21,22 @@ from ....language.ir.nodes import Fairness, For, PropertyKind, SpecIR
 from ....language.values.labels import Trap, Trapped
 from ....support.limits import Deadline, Limit
 from ...errors import AsymmetricSpec
-from ..explorer.bfs.search import Found, Goals, Limits, Reason, Search, SearchHit
-from ..explorer.compiled import Compiled, chosen
-from ..explorer.cycles.stored import ValuelessError
-from ..explorer.cycles.verdicts import refuted
-from ..explorer.jit.functions import Functions
+from ..explorer.bfs.search import (
+    BreadthFirstSearch,
+    HitKind,
+    SearchEnd,
+    SearchGoals,
+    SearchHit,
+    SearchLimits,
+)
+from ..explorer.compiled import CompiledCheck, restricted_to
+from ..explorer.jit.functions import SpecEntryPoints
 from ..explorer.jit.native import NativeSpec, compile_quickly
+from ..explorer.liveness.stored_graph import UndefinedConditionError
+from ..explorer.liveness.verdicts import violated_properties
 from ..explorer.lowering.claims import Batch, batches
-from ..explorer.reduction import Doubt, Reduction
-from ..explorer.store.space import StoreError
+from ..explorer.store.interface import StateStoreError
+from ..explorer.symmetry_reduction import SymmetryReduction, SymmetryUnsound
 from ..mutation.schema import SELECTOR
 from .inputs import DEADLOCK
 
@@ -87,12 +94,12 @@ class ViolationFinder(ABC):
         self._doubted: list[For | Fairness] = []
         claims = [name for name in claims if name != DEADLOCK]
         self._symmetry = symmetry and (
-            any_order or _is_plainly_symmetric(chosen(instance.ir, claims))
+            any_order or _is_plainly_symmetric(restricted_to(instance.ir, claims))
         )
         self._code = self._compiled(claims)
 
-    def _compiled(self, claims: Sequence[str]) -> Compiled:
-        return Compiled.of(
+    def _compiled(self, claims: Sequence[str]) -> CompiledCheck:
+        return CompiledCheck.of(
             self._instance,
             claims,
             self._symmetry,
@@ -108,17 +115,19 @@ class ViolationFinder(ABC):
 
     @contextmanager
     def _searching(
-        self, functions: Functions, goals: Goals, effort: CheckBudget, mutant: int
-    ) -> Iterator[Search]:
+        self, functions: SpecEntryPoints, goals: SearchGoals, effort: CheckBudget, mutant: int
+    ) -> Iterator[BreadthFirstSearch]:
         if mutant:
             initial = _INITIAL(self._starting(functions, mutant))
             address = ctypes.cast(initial, ctypes.c_void_p).value or 0
             functions = replace(functions, initial=address)
-        limits = Limits(effort.states, None, effort.seconds)
-        with closing(Search(functions, goals, limits, workers=effort.workers)) as search:
+        limits = SearchLimits(effort.states, None, effort.seconds)
+        with closing(
+            BreadthFirstSearch(functions, goals, limits, workers=effort.workers)
+        ) as search:
             yield search
 
-    def _starting(self, functions: Functions, mutant: int) -> Callable[[int, int, int], int]:
+    def _starting(self, functions: SpecEntryPoints, mutant: int) -> Callable[[int, int, int], int]:
         """The function `initial` of a schema, with the selector set to a mutant."""
         part = self._code.native.codec.layout.parts[SELECTOR]
 
@@ -146,12 +155,12 @@ class SafetyBugFinder(ViolationFinder):
             }:
                 self._code = self._compiled(left)
             reason, hits = self._search(left, effort, mutant)
-            if reason is not Reason.FOUND:
-                kept = left if reason is Reason.COMPLETE else ()
+            if reason is not SearchEnd.FOUND:
+                kept = left if reason is SearchEnd.COMPLETE else ()
                 return KillReport(frozenset(violated), frozenset(kept))
             named = {name for hit in hits for name in self._failing(hit)}
             if not named:
-                if all(hit.kind is Found.INITIAL_TRAP for hit in hits):
+                if all(hit.kind is HitKind.INITIAL_TRAP for hit in hits):
                     return KillReport(frozenset(violated), frozenset(left))
                 break  # compiled code has met a limit of its own
             if named.isdisjoint(left):
@@ -163,13 +172,13 @@ class SafetyBugFinder(ViolationFinder):
 
     def _search(
         self, claims: Sequence[str], effort: CheckBudget, mutant: int
-    ) -> tuple[Reason, list[SearchHit]]:
+    ) -> tuple[SearchEnd, list[SearchHit]]:
         code = self._code
 
         def mask(names: Sequence[str]) -> int:
             return sum(1 << n for n, name in enumerate(names) if name in claims)
 
-        goals = Goals(
+        goals = SearchGoals(
             always=mask(code.native.predicate_names),
             steps=mask(code.native.step_names),
             refinements=tuple(n for n, one in enumerate(code.refinements) if one.name in claims),
@@ -181,15 +190,15 @@ class SafetyBugFinder(ViolationFinder):
         """The claims that are false in a finding, or have no value there. Raises OutOfCapacity."""
         code = self._code
         match hit.kind:
-            case Found.PREDICATE:
+            case HitKind.PREDICATE:
                 yield code.predicate(hit.number).name
-            case Found.STEP:
+            case HitKind.STEP:
                 yield code.step(hit.number).name
-            case Found.REFINEMENT | Found.INITIAL_REFINEMENT:
+            case HitKind.REFINEMENT | HitKind.INITIAL_REFINEMENT:
                 yield code.refinements[hit.number].name
-            case Found.INITIAL_TRAP:
+            case HitKind.INITIAL_TRAP:
                 self._instance.evaluator().initial_states()
-            case Found.TRAP:
+            case HitKind.TRAP:
                 self._instance.evaluator().successors(code.unpack(hit.before))
             case _:
                 yield from self._valueless(hit)
@@ -204,7 +213,7 @@ class SafetyBugFinder(ViolationFinder):
                     evaluator.abstract(claim.name, after)
                 elif claim.name in code.native.predicate_names:
                     evaluator.holds(claim.name, after)
-                elif hit.kind is Found.STEP_TRAP:
+                elif hit.kind is HitKind.STEP_TRAP:
                     evaluator.holds(claim.name, before, after)
             except Trapped:
                 yield claim.name
@@ -230,7 +239,7 @@ class LivenessBugFinder(ViolationFinder):
         """See `ViolationFinder`."""
         try:
             return self._judged(frozenset(claims), effort, mutant)
-        except Doubt as doubt:
+        except SymmetryUnsound as doubt:
             self._doubted.append(doubt.loop)
             self._code = self._compiled([one.name for one in self._code.properties])
             vars(self).pop("_batches", None)
@@ -238,20 +247,24 @@ class LivenessBugFinder(ViolationFinder):
             return self.hunt(claims, effort, mutant)
         except Limit.TIME.reached():
             return KillReport()
-        except (ValuelessError, StoreError):
+        except (UndefinedConditionError, StateStoreError):
             return KillReport()
 
     def _judged(self, claims: frozenset[str], effort: CheckBudget, mutant: int) -> KillReport:
         functions, rest = self._code.functions(), claims - {DEADLOCK}
         if DEADLOCK in claims and self._code.native.bounds:
             functions = replace(functions, unbounded=self._unbounded.addresses["expand"])
-        with self._searching(functions, Goals(deadlock=rest != claims), effort, mutant) as search:
-            if search.run() is Reason.COMPLETE:
+        with self._searching(
+            functions, SearchGoals(deadlock=rest != claims), effort, mutant
+        ) as search:
+            if search.run() is SearchEnd.COMPLETE:
                 is_asked = rest and search.figures.generated
-                found = refuted(self._code, search, self._batches, rest) if is_asked else ()
+                found = (
+                    violated_properties(self._code, search, self._batches, rest) if is_asked else ()
+                )
                 violated = frozenset(found)
                 return KillReport(violated, claims - violated)
-        if any(hit.kind is Found.DEADLOCK for hit in search.findings):
+        if any(hit.kind is HitKind.DEADLOCK for hit in search.findings):
             return KillReport(claims - rest) | (
                 self._judged(rest, effort, mutant) if rest else KillReport()
             )
@@ -260,7 +273,7 @@ class LivenessBugFinder(ViolationFinder):
     def _fails(self, hit: SearchHit) -> bool:
         """True if a finding is a step without a next state, not a limit. Raises OutOfCapacity."""
         evaluator = self._instance.evaluator()
-        if hit.kind is Found.INITIAL_TRAP:
+        if hit.kind is HitKind.INITIAL_TRAP:
             ends = evaluator.initial_states()
         else:
             ends = [one.target for one in evaluator.successors(self._code.unpack(hit.before))]
@@ -270,6 +283,6 @@ class LivenessBugFinder(ViolationFinder):
 def _is_plainly_symmetric(ir: SpecIR) -> bool:
     """False if the symmetry has to be watched, by traps, which this search would skip."""
     try:
-        return not Reduction.of(ir).watched
+        return not SymmetryReduction.of(ir).watched
     except AsymmetricSpec:
         return False

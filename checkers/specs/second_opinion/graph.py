@@ -13,12 +13,12 @@ from ....language.values.core import State
 from ....language.values.labels import Label
 from ...result import INTERRUPTED
 from ..cpython.search import NO_MEMORY, OUTSIDE, InterpretedSearch, Limits
-from ..explorer.bfs.search import Reason
-from ..explorer.queries.graph import Graph, no_next_state
+from ..explorer.bfs.search import SearchEnd
+from ..explorer.queries.graph import StateGraph, no_next_state
 
 
 @dataclass(frozen=True)
-class _StoredStateGraph(Graph):
+class _StoredStateGraph(StateGraph):
     """A graph that holds its states and labels."""
 
     _states: list[State] = field(default_factory=list, repr=False)
@@ -37,7 +37,7 @@ class _StoredStateGraph(Graph):
 
 def python_graph(
     instance: Instance, *, max_states: int | None = None, time_limit: float | None = None
-) -> Graph:
+) -> StateGraph:
     """`graph_of` for an instance that is not compiled."""
     assert isinstance(instance.ir, SpecOutline)
     machine = instance.ir.semantics.machine
@@ -57,11 +57,17 @@ def python_graph(
         steps += [(numbers.setdefault(to, len(numbers)), label) for label, to in edges.leaving]  # type: ignore[arg-type]
         first.append(len(steps))
     full = max_states is not None and len(search.states) > max_states
-    limit = Reason.MAX_STATES if full else Reason.MEMORY if NO_MEMORY in stop else Reason.TIME_LIMIT
+    limit = (
+        SearchEnd.MAX_STATES
+        if full
+        else SearchEnd.MEMORY
+        if NO_MEMORY in stop
+        else SearchEnd.TIME_LIMIT
+    )
     actions = list(machine.rules.actions)
     return _StoredStateGraph(
         instance,
-        limit if stop else Reason.COMPLETE,
+        limit if stop else SearchEnd.COMPLETE,
         np.array(initial, np.int64),
         len(first) - 1,
         np.array(first + [len(steps)] * (len(numbers) + 1 - len(first)), np.int64),

@@ -1,8 +1,8 @@
 """Tests claims of progress: goes on from a part of a random run, with fair steps.
 
-A fair step meets the enabled duty that was met least recently. Half of the runs also take other
-steps, since a loop may need them. A fair loop that refutes the claim is a violation. A run that is
-only long shows nothing, and is counted.
+A fair step meets the enabled obligation that was met least recently. Half of the runs also take
+other steps, since a loop may need them. A fair loop that refutes the claim is a violation. A run
+that is only long shows nothing, and is counted.
 """
 
 from __future__ import annotations
@@ -49,7 +49,7 @@ class _StateChange:
     action: int
     target: int
     state: int
-    duties: frozenset[int]
+    obligations: frozenset[int]
     is_fault: bool
 
 
@@ -127,7 +127,7 @@ class FairRunTester:
 
 
 class _LivenessClaim:
-    """A claim with the duties of its steps. Duties are numbered as they turn up."""
+    """A claim with the obligations of its steps. Obligations are numbered as they turn up."""
 
     def __init__(self, instance: Instance, item: Property, walker: RandomWalker) -> None:
         self.item = item
@@ -138,14 +138,16 @@ class _LivenessClaim:
         self.strong: set[int] = set()
         self._fairness = assumed_fairness(instance.ir, item)
         self._numbers: dict[FairnessObligation, int] = {}
-        self._of_step = cache(lambda *step: self._duties(walker.stepper.label(*step)))
+        self._of_step = cache(lambda *step: self._obligations(walker.stepper.label(*step)))
 
-    def _duties(self, label: Label) -> frozenset[int]:
+    def _obligations(self, label: Label) -> frozenset[int]:
         numbers = self._numbers
         found = {
             numbers.setdefault(d, len(numbers)): d for d in obligations_met(self._fairness, label)
         }
-        self.strong.update(number for number, duty in found.items() if duty.fairness.strong)
+        self.strong.update(
+            number for number, obligation in found.items() if obligation.fairness.strong
+        )
         return frozenset(found)
 
     def moves(self, state: int) -> list[_StateChange] | None:
@@ -167,9 +169,9 @@ class _LivenessClaim:
         ]
 
     def cut(self, state: int) -> frozenset[int]:
-        """The duties with a step that ends at a bound. They count as enabled."""
+        """The obligations with a step that ends at a bound. They count as enabled."""
         labels = self.evaluator.cut(self.walker.stepper.unpack(state))
-        return frozenset().union(*map(self._duties, labels))
+        return frozenset().union(*map(self._obligations, labels))
 
 
 class _BoundLivenessClaim:
@@ -181,7 +183,7 @@ class _BoundLivenessClaim:
         self.truth = cache(self._truth)
         self._moves = cache(claim.moves)
         self._cut = cache(claim.cut)
-        self._enabled = cache(lambda state: _duties_of(self._moves(state) or ()))
+        self._enabled = cache(lambda state: _obligations_of(self._moves(state) or ()))
         self._taken = cache(self._between)
 
     def _truth(self, state: int) -> _PredicateValues:
@@ -237,7 +239,7 @@ class _BoundLivenessClaim:
                 if not moves:
                     return self._at_rest(state)
                 move = chance.choice(moves)
-                met_at.update(dict.fromkeys(move.duties, len(walk.states)))
+                met_at.update(dict.fromkeys(move.obligations, len(walk.states)))
                 self._claim.walker.take(walk, move.action, move.target)
                 steps -= is_fair
         except CompiledCodeTrapped as valueless:
@@ -247,7 +249,7 @@ class _BoundLivenessClaim:
     def _options(
         self, state: int, met_at: dict[int, int], chance: random.Random, others: float
     ) -> tuple[list[_StateChange], bool]:
-        """The steps to draw from, and True if they are those of the duty whose turn it is."""
+        """The steps to draw from, and True if they are those of the obligation whose turn it is."""
         fault_free = self._item.faults_stop
         moves = [one for one in self._moves(state) or () if not (fault_free and one.is_fault)]
         if moves and chance.random() < others:
@@ -255,8 +257,10 @@ class _BoundLivenessClaim:
             if self.truth(move.state).settled or not self.truth(state).settled:
                 return [move], False
         due = sorted(self._enabled(state))
-        turn = min(due, key=lambda duty: (met_at.get(duty, 0), chance.random()), default=None)
-        return [one for one in self._moves(state) or () if turn in one.duties], True
+        turn = min(
+            due, key=lambda obligation: (met_at.get(obligation, 0), chance.random()), default=None
+        )
+        return [one for one in self._moves(state) or () if turn in one.obligations], True
 
     def _after(self, states: Sequence[int]) -> _FairRunEnd:
         """Judge a run that took all its fair steps, by its second half."""
@@ -304,11 +308,11 @@ class _BoundLivenessClaim:
         return None
 
     def _between(self, state: int, after: int) -> frozenset[int] | None:
-        """The duties that a step meets; None if it is a fault, and faults have to stop."""
+        """The obligations that a step meets; None if it is a fault, and faults have to stop."""
         moves = [one for one in self._moves(state) or () if one.state == after]
         if self._item.faults_stop and moves and all(one.is_fault for one in moves):
             return None
-        return _duties_of(moves)
+        return _obligations_of(moves)
 
     def _is_fair(self, states: set[int], taken: set[int]) -> bool:
         def met(enabled: list[frozenset[int]]) -> bool:
@@ -321,5 +325,5 @@ class _BoundLivenessClaim:
         )
 
 
-def _duties_of(moves: Sequence[_StateChange]) -> frozenset[int]:
-    return frozenset().union(*(move.duties for move in moves))
+def _obligations_of(moves: Sequence[_StateChange]) -> frozenset[int]:
+    return frozenset().union(*(move.obligations for move in moves))

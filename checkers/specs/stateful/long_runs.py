@@ -12,7 +12,7 @@ from ....support.omissions import Omission, OmissionKind
 from ....support.plurals import counted
 from ...result import INTERRUPTED, NO_START, CheckResult, PropertyVerdict, Violation
 from ..capacity import retries_with_capacity
-from ..explorer.compiled import chosen, names_of
+from ..explorer.compiled import names_of, restricted_to
 from .search import RandomSearch, RandomSearchLimits
 from .stepper import BOUNDS, WITNESSES, PropertyHit
 from .walk import RandomWalk
@@ -52,7 +52,7 @@ class _LongRandomWalks(RandomSearch):
     def __init__(
         self, instance: Instance, names: Sequence[str] | None, budget: RandomSearchLimits
     ) -> None:
-        asked = chosen(instance.ir, names)
+        asked = restricted_to(instance.ir, names)
         super().__init__(instance, names_of(asked.properties, ()), (), budget, None, None)
         self._asked = names_of(asked.properties, asked.refinements)
         self._found_after: float | None = None

@@ -28,7 +28,7 @@ from ...result import (
 )
 from .. import assertions
 from ..capacity import retries_with_capacity
-from ..explorer.compiled import chosen
+from ..explorer.compiled import restricted_to
 from .code import CompiledCodeTrapped
 from .coverage import AbstractStateCoverage
 from .fair_runs import FairRunTester
@@ -101,7 +101,9 @@ class RandomSearch:
         self.walker = RandomWalker(self.stepper, budget.length or LENGTH)
         self.atlas = AbstractStateCoverage(self.stepper)
         self.findings = FailureShrinker(instance, self.ir, self.walker, against, self.engine)
-        claims = [item for item in chosen(instance.ir, properties).properties if item.kind.of_runs]
+        claims = [
+            item for item in restricted_to(instance.ir, properties).properties if item.kind.of_runs
+        ]
         self.claims = [item.name for item in claims]
         steps = self.walker.length - self.uncounted
         self.fair = FairRunTester(instance, claims, self.walker, self.engine, budget.seed, steps)
@@ -256,7 +258,7 @@ def judged(
 
     Claims of progress are in neither: see `FairRunTester`.
     """
-    wanted = chosen(ir, properties)
+    wanted = restricted_to(ir, properties)
     left = tuple(p.name for p in wanted.properties if p.kind is PropertyKind.ALWAYS_POSSIBLE)
     for name in named:
         if name in left:

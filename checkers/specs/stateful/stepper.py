@@ -18,8 +18,8 @@ from ....language.values.core import State
 from ....language.values.labels import Label
 from ....language.values.universe import Universe
 from ..explorer.jit.native import compile_quickly
-from ..explorer.states.codec import Codec
-from ..explorer.states.layout import LayoutError, Part
+from ..explorer.states.codec import StateCodec
+from ..explorer.states.layout import FieldPosition, LayoutError
 from .code import NativeCalls
 from .instrumentation import BranchArm, noted
 from .projection import projection
@@ -93,10 +93,10 @@ class CompiledStepper:
         self._plain, self._given, *self._branches = self._masks()
         self._taken = 0
 
-    def _codec(self, names: Sequence[str], universe: Universe) -> Codec:
+    def _codec(self, names: Sequence[str], universe: Universe) -> StateCodec:
         """Reads some variables of a packed state."""
         variables = [self.noted.ir.variable(name) for name in names]
-        return Codec(variables, self._native.codec.layout, universe)
+        return StateCodec(variables, self._native.codec.layout, universe)
 
     def _masks(self) -> list[int]:
         """Return the bit masks of the spec's variables, of step arguments, and of each branch."""
@@ -199,7 +199,7 @@ class CompiledStepper:
                 yield PropertyHit(refinement.name, "refinement")
 
 
-def _bits(part: Part) -> int:
+def _bits(part: FieldPosition) -> int:
     """The bits of a variable, in a packed state."""
     layout = part.layout
     width = layout.width if layout.small else 64 * layout.words

@@ -3,10 +3,10 @@
 The last state of the run equals an earlier one, or the run stays in it. A fair loop may have to
 pass a state twice, so these runs have a solver of their own, which allows that.
 
-"No step of this duty is enabled" speaks of all arguments and choices, and there may be too many
-duties to list. So fairness is added on demand. The reference names a step that a lasso neglects;
-from then on, a loop in which that very step is enabled has to meet its duty. Every fair lasso
-satisfies this, and the unfair one does not.
+"No step of this obligation is enabled" speaks of all arguments and choices, and there may be too
+many obligations to list. So fairness is added on demand. The reference names a step that a lasso
+neglects; from then on, a loop in which that very step is enabled has to meet its obligation. Every
+fair lasso satisfies this, and the unfair one does not.
 """
 
 from __future__ import annotations
@@ -57,7 +57,7 @@ class LivenessFormulas:
 
 @dataclass
 class _FairnessFormulas:
-    """A duty: that it is `taken` from `x` to `y`, and some conditions that enable it in `x`."""
+    """An obligation: that it is `taken` from `x` to `y`, and conditions that enable it in `x`."""
 
     taken: Bit
     enabling: list[Bit] = field(default_factory=list)
@@ -112,9 +112,13 @@ class LassoSearch:
 
     def _fair_lasso(self, item: Property, wanted: z3.BoolRef, last: int) -> Violation | None:
         solver, confirmed = self._solver, self._confirmed
-        due = [duty for duty in self._known if duty.fairness.name in item.fairness]
+        due = [
+            obligation for obligation in self._known if obligation.fairness.name in item.fairness
+        ]
         while True:
-            solver.add(bits.implies(wanted, bits.every(self._fair(duty, last) for duty in due)))
+            solver.add(
+                bits.implies(wanted, bits.every(self._fair(obligation, last) for obligation in due))
+            )
             if not solver.finds(f"{item.name}: a lasso of {counted(last, 'state')}", wanted):
                 return None
             model = solver.model()
@@ -126,7 +130,7 @@ class LassoSearch:
                 return confirmed.lasso(run, loop, item)
             due = obligations_met(assumed_fairness(self._ir, item), told.neglected[1])
             states = dict.fromkeys(run.states[loop:])
-            if not sum(self._learn(duty, state) for duty in due for state in states):
+            if not sum(self._learn(obligation, state) for obligation in due for state in states):
                 raise confirmed.disagreement(f"a lasso is fair, but {told.reason}", run.last)
 
     # --- The run ---
@@ -188,34 +192,40 @@ class LassoSearch:
 
     # --- Fairness ---
 
-    def _fair(self, duty: FairnessObligation, last: int) -> Bit:
-        known = self._known[duty]
-        owed = (self._recurs if duty.fairness.strong else self._stays)(bits.some(known.enabling))
+    def _fair(self, obligation: FairnessObligation, last: int) -> Bit:
+        known = self._known[obligation]
+        owed = (self._recurs if obligation.fairness.strong else self._stays)(
+            bits.some(known.enabling)
+        )
         return bits.implies(owed, self._recurs(known.taken, last))
 
-    def _learn(self, duty: FairnessObligation, state: State) -> bool:
-        """Note arguments and choices that enable a duty in a state. Return True if that is news."""
+    def _learn(self, obligation: FairnessObligation, state: State) -> bool:
+        """Note arguments and choices that enable an obligation in a state. True if that is new."""
         formulas, system = self._formulas, self._formulas.system
-        if duty not in self._known:
-            self._known[duty] = _FairnessFormulas(self._taken(duty))
-        known = self._known[duty]
+        if obligation not in self._known:
+            self._known[obligation] = _FairnessFormulas(self._taken(obligation))
+        known = self._known[obligation]
         enabled = bits.term(
-            bits.some(bits.both(given, self._leaves(step)) for step, _, given in self._steps(duty))
+            bits.some(
+                bits.both(given, self._leaves(step)) for step, _, given in self._steps(obligation)
+            )
         )
         solver = SmtSolver(self._deadline, self._queries)
         solver.add(formulas.before.fits)
         solver.add(system.is_state(system.known(state).variables, formulas.before))
         solver.add(bits.both(enabled, bits.negation(bits.some(known.enabling))))
-        if not solver.finds(f"a step of {duty.fairness.name}"):
+        if not solver.finds(f"a step of {obligation.fairness.name}"):
             return False
         model = solver.model()
         values = [(one, model.eval(one, True)) for one in _inputs(enabled).values()]
         known.enabling.append(z3.simplify(z3.substitute(enabled, *values)))
         return True
 
-    def _taken(self, duty: FairnessObligation) -> Bit:
-        """That a step meets a duty. It has unknowns of its own, since one step may meet several."""
-        taken = bits.term(bits.some(bits.both(given, to) for _, to, given in self._steps(duty)))
+    def _taken(self, obligation: FairnessObligation) -> Bit:
+        """That a step meets an obligation, with unknowns of its own: it may meet several."""
+        taken = bits.term(
+            bits.some(bits.both(given, to) for _, to, given in self._steps(obligation))
+        )
         own = [
             (one, z3.Const(numbered(added(name, "duty"), len(self._known)), one.sort()))
             for name, one in _inputs(taken).items()
@@ -223,18 +233,20 @@ class LassoSearch:
         found: Bit = z3.substitute(taken, *own)
         return found
 
-    def _steps(self, duty: FairnessObligation) -> Iterator[tuple[SmtTransition, Bit, Bit]]:
-        """Yield each action of a duty: its step, that it leads to `y`, and the duty's arguments."""
-        formulas, fairness = self._formulas, duty.fairness
+    def _steps(self, obligation: FairnessObligation) -> Iterator[tuple[SmtTransition, Bit, Bit]]:
+        """Yield each action of an obligation: its step, that it leads to `y`, and arguments."""
+        formulas, fairness = self._formulas, obligation.fairness
         constant = formulas.system.types.constant
         for step, leads in zip(formulas.steps, formulas.transitions, strict=True):
             assert step.action is not None
-            if step.action.name in ((duty.action,) if duty.action else fairness.actions):
+            if step.action.name in (
+                (obligation.action,) if obligation.action else fairness.actions
+            ):
                 types = {one.name: one.type for one in step.action.parameters}
                 names = types if fairness.per is None else fairness.per
                 given = bits.every(
                     compare.equal(step.parameters[name], constant(value, types[name]))
-                    for name, value in zip(names, duty.values, strict=True)
+                    for name, value in zip(names, obligation.values, strict=True)
                 )
                 yield step, leads, given
 

@@ -209,13 +209,15 @@ def judged(
     """
     if not found:
         return []
-    from ..explorer.queries.reached import reached
+    from ..explorer.queries.reached import find_reachable
 
     firsts = [one.run.states[0] for one in found]
     try:
         limit = _seconds(deadline)
         with allowing_interrupts():
-            answers = reached(confirmed.instance, firsts, max_states=REACH_STATES, time_limit=limit)
+            answers = find_reachable(
+                confirmed.instance, firsts, max_states=REACH_STATES, time_limit=limit
+            )
     except Limit.TIME.reached():
         return [unproved(one, confirmed, unreachable=False) for one in found]
     except SpecErrors:  # too large for the explorer

@@ -12,8 +12,8 @@ import pytest
 from quorate.checkers.code.mutation.sources import source_mutants
 from quorate.checkers.result import Verdict
 from quorate.checkers.specs.explorer import explore
-from quorate.checkers.specs.explorer.bfs.expansion import Expansion
-from quorate.checkers.specs.explorer.queries.variants import Ground
+from quorate.checkers.specs.explorer.bfs.expansion import BatchExpander
+from quorate.checkers.specs.explorer.queries.variants import ReachableStates
 from quorate.checkers.specs.mutation import judging
 from quorate.checkers.specs.mutation.judging import (
     NOTHING,
@@ -128,7 +128,7 @@ def test_a_place_is_told_in_words_that_stay_true_when_lines_move() -> None:
 @pytest.mark.parametrize("voters", [2, 3, 4])
 def test_what_changes_nothing_has_the_same_graph(voters: int) -> None:
     instance = instantiate(Ballot, {"voters": voters})
-    ground, graph = Ground.of(instance), edges(instance)
+    ground, graph = ReachableStates.of(instance), edges(instance)
     answers = set()
     for mistake in mutations(instance.ir):
         wrong = mistake.made_in(instance.ir)
@@ -140,17 +140,17 @@ def test_what_changes_nothing_has_the_same_graph(voters: int) -> None:
 
 
 def test_a_comparison_stops_once_the_mutant_has_more_steps(monkeypatch) -> None:
-    sizes, expand = [], Expansion.__call__
+    sizes, expand = [], BatchExpander.__call__
 
     def counting(*arguments):
         steps, counts = expand(*arguments)
         sizes.append(len(steps))
         return steps, counts
 
-    monkeypatch.setattr(Expansion, "__call__", counting)
+    monkeypatch.setattr(BatchExpander, "__call__", counting)
     instance = instantiate(Ballot, {"voters": 4})
     unguarded = next(one for one in mutations(instance.ir) if "guard" in one.kind)
-    assert not Ground.of(instance).alike(unguarded.made_in(instance.ir))
+    assert not ReachableStates.of(instance).alike(unguarded.made_in(instance.ir))
     original, mutant = sizes
     assert original < mutant <= original + 4
 

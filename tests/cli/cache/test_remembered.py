@@ -16,8 +16,8 @@ from typing import Any
 
 import pytest
 
-from quorate.checkers.specs.explorer.compiled import chosen
-from quorate.checkers.specs.explorer.queries.structure import Meaning, meaning
+from quorate.checkers.specs.explorer.compiled import restricted_to
+from quorate.checkers.specs.explorer.queries.structure import SpecDigests, spec_digests
 from quorate.cli.cache import verdicts
 from quorate.cli.cache.verdicts import Question
 from quorate.cli.catalog.manifest import load
@@ -491,7 +491,7 @@ def looked_up(folder: Path) -> tuple[bool, str]:
     source = verdicts.source_of(model)
     remembered = verdicts.meaning_of_source(question, source)
     instance = build(model, question.settings.parameters, question.settings.flaws)
-    now = meaning(chosen(instance.ir, question.settings.properties))
+    now = spec_digests(restricted_to(instance.ir, question.settings.properties))
     assert remembered in (None, replace(now, places="")), "remembered is what it does not mean"
     verdicts.keep_meaning(question, now, source)
     return remembered is not None, question.key(now)
@@ -546,7 +546,7 @@ def test_what_has_not_changed_is_remembered(
     assert before[1] == after[1]
 
 
-PLAIN = Meaning("structure", "names", "places")
+PLAIN = SpecDigests("structure", "names", "places")
 
 
 def test_the_question_belongs_to_the_key(tmp_path: Path) -> None:

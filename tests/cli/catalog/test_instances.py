@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict, Violation
-from quorate.checkers.specs.explorer import tiers
+from quorate.checkers.specs.explorer import jit_tiers
 from quorate.cli.catalog import registry
 from quorate.cli.catalog.expectations import surprises
 from quorate.cli.catalog.manifest import InstanceEntry, Manifest
@@ -91,8 +91,8 @@ def test_a_fast_instance_is_as_expected(
     model: Model, entry: InstanceEntry, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # The cache is empty: fast code would be made in the last second of many a search, and waited
-    # for. The longest have it made still, and test_tiers.py is about nothing else.
-    monkeypatch.setattr(tiers, "PATIENCE", 5.0)
+    # for. The longest have it made still, and test_jit_tiers.py is about nothing else.
+    monkeypatch.setattr(jit_tiers, "PATIENCE", 5.0)
     settled = settle(model, instance=entry.name)
     report = check.run(model, settled, limits=LIMITS, trace_dir=tmp_path, quiet=True)
     assert surprises(entry, report.result) == []

@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.specs.explorer.bfs.search import Search
+from quorate.checkers.specs.explorer.bfs.search import BreadthFirstSearch
 from quorate.tests.cli.commands.test_check import COUNTER, KEYS
 from quorate.tests.cli.specs import write
 from quorate.tests.depth import when_deep
@@ -139,7 +139,7 @@ def ready(*args, work={method.__qualname__}, **options):
 
 
 def test_while_it_searches(tmp_path: Path) -> None:
-    write_long_search(tmp_path, Search._advance)
+    write_long_search(tmp_path, BreadthFirstSearch._advance)
     words = ["check", "counter.py:Many", "--set", "nodes=12", "--json", "-"]
     status, out, _ = interrupted(tmp_path, *words)
     assert status == 3

@@ -7,7 +7,7 @@ import signal
 import pytest
 from typer.testing import CliRunner
 
-from quorate.checkers.specs.explorer.distributed import team
+from quorate.checkers.specs.explorer.distributed import actors as team
 from quorate.cli.commands import app
 from quorate.support.ray.connection import connect
 from quorate.tests.checkers.specs.explorer.store.small import checker, facts, fast_instances
@@ -33,7 +33,7 @@ class Jugs(Spec):
 
 def _instances(names, actors, *, killed):
     """Compare with one machine. All searches share one team, since actors are slow to start."""
-    exchange, made = team.Actors.exchange, team.Actors
+    exchange, made = team.RayShardHosts.exchange, team.RayShardHosts
     with connect("local") as cluster:
         shared, rounds = made(cluster, actors), []
 
@@ -46,7 +46,7 @@ def _instances(names, actors, *, killed):
 
         shared.exchange = lambda *, expand: killing(shared, expand=expand)
         shared.close = lambda: None
-        team.Actors = lambda *_: shared
+        team.RayShardHosts = lambda *_: shared
         try:
             for name in names:
                 rounds.clear()
@@ -56,7 +56,7 @@ def _instances(names, actors, *, killed):
                 assert not killed or len(rounds) < 3 or shared.handles[-1] is not before[-1]
             assert len({place.node_id for place in shared._places}) == min(2, actors)
         finally:
-            team.Actors = made
+            team.RayShardHosts = made
             made.close(shared)
 
 

@@ -9,9 +9,9 @@ from collections import Counter
 import numpy as np
 from numpy.typing import NDArray
 
-from ..crew.workers import EXPAND, RAW_LIMIT
 from ..jit.native import NativeSpec
-from .search import Search
+from ..threads.workers import EXPAND, RAW_LIMIT
+from .search import BreadthFirstSearch
 
 Numbers = NDArray[np.int64]
 Rows = NDArray[np.uint64]
@@ -23,7 +23,7 @@ def rows_of(states: bytes, words: int) -> Rows:
     return np.frombuffer(states, np.uint64).reshape(-1, words)
 
 
-def found_by(search: Search) -> Rows:
+def states_found_by(search: BreadthFirstSearch) -> Rows:
     """The states that a search has found, level by level."""
     words, start = search.functions.words, 0
     rows = np.empty((sum(search.space.levels), words), np.uint64)
@@ -34,7 +34,7 @@ def found_by(search: Search) -> Rows:
     return rows
 
 
-class Expansion:
+class BatchExpander:
     """Takes all steps of compiled code out of states. `trapped`: one of them had no next state.
 
     `left_out` counts the steps that each bound of the model has left out so far.
@@ -47,7 +47,7 @@ class Expansion:
         self.cuts: Numbers = np.zeros((0, 0), np.int64)
         self._native = native
         self._call = EXPAND(native.addresses["expand"])
-        self._room = RAW_LIMIT
+        self._capacity = RAW_LIMIT
 
     def __call__(self, rows: Rows, most: float = math.inf) -> tuple[Rows, Numbers]:
         """The successors of states, one state after another, and how many each action has.
@@ -72,7 +72,7 @@ class Expansion:
                     break
                 counts[index] = 0
                 parts.append(out[:filled])
-                self._room *= 1 if filled else 4
+                self._capacity *= 1 if filled else 4
                 out, filled = self._buffer(), 0
                 start = out.ctypes.data
             filled += count
@@ -89,4 +89,4 @@ class Expansion:
         return np.concatenate([*parts, out[:filled]]), counts[:, :actions]
 
     def _buffer(self) -> Rows:
-        return np.empty((self._room, self._native.words), np.uint64)
+        return np.empty((self._capacity, self._native.words), np.uint64)

@@ -7,11 +7,11 @@ that a path depends neither on the number of workers nor on the order of the sea
 
 from __future__ import annotations
 
-from ..crew.workers import Words
-from ..store.space import Space
+from ..store.interface import StateStore
+from ..threads.workers import Words
 
 
-def path_to(space: Space, target: Words, level: int) -> list[Words]:
+def path_to(space: StateStore, target: Words, level: int) -> list[Words]:
     """A shortest run to a state of a level (the first being 1), as packed states.
 
     The target itself need not be stored; under symmetry it has to be in canonical form.

@@ -14,11 +14,11 @@ from .....support.errors import UsageError
 from .....support.limits import NO_DEADLINE, Deadline
 from .....support.memory import peak_memory
 from .. import control as c
-from ..crew.memory import address_of, budget
-from ..crew.workers import MOST_LEVELS, Candidate, Words
-from ..jit.functions import Functions
+from ..jit.functions import SpecEntryPoints
+from ..store.interface import ExpandStatus, StateStore, StateStoreError
 from ..store.local import LocalStateStore
-from ..store.space import Outcome, Space, StoreError
+from ..threads.memory import address_of, memory_budget
+from ..threads.workers import MOST_LEVELS, FindingCandidate, Words
 
 if TYPE_CHECKING:
     from ..store.checkpoint import Checkpoint
@@ -31,7 +31,7 @@ _DEEP = 10_000  # levels from which on their sizes take too long to list in ever
 _PROBED = 256  # restored states whose canonical form is looked at
 
 
-class Reason(Enum):
+class SearchEnd(Enum):
     """The reason that a search ended."""
 
     COMPLETE = "complete"
@@ -41,7 +41,7 @@ class Reason(Enum):
     TIME_LIMIT = "time_limit"
     MEMORY = "memory"
     INTERRUPTED = "interrupted"
-    STORE = "store"  # see `Search.failure`
+    STORE = "store"  # see `BreadthFirstSearch.failure`
     ENDLESS = "endless"
 
 
@@ -69,7 +69,7 @@ class Progress:
 
 
 @dataclass(frozen=True)
-class Goals:
+class SearchGoals:
     """The targets of a search, as masks over the compiled predicates and step properties.
 
     `steps` has the `step_witnesses` too: compiled code gives the opposite of these.
@@ -84,7 +84,7 @@ class Goals:
 
 
 @dataclass(frozen=True)
-class Limits:
+class SearchLimits:
     """Limits of a search; None is unlimited. `memory_bytes` covers the engine's own data."""
 
     max_states: int | None = None
@@ -93,7 +93,7 @@ class Limits:
     memory_bytes: int | None = None
 
 
-class Found(Enum):
+class HitKind(Enum):
     """Kinds of findings."""
 
     PREDICATE = "predicate"  # number: the predicate that failed, in `after`
@@ -107,7 +107,7 @@ class Found(Enum):
     INITIAL_TRAP = "initial_trap"
 
 
-TRAPS = frozenset({Found.TRAP, Found.STATE_TRAP, Found.STEP_TRAP, Found.INITIAL_TRAP})
+TRAPS = frozenset({HitKind.TRAP, HitKind.STATE_TRAP, HitKind.STEP_TRAP, HitKind.INITIAL_TRAP})
 
 
 @dataclass(frozen=True)
@@ -117,7 +117,7 @@ class SearchHit:
     `before` is a stored state; `after` need not be one. For what concerns one state both are it.
     """
 
-    kind: Found
+    kind: HitKind
     number: int
     level: int
     before: Words
@@ -125,7 +125,7 @@ class SearchHit:
 
 
 @dataclass
-class Figures:
+class SearchStatistics:
     """The statistics of a search."""
 
     distinct: int = 0
@@ -140,22 +140,22 @@ class Figures:
     levels: list[int] = field(default_factory=list)
 
 
-class Search:
+class BreadthFirstSearch:
     """One search. `run` it once; its `space` then holds the stored states, level by level."""
 
     def __init__(
         self,
-        functions: Functions,
-        goals: Goals,
-        limits: Limits | None = None,
+        functions: SpecEntryPoints,
+        goals: SearchGoals,
+        limits: SearchLimits | None = None,
         *,
         workers: int | None = 1,
         progress: Callable[[Progress], None] | None = None,
-        faster: Callable[[], Functions | None] = lambda: None,
+        faster: Callable[[], SpecEntryPoints | None] = lambda: None,
         spent: float = 0.0,
-        space: Space | None = None,
+        space: StateStore | None = None,
         checkpoint: Checkpoint | None = None,
-        hopeless: Callable[[int], Reason | None] = lambda _: None,
+        hopeless: Callable[[int], SearchEnd | None] = lambda _: None,
     ) -> None:
         """`faster` is asked now and then for faster functions that do the same, and `hopeless`
         for a reason to end with so many states. `spent` are the seconds of a search that this one
@@ -163,11 +163,11 @@ class Search:
         """
         self.functions = functions
         self.goals = goals
-        self.limits = limits or Limits()
-        self.budget = budget(workers or 1, self.limits.memory_bytes)
+        self.limits = limits or SearchLimits()
+        self.budget = memory_budget(workers or 1, self.limits.memory_bytes)
         folder = checkpoint.folder if checkpoint else None
-        self.space: Space = space or LocalStateStore(functions, workers, self.budget, folder)
-        self.figures = Figures()
+        self.space: StateStore = space or LocalStateStore(functions, workers, self.budget, folder)
+        self.figures = SearchStatistics()
         self.failure = ""
         self.findings: list[SearchHit] = []
         self.witnesses: dict[int, SearchHit] = {}
@@ -182,7 +182,7 @@ class Search:
         self._initial = 0
         self._quantum = _QUANTUM
 
-    def run(self) -> Reason:
+    def run(self) -> SearchEnd:
         """Search, and say why it ended. Raises UsageError for a checkpoint that does not fit."""
         self.deadline = Deadline(self.limits.seconds, self._spent)
         self._next_report = Deadline(_EVERY)
@@ -193,7 +193,7 @@ class Search:
         try:
             reason = self._search()
         except KeyboardInterrupt:
-            reason = Reason.INTERRUPTED
+            reason = SearchEnd.INTERRUPTED
         self._count()
         closed = self.space.levels
         rest = self.figures.distinct - sum(closed)
@@ -216,54 +216,59 @@ class Search:
         self.functions = self._faster() or self.functions
         self.space.use(self.functions)
 
-    def _search(self) -> Reason:
+    def _search(self) -> SearchEnd:
         checkpoint = self._checkpoint
         with checkpoint.deferring_interrupts() if checkpoint else nullcontext():
             try:
                 reason = self._resume() if checkpoint and checkpoint.levels else self._start()
                 while reason is None:
-                    reason = self._look_around() or self._advance()
+                    reason = self._check_limits() or self._advance()
             except MemoryError as error:
-                reason, self.failure = Reason.MEMORY, str(error)
-            except StoreError as error:
-                reason, self.failure = Reason.STORE, str(error)
-            if reason is not Reason.FOUND:
+                reason, self.failure = SearchEnd.MEMORY, str(error)
+            except StateStoreError as error:
+                reason, self.failure = SearchEnd.STORE, str(error)
+            if reason is not SearchEnd.FOUND:
                 self._save()
-        if reason is Reason.COMPLETE and checkpoint and checkpoint.interrupted:
-            return Reason.INTERRUPTED
-        if reason in (Reason.COMPLETE, Reason.FOUND, Reason.MAX_DEPTH, Reason.INTERRUPTED):
+        if reason is SearchEnd.COMPLETE and checkpoint and checkpoint.interrupted:
+            return SearchEnd.INTERRUPTED
+        if reason in (
+            SearchEnd.COMPLETE,
+            SearchEnd.FOUND,
+            SearchEnd.MAX_DEPTH,
+            SearchEnd.INTERRUPTED,
+        ):
             return reason
-        return self._look_back(reason)
+        return self._collect_cut_level(reason)
 
-    def _advance(self) -> Reason | None:
+    def _advance(self) -> SearchEnd | None:
         """Let the kernels work for a moment. Why the search is at its end, if it is."""
         turn = Deadline(_SLICE)
         try:
             outcome = self.space.advance(self._quantum, self._levels_left(), self.limits.max_states)
         finally:
             self.figures.depth = len(self.space.levels)
-        if outcome in (Outcome.DONE, Outcome.LEVEL):
+        if outcome in (ExpandStatus.DONE, ExpandStatus.LEVEL):
             # Where no state was found, no level has begun: steps lead to states that were known.
-            self._gather_findings(self.figures.depth + int(outcome is Outcome.DONE))
+            self._gather_findings(self.figures.depth + int(outcome is ExpandStatus.DONE))
             if self.findings:
-                return Reason.FOUND
-        if outcome is Outcome.DONE:
-            return Reason.COMPLETE
-        if outcome is Outcome.LEVEL and self.figures.depth == self.limits.max_depth:
-            return Reason.MAX_DEPTH
+                return SearchEnd.FOUND
+        if outcome is ExpandStatus.DONE:
+            return SearchEnd.COMPLETE
+        if outcome is ExpandStatus.LEVEL and self.figures.depth == self.limits.max_depth:
+            return SearchEnd.MAX_DEPTH
         if turn.is_over:
             self._quantum = max(1, self._quantum // 2)
-        elif outcome is Outcome.MORE:
+        elif outcome is ExpandStatus.MORE:
             self._quantum = min(2 * self._quantum, _LONGEST)
-        return Reason.MAX_STATES if outcome is Outcome.OUT_OF_STATES else None
+        return SearchEnd.MAX_STATES if outcome is ExpandStatus.OUT_OF_STATES else None
 
-    def _look_back(self, reason: Reason) -> Reason:
+    def _collect_cut_level(self, reason: SearchEnd) -> SearchEnd:
         """Collect the findings of a level that a limit cut short."""
         level = len(self.space.levels) + 1
         self.space.cut_short(self.limits.max_states)
         self._gather_findings(level)
         self.figures.depth = len(self.space.levels)
-        return Reason.FOUND if self.findings else reason
+        return SearchEnd.FOUND if self.findings else reason
 
     def _levels_left(self) -> int:
         """The number of levels that the kernels may run before a limit or a finding is due."""
@@ -272,16 +277,16 @@ class Search:
         limit = self.limits.max_depth
         return MOST_LEVELS if limit is None else limit - self.figures.depth
 
-    def _start(self) -> Reason | None:
+    def _start(self) -> SearchEnd | None:
         """Put in the initial states."""
         states, trap = initial_states(self.functions.initial, self.functions.words)
         self._initial = len(states)
         self._save()
         if trap:
             zero = (0,) * self.functions.words
-            self.findings.append(SearchHit(Found.INITIAL_TRAP, trap, 1, zero, zero))
-        if self.space.start(states, self.limits.max_states) is Outcome.OUT_OF_STATES:
-            return Reason.MAX_STATES
+            self.findings.append(SearchHit(HitKind.INITIAL_TRAP, trap, 1, zero, zero))
+        if self.space.start(states, self.limits.max_states) is ExpandStatus.OUT_OF_STATES:
+            return SearchEnd.MAX_STATES
         self._initial_refinements(states)
         return None
 
@@ -289,7 +294,7 @@ class Search:
         """Bring the checkpoint up to the last closed level."""
         if self._checkpoint is None or self.findings:
             return
-        found = {Found.PREDICATE: self.witnesses, Found.STEP: self.step_witnesses}
+        found = {HitKind.PREDICATE: self.witnesses, HitKind.STEP: self.step_witnesses}
         hits = [hit for witnesses in found.values() for hit in witnesses.values()]
         notes = {
             "initial": self._initial,
@@ -298,21 +303,21 @@ class Search:
         }
         self._checkpoint.save(self.space, notes)
 
-    def _resume(self) -> Reason | None:
+    def _resume(self) -> SearchEnd | None:
         """Put in the levels of the checkpoint."""
         assert self._checkpoint is not None
         notes = self._checkpoint.restore(self.space)
         self._initial, self._earlier = notes["initial"], notes["seconds"]
         for kind, number, level, before, after in notes["witnesses"]:
-            hit = SearchHit(Found(kind), number, level, tuple(before), tuple(after))
-            (self.step_witnesses if hit.kind is Found.STEP else self.witnesses)[number] = hit
+            hit = SearchHit(HitKind(kind), number, level, tuple(before), tuple(after))
+            (self.step_witnesses if hit.kind is HitKind.STEP else self.witnesses)[number] = hit
         self._look_for_witnesses()
         self._require_canonical(self._checkpoint.folder)
         self.figures.depth = len(self.space.levels)
         if self._levels_left() <= 0:
-            return Reason.MAX_DEPTH
+            return SearchEnd.MAX_DEPTH
         most = self.limits.max_states
-        return Reason.MAX_STATES if most is not None and self.space.distinct() > most else None
+        return SearchEnd.MAX_STATES if most is not None and self.space.distinct() > most else None
 
     def _require_canonical(self, folder: Path) -> None:
         """Raise UsageError if restored states are not the representatives that this code picks."""
@@ -338,27 +343,27 @@ class Search:
                 image = (ctypes.c_uint64 * item.words)()
                 mapping(ctypes.addressof(source), ctypes.addressof(image), ctypes.addressof(trap))
                 if trap.value:
-                    self.findings.append(SearchHit(Found.STATE_TRAP, trap.value, 1, state, state))
+                    self.findings.append(SearchHit(HitKind.STATE_TRAP, trap.value, 1, state, state))
                     break
                 if tuple(image) not in allowed:
-                    kind = Found.INITIAL_REFINEMENT
+                    kind = HitKind.INITIAL_REFINEMENT
                     self.findings.append(SearchHit(kind, number, 1, state, state))
                     break
 
-    def _look_around(self) -> Reason | None:
+    def _check_limits(self) -> SearchEnd | None:
         """Between two calls of the kernels: faster code, progress, the checkpoint and limits."""
         self.renew()
         try:
             self.report()
         except KeyboardInterrupt:
-            return Reason.INTERRUPTED
+            return SearchEnd.INTERRUPTED
         if self._checkpoint is not None:
             if self._checkpoint.interrupted:
-                return Reason.INTERRUPTED
+                return SearchEnd.INTERRUPTED
             if self._checkpoint.is_due(len(self.space.levels)):
                 self._save()
         if self.deadline.is_over:
-            return Reason.TIME_LIMIT
+            return SearchEnd.TIME_LIMIT
         return self._hopeless(self.space.distinct())
 
     def report(self, stage: str = "") -> None:
@@ -394,11 +399,11 @@ class Search:
         known = len(self.witnesses) + len(self.step_witnesses)
         for (table, number), candidate in sorted(found.items()):
             hit = _hit(table, number, candidate, level)
-            if hit.kind is Found.PREDICATE and self.goals.sometimes >> number & 1:
+            if hit.kind is HitKind.PREDICATE and self.goals.sometimes >> number & 1:
                 self.witnesses.setdefault(number, hit)
-            elif hit.kind is Found.STEP and self.goals.step_witnesses >> number & 1:
+            elif hit.kind is HitKind.STEP and self.goals.step_witnesses >> number & 1:
                 self.step_witnesses.setdefault(number, hit)
-            elif hit.kind is not Found.REFINEMENT or number in self.goals.refinements:
+            elif hit.kind is not HitKind.REFINEMENT or number in self.goals.refinements:
                 self.findings.append(hit)
         if len(self.witnesses) + len(self.step_witnesses) > known:
             self._look_for_witnesses()
@@ -420,20 +425,20 @@ class Search:
 
 
 _KINDS = {
-    c.FOUND_PREDICATES: Found.PREDICATE,
-    c.FOUND_STEPS: Found.STEP,
-    c.FOUND_REFINEMENTS: Found.REFINEMENT,
+    c.FOUND_PREDICATES: HitKind.PREDICATE,
+    c.FOUND_STEPS: HitKind.STEP,
+    c.FOUND_REFINEMENTS: HitKind.REFINEMENT,
 }
 _OTHERS = {
-    c.FOUND_DEADLOCK: (Found.DEADLOCK, -1),
-    c.FOUND_TRAP: (Found.TRAP, -1),
-    c.FOUND_STATE_TRAP: (Found.STATE_TRAP, 0),
-    c.FOUND_STEP_TRAP: (Found.STEP_TRAP, 0),
+    c.FOUND_DEADLOCK: (HitKind.DEADLOCK, -1),
+    c.FOUND_TRAP: (HitKind.TRAP, -1),
+    c.FOUND_STATE_TRAP: (HitKind.STATE_TRAP, 0),
+    c.FOUND_STEP_TRAP: (HitKind.STEP_TRAP, 0),
 }
 """Their kinds, and their levels relative to the one that was being found."""
 
 
-def _hit(table: int, number: int, found: Candidate, level: int) -> SearchHit:
+def _hit(table: int, number: int, found: FindingCandidate, level: int) -> SearchHit:
     if table in _KINDS:
         return SearchHit(_KINDS[table], number, level, found.before, found.after)
     kind, offset = _OTHERS[number]

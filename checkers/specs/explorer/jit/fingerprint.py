@@ -20,7 +20,7 @@ _PLAIN = (str, int, type(None))
 
 def fingerprint(spec: SpecIR) -> str:
     """The text of a spec. It includes source positions, because traps report lines."""
-    writer = Writer()
+    writer = FingerprintWriter()
     writer.write(spec)
     return " ".join(writer.out)
 
@@ -30,7 +30,7 @@ def _names(kind: type) -> tuple[str, ...]:
     return tuple(item.name for item in fields(kind))
 
 
-class Writer:
+class FingerprintWriter:
     """Writes nodes, values and tuples of them as words. What names mean is for `name` to say."""
 
     def __init__(self) -> None:

@@ -6,11 +6,11 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from typing import TypeVar
 
-T = TypeVar("T", "Functions", "AbstractFunctions")
+T = TypeVar("T", "SpecEntryPoints", "RefinementEntryPoints")
 
 
 @dataclass(frozen=True)
-class AbstractFunctions:
+class RefinementEntryPoints:
     """A refinement: the address of its mapping, and the abstract spec's functions."""
 
     abstract: int
@@ -21,7 +21,7 @@ class AbstractFunctions:
 
 
 @dataclass(frozen=True)
-class Functions:
+class SpecEntryPoints:
     """A compiled spec: addresses of C functions of the native ABI, 0 where there is none.
 
     `expand_only` is by the number of an action, `conditions` by that of a batch. `actions`,
@@ -44,12 +44,12 @@ class Functions:
     canonical: int = 0
     expand_only: Mapping[int, int] = field(default_factory=dict)
     conditions: Mapping[int, int] = field(default_factory=dict)
-    refinements: tuple[AbstractFunctions, ...] = ()
+    refinements: tuple[RefinementEntryPoints, ...] = ()
     scratch: int = 0
     unbounded: int = 0
     step_reads: tuple[int, int] = (0, 0)
 
-    def moved(self, addresses: Mapping[int, int]) -> Functions:
+    def moved(self, addresses: Mapping[int, int]) -> SpecEntryPoints:
         """The functions that a search calls, at other addresses."""
 
         def move(item: T, *names: str) -> T:

@@ -1,8 +1,8 @@
 """Machine code of the kernels: made from their bitcode with llvmlite alone, and kept on disk.
 
-As with the code of specs (`tiers.py`), code that is made quickly serves first, and fast code where
-a search lasts: it runs a third faster, and takes seven times as long to make. Both do the same in
-the same memory, so a search goes on with the other between any two calls.
+As with the code of specs (`jit_tiers.py`), code that is made quickly serves first, and fast code
+where a search lasts: it runs a third faster, and takes seven times as long to make. Both do the
+same in the same memory, so a search goes on with the other between any two calls.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ _NAMES = {
     "runs": ("sort", "spread", "route", "join", "pack", "unpack", "prepare", "mark", "sweep"),
     "graph": (
         *("index", "first", "least", "listed", "survey", "beyond", "climbs"),
-        *("components", "enclose", "way_in", "leg", "reach"),
+        *("components", "enclose", "find_prefix", "leg", "reach"),
     ),
 }
 
@@ -42,7 +42,7 @@ _MAGIC = b"quorate kernels\n"
 
 
 @dataclass(frozen=True)
-class _Kernels:
+class _LoadedKernels:
     """Kernels ready to be called. `code` keeps them alive."""
 
     level: int
@@ -50,7 +50,7 @@ class _Kernels:
     code: LinkedCode
 
 
-_ready: dict[str, _Kernels] = {}
+_ready: dict[str, _LoadedKernels] = {}
 
 
 def load_kernels(wide: bool) -> dict[str, Kernel]:
@@ -69,7 +69,7 @@ def kernels_of(family: str, level: int) -> dict[str, Kernel]:
     return found.functions
 
 
-class FasterKernels:
+class BackgroundKernelBuild:
     """Fast kernels, under way in another process. Searches use them as soon as they are there."""
 
     def __init__(self, wide: bool) -> None:
@@ -137,7 +137,7 @@ def _object_code(level: int, bitcode: bytes) -> bytes:
     return bytes(machine.emit_object(module))
 
 
-def _new(family: str, level: int, code: bytes) -> _Kernels:
+def _new(family: str, level: int, code: bytes) -> _LoadedKernels:
     """Code made just now: ready to be called, and kept for next time."""
     kernels = _linked(family, level, code)
     assert kernels is not None, "kernels made just now cannot be loaded"
@@ -145,13 +145,13 @@ def _new(family: str, level: int, code: bytes) -> _Kernels:
     return kernels
 
 
-def _linked(family: str, level: int, code: bytes) -> _Kernels | None:
+def _linked(family: str, level: int, code: bytes) -> _LoadedKernels | None:
     symbols = {name: PREFIX + name for name in _NAMES[family]}
     made = linked(code, tuple(symbols.values()), "kernels")
     if made is None:
         return None
     functions = {name: _kernel(made, symbol) for name, symbol in symbols.items()}
-    return _Kernels(level, functions, made)
+    return _LoadedKernels(level, functions, made)
 
 
 def _kernel(code: LinkedCode, symbol: str) -> Kernel:
@@ -167,7 +167,7 @@ def _kernel(code: LinkedCode, symbol: str) -> Kernel:
 # The cache
 
 
-def _kept(family: str, level: int) -> _Kernels | None:
+def _kept(family: str, level: int) -> _LoadedKernels | None:
     code = _checked(read(_path(family, level)))
     return None if code is None else _linked(family, level, code)
 

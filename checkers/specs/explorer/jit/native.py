@@ -48,9 +48,9 @@ from .....language.values.universe import Universe
 from .....support.installation import ROOT
 from ..lowering import marks
 from ..lowering.context import TrapTable
-from ..lowering.functions import SpecFunctions, excuses, state_properties, step_properties
-from ..lowering.text import Module
-from ..states.codec import Codec
+from ..lowering.functions import SpecFunctionEmitter, excuses, state_properties, step_properties
+from ..lowering.llvm_builder import LlvmModule
+from ..states.codec import StateCodec
 from ..states.layout import StateLayout
 from .background import Errand
 from .cache import cache_directory, read, write
@@ -60,7 +60,7 @@ from .fingerprint import fingerprint
 MOST_PROPERTIES = 64
 
 
-class NativeError(Exception):
+class NativeCompileError(Exception):
     """A spec that the explorer cannot compile, for a reason the user can change."""
 
 
@@ -77,7 +77,7 @@ class NativeSpec:
     spec: SpecIR
     words: int
     bits: int
-    codec: Codec
+    codec: StateCodec
     predicate_names: tuple[str, ...]
     step_names: tuple[str, ...]
     excuse_names: tuple[str, ...]
@@ -87,7 +87,7 @@ class NativeSpec:
     addresses: Mapping[str, int]
     level: int
     from_cache: bool
-    source: _Source = field(repr=False, compare=False)
+    source: _CompilationInput = field(repr=False, compare=False)
     _code: object = field(repr=False, compare=False)
 
     @functools.cached_property
@@ -102,7 +102,7 @@ class NativeSpec:
         return max(1, len(self.spec.actions) + len(self.bounds) + marked)
 
     @property
-    def layout(self) -> Codec:
+    def layout(self) -> StateCodec:
         """The codec: `pack` and `unpack`."""
         return self.codec
 
@@ -144,7 +144,7 @@ def compile_instance(
     `optimise` is the level (`codegen.py`). Raises LayoutError for a type that is too large and
     NativeError for too many properties.
     """
-    source = _Source.of(ir, universe, cache_dir, subsets)
+    source = _CompilationInput.of(ir, universe, cache_dir, subsets)
     return source.kept(optimise) or source.compiled(optimise)
 
 
@@ -168,22 +168,24 @@ def compile_quickly(
     can skip single transitions (`lowering/marks.py`). `lenient` code is like `abstract` code, but
     still reports a trap that may be a lack of room.
     """
-    source = _Source.of(ir, universe, cache_dir, subsets, layout, abstract, marked, lenient)
+    source = _CompilationInput.of(
+        ir, universe, cache_dir, subsets, layout, abstract, marked, lenient
+    )
     if once:
         return source.compiled(QUICK, kept=False)
     return source.kept(FAST) or source.kept(QUICK) or source.compiled(QUICK)
 
 
 @dataclass(frozen=True)
-class Faster:
+class BackgroundSpecBuild:
     """Fast code for a spec, under way in another process."""
 
     spec: NativeSpec
-    text: ModuleText
+    text: LlvmModuleText
     errand: Errand | None  # None where no process could be started
 
     @classmethod
-    def start(cls, spec: NativeSpec) -> Faster:
+    def start(cls, spec: NativeSpec) -> BackgroundSpecBuild:
         """Start to compile anew what was compiled quickly."""
         text = spec.source.text
         try:
@@ -200,7 +202,9 @@ class Faster:
         code = None if self.errand is None else self.errand.answer()
         if code is None:
             code = object_code(self.text.text, FAST)
-        return self.spec.source.linked(FAST, _Entry(self.text.names, self.text.traps, code))
+        return self.spec.source.linked(
+            FAST, _CachedObjectCode(self.text.names, self.text.traps, code)
+        )
 
     def give_up(self) -> None:
         """Do without."""
@@ -212,7 +216,7 @@ class Faster:
 
 
 @dataclass(frozen=True)
-class _Entry:
+class _CachedObjectCode:
     """Object code with what it does not say itself."""
 
     names: tuple[str, ...]
@@ -221,7 +225,7 @@ class _Entry:
 
 
 @dataclass(frozen=True)
-class ModuleText:
+class LlvmModuleText:
     """The LLVM IR of a spec, the names of its functions, and the traps they number."""
 
     text: str
@@ -237,16 +241,16 @@ def module_text(
     abstract: bool = False,
     marked: bool = False,
     lenient: bool = False,
-) -> ModuleText:
+) -> LlvmModuleText:
     """Write the LLVM IR of a spec."""
-    module, traps = Module(), TrapTable()
-    functions = SpecFunctions(ir, layout, module, traps, abstract, marked, lenient)
+    module, traps = LlvmModule(), TrapTable()
+    functions = SpecFunctionEmitter(ir, layout, module, traps, abstract, marked, lenient)
     functions.write_all(subsets)
-    return ModuleText(module.text(), tuple(module.exported()), tuple(traps.traps))
+    return LlvmModuleText(module.text(), tuple(module.exported()), tuple(traps.traps))
 
 
 @dataclass(frozen=True)
-class _Source:
+class _CompilationInput:
     """The input of a compilation, and its cache location."""
 
     ir: SpecIR
@@ -270,10 +274,10 @@ class _Source:
         abstract: bool = False,
         marked: bool = False,
         lenient: bool = False,
-    ) -> _Source:
+    ) -> _CompilationInput:
         states = len(state_properties(ir)) + len(excuses(ir))
         if max(states, len(step_properties(ir))) > MOST_PROPERTIES:
-            raise NativeError(
+            raise NativeCompileError(
                 f"more than {MOST_PROPERTIES} properties at once: choose some of them"
             )
         wanted = tuple(tuple(names) for names in subsets)
@@ -294,7 +298,7 @@ class _Source:
         return hashlib.sha256(f"{level}\0{self.facts}".encode()).hexdigest()[:40]
 
     @functools.cached_property
-    def text(self) -> ModuleText:
+    def text(self) -> LlvmModuleText:
         """The LLVM IR, which code of every level is made from."""
         return module_text(
             self.ir,
@@ -316,10 +320,12 @@ class _Source:
 
     def compiled(self, level: int, *, kept: bool = True) -> NativeSpec:
         """The code of a level, made now."""
-        entry = _Entry(self.text.names, self.text.traps, object_code(self.text.text, level))
+        entry = _CachedObjectCode(
+            self.text.names, self.text.traps, object_code(self.text.text, level)
+        )
         return self.linked(level, entry, kept=kept)
 
-    def linked(self, level: int, entry: _Entry, *, kept: bool = True) -> NativeSpec:
+    def linked(self, level: int, entry: _CachedObjectCode, *, kept: bool = True) -> NativeSpec:
         """Code made just now: ready to be called, and kept for next time."""
         key = self.key(level)
         code = linked(entry.code, entry.names, f"spec_{key}")
@@ -329,13 +335,13 @@ class _Source:
         return self._native(level, entry, code, from_cache=False)
 
     def _native(
-        self, level: int, entry: _Entry, code: LinkedCode, *, from_cache: bool
+        self, level: int, entry: _CachedObjectCode, code: LinkedCode, *, from_cache: bool
     ) -> NativeSpec:
         return NativeSpec(
             spec=self.ir,
             words=self.layout.words,
             bits=self.layout.bits,
-            codec=Codec(self.ir.variables, self.layout, self.universe),
+            codec=StateCodec(self.ir.variables, self.layout, self.universe),
             predicate_names=tuple(item.name for item in state_properties(self.ir)),
             step_names=tuple(item.name for item in step_properties(self.ir)),
             excuse_names=tuple(item.name for item in excuses(self.ir)),
@@ -385,7 +391,7 @@ def _facts(ir: SpecIR, subsets: tuple[tuple[str, ...], ...], layout: StateLayout
     return "\0".join(facts)
 
 
-def _load(path: Path, key: str) -> _Entry | None:
+def _load(path: Path, key: str) -> _CachedObjectCode | None:
     """A cache entry; None where there is none, or not a sound one."""
     try:
         header, _, code = (read(path) or b"").partition(b"\n")
@@ -396,12 +402,12 @@ def _load(path: Path, key: str) -> _Entry | None:
             Trap(TrapKind(kind), subject, message, line)
             for kind, subject, message, line in facts["traps"]
         )
-        return _Entry(tuple(facts["names"]), traps, code)
+        return _CachedObjectCode(tuple(facts["names"]), traps, code)
     except (ValueError, KeyError, TypeError):
         return None
 
 
-def _save(path: Path, key: str, entry: _Entry) -> None:
+def _save(path: Path, key: str, entry: _CachedObjectCode) -> None:
     """Keep an entry for next time; where that is not possible, it is compiled again."""
     facts = {
         "key": key,

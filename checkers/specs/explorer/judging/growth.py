@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING
 from .....language.ir.capacity import OutOfCapacity, has_built_strings, is_open
 from .....language.ir.nodes import PropertyKind
 from .....support.memory import free_memory
-from ..bfs.search import Progress, Reason, Search
-from ..compiled import Compiled
+from ..bfs.search import BreadthFirstSearch, Progress, SearchEnd
+from ..compiled import CompiledCheck
 
 if TYPE_CHECKING:
     pass
@@ -43,7 +43,12 @@ class GrowthMonitor:
     """
 
     def __init__(
-        self, compiled: Compiled, search: Search, *, measures: bool, may_be_huge: bool
+        self,
+        compiled: CompiledCheck,
+        search: BreadthFirstSearch,
+        *,
+        measures: bool,
+        may_be_huge: bool,
     ) -> None:
         self.compiled = compiled
         self.search = search
@@ -56,7 +61,7 @@ class GrowthMonitor:
         self._endless_from = math.inf if may_be_huge else max(_ENDLESS, budget // (each + 16))
         self._graph_up_to = budget // (each + _GRAPH) if functions.conditions else math.inf
 
-    def reason_to_stop(self, states: int) -> Reason | None:
+    def reason_to_stop(self, states: int) -> SearchEnd | None:
         """A reason not to go on with more states than memory would hold uncompressed."""
         if states > self._graph_up_to:
             self._graph_up_to = math.inf
@@ -64,7 +69,7 @@ class GrowthMonitor:
             lost = [n for n, kind in kinds if kind.of_runs or kind is PropertyKind.ALWAYS_POSSIBLE]
             goals = self.search.goals
             if len(lost) == len(kinds) and not goals.refinements and not goals.deadlock:
-                return Reason.MEMORY
+                return SearchEnd.MEMORY
             logging.getLogger("quorate").warning(
                 "warning: %s will stay undecided: that needs all states in the memory of one "
                 "machine. Check a smaller instance for it; this search goes on for the others",
@@ -73,7 +78,7 @@ class GrowthMonitor:
         if states > self._endless_from:
             self._endless_from *= 2
             self.measure(complete=False)
-            return Reason.ENDLESS if self.growing else None
+            return SearchEnd.ENDLESS if self.growing else None
         return None
 
     def with_growth(self, figures: Progress) -> Progress:

@@ -10,10 +10,10 @@ from .....traces.trace import Trace
 from ....result import PropertyVerdict, Violation
 from ... import assertions
 from ..bfs.paths import path_to
-from ..bfs.search import Reason, Search, SearchHit
-from ..compiled import Compiled
-from ..evidence import Witness
-from ..symmetry import require_held, require_symmetry
+from ..bfs.search import BreadthFirstSearch, SearchEnd, SearchHit
+from ..compiled import CompiledCheck
+from ..counterexamples import TraceBuilder
+from ..symmetry_checks import require_symmetry, require_symmetry_held
 from .verdicts import PropertyVerdicts
 from .violations import ViolationReporter, require_set_capacity
 
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     pass
 
 
-def claims_progress(compiled: Compiled) -> bool:
+def claims_progress(compiled: CompiledCheck) -> bool:
     """True if a liveness property is among those checked."""
     return any(item.kind.of_runs for item in compiled.properties)
 
@@ -30,7 +30,12 @@ class PropertyJudge:
     """Fills `verdicts` from the findings and the stored states of a search."""
 
     def __init__(
-        self, compiled: Compiled, search: Search, witness: Witness, *, witness_traces: bool
+        self,
+        compiled: CompiledCheck,
+        search: BreadthFirstSearch,
+        witness: TraceBuilder,
+        *,
+        witness_traces: bool,
     ) -> None:
         self.compiled = compiled
         self.search = search
@@ -39,22 +44,22 @@ class PropertyJudge:
         self._with_witness_traces = witness_traces
         self._reporter = ViolationReporter(compiled, search, witness, self.verdicts)
 
-    def judge(self, reason: Reason) -> None:
+    def judge(self, reason: SearchEnd) -> None:
         """Give each property its verdict. Raises SpecErrors, OutOfCapacity, Doubt, StoreError."""
         require_set_capacity(self.compiled, self.search)
-        require_held(self.compiled, self.search)
-        if reason not in (Reason.INTERRUPTED, Reason.STORE) and not self.search.findings:
+        require_symmetry_held(self.compiled, self.search)
+        if reason not in (SearchEnd.INTERRUPTED, SearchEnd.STORE) and not self.search.findings:
             require_symmetry(self.compiled, self.search.space)
         for finding in self.search.findings:
             self._reporter.report(finding)
         self.decide(reason)
-        if reason is Reason.COMPLETE and self.search.figures.generated:
+        if reason is SearchEnd.COMPLETE and self.search.figures.generated:
             self._decide_on_graph()
 
-    def decide(self, reason: Reason) -> None:
+    def decide(self, reason: SearchEnd) -> None:
         """Verdicts of the properties that no finding decided."""
         verdicts = self.verdicts
-        complete = reason is Reason.COMPLETE and self.search.figures.generated > 0
+        complete = reason is SearchEnd.COMPLETE and self.search.figures.generated > 0
         whole = complete and not self.search.figures.cut
         for item in self.compiled.properties:
             if item.name in verdicts.properties:
@@ -109,12 +114,12 @@ class PropertyJudge:
         """Decide always-possible properties and claims of progress."""
         if not self.search.functions.conditions and not claims_progress(self.compiled):
             return
-        from ..cycles.stored import ValuelessError  # other checks do not pay for the import
-        from ..cycles.verdicts import answers
+        from ..liveness.stored_graph import UndefinedConditionError
+        from ..liveness.verdicts import judge_graph_properties
 
         verdicts = self.verdicts
         try:
-            for answer in answers(self.compiled, self.search, self.witness):
+            for answer in judge_graph_properties(self.compiled, self.search, self.witness):
                 name = answer.name
                 verdicts.holds_if(name, not answer.open)
                 verdicts.open += [f"{name}: {answer.open}"] if answer.open else []
@@ -125,9 +130,9 @@ class PropertyJudge:
                 if answer.violation is not None:
                     verdicts.properties[name] = PropertyVerdict.VIOLATED
                     verdicts.add(answer.violation)
-        except ValuelessError as error:
+        except UndefinedConditionError as error:
             self.search.findings.append(error.hit)
             require_set_capacity(self.compiled, self.search)
-            require_held(self.compiled, self.search)
+            require_symmetry_held(self.compiled, self.search)
             self._reporter.confirm(error.hit)
-            self.decide(Reason.FOUND)
+            self.decide(SearchEnd.FOUND)

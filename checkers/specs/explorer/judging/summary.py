@@ -22,8 +22,8 @@ from ....result import (
     bound_felt,
 )
 from ...string_coverage import untried_strings
-from ..bfs.search import Reason, Search
-from ..compiled import Compiled, names_of
+from ..bfs.search import BreadthFirstSearch, SearchEnd
+from ..compiled import CompiledCheck, names_of
 from .growth import GrowthMonitor
 from .properties import claims_progress
 from .verdicts import PropertyVerdicts
@@ -34,20 +34,20 @@ if TYPE_CHECKING:
 ENGINE = "explore"
 
 _REASONS = {
-    Reason.MAX_STATES: "the limit of {states} was reached",
-    Reason.MAX_DEPTH: "the limit of depth {max_depth} was reached",
-    Reason.TIME_LIMIT: "the limit of {seconds} was reached",
-    Reason.MEMORY: "the memory limit was reached at {memory}",
-    Reason.STORE: "{failure}",
-    Reason.ENDLESS: "the search does not seem to end; --max-states lets it go on",
-    Reason.INTERRUPTED: INTERRUPTED,
+    SearchEnd.MAX_STATES: "the limit of {states} was reached",
+    SearchEnd.MAX_DEPTH: "the limit of depth {max_depth} was reached",
+    SearchEnd.TIME_LIMIT: "the limit of {seconds} was reached",
+    SearchEnd.MEMORY: "the memory limit was reached at {memory}",
+    SearchEnd.STORE: "{failure}",
+    SearchEnd.ENDLESS: "the search does not seem to end; --max-states lets it go on",
+    SearchEnd.INTERRUPTED: INTERRUPTED,
 }
 
 
 def result_of(
-    compiled: Compiled,
-    search: Search,
-    reason: Reason,
+    compiled: CompiledCheck,
+    search: BreadthFirstSearch,
+    reason: SearchEnd,
     verdicts: PropertyVerdicts,
     growth: GrowthMonitor,
     checkpoint: Checkpoint | None,
@@ -95,11 +95,11 @@ def result_of(
         disk_bytes=search.space.on_disk(),
         exchanged_bytes=search.space.exchanged(),
         resumable=_resumable(checkpoint, verdict),
-        cut_short=reason not in (Reason.COMPLETE, Reason.FOUND),
+        cut_short=reason not in (SearchEnd.COMPLETE, SearchEnd.FOUND),
     )
 
 
-def unreduced(compiled: Compiled) -> tuple[str, ...]:
+def unreduced(compiled: CompiledCheck) -> tuple[str, ...]:
     """The reasons why symmetry reduction leaves some nodes as they are."""
     reduction = compiled.reduction
     return () if reduction is None else reduction.notes()
@@ -110,13 +110,15 @@ def _resumable(checkpoint: Checkpoint | None, verdict: Verdict) -> str:
     return str(checkpoint.folder) if checkpoint and is_open else ""
 
 
-def _verdict(search: Search, reason: Reason, verdicts: PropertyVerdicts) -> tuple[Verdict, str]:
+def _verdict(
+    search: BreadthFirstSearch, reason: SearchEnd, verdicts: PropertyVerdicts
+) -> tuple[Verdict, str]:
     bounds = [v.message for v in verdicts.violations if v.kind == "bounds"]
     if bounds:
         return Verdict.ERROR, "; ".join(bounds)
     if verdicts.violations:
         return Verdict.VIOLATED, ""
-    if reason is not Reason.COMPLETE:
+    if reason is not SearchEnd.COMPLETE:
         limits = search.limits
         return Verdict.INCONCLUSIVE, _REASONS[reason].format(
             states=counted(limits.max_states or 0, "state"),
@@ -134,10 +136,15 @@ def _verdict(search: Search, reason: Reason, verdicts: PropertyVerdicts) -> tupl
     return Verdict.HOLDS, ""
 
 
-def _covered(compiled: Compiled, search: Search, reason: Reason, verdicts: PropertyVerdicts) -> str:
+def _covered(
+    compiled: CompiledCheck,
+    search: BreadthFirstSearch,
+    reason: SearchEnd,
+    verdicts: PropertyVerdicts,
+) -> str:
     """The states that the answer is about."""
     figures = search.figures
-    if reason is not Reason.COMPLETE:
+    if reason is not SearchEnd.COMPLETE:
         return counted(figures.distinct, "state was visited", "states were visited")
     covered = EVERY_STATE
     if figures.skipped:
@@ -153,7 +160,7 @@ def _covered(compiled: Compiled, search: Search, reason: Reason, verdicts: Prope
     return f"{NOTHING_CLAIMED}: no property was judged ({visited})"
 
 
-def _left_out(compiled: Compiled, search: Search) -> dict[str, int]:
+def _left_out(compiled: CompiledCheck, search: BreadthFirstSearch) -> dict[str, int]:
     """The bounds of the model that were felt, and how many steps each left out."""
     # There is room for one counter at least, also without any action.
     found = zip(compiled.native.bounds, search.figures.left_out, strict=False)
@@ -167,7 +174,9 @@ def _left_out(compiled: Compiled, search: Search) -> dict[str, int]:
     return dict(left)
 
 
-def _omissions(compiled: Compiled, search: Search, left_out: dict[str, int]) -> Iterator[Omission]:
+def _omissions(
+    compiled: CompiledCheck, search: BreadthFirstSearch, left_out: dict[str, int]
+) -> Iterator[Omission]:
     ir, skipped = compiled.instance.ir, bool(search.figures.skipped)
     asked = names_of(compiled.properties, compiled.refinements)
     left = [name for name in names_of(ir.properties, ir.refinements) if name not in asked]

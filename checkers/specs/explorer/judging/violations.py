@@ -13,35 +13,39 @@ from .....language.ir.walk import parts_of
 from ....errors import InternalDisagreement
 from ... import assertions
 from ..bfs.paths import path_to
-from ..bfs.search import TRAPS, Found, Search, SearchHit
-from ..compiled import Compiled
-from ..crew.workers import Words
-from ..evidence import Witness
-from ..lowering.context import NO_ROOM
+from ..bfs.search import TRAPS, BreadthFirstSearch, HitKind, SearchHit
+from ..compiled import CompiledCheck
+from ..counterexamples import TraceBuilder
+from ..lowering.context import OVER_CAPACITY
+from ..threads.workers import Words
 from .verdicts import PropertyVerdicts
 
 if TYPE_CHECKING:
     pass
 
 
-def require_set_capacity(compiled: Compiled, search: Search) -> None:
+def require_set_capacity(compiled: CompiledCheck, search: BreadthFirstSearch) -> None:
     """Raise SpecErrors where a local set was too large for compiled code."""
     for finding in search.findings:
         if finding.kind not in TRAPS:
             continue
         trap = compiled.native.traps[finding.number - 1]
-        if trap.message == NO_ROOM:
+        if trap.message == OVER_CAPACITY:
             spans = (getattr(node, "span", None) for node in parts_of(compiled.instance.ir))
             place = next((span for span in spans if span and span.line == trap.line), None)
             advice = "build it in one comprehension, or of elements with tighter bounds"
-            raise SpecErrors([Diagnostic(Code.SIZE, f"a set has {NO_ROOM}", place, advice)])
+            raise SpecErrors([Diagnostic(Code.SIZE, f"a set has {OVER_CAPACITY}", place, advice)])
 
 
 class ViolationReporter:
     """Adds findings to `verdicts` as violations."""
 
     def __init__(
-        self, compiled: Compiled, search: Search, witness: Witness, verdicts: PropertyVerdicts
+        self,
+        compiled: CompiledCheck,
+        search: BreadthFirstSearch,
+        witness: TraceBuilder,
+        verdicts: PropertyVerdicts,
     ) -> None:
         self.compiled = compiled
         self.search = search
@@ -69,8 +73,8 @@ class ViolationReporter:
         """The forms that an invariant's failure may take in a renamed state."""
         compiled = self.compiled
         invariants = {
-            Found.STATE_TRAP: (Found.PREDICATE, compiled.mask(PropertyKind.ALWAYS)),
-            Found.STEP_TRAP: (Found.STEP, compiled.mask(PropertyKind.STEP)),
+            HitKind.STATE_TRAP: (HitKind.PREDICATE, compiled.mask(PropertyKind.ALWAYS)),
+            HitKind.STEP_TRAP: (HitKind.STEP, compiled.mask(PropertyKind.STEP)),
         }
         for trap, (false, mask) in invariants.items():
             if finding.kind is false:
@@ -83,26 +87,26 @@ class ViolationReporter:
         """Report a finding as it is. Raises InternalDisagreement where its trace shows another."""
         compiled, witness = self.compiled, self.witness
         match finding.kind:
-            case Found.PREDICATE:
+            case HitKind.PREDICATE:
                 item = compiled.predicate(finding.number)
                 path = self._path(finding.after, finding.level)
                 trace = witness.state(path, item, holds=False)
                 self.verdicts.violated(item.name, "always", trace)
-            case Found.STEP:
+            case HitKind.STEP:
                 item = compiled.step(finding.number)
                 path = self._path(finding.before, finding.level - 1)
                 trace = witness.step(path, finding.after, item, holds=False)
                 self.verdicts.violated(item.name, "step", trace)
-            case Found.REFINEMENT:
+            case HitKind.REFINEMENT:
                 name = compiled.refinements[finding.number].name
                 path = self._path(finding.before, finding.level - 1)
                 trace = witness.refinement(path, finding.after, name)
                 self.verdicts.violated(name, "refinement", trace)
-            case Found.INITIAL_REFINEMENT:
+            case HitKind.INITIAL_REFINEMENT:
                 name = compiled.refinements[finding.number].name
                 trace = witness.start(finding.before, name)
                 self.verdicts.violated(name, "refinement", trace)
-            case Found.DEADLOCK:
+            case HitKind.DEADLOCK:
                 trace = witness.deadlock(self._path(finding.before, finding.level))
                 self.verdicts.violated("deadlock", "deadlock", trace)
             case _:
@@ -110,11 +114,11 @@ class ViolationReporter:
 
     def _trapped(self, finding: SearchHit) -> None:
         """A value outside its bound, or an expression without a value."""
-        if finding.kind is Found.INITIAL_TRAP:
+        if finding.kind is HitKind.INITIAL_TRAP:
             trap = self.compiled.native.traps[finding.number - 1]
             self.verdicts.add(assertions.start_failure(self.compiled.instance, trap))
             return
-        if finding.kind is Found.TRAP:
+        if finding.kind is HitKind.TRAP:
             instance = self.compiled.instance
             if instance.provisional:  # OutOfCapacity needs no trace, which is slow
                 try:
@@ -127,7 +131,7 @@ class ViolationReporter:
             trace, trap = self.witness.trap(self._path(finding.before, finding.level))
             self.verdicts.add(assertions.failure(trace))
             return
-        level = finding.level - int(finding.kind is Found.STEP_TRAP)
+        level = finding.level - int(finding.kind is HitKind.STEP_TRAP)
         path = self._path(finding.before, level)
         self.verdicts.add(assertions.failure(self.witness.property_trap(path)[0]))
 

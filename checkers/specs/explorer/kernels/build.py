@@ -45,11 +45,11 @@ def bitcode(family: str) -> bytes:
 
 def _kernels(family: str) -> dict[str, Any]:
     """The kernels of a family by name. Once they are imported, Numba takes no other settings."""
-    from . import claims, level, tree, visited
-    from .graph import components, edges, reach, states, survey, ways
+    from . import level, tree, visited, work_sharing
+    from .graph import components, edges, paths, reach, states, survey
     from .runs import segments, sorting
 
-    of_search = (claims.offer, visited.enter_again)
+    of_search = (work_sharing.offer, visited.enter_again)
     kernels = {
         "narrow": (*level.make(False), *of_search),
         "wide": (*level.make(True), *of_search, tree.encode_all, tree.decode_all, tree.index_pairs),
@@ -60,7 +60,7 @@ def _kernels(family: str) -> dict[str, Any]:
         "graph": (
             *(states.index, states.first, states.least, edges.listed, survey.survey, survey.beyond),
             *(reach.climbs, reach.reach, components.components, components.enclose),
-            *(ways.way_in, ways.leg),
+            *(paths.find_prefix, paths.leg),
         ),
     }
     return {kernel.__name__: kernel for kernel in kernels[family]}

@@ -1,9 +1,9 @@
 """Expanding level after level.
 
-Each worker expands the states that it has claimed (`claims.py`), looks successors up in batches,
-and keeps the new ones. Workers meet (`meeting.py`) when the level ends, or one of them must return.
-The current chunk and the successors on their way stay in the worker's control block, so it can
-resume.
+Each worker expands the states that it has claimed (`work_sharing.py`), looks successors up in
+batches, and keeps the new ones. Workers meet (`barrier.py`) when the level ends, or one of them
+must return. The current chunk and the successors on their way stay in the worker's control block,
+so it can resume.
 """
 
 from __future__ import annotations
@@ -13,15 +13,15 @@ from typing import Any
 from numba import njit
 
 from .. import control as c
-from .claims import next_chunk, offer
+from .barrier import gather, meet, pause, paused
+from .filters import prepare, sift, sift_narrow
 from .findings import admitted, any_found, compare, evaluate, record
 from .hashing import mix
 from .intrinsics import call2, call5, load, peek, poke, store
-from .meeting import gather, meet, pause, paused
-from .sifting import prepare, sift, sift_narrow
 from .steps import check_steps
-from .tree import announce, decode, encode, has_room, stage
+from .tree import announce, decode, encode, has_capacity, stage
 from .visited import copy, insert
+from .work_sharing import next_chunk, offer
 
 _NEW = 1  # at the end of a level: states were found,
 _FOUND = 2  # and something that Python has to look at
@@ -161,7 +161,7 @@ def _make_expand(wide: bool, state_at: Any) -> Any:
         status = insert(ctl)
         if not wide or status != c.DONE or peek(peek(ctl, c.TREE), c.TREE_FILL) == 0:
             return status
-        if not has_room(peek(ctl, c.TREE)):
+        if not has_capacity(peek(ctl, c.TREE)):
             return c.TREE_FULL
         hashes = peek(ctl, c.HASHES)
         poke(ctl, c.FILL, encode(peek(ctl, c.TREE), hashes))
@@ -217,7 +217,7 @@ def _make_expand(wide: bool, state_at: Any) -> Any:
             count = call5(function, state, raw, limit, coverage, ctl + 8 * c.TRAP)
             if count < 0:
                 _take_back(ctl, state, limit)
-                status = c.NEED_ROOM
+                status = c.RAW_FULL
                 break
             if steps or count == 0 or peek(ctl, c.TRAP) != 0:
                 _note(ctl, state, count)

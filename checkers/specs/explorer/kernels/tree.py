@@ -68,7 +68,7 @@ _STALE = _HALF  # a value that has to be looked up
 
 
 @njit
-def has_room(tree):  # type: ignore[no-untyped-def]
+def has_capacity(tree):  # type: ignore[no-untyped-def]
     """True if each worker can encode one more batch."""
     return acquire(peek(tree, TREE_NODES), 0) <= peek(tree, TREE_LIMIT)
 
@@ -237,7 +237,7 @@ def encode_all(tree, states, count, keys):  # type: ignore[no-untyped-def]
     No state may be staged before.
     """
     done = 0
-    while done < count and has_room(tree):
+    while done < count and has_capacity(tree):
         for k in range(done, min(count, done + peek(tree, TREE_BATCH))):
             stage(tree, states + 4 * peek(tree, TREE_LEAVES) * k)
         done += encode(tree, keys + 8 * done)

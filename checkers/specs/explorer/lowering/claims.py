@@ -13,10 +13,10 @@ from .....language.progress import ClaimInstance, cases
 from .....language.values.universe import Universe
 from ..kernels.graph import fields as f
 from ..states.layout import layout_of
-from .access import Value, code
-from .context import Context
+from .access import LlvmValue, code
+from .context import LoweringContext
 from .expressions import adapted
-from .text import Pointer, Word
+from .llvm_builder import Pointer, Word
 
 Batch = list[tuple[Property, ClaimInstance]]
 
@@ -41,40 +41,42 @@ def conditions(batch: Batch) -> dict[Expr | None, int]:
     return found
 
 
-class Role(NamedTuple):
-    """An action with a fairness that covers it, if any. `key` tells its duties apart."""
+class FairActionRole(NamedTuple):
+    """An action with a fairness that covers it, if any. `key` tells its obligations apart."""
 
     action: Action
     fairness: Fairness | None
     key: tuple[Parameter, ...]
 
 
-def roles(spec: SpecIR) -> list[Role]:
+def roles(spec: SpecIR) -> list[FairActionRole]:
     """The roles of all actions; none if the spec has no claim of progress."""
     claims = [one for one in spec.properties if one.kind.of_runs]
     used = [one for one in spec.fairness if any(one.name in claim.fairness for claim in claims)]
-    found: list[Role] = []
+    found: list[FairActionRole] = []
     for action in spec.actions if claims else ():
         named = {one.name: one for one in action.parameters}
         found += [
-            Role(action, one, tuple(named[n] for n in (named if one.per is None else one.per)))
+            FairActionRole(
+                action, one, tuple(named[n] for n in (named if one.per is None else one.per))
+            )
             for one in used
             if action.name in one.actions
-        ] or [Role(action, None, ())]
+        ] or [FairActionRole(action, None, ())]
     return found
 
 
-def key_words(every: list[Role]) -> int:
+def key_words(every: list[FairActionRole]) -> int:
     """The words of the longest key."""
     return max((sum(layout_of(p.type).size for p in one.key) for one in every), default=0)
 
 
 @dataclass
-class StepLog:
+class StepLogEmitter:
     """Writes the log entries of one action, where bit 1 of `%keep` asks for them."""
 
-    cx: Context
-    every: list[Role]
+    cx: LoweringContext
+    every: list[FairActionRole]
     action: Action
     log: Pointer
     full: str
@@ -93,9 +95,9 @@ class StepLog:
         size = f.ENTRY_KEY + key_words(self.every)
         own = [pair for pair in enumerate(self.every) if pair[1].action.name == self.action.name]
         fill, limit = (fn.load(fn.offset(self.log, at)) for at in (f.LOG_FILL, f.LOG_LIMIT))
-        room = fn.block()
-        fn.branch(fn.compare("sle", fn.add(fill, size * len(own)), limit), room, self.full)
-        fn.at(room)
+        fits = fn.block()
+        fn.branch(fn.compare("sle", fn.add(fill, size * len(own)), limit), fits, self.full)
+        fn.at(fits)
         for position, (number, role) in enumerate(own):
             words = [place, number, *(word for one in role.key for word in self._words(one))]
             entry = fn.offset(self.log, fn.add(fill, f.LOG_ENTRIES + size * position))
@@ -106,7 +108,7 @@ class StepLog:
     def _words(self, parameter: Parameter) -> list[Word]:
         fn, layout = self.cx.fn, layout_of(parameter.type)
         given = self._arguments[parameter.name]
-        assert isinstance(given, Value)
+        assert isinstance(given, LlvmValue)
         value = adapted(self.cx, given, layout)
         if layout.small:
             return [code(fn, value)]

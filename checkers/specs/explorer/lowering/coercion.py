@@ -13,10 +13,10 @@ from .....language.ir.types import (
     SetType,
     UnionType,
 )
-from ..states.layout import Array, Bits, Layout, layout_of
+from ..states.layout import ArrayLayout, BitLayout, ValueLayout, layout_of
 from . import collections, shapes
 from .access import (
-    Value,
+    LlvmValue,
     item_of,
     item_place,
     length_of,
@@ -27,10 +27,10 @@ from .access import (
     write,
 )
 from .collections import Refuse
-from .text import Function, Word
+from .llvm_builder import LlvmFunction, Word
 
 
-def coerce(fn: Function, value: Value, layout: Layout, bound: Refuse) -> Value:
+def coerce(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refuse) -> LlvmValue:
     """The value in a layout of another type; `bound` where it does not fit."""
     if value.layout == layout:
         return value
@@ -38,7 +38,7 @@ def coerce(fn: Function, value: Value, layout: Layout, bound: Refuse) -> Value:
         case IntType(), IntType():
             inside, _ = collections.fitted(fn, value, layout)
             fn.when(fn.negated(inside), bound)
-            return Value(layout, value.raw)
+            return LlvmValue(layout, value.raw)
         case OptionType(), OptionType():
             return _option(fn, value, layout, bound)
         case _, OptionType(inner):
@@ -54,7 +54,7 @@ def coerce(fn: Function, value: Value, layout: Layout, bound: Refuse) -> Value:
                     position = fn.select(found, theirs.index(member), position)
             if not set(ours) <= set(theirs):
                 fn.when(fn.compare("eq", position, -1), bound)
-            return Value(layout, position)
+            return LlvmValue(layout, position)
         case RecordType(), UnionType():
             return shapes.tagged(fn, layout, value)
         case UnionType(), UnionType():
@@ -70,12 +70,12 @@ def coerce(fn: Function, value: Value, layout: Layout, bound: Refuse) -> Value:
     raise AssertionError(f"no coercion from {value.layout.kind} to {layout.kind}")
 
 
-def _count(layout: Layout) -> int:
-    assert isinstance(layout, Array)
+def _count(layout: ValueLayout) -> int:
+    assert isinstance(layout, ArrayLayout)
     return layout.count
 
 
-def _option(fn: Function, value: Value, layout: Layout, bound: Refuse) -> Value:
+def _option(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refuse) -> LlvmValue:
     assert isinstance(layout.kind, OptionType)
     inner = layout_of(layout.kind.inner)
     result = temporary(fn, layout)
@@ -88,7 +88,7 @@ def _option(fn: Function, value: Value, layout: Layout, bound: Refuse) -> Value:
     return read(fn, result)
 
 
-def _union(fn: Function, value: Value, layout: Layout, bound: Refuse) -> Value:
+def _union(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refuse) -> LlvmValue:
     source, target = value.layout.kind, layout.kind
     assert isinstance(source, UnionType)
     assert isinstance(target, UnionType)
@@ -108,32 +108,32 @@ def _union(fn: Function, value: Value, layout: Layout, bound: Refuse) -> Value:
     return read(fn, result)
 
 
-def _set(fn: Function, value: Value, layout: Layout, bound: Refuse) -> Value:
+def _set(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refuse) -> LlvmValue:
     assert isinstance(layout.kind, SetType)
     target = collections.element_layout(layout)
     if (
-        isinstance(value.layout, Bits)
-        and isinstance(layout, Bits)
+        isinstance(value.layout, BitLayout)
+        and isinstance(layout, BitLayout)
         and value.layout.element == target
     ):
         capacity = layout.kind.capacity
         if capacity is not None and capacity < layout.count:
             fn.when(fn.compare("slt", capacity, collections.size(fn, value)), bound)
-        return Value(layout, value.raw)
+        return LlvmValue(layout, value.raw)
     result = temporary(fn, layout)
 
-    def keep(element: Value, _after: str) -> None:
+    def keep(element: LlvmValue, _after: str) -> None:
         collections.insert(fn, result, coerce(fn, element, target, bound), bound)
 
     collections.iterate(fn, value, keep)
     return read(fn, result)
 
 
-def _bag(fn: Function, value: Value, layout: Layout, bound: Refuse) -> Value:
+def _bag(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refuse) -> LlvmValue:
     target = collections.element_layout(layout)
     result = temporary(fn, layout)
 
-    def keep(element: Value, copies: Word, _after: str) -> None:
+    def keep(element: LlvmValue, copies: Word, _after: str) -> None:
         wanted = coerce(fn, element, target, bound)
         collections.add_copies(fn, result, wanted, copies, bound)
 
@@ -141,16 +141,18 @@ def _bag(fn: Function, value: Value, layout: Layout, bound: Refuse) -> Value:
     return read(fn, result)
 
 
-def _sequence(fn: Function, value: Value, layout: Layout, bound: Refuse) -> Value:
+def _sequence(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refuse) -> LlvmValue:
     length = length_of(fn, value)
     if _count(layout) < _count(value.layout):
         fn.when(fn.compare("slt", _count(layout), length), bound)
     return _items(fn, value, layout, length, bound)
 
 
-def _items(fn: Function, value: Value, layout: Layout, length: Word, bound: Refuse) -> Value:
+def _items(
+    fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, length: Word, bound: Refuse
+) -> LlvmValue:
     """The items of an array one by one."""
-    assert isinstance(layout, Array)
+    assert isinstance(layout, ArrayLayout)
     item = layout.item
     result = temporary(fn, layout)
 

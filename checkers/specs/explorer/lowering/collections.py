@@ -5,10 +5,19 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from .....language.ir.types import BagType, IntType, SeqType, SetType
-from ..states.layout import COUNT, KEY, WORD, Array, Bits, Layout, Struct, layout_of
+from ..states.layout import (
+    COUNT,
+    KEY,
+    WORD,
+    ArrayLayout,
+    BitLayout,
+    StructLayout,
+    ValueLayout,
+    layout_of,
+)
 from .access import (
-    Location,
-    Value,
+    LlvmValue,
+    MemoryLocation,
     argument,
     clear,
     copied,
@@ -25,8 +34,8 @@ from .access import (
     temporary,
     write,
 )
+from .llvm_builder import Bit, LlvmFunction, Word, mask_of
 from .order import equal, from_ordinal, less, ordinal
-from .text import Bit, Function, Word, mask_of
 
 Refuse = Callable[[], None]
 """Writes the code of a trap, which does not come back."""
@@ -35,21 +44,23 @@ FULL = 2
 """Returned by the insertion helpers when there is no room. Success is 0."""
 
 
-def element_layout(layout: Layout) -> Layout:
+def element_layout(layout: ValueLayout) -> ValueLayout:
     """The layout of the elements of a set, bag or sequence."""
     match layout:
-        case Bits(element=element):
+        case BitLayout(element=element):
             return element
-        case Array(kind=BagType(), item=Struct(parts=parts)) if layout.header is not None:
+        case ArrayLayout(kind=BagType(), item=StructLayout(parts=parts)) if (
+            layout.header is not None
+        ):
             return parts[KEY].layout
-        case Array(kind=BagType(element)):
+        case ArrayLayout(kind=BagType(element)):
             return layout_of(element)
-        case Array(item=item):
+        case ArrayLayout(item=item):
             return item
     raise AssertionError(f"not a collection: {layout.kind}")
 
 
-def fitted(fn: Function, value: Value, layout: Layout) -> tuple[Bit, Value]:
+def fitted(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout) -> tuple[Bit, LlvmValue]:
     """Emit a range check. Returns the flag and the int, which is arbitrary if out of range."""
     if value.layout == layout:
         return True, value
@@ -61,33 +72,33 @@ def fitted(fn: Function, value: Value, layout: Layout) -> tuple[Bit, Value]:
         inside = fn.compare("sle", kind.low, value.raw)
     if given.high > kind.high:
         inside = fn.both(inside, fn.compare("sle", value.raw, kind.high))
-    return inside, Value(layout, fn.select(inside, value.raw, kind.low))
+    return inside, LlvmValue(layout, fn.select(inside, value.raw, kind.low))
 
 
 # Membership
 
 
-def contains(fn: Function, collection: Value, element: Value) -> Bit:
+def contains(fn: LlvmFunction, collection: LlvmValue, element: LlvmValue) -> Bit:
     """Emit a membership test for a set, bag or sequence."""
     inside, item = fitted(fn, element, element_layout(collection.layout))
     match collection.layout:
-        case Bits():
+        case BitLayout():
             return fn.both(inside, _bit(fn, collection, ordinal(fn, item)))
-        case Array(kind=SeqType()):
+        case ArrayLayout(kind=SeqType()):
             found = fn.masked(_scan(fn, collection, item), 1)
             return fn.both(inside, fn.compare("ne", found, 0))
-        case Array(kind=BagType(), header=None):
+        case ArrayLayout(kind=BagType(), header=None):
             there = fn.compare("ne", item_of(fn, collection, ordinal(fn, item)).raw, 0)
             return fn.both(inside, there)
     found = fn.masked(_search(fn, _address(fn, collection), item, collection.layout), 1)
     return fn.both(inside, fn.compare("ne", found, 0))
 
 
-def copies_of(fn: Function, bag: Value, element: Value) -> Word:
+def copies_of(fn: LlvmFunction, bag: LlvmValue, element: LlvmValue) -> Word:
     """The number of copies of an element in a bag."""
     inside, item = fitted(fn, element, element_layout(bag.layout))
     layout = bag.layout
-    assert isinstance(layout, Array)
+    assert isinstance(layout, ArrayLayout)
     if layout.header is None:
         return fn.select(inside, item_of(fn, bag, ordinal(fn, item)).raw, 0)
     address = _address(fn, bag)
@@ -96,14 +107,14 @@ def copies_of(fn: Function, bag: Value, element: Value) -> Word:
     fn.store(result, 0)
 
     def count() -> None:
-        entry = item_place(fn, Location(layout, address), fn.right(found, 1))
+        entry = item_place(fn, MemoryLocation(layout, address), fn.right(found, 1))
         fn.store(result, _part(fn, entry, COUNT).raw)
 
     fn.when(fn.both(inside, fn.compare("ne", fn.masked(found, 1), 0)), count)
     return fn.load(result)
 
 
-def _bit(fn: Function, bits: Value, position: Word) -> Bit:
+def _bit(fn: LlvmFunction, bits: LlvmValue, position: Word) -> Bit:
     if bits.layout.small:
         word = bits.raw
     else:
@@ -112,31 +123,31 @@ def _bit(fn: Function, bits: Value, position: Word) -> Bit:
     return fn.compare("ne", fn.masked(fn.right(word, position), 1), 0)
 
 
-def _address(fn: Function, value: Value) -> str:
+def _address(fn: LlvmFunction, value: LlvmValue) -> str:
     """The address of a copy of a small value, or of a wide value itself."""
     return copied(fn, value).pointer if value.layout.small else value.address
 
 
-def _part(fn: Function, entry: Location, name: str) -> Value:
+def _part(fn: LlvmFunction, entry: MemoryLocation, name: str) -> LlvmValue:
     return read(fn, _part_place(fn, entry, name))
 
 
-def _part_place(fn: Function, entry: Location, name: str) -> Location:
-    assert isinstance(entry.layout, Struct)
+def _part_place(fn: LlvmFunction, entry: MemoryLocation, name: str) -> MemoryLocation:
+    assert isinstance(entry.layout, StructLayout)
     return part_place(fn, entry, entry.layout.parts[name])
 
 
-def _key_of(fn: Function, sparse: Value, index: Word) -> Value:
+def _key_of(fn: LlvmFunction, sparse: LlvmValue, index: Word) -> LlvmValue:
     item = item_of(fn, sparse, index)
     return part_named(fn, item, KEY) if isinstance(sparse.layout.kind, BagType) else item
 
 
-def _search(fn: Function, address: str, element: Value, layout: Layout) -> Word:
+def _search(fn: LlvmFunction, address: str, element: LlvmValue, layout: ValueLayout) -> Word:
     """Position (times 2) of the first element that is not less, plus 1 if it is the element."""
-    assert isinstance(layout, Array)
+    assert isinstance(layout, ArrayLayout)
 
-    def make(helper: Function) -> None:
-        sparse, wanted = _at(helper, layout, "%at"), Value(element.layout, "%element")
+    def make(helper: LlvmFunction) -> None:
+        sparse, wanted = _at(helper, layout, "%at"), LlvmValue(element.layout, "%element")
         length = length_of(helper, sparse)
 
         def body(index: Word, _after: str) -> None:
@@ -154,12 +165,12 @@ def _search(fn: Function, address: str, element: Value, layout: Layout) -> Word:
     return _call(fn, "search", address, element, layout, make)
 
 
-def _scan(fn: Function, sequence: Value, element: Value) -> Word:
+def _scan(fn: LlvmFunction, sequence: LlvmValue, element: LlvmValue) -> Word:
     """1 if the element is in the sequence, else 0."""
     layout = sequence.layout
 
-    def make(helper: Function) -> None:
-        items, wanted = _at(helper, layout, "%at"), Value(element.layout, "%element")
+    def make(helper: LlvmFunction) -> None:
+        items, wanted = _at(helper, layout, "%at"), LlvmValue(element.layout, "%element")
 
         def body(index: Word, _after: str) -> None:
             same = equal(helper, item_of(helper, items, index), wanted)
@@ -171,17 +182,17 @@ def _scan(fn: Function, sequence: Value, element: Value) -> Word:
     return _call(fn, "scan", _address(fn, sequence), element, layout, make)
 
 
-def _at(fn: Function, layout: Layout, address: str) -> Value:
-    return read(fn, Location(layout, address))
+def _at(fn: LlvmFunction, layout: ValueLayout, address: str) -> LlvmValue:
+    return read(fn, MemoryLocation(layout, address))
 
 
 def _call(
-    fn: Function,
+    fn: LlvmFunction,
     name: str,
     address: str,
-    element: Value,
-    layout: Layout,
-    make: Callable[[Function], None],
+    element: LlvmValue,
+    layout: ValueLayout,
+    make: Callable[[LlvmFunction], None],
 ) -> Word:
     parameters = f"ptr %at, {parameter(element.layout, 'element')}"
     helper = fn.module.helper((name, layout), parameters, "i64", make)
@@ -191,12 +202,14 @@ def _call(
 # Iteration
 
 
-def iterate(fn: Function, collection: Value, body: Callable[[Value, str], None]) -> None:
+def iterate(
+    fn: LlvmFunction, collection: LlvmValue, body: Callable[[LlvmValue, str], None]
+) -> None:
     """The body for each element in canonical order; it gets the block after the loop too."""
     match collection.layout:
-        case Bits(small=True):
+        case BitLayout(small=True):
             _iterate_word(fn, collection.layout, collection.raw, 0, body)
-        case Bits(words=words):
+        case BitLayout(words=words):
             bits = collection.layout
 
             def in_word(index: Word, after: str) -> None:
@@ -205,9 +218,9 @@ def iterate(fn: Function, collection: Value, body: Callable[[Value, str], None])
                 _iterate_word(fn, bits, word, base, lambda element, _: body(element, after))
 
             fn.count(0, words, in_word)
-        case Array(kind=BagType()):
+        case ArrayLayout(kind=BagType()):
             iterate_counts(fn, collection, lambda element, _count, after: body(element, after))
-        case Array():
+        case ArrayLayout():
             length = length_of(fn, collection)
             fn.count(0, length, lambda i, after: body(item_of(fn, collection, i), after))
         case _:
@@ -215,7 +228,11 @@ def iterate(fn: Function, collection: Value, body: Callable[[Value, str], None])
 
 
 def _iterate_word(
-    fn: Function, bits: Bits, word: Word, base: Word, body: Callable[[Value, str], None]
+    fn: LlvmFunction,
+    bits: BitLayout,
+    word: Word,
+    base: Word,
+    body: Callable[[LlvmValue, str], None],
 ) -> None:
     left = fn.slot()
     fn.store(left, word)
@@ -229,10 +246,12 @@ def _iterate_word(
     fn.repeat(lambda: fn.compare("ne", fn.load(left), 0), inside)
 
 
-def iterate_counts(fn: Function, bag: Value, body: Callable[[Value, Word, str], None]) -> None:
+def iterate_counts(
+    fn: LlvmFunction, bag: LlvmValue, body: Callable[[LlvmValue, Word, str], None]
+) -> None:
     """The body for each distinct element of a bag, with the number of its copies."""
     layout = bag.layout
-    assert isinstance(layout, Array)
+    assert isinstance(layout, ArrayLayout)
 
     def dense(index: Word, after: str) -> None:
         count = item_of(fn, bag, index).raw
@@ -253,22 +272,22 @@ def iterate_counts(fn: Function, bag: Value, body: Callable[[Value, Word, str], 
         fn.count(0, length_of(fn, bag), sparse)
 
 
-def size(fn: Function, collection: Value) -> Word:
+def size(fn: LlvmFunction, collection: LlvmValue) -> Word:
     """The number of elements, counting a bag's copies."""
     match collection.layout:
-        case Bits(small=True):
+        case BitLayout(small=True):
             return fn.ones(collection.raw)
-        case Bits(words=words):
+        case BitLayout(words=words):
             total: Word = 0
             for index in range(words):
                 word = fn.load(fn.offset(collection.address, index))
                 total = fn.add(total, fn.ones(word))
             return total
-        case Array(kind=BagType()):
+        case ArrayLayout(kind=BagType()):
             sum_slot = fn.slot()
             fn.store(sum_slot, 0)
 
-            def tally(_element: Value, count: Word, _after: str) -> None:
+            def tally(_element: LlvmValue, count: Word, _after: str) -> None:
                 fn.store(sum_slot, fn.add(fn.load(sum_slot), count))
 
             iterate_counts(fn, collection, tally)
@@ -276,10 +295,10 @@ def size(fn: Function, collection: Value) -> Word:
     return length_of(fn, collection)
 
 
-def distinct(fn: Function, collection: Value) -> Word:
+def distinct(fn: LlvmFunction, collection: LlvmValue) -> Word:
     """The number of distinct elements in a set or bag."""
     layout = collection.layout
-    if not (isinstance(layout, Array) and isinstance(layout.kind, BagType)):
+    if not (isinstance(layout, ArrayLayout) and isinstance(layout.kind, BagType)):
         return size(fn, collection)
     if layout.header is not None:
         return length_of(fn, collection)
@@ -292,10 +311,10 @@ def distinct(fn: Function, collection: Value) -> Word:
 # Change
 
 
-def insert(fn: Function, place: Location, element: Value, full: Refuse) -> None:
+def insert(fn: LlvmFunction, place: MemoryLocation, element: LlvmValue, full: Refuse) -> None:
     """Put an element into a set."""
     match place.layout:
-        case Bits(kind=SetType(_, capacity), count=count):
+        case BitLayout(kind=SetType(_, capacity), count=count):
             position = ordinal(fn, element)
             if place.layout.small:
                 bit = fn.left(1, fn.add(place.shift, position))
@@ -307,15 +326,15 @@ def insert(fn: Function, place: Location, element: Value, full: Refuse) -> None:
             if capacity is not None and capacity < count:
                 over = fn.compare("slt", capacity, size(fn, read(fn, place)))
                 fn.when(over, full)
-        case Array() as layout:
+        case ArrayLayout() as layout:
             status = _change(fn, "insert", place, element, lambda h: _fill_insert(h, layout))
             fn.when(fn.compare("eq", status, FULL), full)
 
 
-def remove(fn: Function, place: Location, element: Value) -> Bit:
+def remove(fn: LlvmFunction, place: MemoryLocation, element: LlvmValue) -> Bit:
     """Take an element out of a set; whether it was there."""
     match place.layout:
-        case Bits():
+        case BitLayout():
             position = ordinal(fn, element)
             there = _bit(fn, read(fn, place), position)
             pointer, shift = place.pointer, fn.add(place.shift, position)
@@ -324,16 +343,18 @@ def remove(fn: Function, place: Location, element: Value) -> Bit:
                 shift = fn.masked(position, WORD - 1)
             fn.store(pointer, fn.without(fn.load(pointer), fn.left(1, shift)))
             return there
-        case Array() as layout:
+        case ArrayLayout() as layout:
             status = _change(fn, "remove", place, element, lambda h: _fill_remove(h, layout))
             return fn.compare("ne", status, 0)
     raise AssertionError(f"not a set: {place.layout.kind}")
 
 
-def add_copies(fn: Function, place: Location, element: Value, copies: Word, full: Refuse) -> None:
+def add_copies(
+    fn: LlvmFunction, place: MemoryLocation, element: LlvmValue, copies: Word, full: Refuse
+) -> None:
     """Put copies of an element (at least 1) into a bag."""
     layout = place.layout
-    assert isinstance(layout, Array)
+    assert isinstance(layout, ArrayLayout)
     assert isinstance(layout.kind, BagType)
     kind = layout.kind
     if layout.header is not None:
@@ -348,32 +369,32 @@ def add_copies(fn: Function, place: Location, element: Value, copies: Word, full
     item = item_place(fn, place, ordinal(fn, element))
     count = fn.add(read(fn, item).raw, copies)
     fn.when(fn.compare("slt", kind.copies, count), full)
-    write(fn, item, Value(layout.item, count))
+    write(fn, item, LlvmValue(layout.item, count))
     if kind.capacity is not None and kind.capacity < layout.count:
         over = fn.compare("slt", kind.capacity, distinct(fn, read(fn, place)))
         fn.when(over, full)
 
 
-def remove_copy(fn: Function, place: Location, element: Value) -> Bit:
+def remove_copy(fn: LlvmFunction, place: MemoryLocation, element: LlvmValue) -> Bit:
     """Take one copy of an element out of a bag; whether there was one."""
     layout = place.layout
-    assert isinstance(layout, Array)
+    assert isinstance(layout, ArrayLayout)
     if layout.header is not None:
         status = _change(fn, "take", place, element, lambda h: _fill_take(h, layout))
         return fn.compare("ne", status, 0)
     item = item_place(fn, place, ordinal(fn, element))
     count = read(fn, item).raw
     there = fn.compare("ne", count, 0)
-    write(fn, item, Value(layout.item, fn.sub(count, fn.word(there))))
+    write(fn, item, LlvmValue(layout.item, fn.sub(count, fn.word(there))))
     return there
 
 
 def _change(
-    fn: Function,
+    fn: LlvmFunction,
     name: str,
-    place: Location,
-    element: Value,
-    fill: Callable[[Function], None],
+    place: MemoryLocation,
+    element: LlvmValue,
+    fill: Callable[[LlvmFunction], None],
     extra: str = "",
 ) -> Word:
     """Call a helper that changes the sparse collection at an address; its status."""
@@ -391,7 +412,7 @@ def _change(
     return status
 
 
-def _open_gap(fn: Function, place: Location, position: Word, length: Word) -> None:
+def _open_gap(fn: LlvmFunction, place: MemoryLocation, position: Word, length: Word) -> None:
     """Move the items from a position on one further; the item at the position is cleared."""
     moved = fn.sub(length, position)
 
@@ -404,7 +425,7 @@ def _open_gap(fn: Function, place: Location, position: Word, length: Word) -> No
     clear(fn, item_place(fn, place, position))
 
 
-def close_gap(fn: Function, place: Location, position: Word, length: Word) -> None:
+def close_gap(fn: LlvmFunction, place: MemoryLocation, position: Word, length: Word) -> None:
     """Move the items after a position one back, and clear the last."""
 
     def move(index: Word, _after: str) -> None:
@@ -417,8 +438,8 @@ def close_gap(fn: Function, place: Location, position: Word, length: Word) -> No
     set_length(fn, place, last)
 
 
-def _fill_insert(fn: Function, layout: Array) -> None:
-    place, element = Location(layout, "%at"), Value(element_layout(layout), "%element")
+def _fill_insert(fn: LlvmFunction, layout: ArrayLayout) -> None:
+    place, element = MemoryLocation(layout, "%at"), LlvmValue(element_layout(layout), "%element")
     found = _search(fn, "%at", element, layout)
     fn.when(fn.compare("ne", fn.masked(found, 1), 0), lambda: fn.give(0))
     length = length_of(fn, read(fn, place))
@@ -430,18 +451,18 @@ def _fill_insert(fn: Function, layout: Array) -> None:
     fn.give(0)
 
 
-def _fill_remove(fn: Function, layout: Array) -> None:
-    place, element = Location(layout, "%at"), Value(element_layout(layout), "%element")
+def _fill_remove(fn: LlvmFunction, layout: ArrayLayout) -> None:
+    place, element = MemoryLocation(layout, "%at"), LlvmValue(element_layout(layout), "%element")
     found = _search(fn, "%at", element, layout)
     fn.when(fn.compare("eq", fn.masked(found, 1), 0), lambda: fn.give(0))
     close_gap(fn, place, fn.right(found, 1), length_of(fn, read(fn, place)))
     fn.give(1)
 
 
-def _fill_add(fn: Function, layout: Array, single: bool) -> None:
+def _fill_add(fn: LlvmFunction, layout: ArrayLayout, single: bool) -> None:
     assert isinstance(layout.kind, BagType)
     limit = layout.kind.copies
-    place, element = Location(layout, "%at"), Value(element_layout(layout), "%element")
+    place, element = MemoryLocation(layout, "%at"), LlvmValue(element_layout(layout), "%element")
     copies: Word = 1 if single else fn.load("%extra")
     found = _search(fn, "%at", element, layout)
     position = fn.right(found, 1)
@@ -450,7 +471,7 @@ def _fill_add(fn: Function, layout: Array, single: bool) -> None:
         target = _part_place(fn, item_place(fn, place, position), COUNT)
         count = fn.add(read(fn, target).raw, copies)
         fn.when(fn.compare("slt", limit, count), lambda: fn.give(FULL))
-        write(fn, target, Value(target.layout, count))
+        write(fn, target, LlvmValue(target.layout, count))
         fn.give(0)
 
     fn.when(fn.compare("ne", fn.masked(found, 1), 0), more)
@@ -462,13 +483,13 @@ def _fill_add(fn: Function, layout: Array, single: bool) -> None:
     entry = item_place(fn, place, position)
     write(fn, _part_place(fn, entry, KEY), element)
     target = _part_place(fn, entry, COUNT)
-    write(fn, target, Value(target.layout, copies))
+    write(fn, target, LlvmValue(target.layout, copies))
     set_length(fn, place, fn.add(length, 1))
     fn.give(0)
 
 
-def _fill_take(fn: Function, layout: Array) -> None:
-    place, element = Location(layout, "%at"), Value(element_layout(layout), "%element")
+def _fill_take(fn: LlvmFunction, layout: ArrayLayout) -> None:
+    place, element = MemoryLocation(layout, "%at"), LlvmValue(element_layout(layout), "%element")
     found = _search(fn, "%at", element, layout)
     fn.when(fn.compare("eq", fn.masked(found, 1), 0), lambda: fn.give(0))
     position = fn.right(found, 1)
@@ -480,20 +501,26 @@ def _fill_take(fn: Function, layout: Array) -> None:
         fn.give(1)
 
     fn.when(fn.compare("eq", count, 1), last)
-    write(fn, target, Value(target.layout, fn.sub(count, 1)))
+    write(fn, target, LlvmValue(target.layout, fn.sub(count, 1)))
     fn.give(1)
 
 
 # Operators
 
 
-def combine(fn: Function, how: str, a: Value, b: Value, layout: Layout, full: Refuse) -> Value:
+def combine(
+    fn: LlvmFunction, how: str, a: LlvmValue, b: LlvmValue, layout: ValueLayout, full: Refuse
+) -> LlvmValue:
     """`union`, `intersection` or `difference` of two sets, in a layout of the caller's choice."""
-    if isinstance(layout, Bits) and isinstance(a.layout, Bits) and isinstance(b.layout, Bits):
+    if (
+        isinstance(layout, BitLayout)
+        and isinstance(a.layout, BitLayout)
+        and isinstance(b.layout, BitLayout)
+    ):
         return _combine_bits(fn, how, a, b, layout)
     result = temporary(fn, layout)
 
-    def keep(element: Value, _after: str) -> None:
+    def keep(element: LlvmValue, _after: str) -> None:
         wanted: Bit = True
         if how != "union":
             wanted = contains(fn, b, element)
@@ -507,28 +534,30 @@ def combine(fn: Function, how: str, a: Value, b: Value, layout: Layout, full: Re
     return read(fn, result)
 
 
-_BITWISE: dict[str, Callable[[Function, Word, Word], Word]] = {
-    "union": Function.either,
-    "intersection": Function.masked,
-    "difference": Function.without,
+_BITWISE: dict[str, Callable[[LlvmFunction, Word, Word], Word]] = {
+    "union": LlvmFunction.either,
+    "intersection": LlvmFunction.masked,
+    "difference": LlvmFunction.without,
 }
 
 
-def _combine_bits(fn: Function, how: str, a: Value, b: Value, layout: Bits) -> Value:
+def _combine_bits(
+    fn: LlvmFunction, how: str, a: LlvmValue, b: LlvmValue, layout: BitLayout
+) -> LlvmValue:
     operator = _BITWISE[how]
     if layout.small:
-        return Value(layout, operator(fn, a.raw, b.raw))
+        return LlvmValue(layout, operator(fn, a.raw, b.raw))
     pointer = fn.slot(layout.words)
     for index in range(layout.words):
         left = fn.load(fn.offset(a.address, index))
         right = fn.load(fn.offset(b.address, index))
         fn.store(fn.offset(pointer, index), operator(fn, left, right))
-    return Value(layout, pointer)
+    return LlvmValue(layout, pointer)
 
 
-def subset(fn: Function, a: Value, b: Value) -> Bit:
+def subset(fn: LlvmFunction, a: LlvmValue, b: LlvmValue) -> Bit:
     """Emit the test that the set `a` is a subset of `b`."""
-    if isinstance(a.layout, Bits) and isinstance(b.layout, Bits):
+    if isinstance(a.layout, BitLayout) and isinstance(b.layout, BitLayout):
         if a.layout.small:
             return fn.compare("eq", fn.without(a.raw, b.raw), 0)
         extra: Word = 0
@@ -540,7 +569,7 @@ def subset(fn: Function, a: Value, b: Value) -> Bit:
     result = fn.slot()
     fn.store(result, 1)
 
-    def check(element: Value, after: str) -> None:
+    def check(element: LlvmValue, after: str) -> None:
         def fail() -> None:
             fn.store(result, 0)
             fn.jump(after)
@@ -551,12 +580,12 @@ def subset(fn: Function, a: Value, b: Value) -> Bit:
     return fn.compare("ne", fn.load(result), 0)
 
 
-def relaid(fn: Function, value: Value, layout: Layout, full: Refuse) -> Value:
+def relaid(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, full: Refuse) -> LlvmValue:
     """A set or bag of the same elements in another layout."""
     if value.layout == layout:
         return value
-    if isinstance(value.layout, Bits) and isinstance(layout, Bits):
-        return Value(layout, value.raw)  # The same bits, whatever the capacity.
+    if isinstance(value.layout, BitLayout) and isinstance(layout, BitLayout):
+        return LlvmValue(layout, value.raw)  # The same bits, whatever the capacity.
     result = temporary(fn, layout)
     if isinstance(layout.kind, BagType):
         iterate_counts(fn, value, lambda e, n, _: add_copies(fn, result, e, n, full))
@@ -565,7 +594,7 @@ def relaid(fn: Function, value: Value, layout: Layout, full: Refuse) -> Value:
     return read(fn, result)
 
 
-def full_set(fn: Function, layout: Bits) -> Value:
+def full_set(fn: LlvmFunction, layout: BitLayout) -> LlvmValue:
     """The dense set of all values of the element type."""
     if layout.small:
         return decoded(fn, layout, mask_of(layout.count))
@@ -573,4 +602,4 @@ def full_set(fn: Function, layout: Bits) -> Value:
     for index in range(layout.words):
         left = min(WORD, layout.count - index * WORD)
         fn.store(fn.offset(pointer, index), mask_of(left))
-    return Value(layout, pointer)
+    return LlvmValue(layout, pointer)

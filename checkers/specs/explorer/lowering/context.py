@@ -24,17 +24,17 @@ from .....language.ir.nodes import (
 from .....language.ir.type_text import shown
 from .....language.ir.types import BagType, SeqType, SetType, Type, cardinality
 from .....language.values.labels import Trap
-from ..states.layout import DENSE_LIMIT, Layout, LayoutError, StateLayout, layout_of
-from .access import Location, Value
+from ..states.layout import DENSE_LIMIT, LayoutError, StateLayout, ValueLayout, layout_of
+from .access import LlvmValue, MemoryLocation
 from .collections import Refuse
-from .masks import Tables
-from .text import Function, Pointer
+from .llvm_builder import LlvmFunction, Pointer
+from .masks import MaskTableBuilder
 
-LOCAL_ROOM = 64
+LOCAL_CAPACITY = 64
 """Elements of a local set whose type has no bound of its own and is too large for bits."""
 
 
-NO_ROOM = "more elements at once than the explorer has room for"
+OVER_CAPACITY = "more elements at once than the explorer has room for"
 """The message for a local set that outgrows this room without violating a declared bound."""
 
 
@@ -54,28 +54,28 @@ class TrapTable:
 
 
 @dataclass
-class Context:
+class LoweringContext:
     """The lowering of one body into one function.
 
     `variables` and `after` locate the state variables. A local is a value (parameter, bound
     variable) or a location (`Bind` and `Choose` targets, which change). `on_trap` is the block that
     handles the trap numbered in `trap_slot`. `left_out` has a counter for each bound of the model,
     if they are counted. With `goes_on`, a step that traps is skipped and later steps are still
-    taken. A trap that may only be a lack of room goes to `on_no_room` instead, if there is one.
+    taken. A trap that may only be a lack of room goes to `on_overflow` instead, if there is one.
     """
 
-    fn: Function
+    fn: LlvmFunction
     traps: TrapTable
     trap_slot: Pointer
     on_trap: str
-    tables: Tables
-    variables: dict[str, Location] = field(default_factory=dict)
-    after: dict[str, Location] = field(default_factory=dict)
-    locals: dict[str, Value | Location] = field(default_factory=dict)
+    tables: MaskTableBuilder
+    variables: dict[str, MemoryLocation] = field(default_factory=dict)
+    after: dict[str, MemoryLocation] = field(default_factory=dict)
+    locals: dict[str, LlvmValue | MemoryLocation] = field(default_factory=dict)
     left_out: Mapping[str, Pointer] = field(default_factory=dict)
     on_cut: Callable[[str], None] = lambda _: None  # writes code for a step that a bound ends
     goes_on: bool = False
-    on_no_room: str = ""
+    on_overflow: str = ""
     place: SourceSpan | None = None  # of the expression at hand
 
     def step_ends_at(self, following: str) -> None:
@@ -86,21 +86,21 @@ class Context:
     def refuse(self, kind: TrapKind, node: Apply | Comprehension | Assign | Mutate) -> Refuse:
         """Code that runs into a trap at a node."""
         trap = trap_at(kind, node)
-        return self.refuse_with(trap, declared=not (self.on_no_room and _is_ours(trap, node)))
+        return self.refuse_with(trap, declared=not (self.on_overflow and _is_ours(trap, node)))
 
     def refuse_with(self, trap: Trap, *, declared: bool = False) -> Refuse:
         """Code that runs into a given trap; a `declared` one is part of the spec's meaning."""
 
         def write() -> None:
             self.fn.store(self.trap_slot, self.traps.number(trap))
-            self.fn.jump(self.on_trap if declared else self.on_no_room or self.on_trap)
+            self.fn.jump(self.on_trap if declared else self.on_overflow or self.on_trap)
 
         return write
 
     def overflow(self, subject: str) -> Refuse:
         """Code for a set that outgrew what compiled code has room for, where no bound is given."""
         line = None if self.place is None else self.place.line
-        return self.refuse_with(Trap(TrapKind.BOUND, subject, NO_ROOM, line))
+        return self.refuse_with(Trap(TrapKind.BOUND, subject, OVER_CAPACITY, line))
 
 
 def _is_ours(trap: Trap, node: Apply | Comprehension | Assign | Mutate) -> bool:
@@ -110,37 +110,39 @@ def _is_ours(trap: Trap, node: Apply | Comprehension | Assign | Mutate) -> bool:
     return is_limit(trap) or (trap.kind is TrapKind.BOUND and may_grow)
 
 
-def state_places(layout: StateLayout, pointer: Pointer, fn: Function) -> dict[str, Location]:
+def state_places(
+    layout: StateLayout, pointer: Pointer, fn: LlvmFunction
+) -> dict[str, MemoryLocation]:
     """The places of the variables in a packed state."""
     return {
-        name: Location(part.layout, fn.offset(pointer, part.word), part.shift)
+        name: MemoryLocation(part.layout, fn.offset(pointer, part.word), part.shift)
         for name, part in layout.parts.items()
     }
 
 
-def result_layout(expr: Expr) -> Layout:
+def result_layout(expr: Expr) -> ValueLayout:
     """The layout of an expression's value.
 
     That of its type; for a set whose type is too large, and which is only passed through, one
     with room for as many elements as the expression can give.
     """
-    return roomy_layout(expr.type, lambda: most_elements(expr))
+    return layout_with_capacity(expr.type, lambda: most_elements(expr))
 
 
-def roomy_layout(kind: Type, room: Callable[[], int]) -> Layout:
+def layout_with_capacity(kind: Type, capacity: Callable[[], int]) -> ValueLayout:
     """The layout of a type; of a set or bag that is unbounded, with room for so many elements."""
     try:
         return layout_of(kind)
     except LayoutError:
         match kind:
             case SetType(element, None):
-                return layout_of(SetType(element, _room(room(), kind)))
+                return layout_of(SetType(element, _capacity(capacity(), kind)))
             case BagType(element, copies, None):
-                return layout_of(BagType(element, copies, _room(room(), kind)))
+                return layout_of(BagType(element, copies, _capacity(capacity(), kind)))
         raise
 
 
-def _room(wanted: int, kind: Type) -> int:
+def _capacity(wanted: int, kind: Type) -> int:
     if wanted > DENSE_LIMIT:
         raise LayoutError(f"a {shown(kind)} of up to {wanted} elements is too large to explore")
     return max(wanted, 1)
@@ -164,7 +166,7 @@ def most_elements(expr: Expr) -> int:
         case Comprehension(_, Fold.SET, binders):
             return min(_rounds(binders), _most_of(expr.type))
         case Local() if isinstance(expr.type, SetType | BagType) and expr.type.capacity is None:
-            return min(LOCAL_ROOM, _most_of(expr.type))
+            return min(LOCAL_CAPACITY, _most_of(expr.type))
         case Do(_, _, result):
             return most_elements(result)
     return _most_of(expr.type)

@@ -38,11 +38,19 @@ from .....language.ir.types import (
     UnionType,
     cardinality,
 )
-from ..states.layout import Array, Bits, Layout, LayoutError, Scalar, enumerable, layout_of
+from ..states.layout import (
+    ArrayLayout,
+    BitLayout,
+    LayoutError,
+    ScalarLayout,
+    ValueLayout,
+    enumerable,
+    layout_of,
+)
 from . import collections, numbers, sequences, shapes
 from .access import (
-    Location,
-    Value,
+    LlvmValue,
+    MemoryLocation,
     copied,
     item_place,
     part_named,
@@ -52,11 +60,11 @@ from .access import (
     write,
 )
 from .coercion import coerce
-from .context import Context, most_elements, result_layout, roomy_layout
+from .context import LoweringContext, layout_with_capacity, most_elements, result_layout
+from .llvm_builder import Bit, Word
 from .order import equal, from_ordinal, ordinal
 from .restriction import is_variant, nonempty, restricted, variants
 from .rewriting import conjunction, conjuncts
-from .text import Bit, Word
 
 ENUMERATION_LIMIT = 2**24
 """Values of a type that compiled code runs through, at most."""
@@ -65,7 +73,7 @@ LISTED = 4096
 """The corresponding limit for types without ordinals, such as sets with a capacity."""
 
 
-def lower(cx: Context, expr: Expr) -> Value:
+def lower(cx: LoweringContext, expr: Expr) -> LlvmValue:
     """The value of an expression; the layout is `result_layout(expr)`, for ints any that fits."""
     cx.place = expr.span or cx.place
     try:
@@ -74,7 +82,7 @@ def lower(cx: Context, expr: Expr) -> Value:
                 return _constant(cx, expr)
             case Local(_, name):
                 found = cx.locals[name]
-                return read(cx.fn, found) if isinstance(found, Location) else found
+                return read(cx.fn, found) if isinstance(found, MemoryLocation) else found
             case Var(_, name, after):
                 return read(cx.fn, (cx.after if after else cx.variables)[name])
             case Apply(op=Op.AND | Op.OR):
@@ -98,21 +106,21 @@ def lower(cx: Context, expr: Expr) -> Value:
     assert_never(expr)
 
 
-def adapted(cx: Context, value: Value, layout: Layout) -> Value:
+def adapted(cx: LoweringContext, value: LlvmValue, layout: ValueLayout) -> LlvmValue:
     """A value in another layout of the same type, or of an int type in which it fits."""
     if value.layout == layout:
         return value
-    if isinstance(layout, Scalar):
-        return Value(layout, value.raw)
+    if isinstance(layout, ScalarLayout):
+        return LlvmValue(layout, value.raw)
     return collections.relaid(cx.fn, value, layout, cx.overflow(str(layout.kind)))
 
 
-def lower_as(cx: Context, expr: Expr, layout: Layout) -> Value:
+def lower_as(cx: LoweringContext, expr: Expr, layout: ValueLayout) -> LlvmValue:
     """The value of an expression in a given layout of its type."""
     return adapted(cx, lower(cx, expr), layout)
 
 
-def word_of(cx: Context, expr: Expr) -> Word:
+def word_of(cx: LoweringContext, expr: Expr) -> Word:
     """The value of an int expression as a number."""
     return lower(cx, expr).raw
 
@@ -120,7 +128,7 @@ def word_of(cx: Context, expr: Expr) -> Word:
 # Conditions
 
 
-def condition(cx: Context, expr: Expr) -> Bit:
+def condition(cx: LoweringContext, expr: Expr) -> Bit:
     """The value of a bool expression."""
     match expr:
         case Const(_, value):
@@ -134,11 +142,11 @@ def condition(cx: Context, expr: Expr) -> Bit:
     return cx.fn.compare("ne", lower(cx, expr).raw, 0)
 
 
-def _truth(cx: Context, bit: Bit) -> Value:
-    return Value(layout_of(BOOL), cx.fn.word(bit))
+def _truth(cx: LoweringContext, bit: Bit) -> LlvmValue:
+    return LlvmValue(layout_of(BOOL), cx.fn.word(bit))
 
 
-def _jumped(cx: Context, expr: Expr) -> Bit:
+def _jumped(cx: LoweringContext, expr: Expr) -> Bit:
     """The truth of an expression that is best lowered to jumps."""
     fn = cx.fn
     slot = fn.bit_slot()
@@ -153,7 +161,7 @@ def _jumped(cx: Context, expr: Expr) -> Bit:
     return fn.load_bit(slot)
 
 
-def jump_if(cx: Context, expr: Expr, yes: str, no: str) -> None:
+def jump_if(cx: LoweringContext, expr: Expr, yes: str, no: str) -> None:
     """Jump to one of two blocks."""
     fn = cx.fn
     match expr:
@@ -177,20 +185,20 @@ def jump_if(cx: Context, expr: Expr, yes: str, no: str) -> None:
             fn.branch(condition(cx, expr), yes, no)
 
 
-def _look_for(cx: Context, binder: Binder, body: Expr, hit: str) -> None:
+def _look_for(cx: LoweringContext, binder: Binder, body: Expr, hit: str) -> None:
     """Jump to a block if one of the binder's elements fulfils the body, else go on."""
     fn = cx.fn
     conditions = conjuncts(binder.condition) + conjuncts(body)
     source = None if _lazy(binder.source) else lower(cx, binder.source)
     if source is not None:
         source, conditions = narrowed(cx, source, binder.name, binder.type, conditions)
-        if not conditions and isinstance(source.layout, Bits):
+        if not conditions and isinstance(source.layout, BitLayout):
             following = fn.block()
             fn.branch(nonempty(fn, source), hit, following)
             fn.at(following)
             return
 
-    def test(value: Value) -> None:
+    def test(value: LlvmValue) -> None:
         following = fn.block()
         cx.locals[binder.name] = value
         test = conjunction(conditions)
@@ -213,13 +221,13 @@ def _lazy(source: Expr) -> bool:
 
 
 def narrowed(
-    cx: Context, source: Value, name: str, kind: Type, conditions: list[Expr]
-) -> tuple[Value, list[Expr]]:
+    cx: LoweringContext, source: LlvmValue, name: str, kind: Type, conditions: list[Expr]
+) -> tuple[LlvmValue, list[Expr]]:
     """Filter a collection by the leading conditions on `name` that have lookup tables.
 
     Returns the filtered collection and the remaining conditions.
     """
-    if not isinstance(source.layout, Bits) or not conditions:
+    if not isinstance(source.layout, BitLayout) or not conditions:
         return source, conditions
     found, left = cx.tables.masks(name, kind, conditions)
 
@@ -229,7 +237,7 @@ def narrowed(
     return restricted(cx, source, found, number), left
 
 
-def _predicate(cx: Context, expr: Apply) -> Bit | None:
+def _predicate(cx: LoweringContext, expr: Apply) -> Bit | None:
     """Operators that give a bool, None for others."""
     fn = cx.fn
     match expr.op:
@@ -257,7 +265,7 @@ def _predicate(cx: Context, expr: Apply) -> Bit | None:
     return None
 
 
-def _quorum(cx: Context, part: Expr, whole: Expr) -> Bit:
+def _quorum(cx: LoweringContext, part: Expr, whole: Expr) -> Bit:
     """The domain of a type need not be made to be counted."""
     twice = cx.fn.op("shl", _count(cx, part), 1)
     if isinstance(whole, Apply) and whole.op is Op.DOMAIN:
@@ -265,13 +273,13 @@ def _quorum(cx: Context, part: Expr, whole: Expr) -> Bit:
     return cx.fn.compare("slt", _count(cx, whole), twice)
 
 
-def _count(cx: Context, collection: Expr) -> Word:
+def _count(cx: LoweringContext, collection: Expr) -> Word:
     return word_of(cx, Apply(IntType(0, max_size(collection.type)), Op.SIZE, (collection,)))
 
 
-def _equality(cx: Context, left: Value, right: Value) -> Bit:
+def _equality(cx: LoweringContext, left: LlvmValue, right: LlvmValue) -> Bit:
     fn = cx.fn
-    if isinstance(left.layout, Scalar):
+    if isinstance(left.layout, ScalarLayout):
         return fn.compare("eq", left.raw, right.raw)
     if left.layout == right.layout:
         return equal(fn, left, right)
@@ -280,7 +288,7 @@ def _equality(cx: Context, left: Value, right: Value) -> Bit:
     return fn.both(same_size, collections.subset(fn, left, right))
 
 
-def _membership(cx: Context, expr: Apply) -> Bit:
+def _membership(cx: LoweringContext, expr: Apply) -> Bit:
     source, item = expr.args
     if isinstance(source, Apply) and source.op is Op.RANGE:
         # The range need not be built: Python writes `low <= x < high` this way too.
@@ -295,16 +303,16 @@ def _membership(cx: Context, expr: Apply) -> Bit:
 # Operators
 
 
-def _constant(cx: Context, expr: Const) -> Value:
+def _constant(cx: LoweringContext, expr: Const) -> LlvmValue:
     layout = layout_of(expr.type)
     if isinstance(expr.type, EnumType):
-        return Value(layout, expr.type.members.index(str(expr.value)))
+        return LlvmValue(layout, expr.type.members.index(str(expr.value)))
     if expr.value is None:
         return shapes.absent(cx.fn, layout)
-    return Value(layout, int(expr.value))
+    return LlvmValue(layout, int(expr.value))
 
 
-def _choice(cx: Context, expr: Apply) -> Value:
+def _choice(cx: LoweringContext, expr: Apply) -> LlvmValue:
     """IF: only the chosen arm is evaluated."""
     fn = cx.fn
     layout = result_layout(expr)
@@ -321,10 +329,10 @@ def _choice(cx: Context, expr: Apply) -> Value:
             fn.store_pointer(slot, value.address)
         fn.jump(after)
     fn.at(after)
-    return Value(layout, fn.load(slot) if layout.small else fn.load_pointer(slot))
+    return LlvmValue(layout, fn.load(slot) if layout.small else fn.load_pointer(slot))
 
 
-def _apply(cx: Context, expr: Apply) -> Value:
+def _apply(cx: LoweringContext, expr: Apply) -> LlvmValue:
     bit = _predicate(cx, expr)
     if bit is not None:
         return _truth(cx, bit)
@@ -332,11 +340,11 @@ def _apply(cx: Context, expr: Apply) -> Value:
     return handler(cx, expr)
 
 
-def _arithmetic(cx: Context, expr: Apply) -> Value:
+def _arithmetic(cx: LoweringContext, expr: Apply) -> LlvmValue:
     return numbers.arithmetic(cx, expr, [word_of(cx, arg) for arg in expr.args])
 
 
-def _field(cx: Context, expr: Apply) -> Value:
+def _field(cx: LoweringContext, expr: Apply) -> LlvmValue:
     (inner,) = expr.args
     match inner:
         case Apply(op=Op.NARROW, args=(source,)) if isinstance(source.type, UnionType):
@@ -352,13 +360,13 @@ def _field(cx: Context, expr: Apply) -> Value:
     return part_named(cx.fn, lower(cx, inner), expr.name)
 
 
-def _check_variant(cx: Context, union: Value, expr: Apply) -> None:
+def _check_variant(cx: LoweringContext, union: LlvmValue, expr: Apply) -> None:
     assert isinstance(expr.type, RecordType)
     other = cx.fn.negated(shapes.has_variant(cx.fn, union, expr.type.name))
     cx.fn.when(other, cx.refuse(TrapKind.NARROW, expr))
 
 
-def _narrow(cx: Context, expr: Apply) -> Value:
+def _narrow(cx: LoweringContext, expr: Apply) -> LlvmValue:
     value = lower(cx, expr.args[0])
     if isinstance(value.layout.kind, OptionType):
         cx.fn.when(shapes.is_none(cx.fn, value), cx.refuse(TrapKind.NARROW, expr))
@@ -368,12 +376,12 @@ def _narrow(cx: Context, expr: Apply) -> Value:
     return shapes.variant(cx.fn, value, expr.type.name)
 
 
-def _coerce(cx: Context, expr: Apply) -> Value:
+def _coerce(cx: LoweringContext, expr: Apply) -> LlvmValue:
     value = lower(cx, expr.args[0])
     return coerce(cx.fn, value, result_layout(expr), cx.refuse(TrapKind.BOUND, expr))
 
 
-def _record(cx: Context, expr: Apply) -> Value:
+def _record(cx: LoweringContext, expr: Apply) -> LlvmValue:
     layout = structure(layout_of(expr.type))
     assert isinstance(layout.kind, RecordType)
     parts = [layout.parts[name].layout for name, _ in layout.kind.fields]
@@ -381,14 +389,14 @@ def _record(cx: Context, expr: Apply) -> Value:
     return shapes.record(cx.fn, layout, values)
 
 
-def _domain(cx: Context, expr: Apply) -> Value:
+def _domain(cx: LoweringContext, expr: Apply) -> LlvmValue:
     layout = result_layout(expr)
-    if not isinstance(layout, Bits):
+    if not isinstance(layout, BitLayout):
         raise LayoutError("all values of this type are too many to explore", expr.span)
     return collections.full_set(cx.fn, layout)
 
 
-def _literal(cx: Context, expr: Apply) -> Value:
+def _literal(cx: LoweringContext, expr: Apply) -> LlvmValue:
     """SET, BAG and SEQ of given elements."""
     layout = result_layout(expr)
     element = collections.element_layout(layout)
@@ -405,76 +413,76 @@ def _literal(cx: Context, expr: Apply) -> Value:
     return read(cx.fn, result)
 
 
-def _range(cx: Context, expr: Apply) -> Value:
+def _range(cx: LoweringContext, expr: Apply) -> LlvmValue:
     layout = result_layout(expr)
     result = temporary(cx.fn, layout)
     element = collections.element_layout(layout)
     low, high = (word_of(cx, arg) for arg in expr.args)
 
     def put(number: Word, _after: str) -> None:
-        collections.insert(cx.fn, result, Value(element, number), cx.overflow("range"))
+        collections.insert(cx.fn, result, LlvmValue(element, number), cx.overflow("range"))
 
     cx.fn.count(low, high, put)
     return read(cx.fn, result)
 
 
-def _set_operator(cx: Context, expr: Apply) -> Value:
+def _set_operator(cx: LoweringContext, expr: Apply) -> LlvmValue:
     left, right = (lower(cx, arg) for arg in expr.args)
     layout = result_layout(expr)
     fn = cx.fn
     return collections.combine(fn, expr.op.value, left, right, layout, cx.overflow("set"))
 
 
-def _size(cx: Context, expr: Apply) -> Value:
-    return Value(layout_of(expr.type), collections.size(cx.fn, lower(cx, expr.args[0])))
+def _size(cx: LoweringContext, expr: Apply) -> LlvmValue:
+    return LlvmValue(layout_of(expr.type), collections.size(cx.fn, lower(cx, expr.args[0])))
 
 
-def _each(cx: Context, expr: Apply) -> Value:
+def _each(cx: LoweringContext, expr: Apply) -> LlvmValue:
     layout = layout_of(expr.type)
-    assert isinstance(layout, Array)
+    assert isinstance(layout, ArrayLayout)
     return shapes.each(cx.fn, layout, lower_as(cx, expr.args[0], layout.item))
 
 
-def _key(cx: Context, expr: Expr, mapping: Value) -> Value:
+def _key(cx: LoweringContext, expr: Expr, mapping: LlvmValue) -> LlvmValue:
     assert isinstance(mapping.layout.kind, MapType)
     return lower_as(cx, expr, layout_of(mapping.layout.kind.key))
 
 
-def _get(cx: Context, expr: Apply) -> Value:
+def _get(cx: LoweringContext, expr: Apply) -> LlvmValue:
     mapping = lower(cx, expr.args[0])
     return shapes.get(cx.fn, mapping, _key(cx, expr.args[1], mapping))
 
 
-def _with(cx: Context, expr: Apply) -> Value:
+def _with(cx: LoweringContext, expr: Apply) -> LlvmValue:
     mapping = lower(cx, expr.args[0])
     key = _key(cx, expr.args[1], mapping)
-    assert isinstance(mapping.layout, Array)
+    assert isinstance(mapping.layout, ArrayLayout)
     value = lower_as(cx, expr.args[2], mapping.layout.item)
     return shapes.with_item(cx.fn, mapping, key, value)
 
 
-def _at(cx: Context, expr: Apply) -> Value:
+def _at(cx: LoweringContext, expr: Apply) -> LlvmValue:
     sequence, index = lower(cx, expr.args[0]), word_of(cx, expr.args[1])
     return sequences.element_at(cx.fn, sequence, index, cx.refuse(TrapKind.INDEX, expr))
 
 
-def _slice(cx: Context, expr: Apply) -> Value:
+def _slice(cx: LoweringContext, expr: Apply) -> LlvmValue:
     sequence, count = lower(cx, expr.args[0]), word_of(cx, expr.args[1])
     cut = sequences.taken if expr.op is Op.TAKE else sequences.dropped
     return cut(cx.fn, sequence, count)
 
 
-def _concat(cx: Context, expr: Apply) -> Value:
+def _concat(cx: LoweringContext, expr: Apply) -> LlvmValue:
     left, right = (lower(cx, arg) for arg in expr.args)
     return sequences.concatenated(cx.fn, left, right, layout_of(expr.type))
 
 
-def _copies(cx: Context, expr: Apply) -> Value:
+def _copies(cx: LoweringContext, expr: Apply) -> LlvmValue:
     bag, element = (lower(cx, arg) for arg in expr.args)
-    return Value(layout_of(expr.type), collections.copies_of(cx.fn, bag, element))
+    return LlvmValue(layout_of(expr.type), collections.copies_of(cx.fn, bag, element))
 
 
-_OPERATORS: dict[Op, Callable[[Context, Apply], Value]] = {
+_OPERATORS: dict[Op, Callable[[LoweringContext, Apply], LlvmValue]] = {
     **dict.fromkeys((Op.ADD, Op.SUB, Op.MUL, Op.NEG, Op.MIN, Op.MAX), _arithmetic),
     **dict.fromkeys((Op.FLOORDIV, Op.MOD), _arithmetic),
     **dict.fromkeys((Op.SET, Op.BAG, Op.SEQ), _literal),
@@ -499,7 +507,7 @@ _OPERATORS: dict[Op, Callable[[Context, Apply], Value]] = {
 # Binders and folds
 
 
-def over(cx: Context, binders: tuple[Binder, ...], body: Callable[[], None]) -> None:
+def over(cx: LoweringContext, binders: tuple[Binder, ...], body: Callable[[], None]) -> None:
     """The body for each binding of nested binders, the first outermost."""
     if not binders:
         body()
@@ -507,7 +515,7 @@ def over(cx: Context, binders: tuple[Binder, ...], body: Callable[[], None]) -> 
     with_elements(cx, binders[0], lambda: over(cx, binders[1:], body))
 
 
-def with_elements(cx: Context, binder: Binder, body: Callable[[], None]) -> None:
+def with_elements(cx: LoweringContext, binder: Binder, body: Callable[[], None]) -> None:
     """The body with the binder's name bound to each element that its condition admits."""
     conditions = conjuncts(binder.condition)
     source = None if _lazy(binder.source) else lower(cx, binder.source)
@@ -515,7 +523,7 @@ def with_elements(cx: Context, binder: Binder, body: Callable[[], None]) -> None
         source, conditions = narrowed(cx, source, binder.name, binder.type, conditions)
     condition = conjunction(conditions)
 
-    def bound(value: Value) -> None:
+    def bound(value: LlvmValue) -> None:
         cx.locals[binder.name] = value
         if condition is None:
             body()
@@ -533,7 +541,7 @@ def with_elements(cx: Context, binder: Binder, body: Callable[[], None]) -> None
     cx.locals.pop(binder.name, None)
 
 
-def each_element(cx: Context, source: Expr, body: Callable[[Value], None]) -> None:
+def each_element(cx: LoweringContext, source: Expr, body: Callable[[LlvmValue], None]) -> None:
     """The body for each element of a collection; domains and ranges are not built."""
     match source:
         case Apply(op=Op.DOMAIN, type=SetType(element)):
@@ -541,12 +549,12 @@ def each_element(cx: Context, source: Expr, body: Callable[[Value], None]) -> No
         case Apply(op=Op.RANGE, args=(low, high), type=SetType(element)):
             layout = layout_of(element)
             start, stop = word_of(cx, low), word_of(cx, high)
-            cx.fn.count(start, stop, lambda number, _: body(Value(layout, number)))
+            cx.fn.count(start, stop, lambda number, _: body(LlvmValue(layout, number)))
         case _:
             collections.iterate(cx.fn, lower(cx, source), lambda element, _: body(element))
 
 
-def each_of_type(cx: Context, kind: Type, body: Callable[[Value], None]) -> None:
+def each_of_type(cx: LoweringContext, kind: Type, body: Callable[[LlvmValue], None]) -> None:
     """The body for each value of a type."""
     if not enumerable(kind) and cardinality(kind) <= LISTED:
         _each_listed(cx, layout_of(kind), body)
@@ -560,20 +568,22 @@ def each_of_type(cx: Context, kind: Type, body: Callable[[Value], None]) -> None
     cx.fn.count(0, cardinality(kind), lambda i, _: body(from_ordinal(cx.fn, layout, i)))
 
 
-def _each_listed(cx: Context, layout: Layout, body: Callable[[Value], None]) -> None:
+def _each_listed(
+    cx: LoweringContext, layout: ValueLayout, body: Callable[[LlvmValue], None]
+) -> None:
     """Iterate over a type without ordinals. Its values are constants of the module."""
     fn = cx.fn
     table = fn.module.table(cx.tables.listed(layout))
     size = max(layout.words, 1)
 
     def one(number: Word, _after: str) -> None:
-        place = Location(layout, fn.offset(table, fn.mul(number, size)), alone=True)
+        place = MemoryLocation(layout, fn.offset(table, fn.mul(number, size)), alone=True)
         body(read(fn, place))
 
     fn.count(0, cardinality(layout.kind), one)
 
 
-def _comprehension(cx: Context, expr: Comprehension) -> Value:
+def _comprehension(cx: LoweringContext, expr: Comprehension) -> LlvmValue:
     match expr.fold:
         case Fold.ANY | Fold.ALL:
             return _truth(cx, condition(cx, expr))
@@ -588,11 +598,11 @@ def _comprehension(cx: Context, expr: Comprehension) -> Value:
     assert_never(expr.fold)
 
 
-def _sum(cx: Context, expr: Comprehension) -> Value:
+def _sum(cx: LoweringContext, expr: Comprehension) -> LlvmValue:
     fn = cx.fn
     counted = _selection(cx, expr) if expr.body == Const(expr.body.type, 1) else None
     if counted is not None:
-        return Value(layout_of(expr.type), collections.size(fn, counted))
+        return LlvmValue(layout_of(expr.type), collections.size(fn, counted))
     total = fn.slot()
     fn.store(total, 0)
     if may_overflow(expr):
@@ -606,10 +616,10 @@ def _sum(cx: Context, expr: Comprehension) -> Value:
         fn.store(total, fn.add(fn.load(total), number))
 
     over(cx, expr.binders, tally)
-    return Value(layout_of(expr.type), fn.load(total))
+    return LlvmValue(layout_of(expr.type), fn.load(total))
 
 
-def _extremum(cx: Context, expr: Comprehension) -> Value:
+def _extremum(cx: LoweringContext, expr: Comprehension) -> LlvmValue:
     fn = cx.fn
     best, found = fn.slot(), fn.bit_slot()
     fn.store(best, 0)
@@ -631,26 +641,29 @@ def _extremum(cx: Context, expr: Comprehension) -> Value:
             fn.store(best, word_of(cx, expr.default))
 
     fn.when(fn.negated(fn.load_bit(found)), empty)
-    return Value(layout_of(expr.type), fn.load(best))
+    return LlvmValue(layout_of(expr.type), fn.load(best))
 
 
-def _selection(cx: Context, expr: Comprehension) -> Value | None:
+def _selection(cx: LoweringContext, expr: Comprehension) -> LlvmValue | None:
     """The elements of a dense set that fulfil a condition that tables know; None for others."""
     if len(expr.binders) > 1 or _lazy(expr.binders[0].source):
         return None
     (binder,) = expr.binders
     conditions = conjuncts(binder.condition)
     layout = result_layout(binder.source)
-    if not isinstance(layout, Bits) or cx.tables.masks(binder.name, binder.type, conditions)[1]:
+    if (
+        not isinstance(layout, BitLayout)
+        or cx.tables.masks(binder.name, binder.type, conditions)[1]
+    ):
         return None
     source = lower(cx, binder.source)
     return narrowed(cx, source, binder.name, binder.type, conditions)[0]
 
 
-def _selected(cx: Context, expr: Comprehension, layout: Layout) -> Value | None:
+def _selected(cx: LoweringContext, expr: Comprehension, layout: ValueLayout) -> LlvmValue | None:
     """A set that is part of a dense set, as it is or as the variant that all its elements are."""
     binder = expr.binders[0]
-    if not isinstance(layout, Bits):
+    if not isinstance(layout, BitLayout):
         return None
     variant = is_variant(expr.body, binder.name)
     if variant is None:
@@ -665,7 +678,7 @@ def _selected(cx: Context, expr: Comprehension, layout: Layout) -> Value | None:
     return None if elements is None else variants(cx.fn, elements, variant, layout)
 
 
-def _set_of(cx: Context, expr: Comprehension) -> Value:
+def _set_of(cx: LoweringContext, expr: Comprehension) -> LlvmValue:
     layout = result_layout(expr)
     selected = _selected(cx, expr, layout)
     if selected is not None:
@@ -681,9 +694,9 @@ def _set_of(cx: Context, expr: Comprehension) -> Value:
     return read(cx.fn, result)
 
 
-def _map_of(cx: Context, expr: Comprehension) -> Value:
+def _map_of(cx: LoweringContext, expr: Comprehension) -> LlvmValue:
     layout = layout_of(expr.type)
-    assert isinstance(layout, Array)
+    assert isinstance(layout, ArrayLayout)
     assert isinstance(layout.kind, MapType)
     result = temporary(cx.fn, layout)
     (binder,) = expr.binders
@@ -701,7 +714,7 @@ def _map_of(cx: Context, expr: Comprehension) -> Value:
 # Pure statements
 
 
-def run_pure(cx: Context, body: tuple[Stmt, ...]) -> None:
+def run_pure(cx: LoweringContext, body: tuple[Stmt, ...]) -> None:
     """The statements of a `Do`: they change locals only."""
     for stmt in body:
         match stmt:
@@ -715,25 +728,29 @@ def run_pure(cx: Context, body: tuple[Stmt, ...]) -> None:
                 raise AssertionError(f"not a pure statement: {stmt!r}")
 
 
-def bind(cx: Context, stmt: Bind) -> None:
+def bind(cx: LoweringContext, stmt: Bind) -> None:
     """Set a local."""
     value = lower(cx, stmt.value)
     slot = local_slot(cx, stmt.name, stmt.type, lambda: most_elements(stmt.value))
     write(cx.fn, slot, adapted(cx, value, slot.layout))
 
 
-def local_slot(cx: Context, name: str, kind: Type, room: Callable[[], int]) -> Location:
+def local_slot(
+    cx: LoweringContext, name: str, kind: Type, capacity: Callable[[], int]
+) -> MemoryLocation:
     """The place of a local that changes, made where it is first set."""
     found = cx.locals.get(name)
-    if isinstance(found, Location):
+    if isinstance(found, MemoryLocation):
         return found
-    layout = roomy_layout(kind, lambda: max(64, room()))
-    slot = Location(layout, cx.fn.slot(layout.size), alone=layout.small)
+    layout = layout_with_capacity(kind, lambda: max(64, capacity()))
+    slot = MemoryLocation(layout, cx.fn.slot(layout.size), alone=layout.small)
     cx.locals[name] = slot
     return slot
 
 
-def branches(cx: Context, test: Expr, then: Callable[[], None], orelse: Callable[[], None]) -> None:
+def branches(
+    cx: LoweringContext, test: Expr, then: Callable[[], None], orelse: Callable[[], None]
+) -> None:
     """Two arms of statements."""
     fn = cx.fn
     yes, no, after = fn.block(), fn.block(), fn.block()
@@ -746,10 +763,10 @@ def branches(cx: Context, test: Expr, then: Callable[[], None], orelse: Callable
     fn.begin(after)
 
 
-def for_each(cx: Context, binder: Binder, body: Callable[[], None]) -> None:
+def for_each(cx: LoweringContext, binder: Binder, body: Callable[[], None]) -> None:
     """A loop whose body may change what the source was computed from: it runs over a copy."""
 
-    def bound(value: Value) -> None:
+    def bound(value: LlvmValue) -> None:
         cx.locals[binder.name] = value
         run, following = cx.fn.block(), cx.fn.block()
         if binder.condition is None:
@@ -769,6 +786,6 @@ def for_each(cx: Context, binder: Binder, body: Callable[[], None]) -> None:
     cx.locals.pop(binder.name, None)
 
 
-def snapshot(cx: Context, value: Value) -> Value:
+def snapshot(cx: LoweringContext, value: LlvmValue) -> LlvmValue:
     """The value, out of reach of later changes."""
     return value if value.layout.small else read(cx.fn, copied(cx.fn, value))

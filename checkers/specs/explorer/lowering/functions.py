@@ -47,11 +47,11 @@ from .....language.ir.types import (
 from .....language.ir.walk import has_choice, locals_read, state_read, state_written
 from .....language.values.labels import Trap
 from ..kernels.graph.fields import LOGGED
-from ..states.layout import DENSE_LIMIT, Bits, LayoutError, StateLayout, layout_of
+from ..states.layout import DENSE_LIMIT, BitLayout, LayoutError, StateLayout, layout_of
 from . import collections, marks, shapes
-from .access import Value, write
-from .claims import Role, StepLog, batches, conditions, roles
-from .context import Context, TrapTable, state_places
+from .access import LlvmValue, write
+from .claims import FairActionRole, StepLogEmitter, batches, conditions, roles
+from .context import LoweringContext, TrapTable, state_places
 from .expressions import (
     adapted,
     condition,
@@ -63,12 +63,12 @@ from .expressions import (
     word_of,
 )
 from .fusion import fused
-from .masks import Tables
+from .llvm_builder import LlvmFunction, LlvmModule, Pointer, Word, signed
+from .masks import MaskTableBuilder
 from .restriction import variants
-from .safety import safe
-from .statements import Statements, Working, write_guard
-from .symmetry import SymmetryFunctions
-from .text import Function, Module, Pointer, Word, signed
+from .safety import cannot_trap
+from .statements import StatementEmitter, WorkingState, write_guard
+from .symmetry import SymmetryEmitter
 
 STOPPED = -1
 """Returned by an action's function when the buffer is full. Trap `n` returns `-2 - n`."""
@@ -92,12 +92,12 @@ EXPAND_PARAMETERS = (
 
 
 @dataclass
-class SpecFunctions:
+class SpecFunctionEmitter:
     """Writes the functions of one spec into a module."""
 
     spec: SpecIR
     layout: StateLayout
-    module: Module
+    module: LlvmModule
     traps: TrapTable
     abstract: bool = False
     """True for the abstract spec of a refinement, where a trap skips only its own step."""
@@ -105,14 +105,14 @@ class SpecFunctions:
     """True if the counters of `expand` end with marks (`marks.py`)."""
     lenient: bool = False
     """True if a trap skips only its own step, unless more room might have avoided it."""
-    tables: Tables = field(init=False)
+    tables: MaskTableBuilder = field(init=False)
     bounds: tuple[str, ...] = field(init=False)
-    roles: list[Role] = field(init=False)
+    roles: list[FairActionRole] = field(init=False)
 
     def __post_init__(self) -> None:
         self.spec = fused(self.spec)
         self.bounds = bounds(self.spec)
-        self.tables = Tables(self.spec)
+        self.tables = MaskTableBuilder(self.spec)
         self.roles = roles(self.spec)
 
     def write_all(self, subsets: Sequence[tuple[str, ...]]) -> None:
@@ -140,12 +140,12 @@ class SpecFunctions:
             self._abstract(number, refinement)
         sorts = tuple(sort for sort in self.spec.sorts if not sort.ordered)
         if any(sort.size > 1 for sort in sorts):
-            SymmetryFunctions(self.layout, self.module, sorts).write_all()
+            SymmetryEmitter(self.layout, self.module, sorts).write_all()
 
-    def _context(self, fn: Function, on_trap: str) -> Context:
-        cx = Context(fn, self.traps, fn.slot(), on_trap, self.tables)
+    def _context(self, fn: LlvmFunction, on_trap: str) -> LoweringContext:
+        cx = LoweringContext(fn, self.traps, fn.slot(), on_trap, self.tables)
         cx.goes_on = self.abstract or self.lenient
-        cx.on_no_room = on_trap if self.lenient else ""
+        cx.on_overflow = on_trap if self.lenient else ""
         return cx
 
     # Successors
@@ -156,8 +156,8 @@ class SpecFunctions:
         cx = self._context(fn, on_trap)
         given = state_places(self.layout, "%state", fn)
         cx.variables = given
-        working = Working.of(fn, self.layout, state_written(action.body))
-        successors = _Successors(fn, self.layout.words, "%start", keep=fn.masked("%keep", 1))
+        working = WorkingState.of(fn, self.layout, state_written(action.body))
+        successors = _SuccessorEmitter(fn, self.layout.words, "%start", keep=fn.masked("%keep", 1))
         successors.reserve(most_successors(action))
         end = fn.block()
         early, late, body = _split(action)
@@ -172,7 +172,9 @@ class SpecFunctions:
             cx.step_ends_at(after)
             if self.roles:
                 place = fn.offset("%taken", first + len(self.bounds))
-                successors.log = log = StepLog(cx, self.roles, action, place, successors.full)
+                successors.log = log = StepLogEmitter(
+                    cx, self.roles, action, place, successors.full
+                )
                 cx.on_cut = lambda beyond: log(-1 - self.bounds.index(beyond), 1)
             for one in late:
                 write_guard(cx, one, after)
@@ -182,10 +184,10 @@ class SpecFunctions:
                 successors.mark = marks.mark_of(fn, fn.offset("%taken", at), action, cx.locals)
             cx.variables = working.places(given)
             emit = partial(successors.emit, working, "%state")
-            Statements(cx, working).run(body, after, emit)
+            StatementEmitter(cx, working).run(body, after, emit)
             cx.variables = given
 
-        _Bindings(cx, action.parameters, early, at_binding, action).write(0, end)
+        _ParameterLoopEmitter(cx, action.parameters, early, at_binding, action).write(0, end)
         fn.at(end)
         successors.cover("%taken")
         fn.give(successors.count())
@@ -221,17 +223,19 @@ class SpecFunctions:
         fn = self.module.function("initial", parameters, "i64", internal=False)
         on_trap, end = fn.block(), fn.block()
         cx = self._context(fn, on_trap)
-        working = Working.of(fn, self.layout, {variable.name for variable in self.spec.variables})
+        working = WorkingState.of(
+            fn, self.layout, {variable.name for variable in self.spec.variables}
+        )
         for slot, words in working.slots():
             fn.clear(slot, words)
         places = working.places({})
-        successors = _Successors(fn, self.layout.words, 0)
+        successors = _SuccessorEmitter(fn, self.layout.words, 0)
         for variable in self.spec.variables:
             place = places[variable.name]
             write(fn, place, lower_as(cx, variable.initial, place.layout))
         cx.variables = places
         emit = partial(successors.emit, working, None)
-        Statements(cx, working).run(self.spec.start, end, emit)
+        StatementEmitter(cx, working).run(self.spec.start, end, emit)
         fn.at(end)
         fn.give(successors.count())
         successors.write_full()
@@ -263,7 +267,7 @@ class SpecFunctions:
 
             due = reduce(fn.either, ["%stale", *(changes[one] for one in sorted(reads[number]))])
             is_due = fn.compare("ne", due, 0)
-            if safe(item.predicate):  # otherwise its lack of a value is a finding
+            if cannot_trap(item.predicate):  # otherwise its lack of a value is a finding
                 is_wanted = fn.compare("ne", fn.masked(fn.right("%wanted", number), 1), 0)
                 is_due = fn.both(is_due, is_wanted)
             fn.when(is_due, evaluate)
@@ -272,7 +276,7 @@ class SpecFunctions:
         every = f"ptr %state, ptr {states[-1]}, i64 0, i64 1, i64 -1, ptr %trap"
         fn.give(fn.call(f"some_{name}", every))
 
-    def _change(self, fn: Function, variable: str) -> Word:
+    def _change(self, fn: LlvmFunction, variable: str) -> Word:
         """Not zero if a variable differs between `%state` and `%after`."""
         part = self.layout.parts[variable]
 
@@ -356,10 +360,10 @@ def step_properties(spec: SpecIR) -> list[Property]:
     return [item for item in spec.properties if item.kind.of_steps]
 
 
-class _Successors:
+class _SuccessorEmitter:
     """Writes states to the buffer `%out`, and counts them (and, apart, the steps)."""
 
-    def __init__(self, fn: Function, words: int, start: Word, keep: Word = 1) -> None:
+    def __init__(self, fn: LlvmFunction, words: int, start: Word, keep: Word = 1) -> None:
         self._fn = fn
         self._words = words
         self._keep = keep
@@ -367,7 +371,7 @@ class _Successors:
         self._count = fn.slot()
         self._steps = fn.slot()
         self.full = fn.block()
-        self.log: StepLog | None = None
+        self.log: StepLogEmitter | None = None
         self._reserved = False
         fn.store(self._count, start)
         fn.store(self._steps, 0)
@@ -386,19 +390,19 @@ class _Successors:
         if most is None or most > AT_ONCE:
             return
         fn = self._fn
-        room = fn.block()
-        fn.branch(fn.compare("sle", fn.add(self.count(), most), "%limit"), room, self.full)
-        fn.at(room)
+        fits = fn.block()
+        fn.branch(fn.compare("sle", fn.add(self.count(), most), "%limit"), fits, self.full)
+        fn.at(fits)
         self._reserved = True
 
-    def emit(self, working: Working, state: str | None, following: str) -> None:
+    def emit(self, working: WorkingState, state: str | None, following: str) -> None:
         """Write the working state, then go to the block `following`."""
         fn = self._fn
         count = self.count()
         if not self._reserved:
-            room = fn.block()
-            fn.branch(fn.compare("slt", count, "%limit"), room, self.full)
-            fn.at(room)
+            fits = fn.block()
+            fn.branch(fn.compare("slt", count, "%limit"), fits, self.full)
+            fn.at(fits)
         target = fn.offset("%out", fn.mul(count, self._words))
         working.give(fn, state, target)
         new = 1 if state is None else fn.either(working.moved(fn, state), self._keep)
@@ -441,7 +445,7 @@ def _split(action: Action) -> tuple[list[Require], list[Require], tuple[Stmt, ..
 
 
 @dataclass
-class _Bindings:
+class _ParameterLoopEmitter:
     """Loops over the parameters of an action, with each guard as far outside as it can be.
 
     A guard that may trap is evaluated only after the earlier ones hold; other guards may be
@@ -449,7 +453,7 @@ class _Bindings:
     guard may trap for other values. `known` has the facts from the guards passed so far.
     """
 
-    cx: Context
+    cx: LoweringContext
     parameters: tuple[Parameter, ...]
     guards: list[Require]
     body: Callable[[str], None]
@@ -471,7 +475,7 @@ class _Bindings:
             return
         parameter = self.parameters[depth]
 
-        def bound(value: Value) -> None:
+        def bound(value: LlvmValue) -> None:
             after = fn.block()
             self.cx.locals[parameter.name] = value
             self.write(depth + 1, after)
@@ -492,21 +496,25 @@ class _Bindings:
             self._members(parameter, source, unbound, bound)
         fn.jump(following)
 
-    def _numbers(self, parameter: Parameter, source: Apply, bound: Callable[[Value], None]) -> None:
+    def _numbers(
+        self, parameter: Parameter, source: Apply, bound: Callable[[LlvmValue], None]
+    ) -> None:
         """Run through a range, or trap if it is huge: nothing interrupts the steps of one state."""
         cx, fn = self.cx, self.cx.fn
         first, last = (word_of(cx, end) for end in source.args)
         many = fn.compare("ult", MOST_STEPPED, fn.sub(last, first))
         trap = Trap(TrapKind.BOUND, parameter.name, f"{parameter.name} has too many values to try")
         fn.when(fn.both(fn.compare("slt", first, last), many), cx.refuse_with(trap))
-        fn.count(first, last, lambda number, _: bound(Value(layout_of(INT), number)))
+        fn.count(first, last, lambda number, _: bound(LlvmValue(layout_of(INT), number)))
 
     def _ready(self, unbound: set[str]) -> list[Require]:
         """Take out the guards that can be evaluated when only these parameters are not bound."""
         ready: list[Require] = []
         left: list[Require] = []
         for guard in self.guards:
-            early = not left or (safe(guard.condition) and all(safe(g.condition) for g in left))
+            early = not left or (
+                cannot_trap(guard.condition) and all(cannot_trap(g.condition) for g in left)
+            )
             if early and not locals_read(guard) & unbound:
                 ready.append(guard)
             else:
@@ -519,7 +527,7 @@ class _Bindings:
         large, known = cardinality(parameter.type) > DENSE_LIMIT, self.known
         for position, guard in enumerate(self.guards if large else self.guards[:1]):
             source = membership(guard.condition, parameter)
-            if source is None and large and (position == 0 or safe(guard.condition)):
+            if source is None and large and (position == 0 or cannot_trap(guard.condition)):
                 source = source_collection(guard.condition, parameter)
             if source is not None and not locals_read(source) & unbound:
                 if position == 0:
@@ -538,7 +546,11 @@ class _Bindings:
         return math.prod(cardinality(one.type) for one in self.parameters) > MOST_TRIED
 
     def _members(
-        self, parameter: Parameter, source: Expr, unbound: set[str], bound: Callable[[Value], None]
+        self,
+        parameter: Parameter,
+        source: Expr,
+        unbound: set[str],
+        bound: Callable[[LlvmValue], None],
     ) -> None:
         cx, fn, kind = self.cx, self.cx.fn, parameter.type
         elements = lower(cx, source)
@@ -546,10 +558,10 @@ class _Bindings:
             # In canonical order and without repetitions: as a set.
             target = layout_of(SetType(source.type.element, source.type.capacity))
             elements = collections.relaid(fn, elements, target, cx.overflow("parameter"))
-        if isinstance(elements.layout, Bits):
+        if isinstance(elements.layout, BitLayout):
             elements = self._admitted(parameter, elements, unbound)
 
-        def member(element: Value, _after: str) -> None:
+        def member(element: LlvmValue, _after: str) -> None:
             if element.layout.kind == kind:
                 bound(adapted(cx, element, layout_of(kind)))
                 return
@@ -565,12 +577,12 @@ class _Bindings:
 
         collections.iterate(fn, elements, member)
 
-    def _admitted(self, parameter: Parameter, elements: Value, unbound: set[str]) -> Value:
+    def _admitted(self, parameter: Parameter, elements: LlvmValue, unbound: set[str]) -> LlvmValue:
         """Those of a dense set that the parameter can be, by its type and by guards."""
         kind = parameter.type
         if isinstance(kind, RecordType) and isinstance(element_of(elements.layout.kind), UnionType):
             target = layout_of(SetType(kind))
-            if not isinstance(target, Bits):
+            if not isinstance(target, BitLayout):
                 return elements
             elements = variants(self.cx.fn, elements, kind.name, target)
         all_guards = self.guards

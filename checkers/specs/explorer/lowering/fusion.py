@@ -13,7 +13,7 @@ from dataclasses import replace
 from .....language.ir.nodes import Binder, Comprehension, Expr, Fold
 from .....language.ir.walk import N, locals_bound, parts_of, rewritten, substituted
 from .rewriting import conjunction, conjuncts
-from .safety import safe
+from .safety import cannot_trap
 
 _BODY = 2
 """Nodes of an expression that may be written out for each use of what it stands for."""
@@ -35,7 +35,7 @@ def _fused(expr: Comprehension) -> Comprehension:
 
 
 def _can(expr: Comprehension, position: int, source: Comprehension) -> bool:
-    if source.fold is not Fold.SET or not safe(source):
+    if source.fold is not Fold.SET or not cannot_trap(source):
         return False
     inner = locals_bound(source)
     others = replace(

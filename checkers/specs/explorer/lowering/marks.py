@@ -13,9 +13,9 @@ from math import prod
 from .....language.ir.nodes import Action, SpecIR
 from .....language.ir.types import NodeType, RecordType, Type, cardinality
 from ..states.layout import enumerable
-from .access import Location, Value, part_named
+from .access import LlvmValue, MemoryLocation, part_named
+from .llvm_builder import LlvmFunction, Pointer, Word
 from .order import ordinal
-from .text import Function, Pointer, Word
 
 MOST = 2048
 """Transitions of one action, at most."""
@@ -28,7 +28,7 @@ another state. It leaves out such a step if the third is 1.
 
 
 @dataclass(frozen=True)
-class Key:
+class TransitionKey:
     """A parameter, or one of its fields."""
 
     parameter: str
@@ -36,12 +36,12 @@ class Key:
     type: Type
 
 
-def keys_of(action: Action) -> list[Key]:
+def keys_of(action: Action) -> list[TransitionKey]:
     """The keys that tell an action's transitions apart: nodes first, then as many as fit."""
     candidates = []
     for one in action.parameters:
         fields = one.type.fields if isinstance(one.type, RecordType) else (("", one.type),)
-        candidates += [Key(one.name, name, kind) for name, kind in fields]
+        candidates += [TransitionKey(one.name, name, kind) for name, kind in fields]
     keys, count = [], 1
     for key in sorted(candidates, key=lambda key: not isinstance(key.type, NodeType)):
         if count * cardinality(key.type) <= MOST and enumerable(key.type):
@@ -57,19 +57,22 @@ def starts(spec: SpecIR) -> list[int]:
 
 
 def mark_of(
-    fn: Function, first: Pointer, action: Action, arguments: Mapping[str, Value | Location]
+    fn: LlvmFunction,
+    first: Pointer,
+    action: Action,
+    arguments: Mapping[str, LlvmValue | MemoryLocation],
 ) -> Pointer:
     """The mark for some arguments of an action, whose marks begin at `first`."""
     number: Word = 0
     for key in keys_of(action):
         value = arguments[key.parameter]
-        assert isinstance(value, Value)
+        assert isinstance(value, LlvmValue)
         digit = ordinal(fn, part_named(fn, value, key.field) if key.field else value)
         number = fn.add(fn.mul(number, cardinality(key.type)), digit)
     return fn.offset(first, fn.mul(number, WORDS))
 
 
-def note_step(fn: Function, mark: Pointer, before: Pointer, after: Pointer, words: int) -> Word:
+def note_step(fn: LlvmFunction, mark: Pointer, before: Pointer, after: Pointer, words: int) -> Word:
     """Record a step in its mark. Gives 1 if it is to be left out."""
     moves = fn.slot()
     fn.store(moves, 0)

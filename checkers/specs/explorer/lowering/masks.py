@@ -21,9 +21,9 @@ from .....language.values.core import Value
 from .....language.values.domains import values_of
 from .....language.values.labels import Trapped
 from .....language.values.universe import Universe
-from ..states.codec import Values
-from ..states.layout import WORD, Layout, enumerable
-from .safety import safe
+from ..states.codec import ValuePacker
+from ..states.layout import WORD, ValueLayout, enumerable
+from .safety import cannot_trap
 
 MOST_ROWS = 1024
 MOST_WORDS = 4096
@@ -35,14 +35,14 @@ _ELEMENT = "the element"
 
 
 @dataclass(frozen=True)
-class Mask:
+class SetFilterMask:
     """Row by row, for each combination of keys in order, the bits of the elements admitted."""
 
     keys: tuple[Expr, ...]
     rows: tuple[int, ...]
 
 
-class Tables:
+class MaskTableBuilder:
     """Makes masks for one spec."""
 
     def __init__(self, spec: SpecIR) -> None:
@@ -52,7 +52,7 @@ class Tables:
 
     def masks(
         self, name: str, kind: Type, conditions: Sequence[Expr]
-    ) -> tuple[list[Mask], list[Expr]]:
+    ) -> tuple[list[SetFilterMask], list[Expr]]:
         """Masks for the first of the conditions on an element `name`, and the conditions left.
 
         A condition is evaluated only where those before it hold: none is taken out of its turn.
@@ -73,20 +73,20 @@ class Tables:
             found[made.keys] = rows
             if not made.keys:
                 admitted &= made.rows[0]
-        return [Mask(keys, rows) for keys, rows in found.items()], left
+        return [SetFilterMask(keys, rows) for keys, rows in found.items()], left
 
-    def listed(self, layout: Layout) -> list[int]:
+    def listed(self, layout: ValueLayout) -> list[int]:
         """The words of all values of a type, in order."""
-        return Values(self._universe).listed(layout, self._all(layout.kind))
+        return ValuePacker(self._universe).listed(layout, self._all(layout.kind))
 
     def _all(self, kind: Type) -> list[Value]:
         if kind not in self._values:
             self._values[kind] = list(values_of(kind, self._universe))
         return self._values[kind]
 
-    def _mask(self, name: str, kind: Type, admitted: int, condition: Expr) -> Mask | None:
+    def _mask(self, name: str, kind: Type, admitted: int, condition: Expr) -> SetFilterMask | None:
         """The mask of a condition; None where it would be too large, or may run into a trap."""
-        keys = _Keys(name, locals_bound(condition))
+        keys = _MaskKeyExtractor(name, locals_bound(condition))
         test = keys.replaced(condition)
         if test is None:
             return None
@@ -102,7 +102,7 @@ class Tables:
         if table not in self._rows:
             self._rows[table] = self._filled(*table, keys.found)
         rows = self._rows[table]
-        return None if rows is None else Mask(tuple(keys.found), rows)
+        return None if rows is None else SetFilterMask(tuple(keys.found), rows)
 
     def _filled(
         self, kind: Type, admitted: int, test: Expr, keys: Sequence[Expr]
@@ -134,7 +134,7 @@ def _row(
     return row
 
 
-class _Keys:
+class _MaskKeyExtractor:
     """Takes out of a condition what does not depend on the element."""
 
     def __init__(self, name: str, bound: frozenset[str]) -> None:
@@ -145,7 +145,7 @@ class _Keys:
         """The condition with its keys named; None where a key would be too large."""
         try:
             replaced: Expr = self._replaced(condition)
-        except _TooLargeError:
+        except _MaskTooLargeError:
             return None
         return replaced
 
@@ -156,14 +156,14 @@ class _Keys:
             if isinstance(node, Local):
                 return node
             return mapped(node, self._replaced)
-        if enumerable(node.type) and cardinality(node.type) <= MOST_ROWS and safe(node):
+        if enumerable(node.type) and cardinality(node.type) <= MOST_ROWS and cannot_trap(node):
             if node not in self.found:
                 self.found.append(node)
             return Local(node.type, _KEY.format(self.found.index(node)))
         if isinstance(node, Local | Var):
-            raise _TooLargeError
+            raise _MaskTooLargeError
         return mapped(node, self._replaced)
 
 
-class _TooLargeError(Exception):
+class _MaskTooLargeError(Exception):
     """Something that a condition depends on has too many values."""

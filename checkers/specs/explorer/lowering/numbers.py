@@ -6,12 +6,12 @@ from .....language.evaluation.traps import may_overflow
 from .....language.ir.nodes import Apply, Comprehension, Op, TrapKind
 from .....language.ir.types import INT, IntType
 from ..states.layout import layout_of
-from .access import Value
-from .context import Context
-from .text import Pointer, Word
+from .access import LlvmValue
+from .context import LoweringContext
+from .llvm_builder import Pointer, Word
 
 
-def arithmetic(cx: Context, expr: Apply, numbers: list[Word]) -> Value:
+def arithmetic(cx: LoweringContext, expr: Apply, numbers: list[Word]) -> LlvmValue:
     """An int operator, applied to the values of its operands."""
     fn = cx.fn
     layout = layout_of(expr.type)
@@ -21,43 +21,43 @@ def arithmetic(cx: Context, expr: Apply, numbers: list[Word]) -> Value:
         case Op.FLOORDIV | Op.MOD:
             return _division(cx, expr, *numbers)
         case Op.NEG:
-            return Value(layout, fn.sub(0, numbers[0]))
+            return LlvmValue(layout, fn.sub(0, numbers[0]))
         case Op.MIN | Op.MAX:
             first, second = numbers
             smaller = fn.compare("sle", first, second)
             pair = (first, second) if expr.op is Op.MIN else (second, first)
-            return Value(layout, fn.select(smaller, *pair))
-    return Value(layout, fn.op(expr.op.value, *numbers))
+            return LlvmValue(layout, fn.select(smaller, *pair))
+    return LlvmValue(layout, fn.op(expr.op.value, *numbers))
 
 
-def _division(cx: Context, expr: Apply, left: Word, right: Word) -> Value:
+def _division(cx: LoweringContext, expr: Apply, left: Word, right: Word) -> LlvmValue:
     fn = cx.fn
     fn.when(fn.compare("eq", right, 0), cx.refuse(TrapKind.DIVISION, expr))
     kinds = [arg.type for arg in expr.args]
     layout = layout_of(expr.type)
     if all(isinstance(kind, IntType) and kind.low >= 0 for kind in kinds) and right != 0:
         name = "udiv" if expr.op is Op.FLOORDIV else "urem"
-        return Value(layout, fn.op(name, left, right))
+        return LlvmValue(layout, fn.op(name, left, right))
     quotient = fn.division("sdiv", left, right)
     rest = fn.sub(left, fn.mul(quotient, right))
     # Machines round to zero, Python rounds down.
     opposite = fn.compare("slt", fn.op("xor", rest, right), 0)
     off = fn.both(fn.compare("ne", rest, 0), opposite)
     if expr.op is Op.FLOORDIV:
-        return Value(layout, fn.sub(quotient, fn.word(off)))
-    return Value(layout, fn.add(rest, fn.select(off, right, 0)))
+        return LlvmValue(layout, fn.sub(quotient, fn.word(off)))
+    return LlvmValue(layout, fn.add(rest, fn.select(off, right, 0)))
 
 
-def fitted(cx: Context, expr: Apply | Comprehension, low: Word, high: Word) -> Value:
+def fitted(cx: LoweringContext, expr: Apply | Comprehension, low: Word, high: Word) -> LlvmValue:
     """The value of an expression, from the two halves of its exact result."""
     fn = cx.fn
     fits = fn.both(fn.compare("eq", high, _sign(cx, low)), fn.compare("sle", INT.low, low))
     check = Apply(INT, Op.COERCE, (expr,), span=expr.span)
     fn.when(fn.negated(fits), cx.refuse(TrapKind.BOUND, check))
-    return Value(layout_of(INT), low)
+    return LlvmValue(layout_of(INT), low)
 
 
-def add_to(cx: Context, low: Pointer, high: Pointer, number: Word) -> None:
+def add_to(cx: LoweringContext, low: Pointer, high: Pointer, number: Word) -> None:
     """Add to a sum of two words. Only the total must fit, so the order of terms does not matter."""
     fn = cx.fn
     total = fn.add(fn.load(low), number)
@@ -66,5 +66,5 @@ def add_to(cx: Context, low: Pointer, high: Pointer, number: Word) -> None:
     fn.store(high, fn.add(fn.load(high), fn.add(carry, _sign(cx, number))))
 
 
-def _sign(cx: Context, number: Word) -> Word:
+def _sign(cx: LoweringContext, number: Word) -> Word:
     return cx.fn.sub(0, cx.fn.right(number, 63))

@@ -14,9 +14,19 @@ from .....language.ir.types import (
     UnionType,
     cardinality,
 )
-from ..states.layout import TAG, VALUE, Array, Bits, Layout, Nullable, Part, Scalar, Struct
+from ..states.layout import (
+    TAG,
+    VALUE,
+    ArrayLayout,
+    BitLayout,
+    FieldPosition,
+    NullableLayout,
+    ScalarLayout,
+    StructLayout,
+    ValueLayout,
+)
 from .access import (
-    Value,
+    LlvmValue,
     argument,
     code,
     decoded,
@@ -27,39 +37,39 @@ from .access import (
     part_named,
     part_of,
 )
-from .text import Bit, Function, Word
+from .llvm_builder import Bit, LlvmFunction, Word
 
 
-def ordinal(fn: Function, value: Value) -> Word:
+def ordinal(fn: LlvmFunction, value: LlvmValue) -> Word:
     """The position of a value among all values of its (enumerable) type."""
     layout = value.layout
     match layout:
-        case Scalar() | Nullable() | Bits():
+        case ScalarLayout() | NullableLayout() | BitLayout():
             return code(fn, value)
-        case Struct(kind=RecordType(_, fields)):
+        case StructLayout(kind=RecordType(_, fields)):
             total: Word = 0
             for name, kind in fields:
                 digit = ordinal(fn, part_named(fn, value, name))
                 total = fn.add(fn.mul(total, cardinality(kind)), digit)
             return total
-        case Struct(kind=UnionType()):
+        case StructLayout(kind=UnionType()):
             return _union_ordinal(fn, value)
-        case Struct(kind=OptionType()):
+        case StructLayout(kind=OptionType()):
             flag = fn.compare("ne", part_named(fn, value, TAG).raw, 0)
             inner = fn.add(ordinal(fn, part_named(fn, value, VALUE)), 1)
             return fn.select(flag, inner, 0)
-        case Array(kind=MapType(_, kind)):
+        case ArrayLayout(kind=MapType(_, kind)):
             total = 0
             for index in range(layout.count):
                 digit = ordinal(fn, item_of(fn, value, index))
                 total = fn.add(fn.mul(total, cardinality(kind)), digit)
             return total
-        case Array(kind=SeqType(element)):
+        case ArrayLayout(kind=SeqType(element)):
             return _sequence_ordinal(fn, value, layout, cardinality(element))
     raise AssertionError(f"no ordinals for {layout.kind}")
 
 
-def _union_ordinal(fn: Function, value: Value) -> Word:
+def _union_ordinal(fn: LlvmFunction, value: LlvmValue) -> Word:
     kind = value.layout.kind
     assert isinstance(kind, UnionType)
     base, result = 0, None
@@ -77,7 +87,7 @@ def _union_ordinal(fn: Function, value: Value) -> Word:
     return result
 
 
-def _sequence_ordinal(fn: Function, value: Value, layout: Array, radix: int) -> Word:
+def _sequence_ordinal(fn: LlvmFunction, value: LlvmValue, layout: ArrayLayout, radix: int) -> Word:
     length = length_of(fn, value)
     total: Word = 0
     for index in range(layout.count):
@@ -92,14 +102,14 @@ def _sequence_ordinal(fn: Function, value: Value, layout: Array, radix: int) -> 
     return fn.add(total, offset)
 
 
-def from_ordinal(fn: Function, layout: Layout, position: Word) -> Value:
+def from_ordinal(fn: LlvmFunction, layout: ValueLayout, position: Word) -> LlvmValue:
     """The value of an (enumerable) type at a position."""
     match layout:
-        case Scalar() | Nullable() | Bits():
+        case ScalarLayout() | NullableLayout() | BitLayout():
             return decoded(fn, layout, position)
-        case Struct(kind=RecordType(_, fields)):
+        case StructLayout(kind=RecordType(_, fields)):
             rest, bits = position, 0
-            known: dict[str, Value] = {}
+            known: dict[str, LlvmValue] = {}
             total: Word = bits
             for place, (name, kind) in reversed(list(enumerate(fields))):
                 radix = cardinality(kind)
@@ -108,22 +118,22 @@ def from_ordinal(fn: Function, layout: Layout, position: Word) -> Value:
                 part = layout.parts[name]
                 known[name] = from_ordinal(fn, part.layout, digit)
                 total = fn.either(total, fn.left(code(fn, known[name]), part.shift))
-            return Value(layout, total, known)
-        case Struct(kind=UnionType()):
+            return LlvmValue(layout, total, known)
+        case StructLayout(kind=UnionType()):
             return _union_at(fn, layout, position)
-        case Struct(kind=OptionType()):
+        case StructLayout(kind=OptionType()):
             inner = layout.parts[VALUE].layout
             bits_of = code(fn, from_ordinal(fn, inner, fn.sub(position, 1)))
             present = fn.either(bits_of, fn.left(1, layout.parts[TAG].shift))
-            return Value(layout, fn.select(fn.compare("eq", position, 0), 0, present))
-        case Array(kind=MapType()):
+            return LlvmValue(layout, fn.select(fn.compare("eq", position, 0), 0, present))
+        case ArrayLayout(kind=MapType()):
             return _items_at(fn, layout, position, layout.count)
-        case Array(kind=SeqType(element)):
+        case ArrayLayout(kind=SeqType(element)):
             return _sequence_at(fn, layout, position, cardinality(element))
     raise AssertionError(f"no ordinals for {layout.kind}")
 
 
-def _union_at(fn: Function, layout: Struct, position: Word) -> Value:
+def _union_at(fn: LlvmFunction, layout: StructLayout, position: Word) -> LlvmValue:
     kind = layout.kind
     assert isinstance(kind, UnionType)
     base = 0
@@ -134,10 +144,10 @@ def _union_at(fn: Function, layout: Struct, position: Word) -> Value:
         here = fn.either(bits, fn.left(tag, layout.parts[TAG].shift))
         result = fn.select(fn.compare("sle", base, position), here, result)
         base += cardinality(variant)
-    return Value(layout, result)
+    return LlvmValue(layout, result)
 
 
-def _items_at(fn: Function, layout: Array, position: Word, count: int) -> Value:
+def _items_at(fn: LlvmFunction, layout: ArrayLayout, position: Word, count: int) -> LlvmValue:
     """An array whose first `count` items are the digits of a number, the last the lowest."""
     rest, total = position, 0
     result: Word = total
@@ -147,10 +157,10 @@ def _items_at(fn: Function, layout: Array, position: Word, count: int) -> Value:
         rest = fn.op("udiv", rest, radix)
         bits = code(fn, from_ordinal(fn, layout.item, digit))
         result = fn.either(result, fn.left(bits, item_shift(fn, layout, index)))
-    return Value(layout, result)
+    return LlvmValue(layout, result)
 
 
-def _sequence_at(fn: Function, layout: Array, position: Word, radix: int) -> Value:
+def _sequence_at(fn: LlvmFunction, layout: ArrayLayout, position: Word, radix: int) -> LlvmValue:
     assert layout.header is not None
     base = 0
     result: Word = 0
@@ -159,17 +169,17 @@ def _sequence_at(fn: Function, layout: Array, position: Word, radix: int) -> Val
         here = fn.either(items.raw, fn.left(length, layout.header.shift))
         result = fn.select(fn.compare("sle", base, position), here, result)
         base += radix**length
-    return Value(layout, result)
+    return LlvmValue(layout, result)
 
 
-def equal(fn: Function, a: Value, b: Value) -> Bit:
+def equal(fn: LlvmFunction, a: LlvmValue, b: LlvmValue) -> Bit:
     """Equality of values of one layout."""
     assert a.layout == b.layout
     if a.layout.small:
         return fn.compare("eq", a.raw, b.raw)
     words = a.layout.words
 
-    def make(helper: Function) -> None:
+    def make(helper: LlvmFunction) -> None:
         different = helper.block()
 
         def body(index: Word, _after: str) -> None:
@@ -188,80 +198,80 @@ def equal(fn: Function, a: Value, b: Value) -> Bit:
     return fn.compare("ne", fn.call(name, f"ptr {a.raw}, ptr {b.raw}"), 0)
 
 
-def monotone(layout: Layout) -> bool:
+def monotone(layout: ValueLayout) -> bool:
     """True if the encoding preserves the order of values."""
     match layout:
-        case Struct(parts=parts):
+        case StructLayout(parts=parts):
             return layout.small and all(monotone(part.layout) for part in parts.values())
-        case Array(kind=kind, item=item):
+        case ArrayLayout(kind=kind, item=item):
             sparse = isinstance(kind, SetType | BagType) and layout.header is not None
             return layout.small and not sparse and monotone(item)
     return layout.small
 
 
-def less(fn: Function, a: Value, b: Value) -> Bit:
+def less(fn: LlvmFunction, a: LlvmValue, b: LlvmValue) -> Bit:
     """Emit `a < b` in the canonical order. Both have the same layout."""
     if monotone(a.layout):
-        how = "slt" if isinstance(a.layout, Scalar) else "ult"
+        how = "slt" if isinstance(a.layout, ScalarLayout) else "ult"
         return fn.compare(how, a.raw, b.raw)
     return fn.compare("slt", _compare(fn, a, b), 0)
 
 
-def _compare(fn: Function, a: Value, b: Value) -> Word:
+def _compare(fn: LlvmFunction, a: LlvmValue, b: LlvmValue) -> Word:
     """Negative, 0 or positive, as `a` comes before, with or after `b`."""
     layout = a.layout
     if monotone(layout):
         return fn.sub(fn.word(less(fn, b, a)), fn.word(less(fn, a, b)))
 
-    def make(helper: Function) -> None:
-        _fill_compare(helper, Value(layout, "%a"), Value(layout, "%b"))
+    def make(helper: LlvmFunction) -> None:
+        _fill_compare(helper, LlvmValue(layout, "%a"), LlvmValue(layout, "%b"))
 
     parameters = f"{parameter(layout, 'a')}, {parameter(layout, 'b')}"
     name = fn.module.helper(("compare", layout), parameters, "i64", make)
     return fn.call(name, f"{argument(a)}, {argument(b)}")
 
 
-def _settle(fn: Function, a: Value, b: Value) -> None:
+def _settle(fn: LlvmFunction, a: LlvmValue, b: LlvmValue) -> None:
     """Return how `a` and `b` compare, unless they are equal."""
     _settle_by(fn, _compare(fn, a, b))
 
 
-def _settle_part(fn: Function, a: Value, b: Value, part: Part) -> None:
+def _settle_part(fn: LlvmFunction, a: LlvmValue, b: LlvmValue, part: FieldPosition) -> None:
     _settle(fn, part_of(fn, a, part), part_of(fn, b, part))
 
 
-def _settle_by(fn: Function, order: Word) -> None:
+def _settle_by(fn: LlvmFunction, order: Word) -> None:
     fn.when(fn.compare("ne", order, 0), lambda: fn.give(order))
 
 
-def _fill_compare(fn: Function, a: Value, b: Value) -> None:
+def _fill_compare(fn: LlvmFunction, a: LlvmValue, b: LlvmValue) -> None:
     match a.layout:
-        case Struct(kind=RecordType(_, fields), parts=parts):
+        case StructLayout(kind=RecordType(_, fields), parts=parts):
             for name, _ in fields:
                 _settle(fn, part_of(fn, a, parts[name]), part_of(fn, b, parts[name]))
-        case Struct(parts=parts):
+        case StructLayout(parts=parts):
             _settle(fn, part_of(fn, a, parts[TAG]), part_of(fn, b, parts[TAG]))
             tag = part_of(fn, a, parts[TAG]).raw
             for number, name in _alternatives(a.layout):
                 here = fn.compare("eq", tag, number)
                 fn.when(here, partial(_settle_part, fn, a, b, parts[name]))
-        case Bits(words=words):
+        case BitLayout(words=words):
             for index in reversed(range(words)):
                 left = constant_word(fn, a, index)
                 right = constant_word(fn, b, index)
                 later = fn.word(fn.compare("ult", right, left))
                 _settle_by(fn, fn.sub(later, fn.word(fn.compare("ult", left, right))))
-        case Array():
+        case ArrayLayout():
             _compare_arrays(fn, a, b)
     fn.give(0)
 
 
-def constant_word(fn: Function, value: Value, index: Word) -> Word:
+def constant_word(fn: LlvmFunction, value: LlvmValue, index: Word) -> Word:
     """A word of a wide value."""
     return fn.load(fn.offset(value.address, index))
 
 
-def _alternatives(layout: Layout) -> list[tuple[int, str]]:
+def _alternatives(layout: ValueLayout) -> list[tuple[int, str]]:
     """Tags of a union or option with the parts they stand for."""
     match layout.kind:
         case UnionType(variants):
@@ -269,10 +279,10 @@ def _alternatives(layout: Layout) -> list[tuple[int, str]]:
     return [(1, VALUE)]
 
 
-def _compare_arrays(fn: Function, a: Value, b: Value) -> None:
+def _compare_arrays(fn: LlvmFunction, a: LlvmValue, b: LlvmValue) -> None:
     """Maps and sequences from the front, bags and sparse sets from the back."""
     array = a.layout
-    assert isinstance(array, Array)
+    assert isinstance(array, ArrayLayout)
     if array.header is None:
         last = array.count - 1
         backwards = isinstance(array.kind, BagType)
@@ -284,7 +294,9 @@ def _compare_arrays(fn: Function, a: Value, b: Value) -> None:
         fn.count(0, array.count, entry)
         return
     left, right = length_of(fn, a), length_of(fn, b)
-    lengths = _compare(fn, Value(array.header.layout, left), Value(array.header.layout, right))
+    lengths = _compare(
+        fn, LlvmValue(array.header.layout, left), LlvmValue(array.header.layout, right)
+    )
     if isinstance(array.kind, SeqType):
         _settle_by(fn, lengths)
         fn.count(0, left, lambda i, _: _settle(fn, item_of(fn, a, i), item_of(fn, b, i)))

@@ -18,10 +18,17 @@ from .....language.ir.types import (
     UnionType,
     cardinality,
 )
-from ..states.layout import Array, Bits, Nullable, Scalar, Struct, layout_of
+from ..states.layout import (
+    ArrayLayout,
+    BitLayout,
+    NullableLayout,
+    ScalarLayout,
+    StructLayout,
+    layout_of,
+)
 from . import collections, shapes
 from .access import (
-    Value,
+    LlvmValue,
     code,
     decoded,
     item_of,
@@ -34,8 +41,8 @@ from .access import (
     temporary,
     write,
 )
+from .llvm_builder import LlvmFunction, Pointer, Word, signed
 from .order import from_ordinal, ordinal
-from .text import Function, Pointer, Word, signed
 
 UNROLLED = 128
 """Elements of a dense set that are renamed one by one, without a loop, at most."""
@@ -59,7 +66,7 @@ def mentions(kind: Type, sort: NodeSort | None = None) -> bool:
 
 
 @dataclass(frozen=True)
-class Image:
+class RenamedOrdinal:
     """An element's ordinal after renaming: `base`, plus `factor` times each node's new number.
 
     Nodes are given as positions in the permutation.
@@ -70,50 +77,50 @@ class Image:
 
 
 @dataclass(frozen=True)
-class Renaming:
+class NodeRenamingEmitter:
     """Writes code that renames nodes. `starts`: where each sort begins in a permutation."""
 
     starts: dict[str, int]
 
-    def value(self, fn: Function, value: Value, permutation: Pointer) -> Value:
+    def value(self, fn: LlvmFunction, value: LlvmValue, permutation: Pointer) -> LlvmValue:
         """A value with its nodes renamed."""
         layout = value.layout
         if not mentions(layout.kind):
             return value
         match layout:
-            case Scalar(kind=NodeType(sort)):
-                return Value(layout, self._node(fn, sort, value.raw, permutation))
-            case Nullable():
+            case ScalarLayout(kind=NodeType(sort)):
+                return LlvmValue(layout, self._node(fn, sort, value.raw, permutation))
+            case NullableLayout():
                 return self._nullable(fn, value, permutation)
-            case Struct(kind=RecordType()):
+            case StructLayout(kind=RecordType()):
                 parts = [
                     self.value(fn, part_named(fn, value, name), permutation)
                     for name, _ in _fields(layout.kind)
                 ]
                 return shapes.record(fn, layout, parts)
-            case Struct():
+            case StructLayout():
                 return self._alternative(fn, value, permutation)
-            case Bits():
+            case BitLayout():
                 return self._bits(fn, value, permutation)
-            case Array(header=None):
+            case ArrayLayout(header=None):
                 return self._dense(fn, value, permutation)
-            case Array(kind=SeqType()):
+            case ArrayLayout(kind=SeqType()):
                 return self._sequence(fn, value, permutation)
         return self._sparse(fn, value, permutation)
 
-    def _node(self, fn: Function, sort: NodeSort, index: Word, permutation: Pointer) -> Word:
+    def _node(self, fn: LlvmFunction, sort: NodeSort, index: Word, permutation: Pointer) -> Word:
         return fn.load(fn.offset(permutation, fn.add(index, self.starts[sort.name])))
 
-    def _nullable(self, fn: Function, value: Value, permutation: Pointer) -> Value:
-        assert isinstance(value.layout, Nullable)
+    def _nullable(self, fn: LlvmFunction, value: LlvmValue, permutation: Pointer) -> LlvmValue:
+        assert isinstance(value.layout, NullableLayout)
         sort = value.layout.inner.kind
         assert isinstance(sort, NodeType)
         none = fn.compare("eq", value.raw, 0)
         index = fn.select(none, 0, fn.sub(value.raw, 1))
         renamed = fn.add(self._node(fn, sort.sort, index, permutation), 1)
-        return Value(value.layout, fn.select(none, 0, renamed))
+        return LlvmValue(value.layout, fn.select(none, 0, renamed))
 
-    def _alternative(self, fn: Function, value: Value, permutation: Pointer) -> Value:
+    def _alternative(self, fn: LlvmFunction, value: LlvmValue, permutation: Pointer) -> LlvmValue:
         """A union, or an option of something composite."""
         layout = value.layout
         result = temporary(fn, layout)
@@ -134,9 +141,9 @@ class Renaming:
             fn.when(fn.negated(shapes.is_none(fn, value)), some)
         return read(fn, result)
 
-    def _bits(self, fn: Function, value: Value, permutation: Pointer) -> Value:
+    def _bits(self, fn: LlvmFunction, value: LlvmValue, permutation: Pointer) -> LlvmValue:
         layout = value.layout
-        assert isinstance(layout, Bits)
+        assert isinstance(layout, BitLayout)
         assert isinstance(layout.kind, SetType)
         images = self.images(layout.kind.element)
         if images is None or not layout.small or layout.count > UNROLLED:
@@ -150,27 +157,27 @@ class Renaming:
                 result = fn.either(result, fn.left(bit, target))
         return decoded(fn, layout, result)
 
-    def _target(self, fn: Function, image: Image, permutation: Pointer) -> Word:
+    def _target(self, fn: LlvmFunction, image: RenamedOrdinal, permutation: Pointer) -> Word:
         target: Word = image.base
         for factor, node in image.nodes:
             number = fn.load(fn.offset(permutation, node))
             target = fn.add(target, fn.mul(number, factor))
         return target
 
-    def images(self, kind: Type) -> list[Image] | None:
+    def images(self, kind: Type) -> list[RenamedOrdinal] | None:
         """The image of each value of a small type, or None if it is not linear in the nodes."""
         found = [self._image(kind, position) for position in range(cardinality(kind))]
         return None if None in found else [image for image in found if image is not None]
 
-    def _image(self, kind: Type, position: int) -> Image | None:
+    def _image(self, kind: Type, position: int) -> RenamedOrdinal | None:
         if not mentions(kind):
-            return Image(position)
+            return RenamedOrdinal(position)
         match kind:
             case NodeType(sort):
-                return Image(0, ((1, self.starts[sort.name] + position),))
+                return RenamedOrdinal(0, ((1, self.starts[sort.name] + position),))
             case OptionType(inner):
                 if position == 0:
-                    return Image(0)
+                    return RenamedOrdinal(0)
                 return _shifted(self._image(inner, position - 1), 1)
             case UnionType(variants):
                 base = 0
@@ -182,7 +189,7 @@ class Renaming:
                 return self._record_image([field for _, field in fields], position)
         return None
 
-    def _record_image(self, fields: list[Type], position: int) -> Image | None:
+    def _record_image(self, fields: list[Type], position: int) -> RenamedOrdinal | None:
         base, factor = 0, 1
         nodes: list[tuple[int, int]] = []
         for field in reversed(fields):
@@ -193,12 +200,12 @@ class Renaming:
             base += image.base * factor
             nodes += [(inner * factor, node) for inner, node in image.nodes]
             factor *= cardinality(field)
-        return Image(base, tuple(nodes))
+        return RenamedOrdinal(base, tuple(nodes))
 
-    def _dense(self, fn: Function, value: Value, permutation: Pointer) -> Value:
+    def _dense(self, fn: LlvmFunction, value: LlvmValue, permutation: Pointer) -> LlvmValue:
         """A map, or a dense bag: items move with their keys."""
         layout = value.layout
-        assert isinstance(layout, Array)
+        assert isinstance(layout, ArrayLayout)
         key = layout.kind.key if isinstance(layout.kind, MapType) else _element(layout.kind)
         images = self.images(key) if layout.count <= UNROLLED else None
         if layout.small and images is not None:
@@ -219,7 +226,7 @@ class Renaming:
         fn.count(0, layout.count, move)
         return read(fn, place)
 
-    def _sequence(self, fn: Function, value: Value, permutation: Pointer) -> Value:
+    def _sequence(self, fn: LlvmFunction, value: LlvmValue, permutation: Pointer) -> LlvmValue:
         place = temporary(fn, value.layout)
 
         def move(index: Word, _after: str) -> None:
@@ -231,7 +238,7 @@ class Renaming:
         set_length(fn, place, length)
         return read(fn, place)
 
-    def _sparse(self, fn: Function, value: Value, permutation: Pointer) -> Value:
+    def _sparse(self, fn: LlvmFunction, value: LlvmValue, permutation: Pointer) -> LlvmValue:
         """A set or bag, element by element."""
         place = temporary(fn, value.layout)
 
@@ -240,14 +247,14 @@ class Renaming:
 
         if isinstance(value.layout.kind, BagType):
 
-            def copy(element: Value, copies: Word, _after: str) -> None:
+            def copy(element: LlvmValue, copies: Word, _after: str) -> None:
                 renamed = self.value(fn, element, permutation)
                 collections.add_copies(fn, place, renamed, copies, never)
 
             collections.iterate_counts(fn, value, copy)
         else:
 
-            def move(element: Value, _after: str) -> None:
+            def move(element: LlvmValue, _after: str) -> None:
                 renamed = self.value(fn, element, permutation)
                 collections.insert(fn, place, renamed, never)
 
@@ -265,5 +272,5 @@ def _element(kind: Type) -> Type:
     return kind.element
 
 
-def _shifted(image: Image | None, by: int) -> Image | None:
-    return None if image is None else Image(image.base + by, image.nodes)
+def _shifted(image: RenamedOrdinal | None, by: int) -> RenamedOrdinal | None:
+    return None if image is None else RenamedOrdinal(image.base + by, image.nodes)

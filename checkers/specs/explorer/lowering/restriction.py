@@ -6,11 +6,11 @@ from collections.abc import Callable
 
 from .....language.ir.nodes import Apply, Expr, Local, Op
 from .....language.ir.types import RecordType, UnionType, cardinality
-from ..states.layout import WORD, Bits
-from .access import Location, Value, decoded, read
-from .context import Context
-from .masks import Mask
-from .text import Bit, Function, Pointer, Word, mask_of
+from ..states.layout import WORD, BitLayout
+from .access import LlvmValue, MemoryLocation, decoded, read
+from .context import LoweringContext
+from .llvm_builder import Bit, LlvmFunction, Pointer, Word, mask_of
+from .masks import SetFilterMask
 
 _ONES = (1 << WORD) - 1
 
@@ -18,10 +18,12 @@ Number = Callable[[Expr], Word]
 """Writes the position of a key among the values of its type."""
 
 
-def restricted(cx: Context, source: Value, found: list[Mask], number: Number) -> Value:
+def restricted(
+    cx: LoweringContext, source: LlvmValue, found: list[SetFilterMask], number: Number
+) -> LlvmValue:
     """The elements of a dense set that all the masks admit."""
     layout = source.layout
-    assert isinstance(layout, Bits)
+    assert isinstance(layout, BitLayout)
     if not found:
         return source
     rows = [_row(cx.fn, mask, layout.size, number) for mask in found]
@@ -30,17 +32,17 @@ def restricted(cx: Context, source: Value, found: list[Mask], number: Number) ->
         word = source.raw
         for row in rows:
             word = fn.masked(word, fn.load(row))
-        return Value(layout, word)
+        return LlvmValue(layout, word)
     slot = fn.slot(layout.words)
     for index in range(layout.words):
         word = fn.load(fn.offset(source.address, index))
         for row in rows:
             word = fn.masked(word, fn.load(fn.offset(row, index)))
         fn.store(fn.offset(slot, index), word)
-    return Value(layout, slot)
+    return LlvmValue(layout, slot)
 
 
-def _row(fn: Function, mask: Mask, words: int, number: Number) -> Pointer:
+def _row(fn: LlvmFunction, mask: SetFilterMask, words: int, number: Number) -> Pointer:
     """The address of the row of a mask for the keys as they are."""
     table = [row >> (WORD * index) & _ONES for row in mask.rows for index in range(words)]
     position: Word = 0
@@ -49,7 +51,7 @@ def _row(fn: Function, mask: Mask, words: int, number: Number) -> Pointer:
     return fn.offset(fn.module.table(table), fn.mul(position, words))
 
 
-def nonempty(fn: Function, bits: Value) -> Bit:
+def nonempty(fn: LlvmFunction, bits: LlvmValue) -> Bit:
     """Emit the test that a dense set is not empty."""
     if bits.layout.small:
         return fn.compare("ne", bits.raw, 0)
@@ -59,10 +61,10 @@ def nonempty(fn: Function, bits: Value) -> Bit:
     return fn.compare("ne", word, 0)
 
 
-def variants(fn: Function, bits: Value, name: str, target: Bits) -> Value:
+def variants(fn: LlvmFunction, bits: LlvmValue, name: str, target: BitLayout) -> LlvmValue:
     """The records of that name in a dense set of a union, as a set of that record."""
     layout = bits.layout
-    assert isinstance(layout, Bits)
+    assert isinstance(layout, BitLayout)
     assert isinstance(layout.element.kind, UnionType)
     start = 0
     for kind in layout.element.kind.variants:
@@ -76,17 +78,17 @@ def variants(fn: Function, bits: Value, name: str, target: Bits) -> Value:
     slot = fn.slot(target.words)
     for index, word in enumerate(words):
         fn.store(fn.offset(slot, index), word)
-    return read(fn, Location(target, slot))
+    return read(fn, MemoryLocation(target, slot))
 
 
-def _word_from(fn: Function, bits: Value, start: int) -> Word:
+def _word_from(fn: LlvmFunction, bits: LlvmValue, start: int) -> Word:
     """The 64 bits of a dense set from one on; zeros after its end."""
     index, shift = divmod(start, WORD)
     low = fn.right(_word(fn, bits, index), shift)
     return fn.either(low, fn.left(_word(fn, bits, index + 1), WORD - shift)) if shift else low
 
 
-def _word(fn: Function, bits: Value, index: int) -> Word:
+def _word(fn: LlvmFunction, bits: LlvmValue, index: int) -> Word:
     if index >= bits.layout.size:
         return 0
     return bits.raw if bits.layout.small else fn.load(fn.offset(bits.address, index))

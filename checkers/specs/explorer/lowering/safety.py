@@ -31,7 +31,7 @@ from .....language.ir.types import (
     UnionType,
     is_subtype,
 )
-from ..states.layout import Array, Bits, LayoutError, layout_of
+from ..states.layout import ArrayLayout, BitLayout, LayoutError, layout_of
 
 Fact = tuple[Expr, str]
 """A union and the name of the record that it is; an option and '': it is not None."""
@@ -41,7 +41,7 @@ Facts = frozenset[Fact]
 NOTHING: Facts = frozenset()
 
 
-def safe(expr: Expr, facts: Facts = NOTHING) -> bool:
+def cannot_trap(expr: Expr, facts: Facts = NOTHING) -> bool:
     """True if the expression cannot trap, given the facts."""
     match expr:
         case Const() | Local() | Var():
@@ -50,22 +50,22 @@ def safe(expr: Expr, facts: Facts = NOTHING) -> bool:
             return _in_turn(args, facts, op is Op.AND)
         case Apply(op=Op.IF, args=(test, then, orelse)):
             return (
-                safe(test, facts)
-                and safe(then, facts | _established(test, True))
-                and safe(orelse, facts | _established(test, False))
+                cannot_trap(test, facts)
+                and cannot_trap(then, facts | _established(test, True))
+                and cannot_trap(orelse, facts | _established(test, False))
             )
         case Apply(args=args):
-            return all(safe(arg, facts) for arg in args) and _defined(expr, facts)
+            return all(cannot_trap(arg, facts) for arg in args) and _defined(expr, facts)
         case Comprehension(binders=binders):
             return _fold_safe(expr, binders, facts)
         case Do(_, body, result):
-            plain = all(isinstance(stmt, Bind) and safe(stmt.value, facts) for stmt in body)
-            return plain and safe(result, facts)
+            plain = all(isinstance(stmt, Bind) and cannot_trap(stmt.value, facts) for stmt in body)
+            return plain and cannot_trap(result, facts)
 
 
 def _in_turn(args: tuple[Expr, ...], facts: Facts, truth: bool) -> bool:
     for arg in args:
-        if not safe(arg, facts):
+        if not cannot_trap(arg, facts):
             return False
         facts |= _established(arg, truth)
     return True
@@ -121,20 +121,20 @@ def _has_room(kind: Type) -> bool:
 
 def _dense(kind: Type) -> bool:
     try:
-        return isinstance(layout_of(kind), Bits | Array)
+        return isinstance(layout_of(kind), BitLayout | ArrayLayout)
     except LayoutError:
         return False
 
 
 def _fold_safe(expr: Comprehension, binders: tuple[Binder, ...], facts: Facts) -> bool:
     for binder in binders:
-        if not safe(binder.source, facts):
+        if not cannot_trap(binder.source, facts):
             return False
         if binder.condition is not None:
-            if not safe(binder.condition, facts):
+            if not cannot_trap(binder.condition, facts):
                 return False
             facts |= _established(binder.condition, True)
     if expr.fold in (Fold.MIN, Fold.MAX) and expr.default is None:
         return False
-    given = expr.default is None or safe(expr.default, facts)
-    return given and safe(expr.body, facts) and _has_room(expr.type)
+    given = expr.default is None or cannot_trap(expr.default, facts)
+    return given and cannot_trap(expr.body, facts) and _has_room(expr.type)

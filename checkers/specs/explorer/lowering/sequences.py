@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from ..states.layout import Array, Layout
+from ..states.layout import ArrayLayout, ValueLayout
 from .access import (
-    Location,
-    Value,
+    LlvmValue,
+    MemoryLocation,
     code,
     decoded,
     item_of,
@@ -18,10 +18,10 @@ from .access import (
     write,
 )
 from .collections import Refuse, close_gap
-from .text import Function, Word, mask_of
+from .llvm_builder import LlvmFunction, Word, mask_of
 
 
-def position(fn: Function, length: Word, index: Word, missing: Refuse) -> Word:
+def position(fn: LlvmFunction, length: Word, index: Word, missing: Refuse) -> Word:
     """The position that an index means (from the end where it is negative), in range."""
     from_end = fn.compare("slt", index, 0)
     at = fn.select(from_end, fn.add(index, length), index)
@@ -30,12 +30,12 @@ def position(fn: Function, length: Word, index: Word, missing: Refuse) -> Word:
     return at
 
 
-def element_at(fn: Function, sequence: Value, index: Word, missing: Refuse) -> Value:
+def element_at(fn: LlvmFunction, sequence: LlvmValue, index: Word, missing: Refuse) -> LlvmValue:
     """The element at an index."""
     return item_of(fn, sequence, position(fn, length_of(fn, sequence), index, missing))
 
 
-def append(fn: Function, place: Location, element: Value, full: Refuse) -> None:
+def append(fn: LlvmFunction, place: MemoryLocation, element: LlvmValue, full: Refuse) -> None:
     """Put an element at the end."""
     array = _array(place.layout)
     length = length_of(fn, read(fn, place))
@@ -44,7 +44,7 @@ def append(fn: Function, place: Location, element: Value, full: Refuse) -> None:
     set_length(fn, place, fn.add(length, 1))
 
 
-def pop_first(fn: Function, place: Location, missing: Refuse) -> None:
+def pop_first(fn: LlvmFunction, place: MemoryLocation, missing: Refuse) -> None:
     """Drop the first element."""
     value = read(fn, place)
     length = length_of(fn, value)
@@ -55,7 +55,7 @@ def pop_first(fn: Function, place: Location, missing: Refuse) -> None:
         close_gap(fn, place, 0, length)
 
 
-def pop_last(fn: Function, place: Location, missing: Refuse) -> None:
+def pop_last(fn: LlvmFunction, place: MemoryLocation, missing: Refuse) -> None:
     """Drop the last element."""
     length = length_of(fn, read(fn, place))
     fn.when(fn.compare("eq", length, 0), missing)
@@ -68,14 +68,14 @@ def pop_last(fn: Function, place: Location, missing: Refuse) -> None:
     set_length(fn, place, last)
 
 
-def taken(fn: Function, sequence: Value, count: Word) -> Value:
+def taken(fn: LlvmFunction, sequence: LlvmValue, count: Word) -> LlvmValue:
     """`s[:count]`."""
     length = length_of(fn, sequence)
     kept = _clamped(fn, count, length)
     return _copied_range(fn, sequence, 0, kept)
 
 
-def dropped(fn: Function, sequence: Value, count: Word) -> Value:
+def dropped(fn: LlvmFunction, sequence: LlvmValue, count: Word) -> LlvmValue:
     """`s[count:]`."""
     length = length_of(fn, sequence)
     gone = _clamped(fn, count, length)
@@ -84,7 +84,7 @@ def dropped(fn: Function, sequence: Value, count: Word) -> Value:
     return _copied_range(fn, sequence, gone, length)
 
 
-def _dropped(fn: Function, sequence: Value, length: Word, gone: Word) -> Word:
+def _dropped(fn: LlvmFunction, sequence: LlvmValue, length: Word, gone: Word) -> Word:
     """The code of a small sequence without its first elements: the items move up."""
     array = _array(sequence.layout)
     assert array.header is not None
@@ -94,7 +94,7 @@ def _dropped(fn: Function, sequence: Value, length: Word, gone: Word) -> Word:
     return fn.either(fn.masked(items, mask_of(width)), header)
 
 
-def _copied_range(fn: Function, sequence: Value, start: Word, stop: Word) -> Value:
+def _copied_range(fn: LlvmFunction, sequence: LlvmValue, start: Word, stop: Word) -> LlvmValue:
     result = temporary(fn, sequence.layout)
 
     def move(index: Word, _after: str) -> None:
@@ -107,7 +107,7 @@ def _copied_range(fn: Function, sequence: Value, start: Word, stop: Word) -> Val
     return read(fn, result)
 
 
-def concatenated(fn: Function, a: Value, b: Value, layout: Layout) -> Value:
+def concatenated(fn: LlvmFunction, a: LlvmValue, b: LlvmValue, layout: ValueLayout) -> LlvmValue:
     """The elements of `a`, then those of `b`, in a layout with room for both."""
     result = temporary(fn, layout)
     first, second = length_of(fn, a), length_of(fn, b)
@@ -124,7 +124,7 @@ def concatenated(fn: Function, a: Value, b: Value, layout: Layout) -> Value:
     return read(fn, result)
 
 
-def _clamped(fn: Function, count: Word, length: Word) -> Word:
+def _clamped(fn: LlvmFunction, count: Word, length: Word) -> Word:
     """A slice bound as a position between 0 and the length, as Python has it."""
     negative = fn.compare("slt", count, 0)
     at = fn.select(negative, fn.add(count, length), count)
@@ -132,6 +132,6 @@ def _clamped(fn: Function, count: Word, length: Word) -> Word:
     return fn.select(fn.compare("slt", length, at), length, at)
 
 
-def _array(layout: Layout) -> Array:
-    assert isinstance(layout, Array)
+def _array(layout: ValueLayout) -> ArrayLayout:
+    assert isinstance(layout, ArrayLayout)
     return layout

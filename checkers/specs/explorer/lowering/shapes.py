@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from .....language.ir.types import RecordType, UnionType
-from ..states.layout import TAG, VALUE, WORD, Array, Layout, Nullable
+from ..states.layout import TAG, VALUE, WORD, ArrayLayout, NullableLayout, ValueLayout
 from .access import (
-    Location,
-    Value,
+    LlvmValue,
+    MemoryLocation,
     code,
     code_in,
     copied,
@@ -24,16 +24,16 @@ from .access import (
     temporary,
     write,
 )
+from .llvm_builder import Bit, LlvmFunction, Word, mask_of
 from .order import ordinal
-from .text import Bit, Function, Word, mask_of
 
 
-def record(fn: Function, layout: Layout, values: Sequence[Value]) -> Value:
+def record(fn: LlvmFunction, layout: ValueLayout, values: Sequence[LlvmValue]) -> LlvmValue:
     """A record of its fields, in order."""
     struct = structure(layout)
     assert isinstance(struct.kind, RecordType)
     known = {
-        name: Value(struct.parts[name].layout, value.raw, value.known)
+        name: LlvmValue(struct.parts[name].layout, value.raw, value.known)
         for (name, _), value in zip(struct.kind.fields, values, strict=True)
     }
     if struct.small:
@@ -41,14 +41,14 @@ def record(fn: Function, layout: Layout, values: Sequence[Value]) -> Value:
         for name, value in known.items():
             part = struct.parts[name]
             bits = fn.either(bits, fn.left(code_in(fn, value, part.layout), part.shift))
-        return Value(struct, bits, known)
+        return LlvmValue(struct, bits, known)
     place = temporary(fn, struct)
     for name, value in known.items():
         write(fn, part_place(fn, place, struct.parts[name]), value)
     return read(fn, place)
 
 
-def tagged(fn: Function, layout: Layout, value: Value) -> Value:
+def tagged(fn: LlvmFunction, layout: ValueLayout, value: LlvmValue) -> LlvmValue:
     """A union of one of its records."""
     struct = structure(layout)
     assert isinstance(struct.kind, UnionType)
@@ -58,14 +58,14 @@ def tagged(fn: Function, layout: Layout, value: Value) -> Value:
     assert number is not None
     if struct.small:
         bits = fn.either(code(fn, value), fn.left(number, struct.parts[TAG].shift))
-        return Value(struct, bits, {name: value})
+        return LlvmValue(struct, bits, {name: value})
     place = temporary(fn, struct)
     write(fn, part_place(fn, place, struct.parts[name]), value)
     put(fn, part_place(fn, place, struct.parts[TAG]), number)
-    return Value(struct, place.pointer, {name: value})
+    return LlvmValue(struct, place.pointer, {name: value})
 
 
-def has_variant(fn: Function, union: Value, name: str) -> Bit:
+def has_variant(fn: LlvmFunction, union: LlvmValue, name: str) -> Bit:
     """Emit the test that a union holds the named record."""
     if union.known:
         return name in union.known
@@ -75,7 +75,7 @@ def has_variant(fn: Function, union: Value, name: str) -> Bit:
     return fn.compare("eq", part_named(fn, union, TAG).raw, number)
 
 
-def variant(fn: Function, union: Value, name: str) -> Value:
+def variant(fn: LlvmFunction, union: LlvmValue, name: str) -> LlvmValue:
     """The record that a union is."""
     if name in union.known:
         return union.known[name]
@@ -90,46 +90,46 @@ def variant(fn: Function, union: Value, name: str) -> Value:
     return read(fn, place)
 
 
-def absent(fn: Function, layout: Layout) -> Value:
+def absent(fn: LlvmFunction, layout: ValueLayout) -> LlvmValue:
     """None."""
     return decoded(fn, layout, 0) if layout.small else read(fn, temporary(fn, layout))
 
 
-def present(fn: Function, layout: Layout, value: Value) -> Value:
+def present(fn: LlvmFunction, layout: ValueLayout, value: LlvmValue) -> LlvmValue:
     """An option that is a value."""
-    if isinstance(layout, Nullable):
-        return Value(layout, fn.add(code(fn, value), 1), {VALUE: value})
+    if isinstance(layout, NullableLayout):
+        return LlvmValue(layout, fn.add(code(fn, value), 1), {VALUE: value})
     struct = structure(layout)
     if struct.small:
         bits = fn.either(code(fn, value), fn.left(1, struct.parts[TAG].shift))
-        return Value(struct, bits, {VALUE: value})
+        return LlvmValue(struct, bits, {VALUE: value})
     place = temporary(fn, struct)
     write(fn, part_place(fn, place, struct.parts[VALUE]), value)
     put(fn, part_place(fn, place, struct.parts[TAG]), 1)
-    return Value(struct, place.pointer, {VALUE: value})
+    return LlvmValue(struct, place.pointer, {VALUE: value})
 
 
-def is_none(fn: Function, option: Value) -> Bit:
+def is_none(fn: LlvmFunction, option: LlvmValue) -> Bit:
     """Emit the test that an option is None."""
     if option.known:
         return False
-    if isinstance(option.layout, Nullable):
+    if isinstance(option.layout, NullableLayout):
         return fn.compare("eq", option.raw, 0)
     return fn.compare("eq", part_named(fn, option, TAG).raw, 0)
 
 
-def unwrapped(fn: Function, option: Value) -> Value:
+def unwrapped(fn: LlvmFunction, option: LlvmValue) -> LlvmValue:
     """The value of an option that is not None."""
     if VALUE in option.known:
         return option.known[VALUE]
-    if isinstance(option.layout, Nullable):
+    if isinstance(option.layout, NullableLayout):
         return decoded(fn, option.layout.inner, fn.sub(option.raw, 1))
     return part_named(fn, option, VALUE)
 
 
-def each(fn: Function, layout: Layout, value: Value) -> Value:
+def each(fn: LlvmFunction, layout: ValueLayout, value: LlvmValue) -> LlvmValue:
     """A map with one value at every key."""
-    assert isinstance(layout, Array)
+    assert isinstance(layout, ArrayLayout)
     if layout.small:
         ones = sum(1 << _constant(item_shift(fn, layout, index)) for index in range(layout.count))
         return decoded(
@@ -145,19 +145,19 @@ def _constant(word: Word) -> int:
     return word
 
 
-def get(fn: Function, mapping: Value, key: Value) -> Value:
+def get(fn: LlvmFunction, mapping: LlvmValue, key: LlvmValue) -> LlvmValue:
     """The value at a key."""
     return item_of(fn, mapping, ordinal(fn, key))
 
 
-def with_item(fn: Function, mapping: Value, key: Value, value: Value) -> Value:
+def with_item(fn: LlvmFunction, mapping: LlvmValue, key: LlvmValue, value: LlvmValue) -> LlvmValue:
     """A map changed at one key."""
     place = copied(fn, mapping)
     write(fn, item_place(fn, place, ordinal(fn, key)), value)
     return read(fn, place)
 
 
-def variant_place(fn: Function, union: Value, name: str) -> Value:
+def variant_place(fn: LlvmFunction, union: LlvmValue, name: str) -> LlvmValue:
     """The record in a wide union as it lies there: good for reading fields, not as a value."""
     part = structure(union.layout).parts[name]
-    return read(fn, part_place(fn, Location(union.layout, union.address), part))
+    return read(fn, part_place(fn, MemoryLocation(union.layout, union.address), part))

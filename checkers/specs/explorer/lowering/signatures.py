@@ -22,10 +22,19 @@ from .....language.ir.types import (
     Type,
     UnionType,
 )
-from ..states.layout import Array, Bits, Layout, Nullable, Scalar, StateLayout, Struct, layout_of
+from ..states.layout import (
+    ArrayLayout,
+    BitLayout,
+    NullableLayout,
+    ScalarLayout,
+    StateLayout,
+    StructLayout,
+    ValueLayout,
+    layout_of,
+)
 from . import collections, shapes
 from .access import (
-    Value,
+    LlvmValue,
     argument,
     code,
     item_of,
@@ -35,18 +44,18 @@ from .access import (
     read,
 )
 from .context import state_places
+from .llvm_builder import LlvmFunction, Word, signed
 from .order import from_ordinal
-from .renaming import Renaming, mentions
-from .text import Function, Word, signed
+from .renaming import NodeRenamingEmitter, mentions
 
 _ODD = signed(0x9E3779B97F4A7C15)
 _MIX = signed(0xBF58476D1CE4E5B9)
 
-Extract = Callable[[Function, Value, Word], Word]
+Extract = Callable[[LlvmFunction, LlvmValue, Word], Word]
 """Writes code that reads, from the value of a variable, bits about the node of an index."""
 
 
-def mixed(fn: Function, word: Word) -> Word:
+def mixed(fn: LlvmFunction, word: Word) -> Word:
     """A word with its bits stirred: a bijection."""
     word = fn.mul(fn.op("xor", word, fn.right(word, 30)), _MIX)
     word = fn.mul(fn.op("xor", word, fn.right(word, 27)), _ODD)
@@ -54,7 +63,7 @@ def mixed(fn: Function, word: Word) -> Word:
 
 
 @dataclass(frozen=True)
-class Fact:
+class NodeSignatureBits:
     """Bits about one node in one variable."""
 
     variable: str
@@ -62,41 +71,43 @@ class Fact:
     extract: Extract
 
 
-def unary_facts(layout: StateLayout, sort: NodeSort, renaming: Renaming) -> list[Fact] | None:
+def unary_facts(
+    layout: StateLayout, sort: NodeSort, renaming: NodeRenamingEmitter
+) -> list[NodeSignatureBits] | None:
     """Everything a state says about a node of the sort; None where it is not that simple.
 
     The state is then, up to the names of nodes, what is said of each node.
     """
-    facts: list[Fact] = []
+    facts: list[NodeSignatureBits] = []
     for name, part in layout.parts.items():
         if not mentions(part.layout.kind, sort):
             continue
         found = _facts_in(part.layout, sort, renaming)
         if found is None:
             return None
-        facts += [Fact(name, width, extract) for width, extract in found]
+        facts += [NodeSignatureBits(name, width, extract) for width, extract in found]
     return facts if sum(fact.width for fact in facts) <= 64 else None
 
 
 def _facts_in(
-    layout: Layout, sort: NodeSort, renaming: Renaming
+    layout: ValueLayout, sort: NodeSort, renaming: NodeRenamingEmitter
 ) -> list[tuple[int, Extract]] | None:
     match layout:
-        case Scalar(kind=NodeType()):
+        case ScalarLayout(kind=NodeType()):
             return [(1, lambda fn, value, node: fn.word(fn.compare("eq", value.raw, node)))]
-        case Nullable(kind=OptionType(NodeType())):
+        case NullableLayout(kind=OptionType(NodeType())):
             return [(1, lambda fn, v, node: fn.word(fn.compare("eq", v.raw, fn.add(node, 1))))]
-        case Array(header=None, kind=MapType(NodeType(own), value)) if own == sort:
+        case ArrayLayout(header=None, kind=MapType(NodeType(own), value)) if own == sort:
             if mentions(value) or not layout.item.small:
                 return None
             return [(layout.item.width, lambda fn, v, node: code(fn, item_of(fn, v, node)))]
-        case Bits(kind=SetType(element)):
+        case BitLayout(kind=SetType(element)):
             return _element_facts(layout, element, sort, renaming)
     return None
 
 
 def _element_facts(
-    layout: Bits, element: Type, sort: NodeSort, renaming: Renaming
+    layout: BitLayout, element: Type, sort: NodeSort, renaming: NodeRenamingEmitter
 ) -> list[tuple[int, Extract]] | None:
     """A bit for each group of elements that differ in one node only."""
     images = renaming.images(element)
@@ -108,7 +119,7 @@ def _element_facts(
     groups = sorted({(base, factor) for base, factor, node in single if node in own})
 
     def bit(base: int, factor: int) -> Extract:
-        def extract(fn: Function, value: Value, node: Word) -> Word:
+        def extract(fn: LlvmFunction, value: LlvmValue, node: Word) -> Word:
             position = fn.add(fn.mul(node, factor), base)
             if layout.small:
                 return fn.masked(fn.right(value.raw, position), 1)
@@ -120,7 +131,9 @@ def _element_facts(
     return [(1, bit(base, factor)) for base, factor in groups]
 
 
-def write_exact(fn: Function, layout: StateLayout, facts: list[Fact], node: Word) -> Word:
+def write_exact(
+    fn: LlvmFunction, layout: StateLayout, facts: list[NodeSignatureBits], node: Word
+) -> Word:
     """The facts about a node in the state at `%state`, side by side."""
     places = state_places(layout, "%state", fn)
     result: Word = 0
@@ -131,7 +144,7 @@ def write_exact(fn: Function, layout: StateLayout, facts: list[Fact], node: Word
 
 
 @dataclass(frozen=True)
-class Hashing:
+class SymmetricHashEmitter:
     """Writes code that hashes values in which nodes have colours.
 
     `starts`: where each sort begins in the table of colours at `%colours`.
@@ -139,7 +152,7 @@ class Hashing:
 
     starts: dict[str, int]
 
-    def state(self, fn: Function, layout: StateLayout) -> Word:
+    def state(self, fn: LlvmFunction, layout: StateLayout) -> Word:
         """The hash of what names nodes in the state at `%state`."""
         places = state_places(layout, "%state", fn)
         total: Word = 0
@@ -149,23 +162,23 @@ class Hashing:
                 total = mixed(fn, fn.add(fn.mul(total, _ODD), hashed))
         return total
 
-    def _hash(self, fn: Function, value: Value) -> Word:
+    def _hash(self, fn: LlvmFunction, value: LlvmValue) -> Word:
         layout = value.layout
         match layout:
             case _ if not mentions(layout.kind):
                 return self._plain(fn, value)
-            case Scalar(kind=NodeType(sort)):
+            case ScalarLayout(kind=NodeType(sort)):
                 index = fn.add(value.raw, self.starts[sort.name])
                 return fn.load(fn.offset("%colours", index))
 
-        def make(helper: Function) -> None:
-            helper.give(self._composite(helper, Value(layout, "%value")))
+        def make(helper: LlvmFunction) -> None:
+            helper.give(self._composite(helper, LlvmValue(layout, "%value")))
 
         parameters = f"{parameter(layout, 'value')}, ptr %colours"
         name = fn.module.helper(("hash", layout), parameters, "i64", make)
         return fn.call(name, f"{argument(value)}, ptr %colours")
 
-    def _plain(self, fn: Function, value: Value) -> Word:
+    def _plain(self, fn: LlvmFunction, value: LlvmValue) -> Word:
         if value.layout.small:
             return mixed(fn, fn.add(value.raw, 1))
         total: Word = 0
@@ -174,30 +187,30 @@ class Hashing:
             total = mixed(fn, fn.add(fn.mul(total, _ODD), word))
         return total
 
-    def _composite(self, fn: Function, value: Value) -> Word:
+    def _composite(self, fn: LlvmFunction, value: LlvmValue) -> Word:
         layout = value.layout
         match layout:
-            case Struct(kind=RecordType(_, fields)):
+            case StructLayout(kind=RecordType(_, fields)):
                 total: Word = len(fields)
                 for name, _ in fields:
                     hashed = self._hash(fn, part_named(fn, value, name))
                     total = mixed(fn, fn.add(fn.mul(total, _ODD), hashed))
                 return total
-            case Struct() | Nullable():
+            case StructLayout() | NullableLayout():
                 return self._alternative(fn, value)
-            case Array(kind=MapType(key), header=None):
+            case ArrayLayout(kind=MapType(key), header=None):
                 return self._map(fn, value, layout_of(key), layout.count)
-            case Array(kind=BagType()):
+            case ArrayLayout(kind=BagType()):
                 return self._bag(fn, value)
-            case Array(kind=SetType()) | Bits():
+            case ArrayLayout(kind=SetType()) | BitLayout():
                 return self._set(fn, value)
         return self._sequence(fn, value)
 
-    def _alternative(self, fn: Function, value: Value) -> Word:
+    def _alternative(self, fn: LlvmFunction, value: LlvmValue) -> Word:
         result = fn.slot()
         fn.store(result, 1)
 
-        def hashed(number: int, inner: Value) -> None:
+        def hashed(number: int, inner: LlvmValue) -> None:
             fn.store(result, mixed(fn, fn.add(self._hash(fn, inner), number)))
 
         def variant(number: int, name: str) -> None:
@@ -213,14 +226,14 @@ class Hashing:
             fn.when(there, lambda: hashed(7, shapes.unwrapped(fn, value)))
         return fn.load(result)
 
-    def _summed(self, fn: Function, walk: Callable[[Callable[[Word], None]], None]) -> Word:
+    def _summed(self, fn: LlvmFunction, walk: Callable[[Callable[[Word], None]], None]) -> Word:
         """The sum of what the walk hands over: the order does not count."""
         total = fn.slot()
         fn.store(total, 0)
         walk(lambda word: fn.store(total, fn.add(fn.load(total), mixed(fn, word))))
         return fn.load(total)
 
-    def _map(self, fn: Function, value: Value, key: Layout, count: int) -> Word:
+    def _map(self, fn: LlvmFunction, value: LlvmValue, key: ValueLayout, count: int) -> Word:
         def walk(add: Callable[[Word], None]) -> None:
             def entry(index: Word, _after: str) -> None:
                 name = self._hash(fn, from_ordinal(fn, key, index))
@@ -230,22 +243,22 @@ class Hashing:
 
         return self._summed(fn, walk)
 
-    def _bag(self, fn: Function, value: Value) -> Word:
+    def _bag(self, fn: LlvmFunction, value: LlvmValue) -> Word:
         def walk(add: Callable[[Word], None]) -> None:
-            def entry(element: Value, copies: Word, _after: str) -> None:
+            def entry(element: LlvmValue, copies: Word, _after: str) -> None:
                 add(fn.add(fn.mul(self._hash(fn, element), _ODD), copies))
 
             collections.iterate_counts(fn, value, entry)
 
         return self._summed(fn, walk)
 
-    def _set(self, fn: Function, value: Value) -> Word:
+    def _set(self, fn: LlvmFunction, value: LlvmValue) -> Word:
         def walk(add: Callable[[Word], None]) -> None:
             collections.iterate(fn, value, lambda element, _: add(self._hash(fn, element)))
 
         return self._summed(fn, walk)
 
-    def _sequence(self, fn: Function, value: Value) -> Word:
+    def _sequence(self, fn: LlvmFunction, value: LlvmValue) -> Word:
         total = fn.slot()
         fn.store(total, 0)
 

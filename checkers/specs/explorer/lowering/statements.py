@@ -29,10 +29,10 @@ from .....language.ir.nodes import (
 )
 from .....language.ir.types import BagType, MapType, SetType
 from .....language.ir.walk import has_choice
-from ..states.layout import Bits, LayoutError, StateLayout, layout_of
+from ..states.layout import BitLayout, LayoutError, StateLayout, layout_of
 from . import collections, sequences
-from .access import Location, Value, clear, item_place, length_of, put, read, write
-from .context import Context, most_elements
+from .access import LlvmValue, MemoryLocation, clear, item_place, length_of, put, read, write
+from .context import LoweringContext, most_elements
 from .expressions import (
     adapted,
     bind,
@@ -46,8 +46,8 @@ from .expressions import (
     snapshot,
     word_of,
 )
+from .llvm_builder import LlvmFunction, Pointer, Word
 from .order import ordinal
-from .text import Function, Pointer, Word
 
 Then = Callable[[str], None]
 """Writes what follows, and ends with a jump to the given block."""
@@ -62,7 +62,7 @@ _COMPARED = 8  # words of wide variables that are worth comparing after each ste
 
 
 @dataclass
-class Working:
+class WorkingState:
     """The state as an action changes it: slots for the words and wide variables that it changes."""
 
     layout: StateLayout
@@ -70,7 +70,7 @@ class Working:
     wide: dict[str, Pointer]
 
     @classmethod
-    def of(cls, fn: Function, layout: StateLayout, changed: Collection[str]) -> Working:
+    def of(cls, fn: LlvmFunction, layout: StateLayout, changed: Collection[str]) -> WorkingState:
         """Slots for these variables, not initialised."""
         words: dict[int, Pointer] = {}
         wide: dict[str, Pointer] = {}
@@ -82,17 +82,17 @@ class Working:
                 words[part.word] = fn.slot()
         return cls(layout, words, wide)
 
-    def places(self, given: dict[str, Location]) -> dict[str, Location]:
+    def places(self, given: dict[str, MemoryLocation]) -> dict[str, MemoryLocation]:
         """The places of all variables: of unchanged ones the given."""
         found = dict(given)
         for name, part in self.layout.parts.items():
             if name in self.wide:
-                found[name] = Location(part.layout, self.wide[name])
+                found[name] = MemoryLocation(part.layout, self.wide[name])
             elif part.layout.small and part.word in self.words:
-                found[name] = Location(part.layout, self.words[part.word], part.shift)
+                found[name] = MemoryLocation(part.layout, self.words[part.word], part.shift)
         return found
 
-    def take(self, fn: Function, state: Pointer) -> None:
+    def take(self, fn: LlvmFunction, state: Pointer) -> None:
         """Begin with a state."""
         for word, slot in self.words.items():
             fn.store(slot, fn.load(fn.offset(state, word)))
@@ -100,7 +100,7 @@ class Working:
             part = self.layout.parts[name]
             fn.copy(slot, fn.offset(state, part.word), part.layout.words)
 
-    def give(self, fn: Function, state: Pointer | None, target: Pointer) -> None:
+    def give(self, fn: LlvmFunction, state: Pointer | None, target: Pointer) -> None:
         """Write the state as it is now; the words not changed come from `state`."""
         changed: set[int] = set(self.words)
         for name, slot in self.wide.items():
@@ -115,7 +115,7 @@ class Working:
             else:
                 fn.copy(fn.offset(target, start), fn.offset(state, start), stop - start)
 
-    def moved(self, fn: Function, state: Pointer) -> Word:
+    def moved(self, fn: LlvmFunction, state: Pointer) -> Word:
         """1 where the working state differs from `state`, else 0; 1 if that takes long to see."""
         if sum(words for _, words in self.slots()) > _COMPARED + len(self.words):
             return 1
@@ -146,7 +146,7 @@ def _runs(words: list[int]) -> list[tuple[int, int]]:
     return runs
 
 
-def write_guard(cx: Context, stmt: Require, following: str) -> None:
+def write_guard(cx: LoweringContext, stmt: Require, following: str) -> None:
     """Go on where the condition holds, else to `following`; what a bound leaves out is counted."""
     fn = cx.fn
     enabled = fn.block()
@@ -164,11 +164,11 @@ def write_guard(cx: Context, stmt: Require, following: str) -> None:
 
 
 @dataclass
-class Statements:
+class StatementEmitter:
     """Writes statements that may change the state, guard and choose."""
 
-    cx: Context
-    working: Working
+    cx: LoweringContext
+    working: WorkingState
 
     def run(self, body: tuple[Stmt, ...], following: str, then: Then) -> None:
         """The statements, then `then`; see the module."""
@@ -222,7 +222,7 @@ class Statements:
         restore = self._saved()
         target = local_slot(cx, binder.name, binder.type, lambda: most_elements(source))
 
-        def chosen(value: Value) -> None:
+        def chosen(value: LlvmValue) -> None:
             restore()
             write(fn, target, adapted(cx, value, target.layout))
             run, after = fn.block(), fn.block()
@@ -245,7 +245,7 @@ class Statements:
         fn = self.cx.fn
         slots = self.working.slots()
         for place in self.cx.locals.values():
-            if isinstance(place, Location):
+            if isinstance(place, MemoryLocation):
                 slots.append((place.pointer, place.layout.size))
         copies = [(slot, fn.slot(words), words) for slot, words in slots]
         for slot, copy, words in copies:
@@ -306,10 +306,10 @@ class Statements:
         count = fn.slot()
         fn.store(count, 0)
 
-        def collect(value: Value) -> None:
+        def collect(value: LlvmValue) -> None:
             at = fn.load(count)
             target = fn.offset(table, fn.mul(at, layout.size))
-            write(fn, Location(layout, target, alone=layout.small), value)
+            write(fn, MemoryLocation(layout, target, alone=layout.small), value)
             fn.store(count, fn.add(at, 1))
 
         each_element(cx, binder.source, collect)
@@ -326,7 +326,7 @@ class Statements:
                 fn.at(there)
                 source = fn.offset(table, index * layout.size)
                 fn.copy(items[index], source, layout.size)
-                value = read(fn, Location(layout, items[index], alone=layout.small))
+                value = read(fn, MemoryLocation(layout, items[index], alone=layout.small))
                 cx.locals[binder.name] = value
                 cx.step_ends_at(after)
                 if binder.condition is None:
@@ -348,7 +348,7 @@ class Statements:
 
     # Changes
 
-    def _place(self, stmt: Assign | Mutate) -> Location:
+    def _place(self, stmt: Assign | Mutate) -> MemoryLocation:
         cx, fn = self.cx, self.cx.fn
         place = cx.variables[stmt.place.var]
         for step in stmt.place.steps:
@@ -383,10 +383,10 @@ class Statements:
             case _:
                 self._change_sequence(stmt, place, args)
 
-    def _element(self, place: Location, value: Value) -> Value:
+    def _element(self, place: MemoryLocation, value: LlvmValue) -> LlvmValue:
         return adapted(self.cx, value, collections.element_layout(place.layout))
 
-    def _change_set(self, stmt: Mutate, place: Location, value: Value) -> None:
+    def _change_set(self, stmt: Mutate, place: MemoryLocation, value: LlvmValue) -> None:
         cx, fn = self.cx, self.cx.fn
         full = cx.refuse(TrapKind.BOUND, stmt)
         match stmt.change:
@@ -399,9 +399,13 @@ class Statements:
                 if stmt.change is Change.REMOVE:
                     fn.when(fn.negated(there), cx.refuse(TrapKind.MISSING, stmt))
 
-    def _unite(self, place: Location, value: Value, full: collections.Refuse) -> None:
+    def _unite(self, place: MemoryLocation, value: LlvmValue, full: collections.Refuse) -> None:
         fn = self.cx.fn
-        if isinstance(place.layout, Bits) and isinstance(value.layout, Bits) and place.layout.small:
+        if (
+            isinstance(place.layout, BitLayout)
+            and isinstance(value.layout, BitLayout)
+            and place.layout.small
+        ):
             put(fn, place, fn.either(read(fn, place).raw, value.raw))
             capacity = (
                 place.layout.kind.capacity if isinstance(place.layout.kind, SetType) else None
@@ -413,7 +417,7 @@ class Statements:
         own = snapshot(self.cx, value)
         collections.iterate(fn, own, lambda e, _: collections.insert(fn, place, e, full))
 
-    def _change_bag(self, stmt: Mutate, place: Location, value: Value) -> None:
+    def _change_bag(self, stmt: Mutate, place: MemoryLocation, value: LlvmValue) -> None:
         cx, fn = self.cx, self.cx.fn
         element = self._element(place, value)
         if stmt.change is Change.ADD:
@@ -424,7 +428,7 @@ class Statements:
         if stmt.change is Change.REMOVE:
             fn.when(fn.negated(there), cx.refuse(TrapKind.MISSING, stmt))
 
-    def _change_sequence(self, stmt: Mutate, place: Location, args: list[Value]) -> None:
+    def _change_sequence(self, stmt: Mutate, place: MemoryLocation, args: list[LlvmValue]) -> None:
         cx, fn = self.cx, self.cx.fn
         missing = cx.refuse(TrapKind.MISSING, stmt)
         match stmt.change:

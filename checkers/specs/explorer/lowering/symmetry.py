@@ -16,21 +16,21 @@ from .....language.ir.types import NodeSort
 from ..states.layout import StateLayout
 from .access import read, write
 from .context import state_places
-from .renaming import Renaming, mentions
-from .signatures import Fact, Hashing, mixed, unary_facts, write_exact
-from .statements import Working
-from .text import Bit, Function, Module, Pointer, Word
+from .llvm_builder import Bit, LlvmFunction, LlvmModule, Pointer, Word
+from .renaming import NodeRenamingEmitter, mentions
+from .signatures import NodeSignatureBits, SymmetricHashEmitter, mixed, unary_facts, write_exact
+from .statements import WorkingState
 
 _SELF = 0x51ED270B
 _OTHER = 0x3C6EF372
 
 
 @dataclass
-class SymmetryFunctions:
+class SymmetryEmitter:
     """Writes the functions of symmetry into a module; `sorts`: the interchangeable ones."""
 
     layout: StateLayout
-    module: Module
+    module: LlvmModule
     sorts: tuple[NodeSort, ...]
 
     def __post_init__(self) -> None:
@@ -39,7 +39,7 @@ class SymmetryFunctions:
         for sort in self.sorts:
             self.starts[sort.name] = self.total
             self.total += sort.size
-        self.renaming = Renaming(self.starts)
+        self.renaming = NodeRenamingEmitter(self.starts)
         self.facts = [unary_facts(self.layout, sort, self.renaming) for sort in self.sorts]
 
     def write_all(self) -> None:
@@ -60,7 +60,7 @@ class SymmetryFunctions:
         fn = self.module.function("permute", parameters, "void", internal=False)
         given = state_places(self.layout, "%state", fn)
         moved = {name for name, place in given.items() if mentions(place.layout.kind)}
-        working = Working.of(fn, self.layout, moved)
+        working = WorkingState.of(fn, self.layout, moved)
         working.take(fn, "%state")
         for name, place in working.places({}).items():
             if name in moved:
@@ -71,7 +71,7 @@ class SymmetryFunctions:
 
     # Signatures
 
-    def _exact_of(self, number: int, facts: list[Fact]) -> None:
+    def _exact_of(self, number: int, facts: list[NodeSignatureBits]) -> None:
         fn = self.module.function(f"signature.{number}", "ptr %state, i64 %node", "i64")
         fn.give(write_exact(fn, self.layout, facts, "%node"))
 
@@ -88,8 +88,8 @@ class SymmetryFunctions:
     def _colouring(self) -> str:
         """The hash of a state in which nodes have the given colours."""
 
-        def make(fn: Function) -> None:
-            fn.give(Hashing(self.starts).state(fn, self.layout))
+        def make(fn: LlvmFunction) -> None:
+            fn.give(SymmetricHashEmitter(self.starts).state(fn, self.layout))
 
         return self.module.helper(("colouring",), "ptr %state, ptr %colours", "i64", make)
 
@@ -129,7 +129,7 @@ class SymmetryFunctions:
         fn.give()
 
     def _when_tied(
-        self, fn: Function, keys: Pointer, hashed: list[int], then: Callable[[], None]
+        self, fn: LlvmFunction, keys: Pointer, hashed: list[int], then: Callable[[], None]
     ) -> None:
         """Code for states in which nodes that may differ have equal signatures."""
         tied: Bit = False
@@ -150,7 +150,7 @@ class SymmetryFunctions:
         start = self.starts[sort.name]
         return start, start + sort.size
 
-    def _sort_all(self, fn: Function, keys: Pointer, order: Pointer) -> None:
+    def _sort_all(self, fn: LlvmFunction, keys: Pointer, order: Pointer) -> None:
         name = self.module.helper(
             ("sort",), "ptr %keys, ptr %items, i64 %lo, i64 %hi", "i64", _fill_sort
         )
@@ -159,7 +159,7 @@ class SymmetryFunctions:
             if hi - lo > 1:
                 fn.call(name, f"ptr {keys}, ptr {order}, i64 {lo}, i64 {hi}")
 
-    def _rename(self, fn: Function, order: Pointer, target: Pointer) -> None:
+    def _rename(self, fn: LlvmFunction, order: Pointer, target: Pointer) -> None:
         """Write the state with the nodes numbered in that order."""
         permutation = fn.slot(self.total)
         for number in range(len(self.sorts)):
@@ -169,7 +169,7 @@ class SymmetryFunctions:
                 fn.store(fn.offset(permutation, fn.add(node, lo)), position - lo)
         fn.call_void("permute", f"ptr %state, ptr {permutation}, ptr {target}")
 
-    def _refine(self, fn: Function, keys: Pointer, order: Pointer, hashed: list[int]) -> None:
+    def _refine(self, fn: LlvmFunction, keys: Pointer, order: Pointer, hashed: list[int]) -> None:
         """Tell nodes apart by what the nodes they occur with are like."""
         colours, better = fn.slot(self.total), fn.slot(self.total)
         for number in range(len(self.sorts)):
@@ -198,7 +198,7 @@ class SymmetryFunctions:
                 fn.store(fn.offset(keys, position), fn.load(fn.offset(better, position)))
         self._sort_all(fn, keys, order)
 
-    def _search(self, fn: Function, keys: Pointer, order: Pointer, hashed: list[int]) -> None:
+    def _search(self, fn: LlvmFunction, keys: Pointer, order: Pointer, hashed: list[int]) -> None:
         """The least renaming over all orders of tied nodes; `%out` has the first."""
         words = self.layout.words
         labels, candidate = fn.slot(self.total), fn.slot(words)
@@ -254,7 +254,7 @@ class SymmetryFunctions:
         """
         total, words = self.total, self.layout.words
 
-        def make(fn: Function) -> None:
+        def make(fn: LlvmFunction) -> None:
             identity, swapped = fn.slot(total), fn.slot(words)
             for number in range(len(self.sorts)):
                 lo, hi = self._range(number)
@@ -305,7 +305,7 @@ class SymmetryFunctions:
         parameters = "ptr %state, ptr %keys, ptr %labels, ptr %order, i64 %lo, i64 %hi"
         return self.module.helper(("relabel",), parameters, "i64", make)
 
-    def _order_by_label(self, fn: Function) -> None:
+    def _order_by_label(self, fn: LlvmFunction) -> None:
         """Labels are positions in their tie, so ordering by label keeps ties where they are."""
         name = self.module.helper(
             ("sort",), "ptr %keys, ptr %items, i64 %lo, i64 %hi", "i64", _fill_sort
@@ -313,11 +313,11 @@ class SymmetryFunctions:
         fn.call(name, "ptr %labels, ptr %order, i64 %lo, i64 %hi")
 
 
-def _answer(fn: Function, name: str) -> None:
+def _answer(fn: LlvmFunction, name: str) -> None:
     fn.give(fn.call(name, "ptr %state, i64 %node"))
 
 
-def _fill_sort(fn: Function) -> None:
+def _fill_sort(fn: LlvmFunction) -> None:
     """Insertion sort of `%items` by `%keys` (both are moved), positions `%lo` to `%hi`."""
 
     def place(position: Word, _after: str) -> None:
@@ -345,10 +345,10 @@ def _fill_sort(fn: Function) -> None:
     fn.give(0)
 
 
-def _before(words: int) -> Callable[[Function], None]:
+def _before(words: int) -> Callable[[LlvmFunction], None]:
     """Fills a helper: 1 if the words at `%a` are less than those at `%b`."""
 
-    def make(fn: Function) -> None:
+    def make(fn: LlvmFunction) -> None:
         for word in range(words):
             a, b = fn.load(fn.offset("%a", word)), fn.load(fn.offset("%b", word))
             fn.when(fn.compare("ult", a, b), lambda: fn.give(1))
@@ -358,7 +358,7 @@ def _before(words: int) -> Callable[[Function], None]:
     return make
 
 
-def _fill_advance(fn: Function) -> None:
+def _fill_advance(fn: LlvmFunction) -> None:
     """The next order of the tied nodes between `%lo` and `%hi`, like an odometer.
 
     Each tie is a digit: where it has a next permutation of labels, that is taken and 1 given;
@@ -393,7 +393,7 @@ def _fill_advance(fn: Function) -> None:
     fn.give(0)
 
 
-def _fill_permutation(fn: Function) -> None:
+def _fill_permutation(fn: LlvmFunction) -> None:
     """The next permutation of labels, by the usual algorithm; 0 after the last."""
 
     def label(position: Word) -> Word:

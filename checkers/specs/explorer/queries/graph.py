@@ -21,18 +21,25 @@ from .....language.retries import growing
 from .....language.values.core import State
 from .....language.values.labels import Label, Trap, Trapped
 from ....errors import SpecProblem
-from ..bfs.expansion import Expansion, Numbers, Rows, found_by
-from ..bfs.search import Found, Goals, Limits, Reason, Search, initial_states
-from ..compiled import Compiled
+from ..bfs.expansion import BatchExpander, Numbers, Rows, states_found_by
+from ..bfs.search import (
+    BreadthFirstSearch,
+    HitKind,
+    SearchEnd,
+    SearchGoals,
+    SearchLimits,
+    initial_states,
+)
+from ..compiled import CompiledCheck
 from ..jit.native import NativeSpec
-from ..tiers import Upgrade
-from .labelled import Labelled
+from ..jit_tiers import JitTierUpgrade
+from .labelled import LabelledStepper
 
 _PART = 1 << 12  # states that are expanded before their successors are looked up
 
 
 @dataclass(frozen=True)
-class Graph:
+class StateGraph:
     """States and the steps between them, by number.
 
     1. States are numbered in the order of a breadth-first search. The last ones, from `expanded`
@@ -44,14 +51,14 @@ class Graph:
     """
 
     instance: Instance
-    reason: Reason
+    reason: SearchEnd
     initial: Numbers
     expanded: int
     first: Numbers
     target: Numbers
     action: Numbers
     _rows: Rows = field(repr=False)
-    _expansion: _Expansion = field(repr=False)
+    _expansion: _EdgeEnumerator = field(repr=False)
 
     @property
     def states(self) -> int:
@@ -90,7 +97,7 @@ class Graph:
         Its variables are those of the spec, in the same words, and others in words behind them,
         which are zero before a step.
         """
-        take = Expansion(native)
+        take = BatchExpander(native)
         for start in range(0, self.expanded, _PART):
             yield take(self._rows[start : min(start + _PART, self.expanded)])[0]
 
@@ -98,34 +105,36 @@ class Graph:
 @growing
 def graph_of(
     instance: Instance, *, max_states: int | None = None, time_limit: float | None = None
-) -> Graph:
+) -> StateGraph:
     """The graph of the states inside the constraint, as far as the limits allow.
 
     Raises UsageError, SpecErrors, KeyboardInterrupt; SpecProblem where a step has no next state.
     """
-    compiled = Compiled.of(instance, (), False)
-    upgrade = Upgrade(compiled)
-    limits = Limits(max_states, None, time_limit)
-    search = Search(compiled.functions(), Goals(), limits, faster=upgrade)
+    compiled = CompiledCheck.of(instance, (), False)
+    upgrade = JitTierUpgrade(compiled)
+    limits = SearchLimits(max_states, None, time_limit)
+    search = BreadthFirstSearch(compiled.functions(), SearchGoals(), limits, faster=upgrade)
     try:
         reason = search.run()
-        if reason is Reason.INTERRUPTED:
+        if reason is SearchEnd.INTERRUPTED:
             raise KeyboardInterrupt
-        if reason is Reason.FOUND:
-            _require_room(compiled, search)
+        if reason is SearchEnd.FOUND:
+            _require_capacity(compiled, search)
             raise no_next_state(instance, compiled.native.traps[search.findings[0].number - 1])
-        rows = found_by(search)
-        return _expanded(instance, _Expansion(compiled, Labelled.of(instance)), rows, reason)
+        rows = states_found_by(search)
+        return _expanded(
+            instance, _EdgeEnumerator(compiled, LabelledStepper.of(instance)), rows, reason
+        )
     finally:
         upgrade.close()
         search.close()
 
 
-def _require_room(compiled: Compiled, search: Search) -> None:
+def _require_capacity(compiled: CompiledCheck, search: BreadthFirstSearch) -> None:
     """Raise OutOfCapacity if a lack of provisional capacity is what stopped a search."""
     evaluator, hit = compiled.instance.evaluator(), search.findings[0]
     with suppress(Trapped):
-        if hit.kind is Found.INITIAL_TRAP:
+        if hit.kind is HitKind.INITIAL_TRAP:
             evaluator.initial_states()
         elif evaluator.allowed(state := compiled.unpack(hit.before)):
             evaluator.successors(state)
@@ -140,9 +149,11 @@ def no_next_state(instance: Instance, trap: Trap) -> SpecProblem:
     )
 
 
-def _expanded(instance: Instance, expand: _Expansion, rows: Rows, reason: Reason) -> Graph:
+def _expanded(
+    instance: Instance, expand: _EdgeEnumerator, rows: Rows, reason: SearchEnd
+) -> StateGraph:
     """The graph of the states that a search has found."""
-    numbering = _Numbering(rows)
+    numbering = _StateNumbering(rows)
     none = np.zeros(0, np.int64)
     degrees, actions, targets = [none], [none], [none]
     for start in range(0, len(rows), _PART):
@@ -156,7 +167,7 @@ def _expanded(instance: Instance, expand: _Expansion, rows: Rows, reason: Reason
     initial = numbering.of(np.array(starts, np.uint64).reshape(-1, functions.words))
     every = numbering.rows()
     degrees.append(np.zeros(len(every) - len(rows), np.int64))
-    return Graph(
+    return StateGraph(
         instance=instance,
         reason=reason,
         initial=np.unique(initial),
@@ -169,13 +180,13 @@ def _expanded(instance: Instance, expand: _Expansion, rows: Rows, reason: Reason
     )
 
 
-class _Expansion:
+class _EdgeEnumerator:
     """Takes all steps out of states, and says which they are."""
 
-    def __init__(self, compiled: Compiled, labelled: Labelled | None) -> None:
+    def __init__(self, compiled: CompiledCheck, labelled: LabelledStepper | None) -> None:
         self.compiled = compiled
         self._labelled = labelled
-        self._expand = Expansion(labelled.native if labelled else compiled.native)
+        self._expand = BatchExpander(labelled.native if labelled else compiled.native)
         self._evaluator = compiled.instance.evaluator()
 
     def __call__(self, rows: Rows) -> tuple[Rows, Numbers]:
@@ -192,7 +203,7 @@ class _Expansion:
         return [self._labelled.label(action, words) for action, words in both]
 
 
-class _Numbering:
+class _StateNumbering:
     """Numbers packed states: those of the search first, others as they come."""
 
     def __init__(self, rows: Rows) -> None:

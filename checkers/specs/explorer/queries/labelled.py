@@ -34,12 +34,12 @@ from ..jit.native import NativeSpec, compile_quickly
 from ..states.layout import StateLayout
 
 
-class _LoopChoice(Exception):
+class _ChoiceInLoopError(Exception):
     """A choice in a loop: how many there are is not known before the step is taken."""
 
 
 @dataclass
-class _Notes:
+class _StepLabelVariables:
     """The variables that note the steps of an action."""
 
     action: Action
@@ -70,7 +70,7 @@ class _Notes:
                     orelse = self._with_choices(stmt.orelse)
                     changed.append(replace(stmt, then=then, orelse=orelse))
                 case For() if self._with_choices(stmt.body) != stmt.body:
-                    raise _LoopChoice
+                    raise _ChoiceInLoopError
                 case Choose(binder):
                     made = self._variable(f"{len(self.choices)} made", BOOL)
                     what = self._variable(f"{len(self.choices)}", binder.type)
@@ -98,26 +98,26 @@ def _no_value(kind: Type) -> Expr:
 
 
 @dataclass(frozen=True)
-class Labelled:
+class LabelledStepper:
     """A spec compiled so that its successors say by which step they came about."""
 
     native: NativeSpec
-    _notes: tuple[_Notes, ...]
+    _notes: tuple[_StepLabelVariables, ...]
 
     @classmethod
-    def of(cls, instance: Instance, only: Container[str] | None = None) -> Labelled | None:
+    def of(cls, instance: Instance, only: Container[str] | None = None) -> LabelledStepper | None:
         """Returns None if an action chooses in a loop, which only the evaluator can label.
 
         With `only`, the steps of other actions have no labels.
         """
         ir = instance.ir
-        notes = tuple(_Notes(action) for action in ir.actions)
+        notes = tuple(_StepLabelVariables(action) for action in ir.actions)
         try:
             actions = tuple(
                 one.noted() if only is None or one.action.name in only else one.action
                 for one in notes
             )
-        except _LoopChoice:
+        except _ChoiceInLoopError:
             return None
         more = [
             variable

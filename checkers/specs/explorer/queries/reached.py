@@ -12,58 +12,61 @@ from .....language.instance import Instance
 from .....language.values.core import State
 from ...confirmation import ReferenceRun, TraceConfirmer
 from ..bfs.paths import path_to
-from ..bfs.search import Goals, Limits, Reason, Search
-from ..compiled import Compiled
-from ..crew.workers import Words
-from ..tiers import Upgrade
+from ..bfs.search import BreadthFirstSearch, SearchEnd, SearchGoals, SearchLimits
+from ..compiled import CompiledCheck
+from ..jit_tiers import JitTierUpgrade
+from ..threads.workers import Words
 
 
 @dataclass(frozen=True)
-class Reach:
+class ReachabilityAnswer:
     """The answer about a state: a shortest run to it; else whether there is certainly none."""
 
     run: ReferenceRun | None
     unreachable: bool
 
 
-def reached(
+def find_reachable(
     instance: Instance,
     states: Sequence[State],
     *,
     max_states: int | None = None,
     time_limit: float | None = None,
-) -> list[Reach]:
+) -> list[ReachabilityAnswer]:
     """Find the given states that are reachable within the constraint and the limits.
 
     Runs are those of the reference. No property is checked on the way.
     """
-    compiled = Compiled.of(instance, (), False)
-    upgrade = Upgrade(compiled)
-    search = Search(
-        compiled.functions(), Goals(), Limits(max_states, None, time_limit), faster=upgrade
+    compiled = CompiledCheck.of(instance, (), False)
+    upgrade = JitTierUpgrade(compiled)
+    search = BreadthFirstSearch(
+        compiled.functions(),
+        SearchGoals(),
+        SearchLimits(max_states, None, time_limit),
+        faster=upgrade,
     )
     try:
         reason = search.run()
-        if reason is Reason.INTERRUPTED:
+        if reason is SearchEnd.INTERRUPTED:
             raise KeyboardInterrupt
-        complete = reason is Reason.COMPLETE
+        complete = reason is SearchEnd.COMPLETE
         confirmed = TraceConfirmer(instance, "explore", ())
         answers = []
         for state in states:
             words = compiled.form(state)
             level = _level(search, words)
             if level is None:
-                answers.append(Reach(None, complete))
+                answers.append(ReachabilityAnswer(None, complete))
                 continue
             run = confirmed.run([compiled.unpack(w) for w in path_to(search.space, words, level)])
-            answers.append(Reach(run, False))
+            answers.append(ReachabilityAnswer(run, False))
         return answers
     finally:
         upgrade.close()
         search.close()
 
 
-def _level(search: Search, words: Words) -> int | None:
+def _level(search: BreadthFirstSearch, words: Words) -> int | None:
     """The level on which a state was found; None where it was not."""
     size, start = 8 * len(words), 0
     wanted = bytes((ctypes.c_uint64 * len(words))(*words))

@@ -32,11 +32,11 @@ from .....language.ir.nodes import (
     Variable,
 )
 from .....language.ir.types import EnumType, NodeType, RecordType, UnionType
-from ..jit.fingerprint import Writer
+from ..jit.fingerprint import FingerprintWriter
 
 
 @dataclass(frozen=True)
-class Meaning:
+class SpecDigests:
     """Digests of a spec: its structure, the names in it, and the positions of its parts.
 
     Names of actions and properties belong to the structure: results speak of them. Names of other
@@ -48,18 +48,18 @@ class Meaning:
     places: str
 
 
-def meaning(spec: SpecIR) -> Meaning:
+def spec_digests(spec: SpecIR) -> SpecDigests:
     """Separate a spec into its structure, names and positions."""
-    writer = _Structure()
+    writer = _NamelessFingerprint()
     writer.spec(spec)
-    return Meaning(_digest(writer.out), _digest(writer.names), _digest(writer.places))
+    return SpecDigests(_digest(writer.out), _digest(writer.names), _digest(writer.places))
 
 
 def _digest(words: Iterable[str]) -> str:
     return hashlib.sha256("\0".join(words).encode()).hexdigest()
 
 
-class _Structure(Writer):
+class _NamelessFingerprint(FingerprintWriter):
     """Numbers in place of names, in the order in which they are met."""
 
     def __init__(self) -> None:

@@ -15,17 +15,17 @@ from itertools import repeat
 
 from .....language.instance import Instance
 from .....language.ir.nodes import Action, SpecIR
-from ..bfs.expansion import Expansion, Rows, found_by
-from ..bfs.search import Goals, Reason, Search, initial_states
-from ..compiled import Compiled
-from ..reduction import Doubt
-from ..symmetry import require_held
+from ..bfs.expansion import BatchExpander, Rows, states_found_by
+from ..bfs.search import BreadthFirstSearch, SearchEnd, SearchGoals, initial_states
+from ..compiled import CompiledCheck
+from ..symmetry_checks import require_symmetry_held
+from ..symmetry_reduction import SymmetryUnsound
 
 _PART = 1 << 12  # states that are expanded at once
 
 
 @dataclass(frozen=True)
-class Ground:
+class ReachableStates:
     """The reachable states of an instance inside its constraint, or one for all that are the same
     up to symmetry.
     """
@@ -38,16 +38,16 @@ class Ground:
     """Number and digest of each action's steps by action name, one for each chunk of states."""
 
     @classmethod
-    def of(cls, instance: Instance, symmetry: bool = False) -> Ground:
+    def of(cls, instance: Instance, symmetry: bool = False) -> ReachableStates:
         """Search for the states. Raises UsageError, SpecErrors, KeyboardInterrupt."""
-        compiled = Compiled.of(instance, (), symmetry)
-        search = Search(compiled.functions(), Goals())
+        compiled = CompiledCheck.of(instance, (), symmetry)
+        search = BreadthFirstSearch(compiled.functions(), SearchGoals())
         try:
-            if search.run() is Reason.INTERRUPTED:
+            if search.run() is SearchEnd.INTERRUPTED:
                 raise KeyboardInterrupt
-            require_held(compiled, search)
-            return cls(instance, found_by(search))
-        except Doubt:
+            require_symmetry_held(compiled, search)
+            return cls(instance, states_found_by(search))
+        except SymmetryUnsound:
             return cls.of(instance)
         finally:
             search.close()
@@ -71,7 +71,7 @@ class Ground:
         return all(one == two for one, two in zip(known, found, strict=True))
 
     def _steps(self, action: Action, limits: Iterable[float]) -> Iterator[tuple[int, bytes]]:
-        expand = Expansion(self._compiled(replace(self.instance.ir, actions=(action,))).native)
+        expand = BatchExpander(self._compiled(replace(self.instance.ir, actions=(action,))).native)
         for start, most in zip(range(0, len(self.states), _PART), limits, strict=False):
             steps, counts = expand(self.states[start : start + _PART], most)
             digest = hashlib.blake2b(counts.tobytes(), digest_size=16)
@@ -84,5 +84,7 @@ class Ground:
         functions = compiled.functions()
         return initial_states(functions.initial, functions.words)
 
-    def _compiled(self, ir: SpecIR) -> Compiled:
-        return Compiled.of(replace(self.instance, ir=ir, _reference=None), (), False, once=True)
+    def _compiled(self, ir: SpecIR) -> CompiledCheck:
+        return CompiledCheck.of(
+            replace(self.instance, ir=ir, _reference=None), (), False, once=True
+        )

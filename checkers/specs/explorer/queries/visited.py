@@ -6,13 +6,13 @@ from dataclasses import dataclass
 
 from .....language.instance import Instance
 from .....language.values.core import State
-from ..bfs.search import Goals, Limits, Reason, Search
-from ..compiled import Compiled
-from ..crew.workers import unpacked
+from ..bfs.search import BreadthFirstSearch, SearchEnd, SearchGoals, SearchLimits
+from ..compiled import CompiledCheck
+from ..threads.workers import unpacked
 
 
 @dataclass(frozen=True)
-class Visited:
+class VisitedStates:
     """States in the order of a breadth-first search, and how many were visited.
 
     `complete` says that there are no others.
@@ -23,28 +23,30 @@ class Visited:
     complete: bool
 
 
-def visited(
+def visited_states(
     instance: Instance,
     *,
     most: int | None = None,
     max_states: int | None = None,
     time_limit: float | None = None,
-) -> Visited:
+) -> VisitedStates:
     """The states that can be reached inside the constraint, as far as the limits allow.
 
     With `most`, at most so many of them, spread over all. No property is checked. Raises
     UsageError, SpecErrors, KeyboardInterrupt.
     """
-    compiled = Compiled.of(instance, (), False)
-    search = Search(compiled.functions(), Goals(), Limits(max_states, None, time_limit))
+    compiled = CompiledCheck.of(instance, (), False)
+    search = BreadthFirstSearch(
+        compiled.functions(), SearchGoals(), SearchLimits(max_states, None, time_limit)
+    )
     try:
         reason = search.run()
-        if reason is Reason.INTERRUPTED:
+        if reason is SearchEnd.INTERRUPTED:
             raise KeyboardInterrupt
         number = search.figures.distinct
         stride = 1 if most is None else max(1, -(-number // most))
         words = unpacked(search.space.states(range(0, number, stride)), compiled.native.words)
         states = tuple(compiled.unpack(one) for one in words)
-        return Visited(states, number, reason is Reason.COMPLETE)
+        return VisitedStates(states, number, reason is SearchEnd.COMPLETE)
     finally:
         search.close()

@@ -28,18 +28,18 @@ from .layout import (
     TAG,
     VALUE,
     WORD,
-    Array,
-    Bits,
-    Layout,
-    Nullable,
-    Part,
-    Scalar,
+    ArrayLayout,
+    BitLayout,
+    FieldPosition,
+    NullableLayout,
+    ScalarLayout,
     StateLayout,
-    Struct,
+    StructLayout,
+    ValueLayout,
 )
 
 
-class Codec:
+class StateCodec:
     """Packs and unpacks states; the values are those of the universe."""
 
     def __init__(
@@ -48,7 +48,7 @@ class Codec:
         self.layout = layout
         self.universe = universe
         self._parts = [layout.parts[variable.name] for variable in variables]
-        self._values = Values(universe)
+        self._values = ValuePacker(universe)
 
     def pack(self, state: State) -> tuple[int, ...]:
         """The words of a state, unsigned. Values have to fit their types."""
@@ -67,7 +67,7 @@ class Codec:
         return self._values.get(words, self.layout.parts[variable])
 
 
-class Values:
+class ValuePacker:
     """Encodes values by layout: small ones to a bit field, wide ones to a list of words."""
 
     def __init__(self, universe: Universe) -> None:
@@ -89,13 +89,13 @@ class Values:
 
     # To words
 
-    def listed(self, layout: Layout, values: Iterable[Value]) -> list[int]:
+    def listed(self, layout: ValueLayout, values: Iterable[Value]) -> list[int]:
         """The words of values, one after the other; a small value has a word of its own."""
         if layout.small:
             return [self.code(layout, value) for value in values]
         return [word for value in values for word in self._words(layout, value)]
 
-    def put(self, words: list[int], part: Part, value: Value) -> None:
+    def put(self, words: list[int], part: FieldPosition, value: Value) -> None:
         """Write a value where a part is; those bits are zero."""
         layout = part.layout
         if layout.small:
@@ -104,21 +104,21 @@ class Values:
         for index, word in enumerate(self._words(layout, value)):
             words[part.word + index] |= word
 
-    def code(self, layout: Layout, value: Value) -> int:
+    def code(self, layout: ValueLayout, value: Value) -> int:
         """The bit field of a value of a small type."""
         match layout:
-            case Scalar():
+            case ScalarLayout():
                 return self._position(layout.kind, value)
-            case Nullable(inner=inner):
+            case NullableLayout(inner=inner):
                 return 0 if value is None else 1 + self.code(inner, value)
-            case Bits():
+            case BitLayout():
                 return self._mask(layout, value)
-            case Struct():
+            case StructLayout():
                 return sum(
                     self.code(part.layout, item) << part.shift
                     for part, item in self._filled(layout, value)
                 )
-            case Array(header=header):
+            case ArrayLayout(header=header):
                 items = self._items(layout, value)
                 total = sum(
                     self.code(layout.item, item) << (layout.origin + index * layout.step)
@@ -127,16 +127,16 @@ class Values:
                 return total if header is None else total | len(items) << header.shift
         raise AssertionError(layout)
 
-    def _words(self, layout: Layout, value: Value) -> list[int]:
+    def _words(self, layout: ValueLayout, value: Value) -> list[int]:
         words = [0] * layout.words
         match layout:
-            case Bits():
+            case BitLayout():
                 mask = self._mask(layout, value)
                 return [mask >> (WORD * i) & (2**WORD - 1) for i in range(layout.words)]
-            case Struct():
+            case StructLayout():
                 for part, item in self._filled(layout, value):
                     self.put(words, part, item)
-            case Array(header=header):
+            case ArrayLayout(header=header):
                 items = self._items(layout, value)
                 if header is not None:
                     words[0] |= len(items)
@@ -156,7 +156,7 @@ class Values:
         assert hasattr(kind, "low")
         return int(value) - int(kind.low)
 
-    def _filled(self, layout: Struct, value: Value) -> list[tuple[Part, Value]]:
+    def _filled(self, layout: StructLayout, value: Value) -> list[tuple[FieldPosition, Value]]:
         """The parts that a value has, with their values."""
         parts = layout.parts
         match layout.kind:
@@ -174,7 +174,7 @@ class Values:
                 return [(parts[TAG], union.tag(name)), (parts[name], value)]
         raise AssertionError(layout)
 
-    def _items(self, layout: Array, value: Value) -> list[Value]:
+    def _items(self, layout: ArrayLayout, value: Value) -> list[Value]:
         match layout.kind:
             case SeqType():
                 return list(value)
@@ -186,47 +186,47 @@ class Values:
                 return [value.get(item, 0) for item in self._domain(element)]
         return sorted(value.items(), key=lambda entry: order_key(entry[0]))
 
-    def _mask(self, layout: Bits, value: frozenset[Value]) -> int:
+    def _mask(self, layout: BitLayout, value: frozenset[Value]) -> int:
         assert isinstance(layout.kind, SetType)
         ranks = self._rank(layout.kind.element)
         return sum(1 << ranks[element] for element in value)
 
     # From words
 
-    def get(self, words: Sequence[int], part: Part) -> Value:
+    def get(self, words: Sequence[int], part: FieldPosition) -> Value:
         """The value where a part is."""
         layout = part.layout
         if layout.small:
             return self.value(layout, words[part.word] >> part.shift & (2**layout.width - 1))
         return self._wide(layout, words[part.word : part.word + layout.words])
 
-    def value(self, layout: Layout, code: int) -> Value:
+    def value(self, layout: ValueLayout, code: int) -> Value:
         """The value of a bit field."""
         match layout:
-            case Scalar():
+            case ScalarLayout():
                 return self._scalar(layout, code)
-            case Nullable(inner=inner):
+            case NullableLayout(inner=inner):
                 return None if code == 0 else self.value(inner, code - 1)
-            case Bits():
+            case BitLayout():
                 return self._members(layout, code)
-            case Struct() | Array():
+            case StructLayout() | ArrayLayout():
                 return self._wide(layout, [code])
         raise AssertionError(layout)
 
-    def _wide(self, layout: Layout, words: Sequence[int]) -> Value:
+    def _wide(self, layout: ValueLayout, words: Sequence[int]) -> Value:
         match layout:
-            case Bits():
+            case BitLayout():
                 mask = sum(word << (WORD * index) for index, word in enumerate(words))
                 return self._members(layout, mask)
-            case Struct():
+            case StructLayout():
                 return self._struct(layout, words)
-            case Array(header=header):
+            case ArrayLayout(header=header):
                 count = layout.count if header is None else self.get(words, header)
                 items = [self.get(words, _slot(layout, index)) for index in range(count)]
                 return self._collected(layout, items)
         raise AssertionError(layout)
 
-    def _scalar(self, layout: Scalar, code: int) -> Value:
+    def _scalar(self, layout: ScalarLayout, code: int) -> Value:
         match layout.kind:
             case EnumType(name, members):
                 return self._universe.member(name, members[code])
@@ -236,7 +236,7 @@ class Values:
                 return bool(code)
         return code + layout.low
 
-    def _struct(self, layout: Struct, words: Sequence[int]) -> Value:
+    def _struct(self, layout: StructLayout, words: Sequence[int]) -> Value:
         parts = layout.parts
         match layout.kind:
             case RecordType(name, fields):
@@ -248,12 +248,12 @@ class Values:
                 return self.get(words, parts[variants[self.get(words, parts[TAG])].name])
         raise AssertionError(layout)
 
-    def _members(self, layout: Bits, mask: int) -> frozenset[Value]:
+    def _members(self, layout: BitLayout, mask: int) -> frozenset[Value]:
         assert isinstance(layout.kind, SetType)
         domain = self._domain(layout.kind.element)
         return frozenset(domain[i] for i in range(layout.count) if mask >> i & 1)
 
-    def _collected(self, layout: Array, items: list[Value]) -> Value:
+    def _collected(self, layout: ArrayLayout, items: list[Value]) -> Value:
         match layout.kind:
             case SeqType():
                 return tuple(items)
@@ -267,11 +267,11 @@ class Values:
         return FrozenBag(items)
 
 
-def _slot(array: Array, index: int) -> Part:
+def _slot(array: ArrayLayout, index: int) -> FieldPosition:
     """The offset of an item from the first word or bit of its array."""
     if array.small:
-        return Part(array.item, 0, array.origin + index * array.step)
+        return FieldPosition(array.item, 0, array.origin + index * array.step)
     if array.stride:
-        return Part(array.item, array.lead + index * array.stride, 0)
+        return FieldPosition(array.item, array.lead + index * array.stride, 0)
     slot = index + array.lead
-    return Part(array.item, slot // array.per_word, slot % array.per_word * array.step)
+    return FieldPosition(array.item, slot // array.per_word, slot % array.per_word * array.step)

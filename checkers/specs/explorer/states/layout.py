@@ -61,7 +61,7 @@ class LayoutError(Exception):
 
 
 @dataclass(frozen=True)
-class Layout:
+class ValueLayout:
     """Common to all: `width` in bits where `words` is 0 (small), else `words` in 64-bit words."""
 
     kind: Type
@@ -80,7 +80,7 @@ class Layout:
 
 
 @dataclass(frozen=True)
-class Scalar(Layout):
+class ScalarLayout(ValueLayout):
     """Bool, int, enumeration, node: the code is the position among the values of the type."""
 
     low: int
@@ -88,17 +88,17 @@ class Scalar(Layout):
 
 
 @dataclass(frozen=True)
-class Nullable(Layout):
+class NullableLayout(ValueLayout):
     """An option of a scalar: 0 for None, else the scalar's code plus 1."""
 
-    inner: Scalar
+    inner: ScalarLayout
 
 
 @dataclass(frozen=True)
-class Part:
+class FieldPosition:
     """The position of a field: word `word`, from bit `shift` (0 for a wide field)."""
 
-    layout: Layout
+    layout: ValueLayout
     word: int
     shift: int
 
@@ -109,17 +109,17 @@ class Part:
 
 
 @dataclass(frozen=True)
-class Struct(Layout):
+class StructLayout(ValueLayout):
     """Record (parts by field), union (`TAG` and parts by variant), option (`TAG`, `VALUE`)."""
 
-    parts: dict[str, Part]
+    parts: dict[str, FieldPosition]
 
     def __hash__(self) -> int:
         return hash(self.kind)
 
 
 @dataclass(frozen=True)
-class Array(Layout):
+class ArrayLayout(ValueLayout):
     """Items by position: maps (no header), dense bags (of counts), sequences and sparse
     collections (the header is the length).
 
@@ -128,9 +128,9 @@ class Array(Layout):
     the word `lead + i * stride`.
     """
 
-    item: Layout
+    item: ValueLayout
     count: int
-    header: Part | None
+    header: FieldPosition | None
     origin: int
     step: int
     lead: int
@@ -139,10 +139,10 @@ class Array(Layout):
 
 
 @dataclass(frozen=True)
-class Bits(Layout):
+class BitLayout(ValueLayout):
     """A dense set: the bit of each ordinal of the element type, the lowest first."""
 
-    element: Layout
+    element: ValueLayout
     count: int
 
 
@@ -152,13 +152,13 @@ def bits_for(count: int) -> int:
 
 
 @cache
-def layout_of(kind: Type) -> Layout:
+def layout_of(kind: Type) -> ValueLayout:
     """The layout of a type; raises LayoutError."""
     match kind:
         case BoolType() | IntType() | EnumType() | NodeType():
             count = cardinality(kind)
             low = kind.low if isinstance(kind, IntType) else 0
-            return Scalar(kind, bits_for(count), 0, low, count)
+            return ScalarLayout(kind, bits_for(count), 0, low, count)
         case OptionType(inner):
             return _option(kind, layout_of(inner))
         case RecordType(_, fields):
@@ -177,56 +177,56 @@ def layout_of(kind: Type) -> Layout:
             return _array(kind, layout_of(value), cardinality(key), length=False)
 
 
-def _option(kind: Type, inner: Layout) -> Layout:
-    if isinstance(inner, Scalar):
-        return Nullable(kind, bits_for(inner.count + 1), 0, inner)
-    flag = Scalar(BoolType(), 1, 0, 0, 2)
+def _option(kind: Type, inner: ValueLayout) -> ValueLayout:
+    if isinstance(inner, ScalarLayout):
+        return NullableLayout(kind, bits_for(inner.count + 1), 0, inner)
+    flag = ScalarLayout(BoolType(), 1, 0, 0, 2)
     if inner.small and inner.width < SMALL:
-        parts = {TAG: Part(flag, 0, inner.width), VALUE: Part(inner, 0, 0)}
-        return Struct(kind, inner.width + 1, 0, parts)
-    parts = {TAG: Part(flag, 0, 0), VALUE: Part(inner, 1, 0)}
-    return Struct(kind, 0, 1 + inner.size, parts)
+        parts = {TAG: FieldPosition(flag, 0, inner.width), VALUE: FieldPosition(inner, 0, 0)}
+        return StructLayout(kind, inner.width + 1, 0, parts)
+    parts = {TAG: FieldPosition(flag, 0, 0), VALUE: FieldPosition(inner, 1, 0)}
+    return StructLayout(kind, 0, 1 + inner.size, parts)
 
 
-def _record(kind: Type, fields: list[tuple[str, Layout]]) -> Struct:
+def _record(kind: Type, fields: list[tuple[str, ValueLayout]]) -> StructLayout:
     width = sum(layout.width for _, layout in fields)
     if all(layout.small for _, layout in fields) and width <= SMALL:
         parts = {}
         shift = width
         for name, layout in fields:
             shift -= layout.width
-            parts[name] = Part(layout, 0, shift)
-        return Struct(kind, width, 0, parts)
+            parts[name] = FieldPosition(layout, 0, shift)
+        return StructLayout(kind, width, 0, parts)
     placed, words = place(fields, reserve=TAG_RESERVE)
-    return Struct(kind, 0, max(2, words), placed)
+    return StructLayout(kind, 0, max(2, words), placed)
 
 
-def _union(kind: Type, variants: list[tuple[str, Layout]]) -> Struct:
+def _union(kind: Type, variants: list[tuple[str, ValueLayout]]) -> StructLayout:
     tag_width = bits_for(len(variants))
-    tag = Scalar(IntType(0, len(variants) - 1), tag_width, 0, 0, len(variants))
+    tag = ScalarLayout(IntType(0, len(variants) - 1), tag_width, 0, 0, len(variants))
     widest = max(layout.width for _, layout in variants)
     if all(layout.small for _, layout in variants) and widest + tag_width <= SMALL:
-        parts = {name: Part(layout, 0, 0) for name, layout in variants}
-        parts[TAG] = Part(tag, 0, widest)
-        return Struct(kind, widest + tag_width, 0, parts)
+        parts = {name: FieldPosition(layout, 0, 0) for name, layout in variants}
+        parts[TAG] = FieldPosition(tag, 0, widest)
+        return StructLayout(kind, widest + tag_width, 0, parts)
     if tag_width > TAG_RESERVE:
         raise LayoutError(f"a union of {len(variants)} variants is too large to explore")
-    parts = {TAG: Part(tag, 0, WORD - tag_width)}
+    parts = {TAG: FieldPosition(tag, 0, WORD - tag_width)}
     for name, layout in variants:
         crowded = layout.small and layout.width + tag_width > WORD
-        parts[name] = Part(layout, 1 if crowded else 0, 0)
+        parts[name] = FieldPosition(layout, 1 if crowded else 0, 0)
     words = max(parts[name].word + layout.size for name, layout in variants)
-    return Struct(kind, 0, max(2, words), parts)
+    return StructLayout(kind, 0, max(2, words), parts)
 
 
-def _set(kind: SetType, element: Type, capacity: int | None) -> Layout:
+def _set(kind: SetType, element: Type, capacity: int | None) -> ValueLayout:
     count = cardinality(element)
     if enumerable(element) and count <= DENSE_LIMIT:
         few = None if capacity is None or capacity >= count else capacity
         if count <= DENSE_ANYWAY or few is None or count <= few * layout_of(element).width:
             wide = count > SMALL
             words = -(-count // WORD) if wide else 0
-            return Bits(kind, 0 if wide else count, words, layout_of(element), count)
+            return BitLayout(kind, 0 if wide else count, words, layout_of(element), count)
     if capacity is None:
         raise LayoutError(
             f"a set over {count:,} possible elements is too large to explore without at_most(...)"
@@ -234,7 +234,7 @@ def _set(kind: SetType, element: Type, capacity: int | None) -> Layout:
     return _array(kind, layout_of(element), min(capacity, count), length=True)
 
 
-def _bag(kind: BagType) -> Layout:
+def _bag(kind: BagType) -> ValueLayout:
     count = cardinality(kind.element)
     digit = kind.copies.bit_length()
     if enumerable(kind.element) and count <= DENSE_LIMIT:
@@ -255,30 +255,30 @@ def _bag(kind: BagType) -> Layout:
 
 
 def _array(
-    kind: Type, item: Layout, count: int, *, length: bool, lowest_first: bool = False
-) -> Array:
+    kind: Type, item: ValueLayout, count: int, *, length: bool, lowest_first: bool = False
+) -> ArrayLayout:
     if count > DENSE_LIMIT:
         raise LayoutError(f"a collection of up to {count:,} elements is too large to explore")
     header_width = bits_for(count + 1) if length else 0
-    header = Scalar(IntType(0, count), header_width, 0, 0, count + 1)
+    header = ScalarLayout(IntType(0, count), header_width, 0, 0, count + 1)
     if item.small and header_width + count * item.width <= SMALL:
         top = max(0, count - 1) * item.width
         origin, step = (0, item.width) if lowest_first else (top, -item.width)
-        part = Part(header, 0, count * item.width) if length else None
+        part = FieldPosition(header, 0, count * item.width) if length else None
         width = header_width + count * item.width
-        return Array(kind, width, 0, item, count, part, origin, step, 0, 0, 0)
-    part = Part(header, 0, 0) if length else None
+        return ArrayLayout(kind, width, 0, item, count, part, origin, step, 0, 0, 0)
+    part = FieldPosition(header, 0, 0) if length else None
     lead = 1 if length else 0
     if not item.small:
         words = max(2, lead + count * item.words)
-        return Array(kind, 0, words, item, count, part, 0, 0, lead, 0, item.words)
+        return ArrayLayout(kind, 0, words, item, count, part, 0, 0, lead, 0, item.words)
     step = max(item.width, header_width, 1)
     per_word = WORD // step
     words = -(-(count + lead) // per_word)
     rounded = 1 << (per_word.bit_length() - 1)
     if -(-(count + lead) // rounded) == words:
         per_word = rounded  # Positions by shifts instead of a division, at no cost in space.
-    return Array(kind, 0, max(2, words), item, count, part, 0, step, lead, per_word, 0)
+    return ArrayLayout(kind, 0, max(2, words), item, count, part, 0, step, lead, per_word, 0)
 
 
 @cache
@@ -310,8 +310,8 @@ def enumerable(kind: Type) -> bool:
 
 
 def place(
-    fields: Sequence[tuple[str, Layout]], *, reserve: int = 0, word: int = WORD
-) -> tuple[dict[str, Part], int]:
+    fields: Sequence[tuple[str, ValueLayout]], *, reserve: int = 0, word: int = WORD
+) -> tuple[dict[str, FieldPosition], int]:
     """Fields in words, large ones first, and how many words they take.
 
     `reserve` bits at the top of the first word stay free; small fields use `word` bits of a word.
@@ -321,14 +321,14 @@ def place(
     found: dict[str, tuple[int, int]] = {}
     small = [(name, layout) for name, layout in fields if layout.small]
     for name, layout in sorted(small, key=lambda field: -field[1].width):
-        slot = next((i for i, room in enumerate(free) if room >= layout.width), None)
+        slot = next((i for i, free_bits in enumerate(free) if free_bits >= layout.width), None)
         if slot is None:
-            room = word - reserve if not free else word
-            if room < layout.width:
-                free.append(room)
-                room = word
+            free_bits = word - reserve if not free else word
+            if free_bits < layout.width:
+                free.append(free_bits)
+                free_bits = word
             slot = len(free)
-            free.append(room)
+            free.append(free_bits)
         used = (word - (reserve if slot == 0 else 0)) - free[slot]
         found[name] = (slot, used)
         free[slot] -= layout.width
@@ -337,7 +337,7 @@ def place(
         if not layout.small:
             found[name] = (words, 0)
             words += layout.words
-    return {name: Part(layout, *found[name]) for name, layout in fields}, words
+    return {name: FieldPosition(layout, *found[name]) for name, layout in fields}, words
 
 
 @dataclass(frozen=True)
@@ -348,7 +348,7 @@ class StateLayout:
     2. A state of one word uses at most 63 bits, so that an all-ones word is never a state.
     """
 
-    parts: dict[str, Part]
+    parts: dict[str, FieldPosition]
     words: int
     bits: int
 

@@ -2,45 +2,50 @@
 
 from __future__ import annotations
 
-from ..crew.workers import Crew
+from ..threads.workers import SearchThreadPool
 from . import table as tables
 from .frontier import PackedFrontier
-from .stored import Stored
-from .table import Table
+from .levels import ClosedLevels
+from .table import VisitedTable
 
 
 class StoreBudget:
     """Counts the bytes of a store, and gives the table what is left of the `budget`."""
 
     def __init__(
-        self, budget: int, crew: Crew, table: Table, stored: Stored, frontier: PackedFrontier
+        self,
+        budget: int,
+        pool: SearchThreadPool,
+        table: VisitedTable,
+        stored: ClosedLevels,
+        frontier: PackedFrontier,
     ) -> None:
         self.budget = budget
         self.peak = 0
-        self._crew = crew
+        self._pool = pool
         self._table = table
         self._stored = stored
         self._frontier = frontier
 
-    def room(self) -> int:
+    def available(self) -> int:
         """The bytes that table and runs may share."""
         tree = self._stored.tree
-        taken = self._crew.bytes() + self._frontier.bytes + (tree.grown_bytes() if tree else 0)
+        taken = self._pool.bytes() + self._frontier.bytes + (tree.grown_bytes() if tree else 0)
         return self.budget - taken
 
     def shortage(self) -> MemoryError:
         """The error for a budget that is too small."""
         tree = self._stored.tree
-        is_why = tree is not None and 2 * tree.grown_bytes() > self.budget - self._crew.bytes()
+        is_why = tree is not None and 2 * tree.grown_bytes() > self.budget - self._pool.bytes()
         return MemoryError("the parts that states share cannot go to disk" if is_why else "")
 
     def capacity(self, wanted: int) -> int:
         """The capacity nearest to a wish that the table can have. Runs go to disk for it."""
-        room = self.room()
-        if room + self._frontier.bytes < tables.COST * tables.LEAST:
+        free = self.available()
+        if free + self._frontier.bytes < tables.COST * tables.LEAST:
             raise self.shortage()
-        capacity = max(tables.LEAST, min(wanted, self._table.most, room * 7 // 8 // tables.COST))
-        self._stored.runs.spill(room - tables.COST * capacity)
+        capacity = max(tables.LEAST, min(wanted, self._table.most, free * 7 // 8 // tables.COST))
+        self._stored.runs.spill(free - tables.COST * capacity)
         return capacity
 
     def next_capacity(self, keys: int) -> int:
@@ -55,5 +60,5 @@ class StoreBudget:
     def used(self) -> int:
         """The bytes in use."""
         stored = self._stored
-        own = self._crew.bytes() + self._table.bytes() + self._frontier.bytes
+        own = self._pool.bytes() + self._table.bytes() + self._frontier.bytes
         return own + stored.runs.bytes + (stored.tree.bytes() if stored.tree else 0)

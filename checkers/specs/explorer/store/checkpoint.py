@@ -25,7 +25,14 @@ from typing import Any
 from .....support.errors import UsageError
 from .....support.limits import Deadline
 from .disk import blaming, write_at
-from .space import Counters, Kind, Record, Saved, Space, StoreError
+from .interface import (
+    CheckpointRecord,
+    ExpandCounters,
+    SavedCounts,
+    SavedRecordKind,
+    StateStore,
+    StateStoreError,
+)
 
 FORMAT, VERSION = "quorate checkpoint", 1
 EVERY = 60.0
@@ -46,7 +53,7 @@ class Checkpoint:
         self.failure = ""  # of the last save
         self._every = EVERY if every is None else every
         self._identity: Mapping[str, Any] = {}
-        self._saved: list[Saved] = []
+        self._saved: list[SavedCounts] = []
         self._length = 0
         self._tried = 0, Deadline(self._every)  # the levels of the last save; the pause after it
         self.summary = self._read() if resume else {}
@@ -117,11 +124,11 @@ class Checkpoint:
         """True if there are new levels, and the last save is long enough ago."""
         return levels > self._tried[0] and self._tried[1].is_over
 
-    def save(self, space: Space, notes: Mapping[str, Any]) -> None:
+    def save(self, space: StateStore, notes: Mapping[str, Any]) -> None:
         """Add the closed levels. If that fails, the last save stays and a warning says so."""
         if self.levels and not self._saved:
             return  # it was not restored as a whole
-        saved, before = list(self._saved or [Saved()] * space.parts), self.failure
+        saved, before = list(self._saved or [SavedCounts()] * space.parts), self.failure
         try:
             with blaming(self.folder):
                 length = self._append(space.records(saved))
@@ -130,13 +137,13 @@ class Checkpoint:
                 summary |= {"parts": space.parts, "levels": len(space.levels), "length": length}
                 self._replace({**summary, "counters": counters, "notes": notes})
             self._saved, self._length, self.failure = saved, length, ""
-        except (StoreError, MemoryError) as error:
+        except (StateStoreError, MemoryError) as error:
             self.failure = f"the checkpoint was not saved: {str(error) or 'out of memory'}"
             if self.failure != before:
                 logging.getLogger("quorate").warning("warning: %s", self.failure)
         self._tried = len(space.levels), Deadline(self._every)
 
-    def _append(self, records: Iterator[Record]) -> int:
+    def _append(self, records: Iterator[CheckpointRecord]) -> int:
         length = self._length
         for part, kind, level, data in records:
             if not self._length and not length and (self.folder / _SUMMARY).exists():
@@ -188,15 +195,15 @@ class Checkpoint:
 
     # Restoring
 
-    def restore(self, space: Space) -> Mapping[str, Any]:
+    def restore(self, space: StateStore) -> Mapping[str, Any]:
         """Put the saved levels into an empty space. Returns the notes. Raises UsageError."""
         summary = self.summary
-        counters = Counters(**summary["counters"])
+        counters = ExpandCounters(**summary["counters"])
         self._saved = space.restore(self._records(summary["length"]), self.levels, counters)
         self._length, self._tried = summary["length"], (self.levels, Deadline(self._every))
         return dict(summary["notes"])
 
-    def _records(self, length: int) -> Iterator[Record]:
+    def _records(self, length: int) -> Iterator[CheckpointRecord]:
         at, head = 0, _CHECKSUM.size + _HEADER.size
         with blaming(self.folder):
             if os.fstat(self._states).st_size < length:
@@ -210,7 +217,7 @@ class Checkpoint:
                 checksum = zlib.crc32(data, zlib.crc32(header[_CHECKSUM.size :]))
                 if (checksum,) != _CHECKSUM.unpack_from(header):
                     raise self._damaged(_STATES)
-                yield Record(part, Kind(kind), level, data)
+                yield CheckpointRecord(part, SavedRecordKind(kind), level, data)
                 at += head + size
 
 

@@ -11,12 +11,12 @@ from pathlib import Path
 from typing import BinaryIO
 
 from .....support.memory import size
-from .space import StoreError
+from .interface import StateStoreError
 
 _SPARED = 1 << 30  # bytes of a disk that are left to others, or a fiftieth of a small one
 
 
-def usual_folder() -> Path:
+def spill_folder() -> Path:
     """The folder for large temporary files. /tmp is often held in memory, and /var/tmp is not."""
     for name in (os.environ.get("TMPDIR"), "/var/tmp"):
         if name and os.access(name, os.W_OK):
@@ -41,10 +41,10 @@ def blaming(folder: Path) -> Iterator[None]:
     try:
         yield
     except OSError as error:
-        raise StoreError(f"the disk of {folder} failed: {error.strerror or error}") from None
+        raise StateStoreError(f"the disk of {folder} failed: {error.strerror or error}") from None
 
 
-class Disk:
+class SpillFile:
     """A temporary file that only grows. It is made when it is first needed."""
 
     def __init__(self, folder: Path) -> None:
@@ -70,5 +70,5 @@ class Disk:
         with blaming(self.folder):
             data = os.pread(self._file.fileno(), length, offset)
         if len(data) != length:
-            raise StoreError(f"a temporary file in {self.folder} has lost its end")
+            raise StateStoreError(f"a temporary file in {self.folder} has lost its end")
         return data

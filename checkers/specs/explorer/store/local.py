@@ -14,17 +14,24 @@ from pathlib import Path
 
 from .....support.limits import Deadline
 from .. import control as c
-from ..crew.memory import most_workers, reservable
-from ..crew.workers import MOST_LEVELS, Candidates, Crew, Words, Worker, least
-from ..jit.functions import Functions
+from ..jit.functions import SpecEntryPoints
+from ..threads.memory import most_workers, reservable
+from ..threads.workers import (
+    MOST_LEVELS,
+    Candidates,
+    SearchThreadPool,
+    SearchWorker,
+    Words,
+    least_candidates,
+)
 from . import table as tables
 from .budget import StoreBudget
-from .disk import usual_folder
+from .disk import spill_folder
 from .frontier import PackedFrontier
+from .interface import CheckpointRecord, ExpandCounters, ExpandStatus, SavedCounts, StateStoreError
+from .levels import ClosedLevels
 from .reorganizing import LevelReorganizer
-from .space import Counters, Outcome, Record, Saved, StoreError
-from .stored import Stored
-from .table import Keys, Table
+from .table import KeyArray, VisitedTable
 
 ALONE = 0.2
 """Seconds of a search before the other cores join in, unless the number of workers is given."""
@@ -33,23 +40,27 @@ _SHARED = 256  # states of a level that are worth sharing
 
 
 class LocalStateStore:
-    """A `Space` in this process. With `workers` None it takes all cores once that pays."""
+    """A `StateStore` in this process. With `workers` None it takes all cores once that pays."""
 
     parts = 1
 
     def __init__(
-        self, functions: Functions, workers: int | None, budget: int, folder: Path | None = None
+        self,
+        functions: SpecEntryPoints,
+        workers: int | None,
+        budget: int,
+        folder: Path | None = None,
     ) -> None:
-        self._crew = crew = Crew(functions, workers or most_workers(budget))
-        self._table = Table(crew, max(reservable(budget) // tables.COST, tables.LEAST))
-        self._stored = Stored(crew, budget, folder or usual_folder())
-        self._equip(crew.workers[0])
+        self._pool = pool = SearchThreadPool(functions, workers or most_workers(budget))
+        self._table = VisitedTable(pool, max(reservable(budget) // tables.COST, tables.LEAST))
+        self._stored = ClosedLevels(pool, budget, folder or spill_folder())
+        self._equip(pool.workers[0])
         self._alone = Deadline(ALONE)
         if workers:
             self._hire()
         self._table.resize(min(tables.FIRST, self._table.most // 4))
-        shared = crew, self._table, self._stored
-        self._frontier = PackedFrontier(crew, self._stored)
+        shared = pool, self._table, self._stored
+        self._frontier = PackedFrontier(pool, self._stored)
         self._memory = StoreBudget(budget, *shared, self._frontier)
         self._reorganizer = LevelReorganizer(*shared, self._frontier, self._memory)
         self._just_closed = False
@@ -57,56 +68,56 @@ class LocalStateStore:
 
     @property
     def levels(self) -> list[int]:
-        """See `Space`."""
+        """See `StateStore`."""
         return self._stored.sizes
 
-    def _equip(self, worker: Worker) -> None:
+    def _equip(self, worker: SearchWorker) -> None:
         self._stored.equip(worker)
         self._table.equip(worker)
         self._stored.enrol()
 
     def _hire(self) -> None:
-        while len(self._crew.workers) < self._crew.most:
-            self._crew.hire(self._equip)
+        while len(self._pool.workers) < self._pool.most:
+            self._pool.add_workers(self._equip)
 
     def look_for(self, masks: Mapping[int, int]) -> None:
-        """See `Space`."""
+        """See `StateStore`."""
         for field, mask in masks.items():
-            self._crew[field] = mask
+            self._pool[field] = mask
 
-    def use(self, functions: Functions) -> None:
-        """See `Space`."""
-        self._crew.use(functions)
+    def use(self, functions: SpecEntryPoints) -> None:
+        """See `StateStore`."""
+        self._pool.use(functions)
 
     # Searching
 
-    def start(self, states: Sequence[Words], most: int | None) -> Outcome:
-        """See `Space`."""
-        crew, step = self._crew, self._crew[c.RAW_LIMIT]
-        crew[c.OPEN] = 1
+    def start(self, states: Sequence[Words], most: int | None) -> ExpandStatus:
+        """See `StateStore`."""
+        pool, step = self._pool, self._pool[c.RAW_LIMIT]
+        pool[c.OPEN] = 1
         for first in range(0, len(states), step):
-            crew.workers[0].hold(states[first : first + step])
-            while (outcome := self._work(1, 0, most)) is not Outcome.DONE:
-                if outcome is Outcome.OUT_OF_STATES:
+            pool.workers[0].hold(states[first : first + step])
+            while (outcome := self._work(1, 0, most)) is not ExpandStatus.DONE:
+                if outcome is ExpandStatus.OUT_OF_STATES:
                     return outcome
-        crew[c.OPEN] = int(self._stored.packed)
-        return Outcome.MORE
+        pool[c.OPEN] = int(self._stored.packed)
+        return ExpandStatus.MORE
 
-    def advance(self, states: int, levels: int, most: int | None) -> Outcome:
-        """See `Space`."""
+    def advance(self, states: int, levels: int, most: int | None) -> ExpandStatus:
+        """See `StateStore`."""
         self._review()
         if self.levels[-1:] >= [_SHARED] and self._alone.is_over:
             self._hire()
         if not self._stored.packed:
             levels = 1 if self._reorganizer.is_due else min(levels, MOST_LEVELS)
             outcome = self._work(states, levels, most)
-        elif self._expand(states, most) is Outcome.OUT_OF_STATES:
-            outcome = Outcome.OUT_OF_STATES
+        elif self._expand(states, most) is ExpandStatus.OUT_OF_STATES:
+            outcome = ExpandStatus.OUT_OF_STATES
         elif self._frontier.is_expanded():
             outcome = self._flush(self._table.fresh(), most) or self._end_level()
         else:
-            outcome = Outcome.MORE
-        self._just_closed = outcome is Outcome.LEVEL
+            outcome = ExpandStatus.MORE
+        self._just_closed = outcome is ExpandStatus.LEVEL
         return outcome
 
     def _review(self) -> None:
@@ -114,127 +125,129 @@ class LocalStateStore:
             self._just_closed = False
             self._reorganizer.review()
 
-    def _expand(self, states: int, most: int | None) -> Outcome:
+    def _expand(self, states: int, most: int | None) -> ExpandStatus:
         """Expand some states of the last packed level."""
         self._frontier.offer_more()
         outcome = self._work(states, 0, most)
-        self._frontier.is_idle = outcome is Outcome.DONE
+        self._frontier.is_idle = outcome is ExpandStatus.DONE
         if self._frontier.is_expanded() and self._expanded != self._stored.total:
             raise RuntimeError(f"{self._expanded} of {self._stored.total} states were expanded")
         return outcome
 
-    def _work(self, states: int, levels: int, most: int | None) -> Outcome:
+    def _work(self, states: int, levels: int, most: int | None) -> ExpandStatus:
         """One call of the kernels, and what they ask for."""
-        crew, table, packed = self._crew, self._table, self._stored.packed
+        pool, table, packed = self._pool, self._table, self._stored.packed
         left = None if most is None else most - self.distinct()
         if packed and left is not None:
             # Only a flush tells how many of the table's keys are new.
             left = max(left + 1, tables.LEAST) - table.count()
         table.allot(left)
-        crew[c.LEVEL_LIMIT] = levels
+        pool[c.LEVEL_LIMIT] = levels
         try:
-            status = crew.run("advance", states)
+            status = pool.run("advance", states)
         finally:
             if not packed:
                 self._stored.note_levels()
-        self._expanded += sum(states - worker[c.LEFT] for worker in crew.workers)
-        if status == c.NEED_ROOM:
-            crew.make_room(4 * crew[c.RAW_LIMIT])
+        self._expanded += sum(states - worker[c.LEFT] for worker in pool.workers)
+        if status == c.RAW_FULL:
+            pool.reserve_successors(4 * pool[c.RAW_LIMIT])
         elif status == c.TREE_FULL:
             return self._grow_tree(most)
         elif status == c.TABLE_FULL and left is not None and left <= 0:
-            return self._shrink(most) if packed else Outcome.OUT_OF_STATES
+            return self._shrink(most) if packed else ExpandStatus.OUT_OF_STATES
         elif status == c.TABLE_FULL and table.is_full():
             return self._grow_table(most)
-        return {c.DONE: Outcome.DONE, c.LEVEL: Outcome.LEVEL}.get(status, Outcome.MORE)
+        return {c.DONE: ExpandStatus.DONE, c.LEVEL: ExpandStatus.LEVEL}.get(
+            status, ExpandStatus.MORE
+        )
 
-    def _flush(self, sources: Sequence[Keys], most: int | None) -> Outcome | None:
+    def _flush(self, sources: Sequence[KeyArray], most: int | None) -> ExpandStatus | None:
         """Add the new ones of some keys to the open level. The table has to be emptied then."""
         self._reorganizer.candidates += sum(keys.size for keys in sources)
         outcome = self._stored.add_new(self._stored.sorter.sort(sources, self._table.scratch), most)
         self._memory.note_peak()
         if self._stored.runs.is_untidy():
             self._table.release()
-            self._stored.runs.tidy(self._memory.room() // 4)
+            self._stored.runs.tidy(self._memory.available() // 4)
         return outcome
 
-    def _end_level(self) -> Outcome:
+    def _end_level(self) -> ExpandStatus:
         if self._stored.runs.open:
             return self._close_level()
         self._table.empty(tables.LEAST)
-        return Outcome.DONE
+        return ExpandStatus.DONE
 
-    def _close_level(self) -> Outcome:
+    def _close_level(self) -> ExpandStatus:
         """Nothing here can fail, so no level is saved before its findings are known."""
         self._stored.close_level()
-        for worker in self._crew.workers:
+        for worker in self._pool.workers:
             worker.put(c.CLOSED_COVERAGE, worker.words_of(c.COVERAGE)[: worker[c.COUNTERS]])
         self._frontier.begin_level()
-        return Outcome.LEVEL
+        return ExpandStatus.LEVEL
 
     def cut_short(self, most: int | None) -> None:
-        """See `Space`."""
+        """See `StateStore`."""
         if self._just_closed:
             return
         if self._stored.packed:
-            with suppress(MemoryError, StoreError):  # these may be why it is cut short
+            with suppress(MemoryError, StateStoreError):  # these may be why it is cut short
                 self._flush(self._table.fresh(), most)
             if self._stored.runs.open:
                 self._stored.close_level()
         elif any(keys.size for keys in self._table.fresh()):
-            self._crew[c.OPEN], self._crew[c.LEVEL_LIMIT] = 0, 1
-            self._crew.run("advance", 0)
+            self._pool[c.OPEN], self._pool[c.LEVEL_LIMIT] = 0, 1
+            self._pool.run("advance", 0)
             self._stored.note_levels()
 
     # Memory
 
-    def _grow_table(self, most: int | None) -> Outcome:
+    def _grow_table(self, most: int | None) -> ExpandStatus:
         table, packed = self._table, self._stored.packed
         capacity = self._memory.capacity(table.capacity * (3 if packed else 4) // 2)
         if capacity < table.capacity * 9 // 8 or table.lacks_addresses():
             return self._shrink(most)
         table.resize(capacity)
         self._reorganizer.note_growth()
-        return Outcome.MORE
+        return ExpandStatus.MORE
 
-    def _grow_tree(self, most: int | None) -> Outcome:
+    def _grow_tree(self, most: int | None) -> ExpandStatus:
         assert self._stored.tree is not None
-        if self._memory.room() + self._frontier.bytes < self._memory.budget // 16:
+        if self._memory.available() + self._frontier.bytes < self._memory.budget // 16:
             raise self._memory.shortage()
         self._stored.tree.grow()
         capacity = self._table.capacity
         return (
             self._shrink(most)
             if self._memory.capacity(capacity) < capacity * 7 // 8
-            else Outcome.MORE
+            else ExpandStatus.MORE
         )
 
-    def _shrink(self, most: int | None) -> Outcome:
+    def _shrink(self, most: int | None) -> ExpandStatus:
         """Empty the table in the middle of a level."""
         fresh = self._table.fresh() if self._stored.packed else self._reorganizer.pack()
         outcome = self._flush(fresh, most)
         self._table.empty(self._memory.capacity(self._table.capacity))
-        return outcome or Outcome.MORE
+        return outcome or ExpandStatus.MORE
 
     def memory(self) -> int:
-        """See `Space`."""
+        """See `StateStore`."""
         return self._memory.used()
 
     def peak(self) -> int:
-        """See `Space`."""
+        """See `StateStore`."""
         self._memory.note_peak()
         return self._memory.peak
 
     def on_disk(self) -> int:
-        """See `Space`."""
+        """See `StateStore`."""
         return self._stored.runs.spilled
 
     def exchanged(self) -> int:
-        """See `Space`."""
+        """See `StateStore`."""
         return 0
 
     def rest(self, wanted: int) -> None:
-        """See `Space`."""
+        """See `StateStore`."""
         self._memory.note_peak()
         self._table.close()
         if self._stored.tree is not None:
@@ -247,77 +260,81 @@ class LocalStateStore:
             self._frontier.release()
 
     def close(self) -> None:
-        """See `Space`."""
-        self._crew.close()
+        """See `StateStore`."""
+        self._pool.close()
 
     # Figures
 
     def findings(self) -> Candidates:
-        """See `Space`."""
-        return least([worker.findings() for worker in self._crew.workers])
+        """See `StateStore`."""
+        return least_candidates([worker.findings() for worker in self._pool.workers])
 
-    def counters(self, *, closed: bool = False) -> Counters:
-        """See `Space`."""
-        crew = self._crew
-        coverage = crew.total(c.CLOSED_COVERAGE if closed else c.COVERAGE)
-        return Counters(coverage, sum(worker[c.CUT] for worker in crew.workers), crew[c.RAW_LIMIT])
+    def counters(self, *, closed: bool = False) -> ExpandCounters:
+        """See `StateStore`."""
+        pool = self._pool
+        coverage = pool.total(c.CLOSED_COVERAGE if closed else c.COVERAGE)
+        return ExpandCounters(
+            coverage, sum(worker[c.CUT] for worker in pool.workers), pool[c.RAW_LIMIT]
+        )
 
     def distinct(self) -> int:
-        """See `Space`."""
+        """See `StateStore`."""
         stored = self._stored
         return stored.total + stored.open_count() if stored.packed else self._table.count()
 
     def frontier(self) -> int:
-        """See `Space`."""
+        """See `StateStore`."""
         return self._frontier.count()
 
     def workers(self) -> int:
-        """See `Space`."""
-        return len(self._crew.workers)
+        """See `StateStore`."""
+        return len(self._pool.workers)
 
     # Reading and saving
 
     def states(self, numbers: Sequence[int]) -> bytes:
-        """See `Space`."""
+        """See `StateStore`."""
         return self._stored.states(numbers)
 
     def every_state(self) -> Iterator[bytes]:
-        """See `Space`."""
+        """See `StateStore`."""
         return self._stored.every_state()
 
     def before(self, target: Words, level: int) -> Words | None:
-        """See `Space`."""
-        count = len(self._crew.workers) if self.levels[level - 1] >= _SHARED else 1
+        """See `StateStore`."""
+        count = len(self._pool.workers) if self.levels[level - 1] >= _SHARED else 1
         self._stored.look_for_predecessor(target, level, count)
         found = self.findings().get((c.FOUND_BEFORE, 0))
         return None if found is None else found.before
 
-    def records(self, saved: list[Saved]) -> Iterator[Record]:
-        """See `Space`."""
+    def records(self, saved: list[SavedCounts]) -> Iterator[CheckpointRecord]:
+        """See `StateStore`."""
         return self._stored.records(0, saved)
 
-    def restore(self, records: Iterable[Record], levels: int, counters: Counters) -> list[Saved]:
-        """See `Space`."""
+    def restore(
+        self, records: Iterable[CheckpointRecord], levels: int, counters: ExpandCounters
+    ) -> list[SavedCounts]:
+        """See `StateStore`."""
         self.take_in(records)
         return [self.resume(levels, counters)]
 
-    def take_in(self, records: Iterable[Record]) -> None:
+    def take_in(self, records: Iterable[CheckpointRecord]) -> None:
         """Restore the next records. Raises MemoryError, StoreError."""
         for record in records:
             self._stored.restore(record)
-            if self._memory.room() < -self._memory.budget // 4:
+            if self._memory.available() < -self._memory.budget // 4:
                 raise self._memory.shortage()
-            self._stored.runs.spill(self._memory.room() // 2)
-            self._stored.runs.tidy(self._memory.room() // 2)
+            self._stored.runs.spill(self._memory.available() // 2)
+            self._stored.runs.tidy(self._memory.available() // 2)
 
-    def resume(self, levels: int, counters: Counters) -> Saved:
+    def resume(self, levels: int, counters: ExpandCounters) -> SavedCounts:
         """Get ready to expand the last of so many restored levels."""
-        crew, stored = self._crew, self._stored
+        pool, stored = self._pool, self._stored
         stored.close_up_to(levels)
-        crew.make_room(counters.successors)
-        crew[c.OPEN], crew.workers[0][c.CUT] = 1, counters.cut
+        pool.reserve_successors(counters.successors)
+        pool[c.OPEN], pool.workers[0][c.CUT] = 1, counters.cut
         for field in (c.COVERAGE, c.CLOSED_COVERAGE):
-            crew.workers[0].put(field, counters.coverage)
+            pool.workers[0].put(field, counters.coverage)
         if levels:
             self._frontier.begin_level()
         self._table.empty(self._memory.next_capacity(stored.sizes[-1] if levels else 0))

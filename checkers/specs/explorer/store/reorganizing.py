@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from .. import control as c
-from ..crew.workers import Crew
+from ..threads.workers import SearchThreadPool
 from . import table as tables
 from .budget import StoreBudget
 from .frontier import PackedFrontier
-from .stored import Stored
-from .table import Keys, Table
+from .levels import ClosedLevels
+from .table import KeyArray, VisitedTable
 
 LARGE = 90_000
 """The states from which on a search fits its tree to them, and packs its levels if it is broad."""
@@ -32,16 +32,16 @@ class LevelReorganizer:
 
     def __init__(
         self,
-        crew: Crew,
-        table: Table,
-        stored: Stored,
+        pool: SearchThreadPool,
+        table: VisitedTable,
+        stored: ClosedLevels,
         frontier: PackedFrontier,
         memory: StoreBudget,
     ) -> None:
         self.is_due = False  # the table has become large: the kernels are to stop after this level
         self.may_unpack = True
         self.candidates = 0  # keys that the table has collected for the open level
-        self._crew = crew
+        self._pool = pool
         self._table = table
         self._stored = stored
         self._frontier = frontier
@@ -61,8 +61,8 @@ class LevelReorganizer:
         """Between two levels: see whether the states are better kept in another way."""
         stored, due = self._stored, self.is_due or self._stored.packed
         low, high = _REMEMBERED
-        size = min(max(low, stored.total // 4), high, self._memory.budget // (16 * self._crew.most))
-        for worker in self._crew.workers:
+        size = min(max(low, stored.total // 4), high, self._memory.budget // (16 * self._pool.most))
+        for worker in self._pool.workers:
             worker.remember_steps(size)
         if stored.packed:
             self._table.empty(self._memory.next_capacity(self.candidates))
@@ -82,28 +82,28 @@ class LevelReorganizer:
         if len(sizes) <= DEEP or 4 * BROAD * sizes[-1] > total:
             return False
         paid = BROAD * (total - sum(sizes[: DEEP // 2])) + _LEVEL * len(sizes)
-        fits = self._table.holds(2 * total) and 3 * tables.COST * total < self._memory.room()
+        fits = self._table.holds(2 * total) and 3 * tables.COST * total < self._memory.available()
         return fits and paid >= total
 
     def _unpack(self) -> None:
         last = self._stored.unpack()
         self._table.resize(max(tables.LEAST, 3 * self._stored.total // 2))
-        self._crew.kernels["offer"](self._crew.workers[0].address, *last)
+        self._pool.kernels["offer"](self._pool.workers[0].address, *last)
         self._frontier.clear()
 
     def _reshape(self) -> None:
         stored = self._stored
-        if stored.tree is None or stored.tree.bytes() > self._memory.room():
+        if stored.tree is None or stored.tree.bytes() > self._memory.available():
             return
         if shape := stored.better_shape():
             self._table.release()
-            stored.runs.spill(self._memory.room() // 4)
-            self._memory.note_peak(stored.reshape(shape, self._memory.room() // 4))
+            stored.runs.spill(self._memory.available() // 4)
+            self._memory.note_peak(stored.reshape(shape, self._memory.available() // 4))
             self._table.resize(self._table.capacity)
             if stored.packed:
                 self._frontier.begin_level()
 
-    def pack(self) -> list[Keys]:
+    def pack(self) -> list[KeyArray]:
         """Move the closed levels from the table to runs, and return the other keys.
 
         These and the keys on offer stay where they are until the level ends.
@@ -111,8 +111,8 @@ class LevelReorganizer:
         table = self._table
         self._memory.note_peak()
         table.release()
-        self._stored.pack(self._memory.room() // 4)
+        self._stored.pack(self._memory.available() // 4)
         fresh = table.fresh()
         self._frontier.keep_arenas(table)
-        self._crew[c.OPEN] = 1
+        self._pool[c.OPEN] = 1
         return fresh

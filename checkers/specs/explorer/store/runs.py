@@ -13,13 +13,13 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from .. import control as c
-from ..crew.memory import exactly
-from ..crew.workers import Crew
-from .disk import Disk
-from .sorting import Range, Segment, Sorter
-from .table import Keys, scratch_for
+from ..threads.memory import reserve_region
+from ..threads.workers import SearchThreadPool
+from .disk import SpillFile
+from .sorting import KeySorter, SortedKeyRange, SortedKeySegment
+from .table import KeyArray, scratch_for
 
-Run = list[Segment]
+Run = list[SortedKeySegment]
 """Segments with ascending keys."""
 
 MOST_RUNS = 400
@@ -28,22 +28,22 @@ MOST_RUNS = 400
 FAN_IN = 4
 
 
-class Runs:
+class SortedKeyRuns:
     """The segments of each closed level and of the `open` one, and the `index` to compare with.
 
     The runs of the index are those of the levels, or merged copies of them: traces need levels.
     """
 
-    def __init__(self, crew: Crew, sorter: Sorter, folder: Path) -> None:
-        self.levels: list[list[Segment]] = []
-        self.open: list[Segment] = []
+    def __init__(self, pool: SearchThreadPool, sorter: KeySorter, folder: Path) -> None:
+        self.levels: list[list[SortedKeySegment]] = []
+        self.open: list[SortedKeySegment] = []
         self.index: list[Run] = []
-        self.home = Disk(folder)
+        self.home = SpillFile(folder)
         self.bytes = 0
         self.spilled = 0
-        self._crew = crew
+        self._pool = pool
         self._sorter = sorter
-        self._resident = OrderedDict[Segment, None]()  # the oldest first
+        self._resident = OrderedDict[SortedKeySegment, None]()  # the oldest first
         self._merging = False
 
     def add(self, run: Run) -> None:
@@ -53,7 +53,7 @@ class Runs:
             self.index.append(run)
             self._hold(run)
 
-    def extend(self, segment: Segment) -> None:
+    def extend(self, segment: SortedKeySegment) -> None:
         """Add a segment to the open level: to its last run, if it fits behind that."""
         if self.open and self.index[-1][-1] is self.open[-1] and self.open[-1].last < segment.first:
             self.open.append(segment)
@@ -67,7 +67,7 @@ class Runs:
         self.levels.append(self.open)
         self.open = []
 
-    def _hold(self, segments: Iterable[Segment]) -> None:
+    def _hold(self, segments: Iterable[SortedKeySegment]) -> None:
         for segment in segments:
             self._resident[segment] = None
             self.bytes += segment.size
@@ -80,7 +80,7 @@ class Runs:
             self.spilled += segment.size
             self._drop(segment)
 
-    def _drop(self, segment: Segment) -> None:
+    def _drop(self, segment: SortedKeySegment) -> None:
         if segment in self._resident:
             del self._resident[segment]
             self.bytes -= segment.size
@@ -110,22 +110,25 @@ class Runs:
             tiers[sum(one.count for one in run).bit_length() // 2].append(run)
         return next((runs[:FAN_IN] for _, runs in sorted(tiers.items()) if len(runs) >= FAN_IN), [])
 
-    def _merged(self, runs: list[Run]) -> Iterator[list[Segment]]:
+    def _merged(self, runs: list[Run]) -> Iterator[list[SortedKeySegment]]:
         """Unpack segments in the order of their first keys, and pack what none can come before."""
-        sorter, home = self._sorter, Disk(self.home.folder)  # whose file goes with the run
+        sorter, home = self._sorter, SpillFile(self.home.folder)  # whose file goes with the run
         todo = sorted((one for run in runs for one in run), key=lambda one: -one.first)
         piece = max(one.count for one in todo)
         most = min(sum(one.count for one in todo), (2 * len(runs) + 1) * piece)
-        held, scratch = exactly(8 * (most + c.PADDING)), exactly(scratch_for(most, self._crew))
+        held, scratch = (
+            reserve_region(8 * (most + c.PADDING)),
+            reserve_region(scratch_for(most, self._pool)),
+        )
         count = 0
         while todo:
             while todo and count + todo[-1].count <= most:
                 count += sorter.unpack(todo.pop(), held.address + 8 * count).size
-            ranges = sorter.sort([Keys(held.address, count)], lambda _: scratch.address)
+            ranges = sorter.sort([KeyArray(held.address, count)], lambda _: scratch.address)
             count = 0
             for keys in ranges:
                 ready = bisect_left(keys.view(), todo[-1].first) if todo else keys.count
-                yield sorter.pack(Range(keys.keys, ready, 0), home)
+                yield sorter.pack(SortedKeyRange(keys.keys, ready, 0), home)
                 rest = keys.count - ready
                 ctypes.memmove(held.address + 8 * count, keys.keys + 8 * ready, 8 * rest)
                 count += rest

@@ -10,19 +10,19 @@ from dataclasses import dataclass
 from itertools import accumulate
 
 from .. import control as c
-from ..crew.memory import Buffer, address_of, exactly
-from ..crew.workers import Crew, Worker
 from ..jit.codegen import FAST
 from ..jit.kernel_code import Kernel, kernels_of
-from .disk import Disk
-from .table import RANGES, Keys, scratch_for
+from ..threads.memory import AlignedBuffer, address_of, reserve_region
+from ..threads.workers import SearchThreadPool, SearchWorker
+from .disk import SpillFile
+from .table import RANGES, KeyArray, scratch_for
 
 _ALONE = 1 << 13  # keys that are not worth dividing
 _SAMPLED = 32  # keys for each range from which the bounds are chosen
 
 
 @dataclass(eq=False, slots=True)
-class Segment:
+class SortedKeySegment:
     """Ascending keys from `first` to `last`: packed `data`, or `size` bytes of their `home`."""
 
     first: int
@@ -30,7 +30,7 @@ class Segment:
     count: int
     size: int
     data: bytes | None
-    home: Disk
+    home: SpillFile
     offset: int = -1
 
     def read(self) -> bytes:
@@ -39,7 +39,7 @@ class Segment:
 
 
 @dataclass
-class Range:
+class SortedKeyRange:
     """A share of sorted keys. `marks` is the address of room for as many words."""
 
     keys: int
@@ -51,32 +51,34 @@ class Range:
         return (ctypes.c_uint64 * self.count).from_address(self.keys)
 
 
-class Sorter:
+class KeySorter:
     """Makes and reads segments of at most `most` keys."""
 
-    def __init__(self, crew: Crew, most: int) -> None:
+    def __init__(self, pool: SearchThreadPool, most: int) -> None:
         self.most = most
-        self._crew = crew
-        self._buffers: dict[int, Buffer] = {}
+        self._pool = pool
+        self._buffers: dict[int, AlignedBuffer] = {}
 
     @functools.cached_property
     def kernels(self) -> dict[str, Kernel]:
         """The kernels, which small searches do without."""
         return kernels_of("runs", FAST)
 
-    def _buffer(self, worker: Worker) -> int:
+    def _buffer(self, worker: SearchWorker) -> int:
         if worker.number not in self._buffers:
-            self._buffers[worker.number] = Buffer((64 // c.DIGIT + 2) << c.DIGIT)
+            self._buffers[worker.number] = AlignedBuffer((64 // c.DIGIT + 2) << c.DIGIT)
         return self._buffers[worker.number].address
 
-    def sort(self, sources: Sequence[Keys], scratch: Callable[[int], int]) -> list[Range]:
+    def sort(
+        self, sources: Sequence[KeyArray], scratch: Callable[[int], int]
+    ) -> list[SortedKeyRange]:
         """Sort keys, without repeats, into ascending ranges that workers can take one by one.
 
         There is at most one source for each worker. `scratch` gives the address of so many bytes.
         """
-        crew, spread = self._crew, self.kernels["spread"]
-        bounds = _bounds(sources, len(crew.workers))
-        places = [Buffer(len(bounds)) for _ in sources]
+        pool, spread = self._pool, self.kernels["spread"]
+        bounds = _bounds(sources, len(pool.workers))
+        places = [AlignedBuffer(len(bounds)) for _ in sources]
 
         def copy(target: int) -> None:
             def work(number: int) -> None:
@@ -84,7 +86,7 @@ class Sorter:
                 spread(*sources[number], ctypes.addressof(bounds), len(bounds), at, target)
 
             if len(bounds) > 1:
-                crew.each(lambda worker: work(worker.number), len(sources))
+                pool.each(lambda worker: work(worker.number), len(sources))
                 return
             for source, at in zip(sources, places, strict=True):
                 if target:
@@ -101,16 +103,18 @@ class Sorter:
         first = scratch(16 * starts[-1])
         copy(first)
 
-        def sort(worker: Worker, part: int) -> Range:
+        def sort(worker: SearchWorker, part: int) -> SortedKeyRange:
             keys, count = first + 8 * starts[part], counts[part]
             spare = keys + 8 * starts[-1]
             done = self.kernels["sort"](keys, count, spare, self._buffer(worker))
             marks = keys + spare - done
-            return Range(done, self.kernels["prepare"](done, count, marks), marks)
+            return SortedKeyRange(done, self.kernels["prepare"](done, count, marks), marks)
 
-        return crew.map(sort, range(len(bounds)))
+        return pool.map(sort, range(len(bounds)))
 
-    def subtract(self, worker: Worker, keys: Range, runs: Iterable[Sequence[Segment]]) -> None:
+    def subtract(
+        self, worker: SearchWorker, keys: SortedKeyRange, runs: Iterable[Sequence[SortedKeySegment]]
+    ) -> None:
         """Remove the keys that are in some runs. Raises StoreError."""
         mark, view, buffer = self.kernels["mark"], keys.view(), self._buffer(worker)
         for run in runs if keys.count else ():
@@ -122,40 +126,42 @@ class Sorter:
                     mark(keys.keys, keys.count, keys.marks, address_of(data), buffer)
         keys.count = self.kernels["sweep"](keys.keys, keys.count, keys.marks)
 
-    def pack(self, keys: Range, home: Disk) -> list[Segment]:
+    def pack(self, keys: SortedKeyRange, home: SpillFile) -> list[SortedKeySegment]:
         """The segments of a range, of about equal sizes."""
         if not keys.count:
             return []
         pieces, view, segments = -(-keys.count // self.most), keys.view(), []
-        out = exactly(9 * (keys.count // pieces + c.PADDING), large_pages=False)
+        out = reserve_region(9 * (keys.count // pieces + c.PADDING), large_pages=False)
         for piece in range(pieces):
             start, end = (keys.count * (piece + k) // pieces for k in (0, 1))
             size = self.kernels["pack"](keys.keys + 8 * start, end - start, out.address)
             data = ctypes.string_at(out.address, size)
-            segments.append(Segment(view[start], view[end - 1], end - start, size, data, home))
+            segments.append(
+                SortedKeySegment(view[start], view[end - 1], end - start, size, data, home)
+            )
         return segments
 
-    def packed(self, sources: Sequence[Keys], home: Disk) -> list[Segment]:
+    def packed(self, sources: Sequence[KeyArray], home: SpillFile) -> list[SortedKeySegment]:
         """The run of some keys, sorted in memory of its own."""
-        scratch = exactly(scratch_for(sum(one.size for one in sources), self._crew))
+        scratch = reserve_region(scratch_for(sum(one.size for one in sources), self._pool))
         ranges = self.sort(sources, lambda _: scratch.address)
-        made = self._crew.map(lambda _, keys: self.pack(keys, home), ranges)
+        made = self._pool.map(lambda _, keys: self.pack(keys, home), ranges)
         return [segment for segments in made for segment in segments]
 
-    def unpack(self, segment: Segment, address: int) -> Keys:
+    def unpack(self, segment: SortedKeySegment, address: int) -> KeyArray:
         """Write the keys of a segment to room for them and PADDING more. Raises StoreError."""
         data = segment.read()
-        return Keys(address, self.kernels["unpack"](address_of(data), address))
+        return KeyArray(address, self.kernels["unpack"](address_of(data), address))
 
-    def restored(self, data: bytes, home: Disk) -> Segment:
+    def restored(self, data: bytes, home: SpillFile) -> SortedKeySegment:
         """The segment of packed keys."""
         count = int.from_bytes(data[:8], "little")
         keys = (ctypes.c_uint64 * (count + c.PADDING))()
         self.kernels["unpack"](address_of(data), ctypes.addressof(keys))
-        return Segment(keys[0], keys[count - 1], count, len(data), data, home)
+        return SortedKeySegment(keys[0], keys[count - 1], count, len(data), data, home)
 
 
-def _bounds(sources: Sequence[Keys], workers: int) -> ctypes.Array[ctypes.c_uint64]:
+def _bounds(sources: Sequence[KeyArray], workers: int) -> ctypes.Array[ctypes.c_uint64]:
     """The least key of each range."""
     total = sum(source.size for source in sources)
     parts = min(RANGES * workers, total // _ALONE)

@@ -6,8 +6,8 @@ import ctypes
 from typing import NamedTuple
 
 from .. import control as c
-from ..crew.memory import Region, affordable
-from ..crew.workers import Crew, Worker
+from ..threads.memory import MemoryRegion, affordable
+from ..threads.workers import SearchThreadPool, SearchWorker
 
 COST = 24
 """Bytes for each key of a capacity: a word in an arena, and two for the table or for sorting."""
@@ -26,67 +26,69 @@ _FEW = 64  # keys left to a limit that one worker alone may add
 _ALONE = 1 << 20  # bytes that are not worth clearing together
 
 
-class Keys(NamedTuple):
+class KeyArray(NamedTuple):
     """An array of keys in memory."""
 
     address: int
     size: int
 
 
-def scratch_for(keys: int, crew: Crew) -> int:
+def scratch_for(keys: int, pool: SearchThreadPool) -> int:
     """The bytes that sorting so many keys takes, at most."""
-    return 16 * (keys + (8 + c.PADDING) * RANGES * crew.most)
+    return 16 * (keys + (8 + c.PADDING) * RANGES * pool.most)
 
 
-class Table:
+class VisitedTable:
     """The keys that are held in memory as they are, at most `capacity` of them."""
 
-    def __init__(self, crew: Crew, most: int) -> None:
+    def __init__(self, pool: SearchThreadPool, most: int) -> None:
         """`most` is the greatest capacity that it will be asked for."""
-        self._crew = crew
-        self._region = Region(scratch_for(most, crew), large_pages=True)
-        self._arenas: list[Region] = []
-        self.most = min(most, (self._region.size - scratch_for(0, crew)) // 16)
+        self._pool = pool
+        self._region = MemoryRegion(scratch_for(most, pool), large_pages=True)
+        self._arenas: list[MemoryRegion] = []
+        self.most = min(most, (self._region.size - scratch_for(0, pool)) // 16)
         self.capacity = 0
         self._used = 0  # bytes of the region
         self._dirty = 0  # bytes of it that have ever been used
         self._kept = 0  # keys that the arenas had before, whose pages they still hold
         self._turn = 0  # whose turn it is to add the last keys before a limit
-        crew[c.TABLE] = self._region.address
+        pool[c.TABLE] = self._region.address
 
-    def equip(self, worker: Worker) -> None:
+    def equip(self, worker: SearchWorker) -> None:
         """Give a worker an empty arena."""
-        arena = Region(8 * affordable(self.most, 8 * self._crew.most), large_pages=True)
+        arena = MemoryRegion(8 * affordable(self.most, 8 * self._pool.most), large_pages=True)
         self._arenas[worker.number : worker.number + 1] = [arena]
         worker[c.ARENA], worker[c.COUNT], worker[c.LEVEL_END] = arena.address, 0, 0
 
-    def retire(self) -> list[Region]:
+    def retire(self) -> list[MemoryRegion]:
         """Give all workers new arenas, and return the old ones."""
         old, self._kept = list(self._arenas), 0
-        for worker in self._crew.workers:
+        for worker in self._pool.workers:
             self.equip(worker)
         return old
 
     def count(self) -> int:
         """The number of keys."""
-        return sum(worker[c.COUNT] for worker in self._crew.workers)
+        return sum(worker[c.COUNT] for worker in self._pool.workers)
 
-    def fresh(self) -> list[Keys]:
+    def fresh(self) -> list[KeyArray]:
         """The keys of each worker that are in no closed level."""
         return [
-            Keys(worker[c.ARENA] + 8 * worker[c.LEVEL_END], worker[c.COUNT] - worker[c.LEVEL_END])
-            for worker in self._crew.workers
+            KeyArray(
+                worker[c.ARENA] + 8 * worker[c.LEVEL_END], worker[c.COUNT] - worker[c.LEVEL_END]
+            )
+            for worker in self._pool.workers
         ]
 
     def is_full(self) -> bool:
         """True if too little room is left to be divided among the workers."""
-        workers = len(self._crew.workers)
+        workers = len(self._pool.workers)
         enough = max(workers, self.capacity >> 5) if workers > 1 else 0
         return self.capacity - self.count() <= enough or self.lacks_addresses()
 
     def lacks_addresses(self) -> bool:
         """True if an arena is full, which `ulimit` can bring about early."""
-        pairs = zip(self._crew.workers, self._arenas, strict=True)
+        pairs = zip(self._pool.workers, self._arenas, strict=True)
         return any(8 * worker[c.COUNT] >= arena.size for worker, arena in pairs)
 
     def holds(self, keys: int) -> bool:
@@ -95,7 +97,7 @@ class Table:
 
     def allot(self, most: int | None) -> None:
         """Let each worker add its part of the keys that there is room for, up to `most` in all."""
-        workers = self._crew.workers
+        workers = self._pool.workers
         left = self.capacity - self.count()
         left = max(0, left if most is None else min(left, most))
         self._turn = (self._turn + 1) % len(workers)
@@ -108,16 +110,16 @@ class Table:
     def resize(self, capacity: int) -> None:
         """Make a table of another capacity for the keys of the arenas."""
         self.capacity = capacity
-        buckets = self._crew[c.BUCKETS] = capacity // _KEYS + 1
+        buckets = self._pool[c.BUCKETS] = capacity // _KEYS + 1
         self._clear(min(64 * buckets, self._dirty))
         self._use(64 * buckets, shrink=True)
         if self.count():
-            self._crew.run("enter_again")
+            self._pool.run("enter_again")
 
     def empty(self, capacity: int) -> None:
         """Forget all keys."""
         self._kept = min(max(self._kept, self.count()), capacity)
-        for worker, arena in zip(self._crew.workers, self._arenas, strict=True):
+        for worker, arena in zip(self._pool.workers, self._arenas, strict=True):
             worker[c.COUNT] = 0
             arena.forget(8 * capacity // len(self._arenas))
         self.resize(capacity)
@@ -139,13 +141,13 @@ class Table:
         self._dirty = max(self._dirty, size)
 
     def _clear(self, size: int) -> None:
-        count = 1 if size < _ALONE else len(self._crew.workers)
+        count = 1 if size < _ALONE else len(self._pool.workers)
 
-        def clear(worker: Worker) -> None:
+        def clear(worker: SearchWorker) -> None:
             start, end = (size * (worker.number + k) // count for k in (0, 1))
             ctypes.memset(self._region.address + start, 0, end - start)
 
-        self._crew.each(clear, count)
+        self._pool.each(clear, count)
 
     def close(self) -> None:
         """Free the table for good, with its addresses."""

@@ -6,10 +6,10 @@ import ctypes
 from array import array
 
 from .. import control as c
-from ..crew.memory import Buffer, Region, exactly
-from ..crew.workers import Crew, Worker
-from .shape import Shape
-from .table import Keys
+from ..threads.memory import AlignedBuffer, MemoryRegion, reserve_region
+from ..threads.workers import SearchThreadPool, SearchWorker
+from .table import KeyArray
+from .tree_shape import Shape
 
 FIRST = 1 << 12
 """The nodes that a tree has room for at first."""
@@ -21,26 +21,26 @@ _WORTH_SKIPPING = 3  # nodes
 _LARGE = 1 << 23  # bytes from which on whole large pages waste little
 
 
-class Tree:
+class StateCompressionTree:
     """The shared parts of all states, and a block for each worker."""
 
-    def __init__(self, crew: Crew, shape: Shape, reserve: int) -> None:
+    def __init__(self, pool: SearchThreadPool, shape: Shape, reserve: int) -> None:
         """It reserves addresses for a tree of `reserve` bytes."""
         self.shape = shape
-        self._crew = crew
+        self._pool = pool
         self._leaves = len(shape) + 1
         self._layout = _laid_out(shape)
         self._batch = max(1, min(c.BATCH // 4, _STAGED // self._leaves))
-        self._margin = self._batch * self._leaves * crew.most
+        self._margin = self._batch * self._leaves * pool.most
         self._capacity = FIRST + self._margin
-        self._pairs = Region(8 * max(reserve // _COST, self._capacity), large_pages=True)
-        self._nodes = Buffer(1)
+        self._pairs = MemoryRegion(8 * max(reserve // _COST, self._capacity), large_pages=True)
+        self._nodes = AlignedBuffer(1)
         self._nodes.words[0] = 1  # the pair of zeros
-        self._index: Region | None = None
-        self._blocks: list[tuple[Buffer, ...]] = []
+        self._index: MemoryRegion | None = None
+        self._blocks: list[tuple[AlignedBuffer, ...]] = []
         self._searching: list[int] = []  # the address of each worker's block in the search
         self._loading: dict[int, int] = {}  # and in `encode`, since states may be staged there
-        for worker in crew.workers:
+        for worker in pool.workers:
             self.equip(worker)
         self._reindex()
 
@@ -49,7 +49,7 @@ class Tree:
         """The number of pairs."""
         return int(self._nodes.words[0])
 
-    def equip(self, worker: Worker) -> None:
+    def equip(self, worker: SearchWorker) -> None:
         """Give the next worker its block."""
         worker[c.TREE] = self._block()
         self._searching.append(worker[c.TREE])
@@ -58,7 +58,7 @@ class Tree:
         leaves, batch = self._leaves, self._batch
         sizes = {c.TREE_VALUES: leaves, c.TREE_OPENED: leaves, c.TREE_STAGED: leaves * batch}
         sizes |= {c.TREE_STALE: leaves * (batch + 2) // 2, c.TREE_WORK: 2 * batch}
-        block, *buffers = map(Buffer, (c.TREE_FIELDS, *sizes.values()))
+        block, *buffers = map(AlignedBuffer, (c.TREE_FIELDS, *sizes.values()))
         if self._blocks:
             ctypes.memmove(block.address, self._blocks[0][0].address, 8 * c.TREE_FIELDS)
         for field, buffer in zip(sizes, buffers, strict=True):
@@ -90,21 +90,21 @@ class Tree:
         if start == 1:
             slots = self._capacity * 5 // 4
             self._index = None  # so that there are never two
-            self._index = exactly(4 * slots, large_pages=4 * slots > _LARGE // 4)
+            self._index = reserve_region(4 * slots, large_pages=4 * slots > _LARGE // 4)
             for block, *_ in self._blocks:
                 block.words[c.TREE_INDEX], block.words[c.TREE_SLOTS] = self._index.address, slots
                 block.words[c.TREE_TAGS] = (1 << 32) - (1 << (self._capacity + 1).bit_length())
                 block.words[c.TREE_LIMIT] = self._capacity - self._margin
-        new, enter = self.nodes - start, self._crew.kernels["index_pairs"]
+        new, enter = self.nodes - start, self._pool.kernels["index_pairs"]
         count = len(self._searching) if new > FIRST else 1
 
-        def share(worker: Worker) -> None:
+        def share(worker: SearchWorker) -> None:
             span = (start + new * (worker.number + k) // count for k in (0, 1))
             enter(self._searching[worker.number], *span)
 
-        self._crew.each(share, count)
+        self._pool.each(share, count)
 
-    def encode(self, worker: Worker, states: int, keys: Keys) -> int:
+    def encode(self, worker: SearchWorker, states: int, keys: KeyArray) -> int:
         """Write the keys of states, which have a cache line of room behind them.
 
         Returns how many the tree had room for.
@@ -112,11 +112,11 @@ class Tree:
         if worker.number not in self._loading:
             self._loading[worker.number] = self._block()
         block = self._loading[worker.number]
-        return self._crew.kernels["encode_all"](block, states, keys.size, keys.address)
+        return self._pool.kernels["encode_all"](block, states, keys.size, keys.address)
 
-    def decode(self, worker: Worker, keys: Keys, states: int) -> None:
+    def decode(self, worker: SearchWorker, keys: KeyArray, states: int) -> None:
         """Write the states of keys."""
-        self._crew.kernels["decode_all"](self._searching[worker.number], *keys, states)
+        self._pool.kernels["decode_all"](self._searching[worker.number], *keys, states)
 
     def pairs(self, start: int, end: int) -> bytes:
         """Some of the pairs, for `extend`."""
@@ -138,7 +138,7 @@ class Tree:
 
     def resume(self) -> None:
         """Be the workers' tree again."""
-        for worker, block in zip(self._crew.workers, self._searching, strict=True):
+        for worker, block in zip(self._pool.workers, self._searching, strict=True):
             worker[c.TREE] = block
         self._reindex()
 

@@ -27,7 +27,7 @@ from .....support.limits import Deadline, Limit
 from .....support.plurals import counted
 from ....result import INTERRUPTED, CheckResult, SolverQuery, Verdict
 from ...explorer import explore
-from ...explorer.queries.visited import visited
+from ...explorer.queries.visited import visited_states
 from .. import induction
 from ..prove.engine import prove
 from ..prove.generalizing import SizeDependentSpec, SizeGenericSpec, generalize_sizes
@@ -151,7 +151,9 @@ class _InvariantSearch:
             self._say(f"exploring {shown(instance)}")
             left = self.deadline.check()
             with allowing_interrupts():
-                there = visited(instance, most=LEARNT, max_states=MOST_STATES, time_limit=left)
+                there = visited_states(
+                    instance, most=LEARNT, max_states=MOST_STATES, time_limit=left
+                )
             self.states += there.number
             self.seen.append(TruthTable(InvariantGrammar(instance, kinds), there.states))
 

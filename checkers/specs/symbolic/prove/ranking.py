@@ -5,17 +5,17 @@ The claim *waits* in a state in which its goal is false, and `when` is true if i
 
 1. `when` stays true until the goal is met.
 2. While the claim waits, a step advances or leaves the ranking as it is.
-3. While the claim waits, some helpful duty is enabled. A duty is one WF or SF of the claim's
-   fairness. It is *helpful* if each of its steps advances and, if it is weak, only a step that
-   advances disables it.
+3. While the claim waits, some helpful obligation is enabled. An obligation is one WF or SF of the
+   claim's fairness. It is *helpful* if each of its steps advances and, if it is weak, only a step
+   that advances disables it.
 4. Of `eventually_always`: no step makes the goal false again.
 
 Take a fair run of any instance that waits for ever (1). The ranking has finitely many values there,
-so from some state on no step advances (2). If a weak helpful duty is enabled after that, it stays
-enabled. Otherwise one of the finitely many strong ones is enabled again and again (3). Either is
-taken, and advances: there is no such run. Only its end matters for 2 to 4, so these may assume
-`once` and `faults_stop`. Such a run never takes a *decisive* duty either: a strong one of which
-each step meets the goal. So 2 and 3 may also assume that none is enabled.
+so from some state on no step advances (2). If a weak helpful obligation is enabled after that, it
+stays enabled. Otherwise one of the finitely many strong ones is enabled again and again (3). Either
+is taken, and advances: there is no such run. Only its end matters for 2 to 4, so these may assume
+`once` and `faults_stop`. Such a run never takes a *decisive* obligation either: a strong one of
+which each step meets the goal. So 2 and 3 may also assume that none is enabled.
 """
 
 from __future__ import annotations
@@ -53,7 +53,7 @@ _IDLE = "a state that the invariants allow"
 
 @dataclass(frozen=True)
 class _FairnessObligations:
-    """The duties of a fairness over some actions: one for each value of the parameters `keys`.
+    """The obligations of a fairness over some actions: one for each value of the parameters `keys`.
 
     `tied` gives some of the keys the values of the claim's parameters, by name.
     """
@@ -71,7 +71,7 @@ class _FairnessObligations:
 class RankingProof:
     """The proof of one claim, from the invariants of `claims`. Raises `NotFirstOrder`.
 
-    `notes` says which duties are helpful and, if these are not enough, why the others are not.
+    `notes` says which obligations are helpful and, if these are not enough, why the others are not.
     `failed` has the conditions that something goes against.
     """
 
@@ -109,7 +109,7 @@ class RankingProof:
         for move in self._claims.moves if item.when is not None else ():
             kept = bits.either(self._true(item.when, move.after), self._met(move.after))
             yield self._never(PERSISTS, move.name, self._waits, move.enabled, bits.negation(kept))
-        # Before decisive duties are known: they say nothing of runs that meet the goal.
+        # Before decisive obligations are known: they say nothing of runs that meet the goal.
         for move in self._late if item.kind is PropertyKind.EVENTUALLY_ALWAYS else ():
             yield self._never(STAYS, move.name, self._met(self._now), self._misses(move))
         self._decisive = [one for some in self._candidates() for one in some if self._decides(one)]
@@ -117,20 +117,20 @@ class RankingProof:
         for move in self._late:
             grows = bits.negation(self._lower(move.after, or_equal=True))
             yield self._never(NEVER_GROWS, move.name, self._waits, self._misses(move), grows)
-        yield self._some_duty_helps()
+        yield self._some_obligation_helps()
 
-    # --- Duties ---
+    # --- Obligations ---
 
-    def _some_duty_helps(self) -> ProofObligation:
+    def _some_obligation_helps(self) -> ProofObligation:
         helpful: list[_FairnessObligations] = []
         refused = []
         for narrowing in self._candidates():
-            for duties in (one for one in narrowing if one not in self._decisive):
-                if why := self._why_unhelpful(duties):
-                    refused.append(f"{duties} does not help: {why}")
+            for fair in (one for one in narrowing if one not in self._decisive):
+                if why := self._why_unhelpful(fair):
+                    refused.append(f"{fair} does not help: {why}")
                     continue
-                helpful.append(duties)
-                if not duties.tied:  # the others are among these
+                helpful.append(fair)
+                if not fair.tied:  # the others are among these
                     break
         idle = self._disabled(helpful, self._now)
         found = self._never(SHRINKS, _IDLE, self._waits, self._settled(self._now), idle)
@@ -152,49 +152,49 @@ class RankingProof:
                 keys = tuple(one for one in actions[0].parameters if one.name in fairness.per)
                 yield self._narrowed(_FairnessObligations(fairness, actions, keys, {}))
 
-    def _narrowed(self, duties: _FairnessObligations) -> Iterator[_FairnessObligations]:
-        """All the duties, then those about the claim's arguments: the client that waits, say."""
+    def _narrowed(self, fair: _FairnessObligations) -> Iterator[_FairnessObligations]:
+        """All obligations, then those about the claim's arguments, such as a waiting client."""
         options = [
             ["", *(one.name for one in self.item.parameters if one.type == key.type)]
-            for key in duties.keys
+            for key in fair.keys
         ]
         for names in itertools.product(*options):
-            pairs = zip(duties.keys, names, strict=True)
-            yield replace(duties, tied={key.name: name for key, name in pairs if name})
+            pairs = zip(fair.keys, names, strict=True)
+            yield replace(fair, tied={key.name: name for key, name in pairs if name})
 
-    def _tied(self, duties: _FairnessObligations) -> dict[str, Meaning]:
-        return {key: self._arguments[name] for key, name in duties.tied.items()}
+    def _tied(self, fair: _FairnessObligations) -> dict[str, Meaning]:
+        return {key: self._arguments[name] for key, name in fair.tied.items()}
 
-    def _one_of(self, duties: _FairnessObligations) -> tuple[dict[str, Meaning], Bit]:
-        """The keys of any one of the duties, and that it is enabled now. Raises `NotFirstOrder`."""
-        values = self._any(duties.keys)[0] | self._tied(duties)
-        return values, self._enabled(duties, values, self._now)
+    def _one_of(self, fair: _FairnessObligations) -> tuple[dict[str, Meaning], Bit]:
+        """The keys of any one obligation, and that it is enabled now. Raises `NotFirstOrder`."""
+        values = self._any(fair.keys)[0] | self._tied(fair)
+        return values, self._enabled(fair, values, self._now)
 
-    def _decides(self, duties: _FairnessObligations) -> bool:
-        if not duties.fairness.strong:
+    def _decides(self, fair: _FairnessObligations) -> bool:
+        if not fair.fairness.strong:
             return False
         try:
-            values, _ = self._one_of(duties)
-            moves = {one.name: self._step(one, values, self._now) for one in duties.actions}
+            values, _ = self._one_of(fair)
+            moves = {one.name: self._step(one, values, self._now) for one in fair.actions}
         except NotFirstOrder:
             return False
-        what = f"{duties} meets the goal"
+        what = f"{fair} meets the goal"
         return not any(self._may(what, n, self._waits, self._misses(moves[n])) for n in moves)
 
-    def _why_unhelpful(self, duties: _FairnessObligations) -> str:
-        """The reason that one of the duties may not be helpful; empty if all are."""
+    def _why_unhelpful(self, fair: _FairnessObligations) -> str:
+        """The reason that one of the obligations may not be helpful; empty if all are."""
         try:
-            values, enabled = self._one_of(duties)
+            values, enabled = self._one_of(fair)
             needed = self._waits, self._settled(self._now)
-            if not self._may(f"{duties} is enabled", _IDLE, *needed, enabled):
+            if not self._may(f"{fair} is enabled", _IDLE, *needed, enabled):
                 return "it is disabled while the claim waits"
-            for action in duties.actions:
+            for action in fair.actions:
                 move = self._step(action, values, self._now)
-                if self._may(f"{duties} lowers the ranking", action.name, self._in_vain(move)):
+                if self._may(f"{fair} lowers the ranking", action.name, self._in_vain(move)):
                     return f"{action.name} may not lower the ranking"
-            for move in () if duties.fairness.strong else self._late:
-                lost = bits.negation(self._enabled(duties, values, move.after))
-                what = f"{duties} stays enabled"
+            for move in () if fair.fairness.strong else self._late:
+                lost = bits.negation(self._enabled(fair, values, move.after))
+                what = f"{fair} stays enabled"
                 if self._may(what, move.name, enabled, self._in_vain(move), lost):
                     return f"the fairness is weak, and {move.name} may disable it"
         except NotFirstOrder as outside:
@@ -219,10 +219,10 @@ class RankingProof:
         return replace(move, enabled=bits.every((*given, move.enabled, bits.negation(same))))
 
     def _enabled(
-        self, duties: _FairnessObligations, values: Mapping[str, Meaning], world: LogicState
+        self, fair: _FairnessObligations, values: Mapping[str, Meaning], world: LogicState
     ) -> Bit:
         found = []
-        for action in duties.actions:
+        for action in fair.actions:
             move = self._step(action, values, world)
             symbols = applications([bits.term(move.enabled)], z3.Z3_OP_UNINTERPRETED)
             own = [one.decl() for one in symbols if one.decl().name().startswith(f"{move.name}.")]

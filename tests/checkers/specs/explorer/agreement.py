@@ -12,7 +12,7 @@ from typing import Any, TypeVar
 from quorate.checkers.specs.explorer.control import LEAVE_OUT
 from quorate.checkers.specs.explorer.jit.native import NativeSpec, compile_instance
 from quorate.checkers.specs.explorer.states import layout as layouts
-from quorate.checkers.specs.explorer.states.codec import Codec
+from quorate.checkers.specs.explorer.states.codec import StateCodec
 from quorate.checkers.specs.explorer.states.layout import StateLayout
 from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.ir.nodes import PropertyKind, SpecIR
@@ -132,7 +132,7 @@ class Agreement:
         wanted = (
             image
             if isinstance(image, Trap)
-            else Codec(variables, layout, self.universe).pack(image)
+            else StateCodec(variables, layout, self.universe).pack(image)
         )
         assert self.calls.abstract(number, state, layout.words) == wanted
 

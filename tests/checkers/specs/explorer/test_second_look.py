@@ -9,7 +9,7 @@ import pytest
 
 from quorate.checkers.errors import InternalDisagreement
 from quorate.checkers.result import Verdict
-from quorate.checkers.specs.explorer import explore, reduction
+from quorate.checkers.specs.explorer import explore, symmetry_reduction
 from quorate.language import (
     Node,
     Nodes,
@@ -114,7 +114,7 @@ class Late(Spec):
 
 @pytest.mark.parametrize("where", Where)
 def test_a_late_mistake_is_found(where: Where, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(reduction, "dependences", lambda _: [])
+    monkeypatch.setattr(symmetry_reduction, "dependences", lambda _: [])
     late = instantiate(Late, {"where": where})
     if where is Where.NOWHERE:
         assert explore(late, symmetry=True, workers=2).verdict is Verdict.HOLDS

@@ -7,7 +7,7 @@ import pytest
 from quorate.benchmarks.partial_order import findings
 from quorate.checkers.result import BEYOND_CONSTRAINT, EVERY_STATE, Verdict
 from quorate.checkers.specs.explorer import explore
-from quorate.checkers.specs.explorer.stubborn import formulas
+from quorate.checkers.specs.explorer.partial_order import formulas
 from quorate.cli.catalog import registry
 from quorate.cli.running.instances import build
 from quorate.tests.generated.ir.processes import HEADER
@@ -161,13 +161,13 @@ def test_a_spec_that_is_too_large_is_searched_in_full(monkeypatch):
 
 def test_the_analysis_counts_against_the_time_limit(monkeypatch):
     instance = once_each("int = 0", "V = 1", invariant="V < 2")
-    spend, operations = formulas.Formulas.spend, []
+    spend, operations = formulas.FormulaBuilder.spend, []
 
     def slowly(self, work):
         operations.append(work)
         spend(self, work)
 
-    monkeypatch.setattr(formulas.Formulas, "spend", slowly)
+    monkeypatch.setattr(formulas.FormulaBuilder, "spend", slowly)
     monkeypatch.setattr(formulas, "_CHECK_EVERY", 1)
     monkeypatch.setattr("time.monotonic", lambda: float(len(operations)))
     result = explore(instance, partial_order=True, time_limit=3.5, once=True)

@@ -11,7 +11,7 @@ from random import Random
 import pytest
 
 from quorate.checkers.errors import AsymmetricSpec
-from quorate.checkers.specs.explorer.reduction import Reduction
+from quorate.checkers.specs.explorer.symmetry_reduction import SymmetryReduction
 from quorate.language import instantiate
 from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.values.core import Node, State
@@ -47,7 +47,7 @@ def test_no_loop_is_taken_for_symmetric_that_is_not(
     for seed in SEEDS:
         instance = instantiate(getattr(module, f"Loop{seed}"))
         try:
-            reduction = Reduction.of(instance.ir)
+            reduction = SymmetryReduction.of(instance.ir)
         except AsymmetricSpec:
             seen["refused"] += 1
             continue

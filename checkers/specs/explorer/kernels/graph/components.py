@@ -1,9 +1,9 @@
 """Finds the states to which a fair run that refutes a claim can return for ever.
 
 One depth-first search serves a batch: it follows an edge if a loop of any case may take it. A
-component in which a weak duty is always enabled and never taken has no fair part. Any other is
-split again for each case that cannot use all of it. If a strong duty is enabled and never taken,
-the states that enable it are removed, and the rest is split again.
+component in which a weak obligation is always enabled and never taken has no fair part. Any other
+is split again for each case that cannot use all of it. If a strong obligation is enabled and never
+taken, the states that enable it are removed, and the rest is split again.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from numba import int64, njit
 
 from ..intrinsics import load_half, peek, poke, store_half
 from . import fields as f
-from .edges import duty_at, edges_of, following, in_ring, order, resolve
+from .edges import edges_of, following, in_ring, obligation_at, order, resolve
 from .states import asking, looping, marks_of, refuting, stopped, waiting
 from .survey import mark, note, note_ends
 from .tarjan import close, current, enter, follow, grow, leave, member, rank_of, set_rank
@@ -101,19 +101,19 @@ def _next_component(g, only):  # type: ignore[no-untyped-def]
 
 
 @njit
-def _tally(g, duty, number, taken, duties):  # type: ignore[no-untyped-def]
-    """Count a state that enables a duty. Returns the list of duties, with this one in it."""
-    if peek(duty, f.DUTY_STAMP) != peek(g, f.STAMP):
-        poke(duty, f.DUTY_STAMP, peek(g, f.STAMP))
-        poke(duty, f.DUTY_NEXT, duties)
-        poke(duty, f.DUTY_ENABLED, 1)
-        poke(duty, f.DUTY_TAKEN, 0)
-        duties = duty
-    elif peek(duty, f.DUTY_LAST) != number:
-        poke(duty, f.DUTY_ENABLED, peek(duty, f.DUTY_ENABLED) + 1)
-    poke(duty, f.DUTY_LAST, number)
-    note(duty, f.DUTY_TAKEN, taken)
-    return duties
+def _tally(g, obligation, number, taken, obligations):  # type: ignore[no-untyped-def]
+    """Count a state that enables an obligation. Returns the list of them, with this one in it."""
+    if peek(obligation, f.OBLIGATION_STAMP) != peek(g, f.STAMP):
+        poke(obligation, f.OBLIGATION_STAMP, peek(g, f.STAMP))
+        poke(obligation, f.OBLIGATION_NEXT, obligations)
+        poke(obligation, f.OBLIGATION_ENABLED, 1)
+        poke(obligation, f.OBLIGATION_TAKEN, 0)
+        obligations = obligation
+    elif peek(obligation, f.OBLIGATION_LAST) != number:
+        poke(obligation, f.OBLIGATION_ENABLED, peek(obligation, f.OBLIGATION_ENABLED) + 1)
+    poke(obligation, f.OBLIGATION_LAST, number)
+    note(obligation, f.OBLIGATION_TAKEN, taken)
+    return obligations
 
 
 @njit
@@ -126,7 +126,7 @@ def _judge(g, start, cases):  # type: ignore[no-untyped-def]
     if end - start == 1 and peek(g, f.CANONICAL) == 0:
         return 0
     poke(g, f.STAMP, peek(g, f.STAMP) + 1)
-    duties = unmet = moving = 0
+    obligations = unmet = moving = 0
     whole = cases
     for back in range(end - start):  # the ring has the latest states
         if back % _TOGETHER == 0:
@@ -144,17 +144,19 @@ def _judge(g, start, cases):  # type: ignore[no-untyped-def]
                 whole &= taken
             else:
                 taken = 0
-            if edge >> f.DUTY_SHIFT != 0:
-                duties = _tally(g, duty_at(g, edge >> f.DUTY_SHIFT), number, taken, duties)
+            if edge >> f.OBLIGATION_SHIFT != 0:
+                obligations = _tally(
+                    g, obligation_at(g, edge >> f.OBLIGATION_SHIFT), number, taken, obligations
+                )
     cases &= unmet & moving
-    while duties != 0:
-        role = peek(duties, f.DUTY_ROLE)
-        owed = peek(role, f.ROLE_CASES) & ~peek(duties, f.DUTY_TAKEN)
-        if peek(duties, f.DUTY_ENABLED) == end - start:
+    while obligations != 0:
+        role = peek(obligations, f.OBLIGATION_ROLE)
+        owed = peek(role, f.ROLE_CASES) & ~peek(obligations, f.OBLIGATION_TAKEN)
+        if peek(obligations, f.OBLIGATION_ENABLED) == end - start:
             cases &= ~owed
         elif peek(role, f.ROLE_STRONG) != 0:
             whole &= ~owed
-        duties = peek(duties, f.DUTY_NEXT)
+        obligations = peek(obligations, f.OBLIGATION_NEXT)
     if cases & whole != 0:
         note(g, f.FOUND_LOOP, cases & whole)
         for position in range(start, end):
@@ -164,14 +166,14 @@ def _judge(g, start, cases):  # type: ignore[no-untyped-def]
 
 @njit
 def _avoided(g, number, case):  # type: ignore[no-untyped-def]
-    """True if a state enables a strong duty that the component judged last never takes."""
+    """True if a state enables a strong obligation that the component judged last never takes."""
     edges = edges_of(g, number)
     for k in range(peek(edges, f.LIST_COUNT)):
-        which = peek(edges, f.LIST_EDGES + k) >> f.DUTY_SHIFT
+        which = peek(edges, f.LIST_EDGES + k) >> f.OBLIGATION_SHIFT
         if which != 0:
-            duty = duty_at(g, which)
-            role = peek(duty, f.DUTY_ROLE)
-            owed = case & peek(role, f.ROLE_CASES) & ~peek(duty, f.DUTY_TAKEN)
+            obligation = obligation_at(g, which)
+            role = peek(obligation, f.OBLIGATION_ROLE)
+            owed = case & peek(role, f.ROLE_CASES) & ~peek(obligation, f.OBLIGATION_TAKEN)
             if owed != 0 and peek(role, f.ROLE_STRONG) != 0:
                 return True
     return False

@@ -1,4 +1,4 @@
-"""The edges of a state, with their duties. They are computed on demand; a ring keeps the latest."""
+"""The edges of a state with their obligations, computed on demand. A ring keeps the latest."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def expand(g, state):  # type: ignore[no-untyped-def]
     trap = g + 8 * f.TRAP
     count = call5(peek(g, f.EXPAND), state, peek(g, f.RAW), limit, peek(g, f.COVERAGE), trap)
     if count < 0:
-        poke(g, f.STOP, f.NO_ROOM)
+        poke(g, f.STOP, f.NO_MEMORY)
         poke(peek(g, f.LOG), f.LOG_FILL, 0)
     return count
 
@@ -42,14 +42,14 @@ def role_of(g, entry):  # type: ignore[no-untyped-def]
 
 
 @njit
-def duty_at(g, number):  # type: ignore[no-untyped-def]
-    """The address of a duty."""
-    return peek(g, f.DUTIES) + 8 * (f.DUTY_KEY + peek(g, f.KEY_WORDS)) * number
+def obligation_at(g, number):  # type: ignore[no-untyped-def]
+    """The address of an obligation."""
+    return peek(g, f.OBLIGATIONS) + 8 * (f.OBLIGATION_KEY + peek(g, f.KEY_WORDS)) * number
 
 
 @njit
-def _duty(g, role, key):  # type: ignore[no-untyped-def]
-    """The number of the duty of a role with these arguments."""
+def _obligation(g, role, key):  # type: ignore[no-untyped-def]
+    """The number of the obligation of a role with these arguments."""
     group = peek(role, f.ROLE_GROUP)
     if group == 0:
         return 0
@@ -57,20 +57,20 @@ def _duty(g, role, key):  # type: ignore[no-untyped-def]
     chain = (signed(hash_words(key, words)) + group) & ((peek(g, f.RING_WORDS) >> 3) - 1)
     number = peek(peek(g, f.CHAINS), chain)
     while number != 0:
-        duty = duty_at(g, number)
-        alike = peek(peek(duty, f.DUTY_ROLE), f.ROLE_GROUP) == group
-        if alike and same(key, duty + 8 * f.DUTY_KEY, words):
+        obligation = obligation_at(g, number)
+        alike = peek(peek(obligation, f.OBLIGATION_ROLE), f.ROLE_GROUP) == group
+        if alike and same(key, obligation + 8 * f.OBLIGATION_KEY, words):
             return number
-        number = peek(duty, f.DUTY_CHAIN)
-    number = peek(g, f.DUTY_COUNT) + 1
-    if number >= peek(g, f.DUTY_LIMIT):
-        poke(g, f.STOP, f.NO_ROOM)
+        number = peek(obligation, f.OBLIGATION_CHAIN)
+    number = peek(g, f.OBLIGATION_COUNT) + 1
+    if number >= peek(g, f.OBLIGATION_LIMIT):
+        poke(g, f.STOP, f.NO_MEMORY)
         return 0
-    poke(g, f.DUTY_COUNT, number)
-    duty = duty_at(g, number)
-    poke(duty, f.DUTY_ROLE, role)
-    poke(duty, f.DUTY_CHAIN, peek(peek(g, f.CHAINS), chain))
-    copy(key, duty + 8 * f.DUTY_KEY, words)
+    poke(g, f.OBLIGATION_COUNT, number)
+    obligation = obligation_at(g, number)
+    poke(obligation, f.OBLIGATION_ROLE, role)
+    poke(obligation, f.OBLIGATION_CHAIN, peek(peek(g, f.CHAINS), chain))
+    copy(key, obligation + 8 * f.OBLIGATION_KEY, words)
     poke(peek(g, f.CHAINS), chain, number)
     return number
 
@@ -105,8 +105,8 @@ def _without_fault(g, place):  # type: ignore[no-untyped-def]
     entry, end, size = entries(g)
     while entry < end:
         other = peek(entry, f.ENTRY_PLACE)
-        calm = other >= 0 and peek(role_of(g, entry), f.ROLE_FAULT) == 0
-        if calm and same(raw + 8 * words * other, raw + 8 * words * place, words):
+        fault_free = other >= 0 and peek(role_of(g, entry), f.ROLE_FAULT) == 0
+        if fault_free and same(raw + 8 * words * other, raw + 8 * words * place, words):
             return True
         entry += size
     return False
@@ -134,18 +134,18 @@ def _draft(g, state, number):  # type: ignore[no-untyped-def]
         edge = f.NOWHERE
         if place < 0 or form != f.NOWHERE:
             busy |= peek(role, f.ROLE_CASES)
-            duty = peek(role, f.ROLE_DUTY)
-            if duty <= 0:
-                duty = _duty(g, role, entry + 8 * f.ENTRY_KEY)
-                if peek(role, f.ROLE_DUTY) == 0:
-                    poke(role, f.ROLE_DUTY, duty)
+            obligation = peek(role, f.ROLE_OBLIGATION)
+            if obligation <= 0:
+                obligation = _obligation(g, role, entry + 8 * f.ENTRY_KEY)
+                if peek(role, f.ROLE_OBLIGATION) == 0:
+                    poke(role, f.ROLE_OBLIGATION, obligation)
             if place < 0:
                 cut |= peek(role, f.ROLE_CUTS)
-            elif peek(role, f.ROLE_FAULT) == 0 or (duty != 0 and _without_fault(g, place)):
+            elif peek(role, f.ROLE_FAULT) == 0 or (obligation != 0 and _without_fault(g, place)):
                 edge = form
             else:
                 edge = form | f.FAULT
-            edge |= duty << f.DUTY_SHIFT
+            edge |= obligation << f.OBLIGATION_SHIFT
         poke(found, f.LIST_EDGES + count, edge)
         count += 1 if edge != f.NOWHERE or number < 0 else 0
         entry += size
@@ -224,5 +224,5 @@ def following(g, cases, edge):  # type: ignore[no-untyped-def]
     if edge & f.HALF == f.NOWHERE:
         return 0
     if edge & f.FAULT != 0:
-        cases &= ~peek(g, f.CALM)
+        cases &= ~peek(g, f.FAULT_FREE)
     return cases & looping(g, marks_of(g, edge & f.HALF))

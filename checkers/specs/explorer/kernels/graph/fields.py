@@ -38,8 +38,8 @@ ENDLESS = 25  # waiting goes on where the goal is met
 HOPELESS = 26  # the goal counts as never met
 ALWAYS_ASKED = 27  # `when` counts as true
 FROM_START = 28  # `when` is true in initial states only
-CALM = 29  # a loop has no faults
-BLURRED = 30  # some duties are ignored in loops, since they name nodes that are renamed
+FAULT_FREE = 29  # a loop has no faults
+BLURRED = 30  # some obligations are ignored in loops, since they name nodes that are renamed
 REGION = 31  # the marks that the states of a loop have: SETTLED or FAIR
 INITIAL_END = 32  # the number behind the initial states
 ROOTED = 33  # only loops are looked for, wherever they are
@@ -67,10 +67,10 @@ RING = 51  # the latest lists of edges
 RING_WORDS = 52  # a power of two; one more list fits behind them
 RING_HEAD = 53  # the words written so far
 DIRECTORY = 54  # RING_WORDS / 8 values of RING_HEAD above a tag, by a state's lower bits
-DUTIES = 55
-DUTY_COUNT = 56
-DUTY_LIMIT = 57
-CHAINS = 58  # RING_WORDS / 8 hash chains of duties
+OBLIGATIONS = 55
+OBLIGATION_COUNT = 56
+OBLIGATION_LIMIT = 57
+CHAINS = 58  # RING_WORDS / 8 hash chains of obligations
 STAMP = 59
 
 STOP = 60  # non-zero ends a kernel early, with a meaningless result
@@ -78,7 +78,7 @@ VISITS = 61
 
 # The goal of a breadth-first search.
 TO_CUT = 62  # 1: a cut; 0: a FAIR state
-OWED_WEAK = 63  # the number of weak duties with the current STAMP
+OWED_WEAK = 63  # the number of weak obligations with the current STAMP
 OWED_UNMET = 64  # 1: a state in which the goal is not met
 
 # The look beyond the bounds.
@@ -92,7 +92,7 @@ LOOK_AHEAD = 1 << 12  # words of edges that are computed before the search needs
 
 # Values of STOP.
 ASKED_TO = 1
-NO_ROOM = 2
+NO_MEMORY = 2
 
 # The marks of a state: four masks at these shifts, and flags. Negative: a condition has no value.
 BATCH = 15
@@ -119,35 +119,35 @@ LOG_LIMIT = 1
 LOG_ENTRIES = 2
 ENTRY_PLACE = 0  # the position in RAW, or -1 minus the number of the bound that cut the step
 ENTRY_ROLE = 1
-ENTRY_KEY = 2  # KEY_WORDS words: the arguments that tell duties apart
+ENTRY_KEY = 2  # KEY_WORDS words: the arguments that tell obligations apart
 
 # A role is an action with one fairness that covers it, or with none.
-ROLE_GROUP = 0  # roles of one group share their duties; 0: no duties
+ROLE_GROUP = 0  # roles of one group share their obligations; 0: no obligations
 ROLE_CASES = 1  # the cases that assume the fairness
 ROLE_STRONG = 2
 ROLE_FAULT = 3  # FAULT or 0
 ROLE_CUTS = 4  # the cases for which a bound in the action is no budget
-ROLE_DUTY = 5  # the only duty of a role without a key, once it is known; with a key, -1
+ROLE_OBLIGATION = 5  # the only obligation of a role without a key, once it is known; with a key, -1
 ROLE_WORDS = 6
 
 # A list of edges.
 LIST_STATE = 0
 LIST_COUNT = 1
-LIST_BUSY = 2  # the cases with an enabled duty
+LIST_BUSY = 2  # the cases with an enabled obligation
 LIST_CUT = 3  # the cases that meet a cut
 LIST_EDGES = 4
 
-# An edge: the target in the lower half, then FAULT, then the number of its duty or 0.
+# An edge: the target in the lower half, then FAULT, then the number of its obligation or 0.
 NOWHERE = HALF
 FAULT = 1 << 32  # only faults lead there
-DUTY_SHIFT = 33
+OBLIGATION_SHIFT = 33
 
-# A duty is one WF or SF formula. Duties are numbered from 1 as they are met.
-DUTY_ROLE = 0  # address
-DUTY_CHAIN = 1
-DUTY_STAMP = 2  # the following words are valid for this STAMP
-DUTY_NEXT = 3  # address of the next duty of the component
-DUTY_ENABLED = 4  # in so many states
-DUTY_LAST = 5  # the last of them
-DUTY_TAKEN = 6
-DUTY_KEY = 7
+# An obligation is one WF or SF formula. Obligations are numbered from 1 as they are met.
+OBLIGATION_ROLE = 0  # address
+OBLIGATION_CHAIN = 1
+OBLIGATION_STAMP = 2  # the following words are valid for this STAMP
+OBLIGATION_NEXT = 3  # address of the next obligation of the component
+OBLIGATION_ENABLED = 4  # in so many states
+OBLIGATION_LAST = 5  # the last of them
+OBLIGATION_TAKEN = 6
+OBLIGATION_KEY = 7

@@ -81,7 +81,7 @@ def _descend(g, number, cursor, bits):  # type: ignore[no-untyped-def]
     while peek(peek(g, f.ACTIONS), action) != 0:
         count = _expand(g, state, action)
         if count < 0 or count << bits > f.HALF:
-            poke(g, f.STOP, f.NO_ROOM)
+            poke(g, f.STOP, f.NO_MEMORY)
         for k in range(start, count):
             form = _form(g, k)
             target = f.NOWHERE if same(form, state, words) else number_of(g, form)

@@ -18,7 +18,7 @@ from quorate.tests.reference_search import reference_search
 from quorate.tests.two_phase_commit_ir import two_phase_commit
 
 search_module = importlib.import_module("quorate.checkers.specs.explorer.bfs.search")
-workers_module = importlib.import_module("quorate.checkers.specs.explorer.crew.workers")
+workers_module = importlib.import_module("quorate.checkers.specs.explorer.threads.workers")
 
 PADDING = """
   (variable padding (map (int 0 40) (int 0 3)) (each :(map (int 0 40) (int 0 3)) 0))

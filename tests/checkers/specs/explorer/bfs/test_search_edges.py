@@ -26,7 +26,7 @@ from quorate.language import (
     require,
 )
 
-workers_module = importlib.import_module("quorate.checkers.specs.explorer.crew.workers")
+workers_module = importlib.import_module("quorate.checkers.specs.explorer.threads.workers")
 
 
 class Lamps(Spec):

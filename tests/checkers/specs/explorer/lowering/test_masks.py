@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from quorate.checkers.specs.explorer.lowering.fusion import fused
-from quorate.checkers.specs.explorer.lowering.masks import Tables
+from quorate.checkers.specs.explorer.lowering.masks import MaskTableBuilder
 from quorate.checkers.specs.explorer.lowering.rewriting import conjuncts
-from quorate.checkers.specs.explorer.lowering.safety import safe
+from quorate.checkers.specs.explorer.lowering.safety import cannot_trap
 from quorate.language.ir.nodes import Apply, Comprehension, Expr, Op, SpecIR, Var
 from quorate.language.ir.text.parser import parse_ir
 from quorate.tests.checkers.specs.explorer.agreement import Agreement, narrow_layouts
@@ -31,7 +31,7 @@ def _masks(predicate: str) -> tuple[list[tuple[tuple[Expr, ...], tuple[int, ...]
     spec, fold = _any(predicate)
     binder = fold.binders[-1]
     conditions = conjuncts(binder.condition) + conjuncts(fold.body)
-    found, left = Tables(spec).masks(binder.name, binder.type, conditions)
+    found, left = MaskTableBuilder(spec).masks(binder.name, binder.type, conditions)
     return [(mask.keys, mask.rows) for mask in found], len(left)
 
 
@@ -117,7 +117,7 @@ def test_a_set_made_to_be_gone_through_is_not_made() -> None:
     ],
 )
 def test_what_cannot_trap_is_told_from_what_can(predicate: str, known: bool) -> None:
-    assert safe(_spec(predicate).properties[0].predicate) is known
+    assert cannot_trap(_spec(predicate).properties[0].predicate) is known
 
 
 def test_a_guard_overtakes_only_where_nothing_can_trap() -> None:

@@ -7,9 +7,9 @@ from typing import Annotated
 import pytest
 
 from quorate.checkers.errors import SpecProblem
-from quorate.checkers.specs.explorer.bfs.search import Reason
-from quorate.checkers.specs.explorer.queries.graph import Graph, graph_of
-from quorate.checkers.specs.explorer.queries.labelled import Labelled
+from quorate.checkers.specs.explorer.bfs.search import SearchEnd
+from quorate.checkers.specs.explorer.queries.graph import StateGraph, graph_of
+from quorate.checkers.specs.explorer.queries.labelled import LabelledStepper
 from quorate.language import (
     Node,
     Nodes,
@@ -34,7 +34,7 @@ from quorate.tests.reference_search import reference_search
 MOST = 300
 
 
-def agree(instance: Instance, graph: Graph) -> None:
+def agree(instance: Instance, graph: StateGraph) -> None:
     """Every state once, and out of each the steps of the evaluator, in order."""
     semantics = instance.evaluator()
     states = [graph.state(number) for number in range(graph.states)]
@@ -58,7 +58,7 @@ def compare(instance: Instance) -> None:
     elif found.complete:
         graph = graph_of(instance)
         agree(instance, graph)
-        assert (graph.reason, graph.expanded) == (Reason.COMPLETE, found.distinct)
+        assert (graph.reason, graph.expanded) == (SearchEnd.COMPLETE, found.distinct)
         assert graph.edges == found.generated - len(instance.evaluator().initial_states())
 
 
@@ -119,7 +119,7 @@ def test_choices_are_in_the_labels_and_states_outside_the_constraint_have_no_ste
     spec: type[Spec],
 ) -> None:
     instance = instantiate(spec, {"nodes": 2})
-    assert (Labelled.of(instance) is None) == (spec is Loops)
+    assert (LabelledStepper.of(instance) is None) == (spec is Loops)
     graph = graph_of(instance)
     agree(instance, graph)
     assert graph.expanded < graph.states
@@ -130,7 +130,7 @@ def test_choices_are_in_the_labels_and_states_outside_the_constraint_have_no_ste
 def test_a_limit_leaves_states_without_their_steps() -> None:
     instance = instantiate(Counts, {"nodes": 2})
     graph = graph_of(instance, max_states=3)
-    assert (graph.reason, graph.expanded) == (Reason.MAX_STATES, 3)
+    assert (graph.reason, graph.expanded) == (SearchEnd.MAX_STATES, 3)
     agree(instance, graph)
     assert graph.states > 3
     assert not any(isinstance(graph.state(one), Trap) for one in range(graph.states))

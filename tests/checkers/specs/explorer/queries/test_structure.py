@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.specs.explorer.queries.structure import Meaning, meaning
+from quorate.checkers.specs.explorer.queries.structure import SpecDigests, spec_digests
 from quorate.checkers.specs.mutation.specs import mutations
 from quorate.cli.catalog import registry
 from quorate.cli.running.instances import build
@@ -53,7 +53,7 @@ OTHER = {
 
 @pytest.mark.parametrize("what", SAME)
 def test_what_does_not_change_the_meaning(tmp_path: Path, what: str) -> None:
-    before, after = (meaning(ir_of(tmp_path, t)) for t in (LOCK, edited(LOCK, *SAME[what])))
+    before, after = (spec_digests(ir_of(tmp_path, t)) for t in (LOCK, edited(LOCK, *SAME[what])))
     assert after.structure == before.structure
     renamed = what in ("a variable", "a parameter of an action")
     assert (after.names == before.names) is not renamed
@@ -63,27 +63,27 @@ def test_what_does_not_change_the_meaning(tmp_path: Path, what: str) -> None:
 
 @pytest.mark.parametrize("what", OTHER)
 def test_what_changes_the_meaning(tmp_path: Path, what: str) -> None:
-    before, after = (meaning(ir_of(tmp_path, t)) for t in (LOCK, edited(LOCK, *OTHER[what])))
+    before, after = (spec_digests(ir_of(tmp_path, t)) for t in (LOCK, edited(LOCK, *OTHER[what])))
     assert after.structure != before.structure
 
 
 def test_a_guard_that_a_flaw_opens_counts_where_the_flaw_is_on(tmp_path: Path) -> None:
     change = SAME["a guard that a flaw opens"]
     before, after = (ir_of(tmp_path, t, ("steal",)) for t in (LOCK, edited(LOCK, *change)))
-    assert meaning(after).structure != meaning(before).structure
+    assert spec_digests(after).structure != spec_digests(before).structure
 
 
 def test_every_mistake_has_a_meaning_of_its_own() -> None:
     model = registry.find("lock-service")
     ir = build(model, dict(model.instances[0].parameters), ()).ir
     wrong = [one for mistake in mutations(ir) if (one := mistake.made_in(ir)) is not None]
-    assert len({meaning(one).structure for one in (ir, *wrong)}) == len(wrong) + 1
+    assert len({spec_digests(one).structure for one in (ir, *wrong)}) == len(wrong) + 1
 
 
 def test_specs_that_differ_have_different_meanings() -> None:
-    found: dict[Meaning, SpecIR] = {}
+    found: dict[SpecDigests, SpecIR] = {}
     for seed in range(12):
         ir = random_spec(seed)
-        assert found.setdefault(meaning(ir), ir) == ir
-        assert meaning(random_spec(seed)) == meaning(ir)
+        assert found.setdefault(spec_digests(ir), ir) == ir
+        assert spec_digests(random_spec(seed)) == spec_digests(ir)
     assert len(found) > 10

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from quorate.checkers.specs.explorer.queries.visited import visited
+from quorate.checkers.specs.explorer.queries.visited import visited_states
 from quorate.cli.catalog.registry import find
 from quorate.cli.running.instances import build
 from quorate.language import Instance
@@ -19,7 +19,7 @@ def instance_of(name: str) -> Instance:
 @pytest.mark.parametrize("name", ["two-phase-commit", "distributed-lock"])
 def test_all_states_are_visited_once(name: str) -> None:
     instance = instance_of(name)
-    found = visited(instance)
+    found = visited_states(instance)
     assert found.complete
     assert found.number == len(found.states) == len(set(found.states))
     assert set(found.states) == set(reference_search(instance.reference()).states)
@@ -27,7 +27,7 @@ def test_all_states_are_visited_once(name: str) -> None:
 
 def test_some_of_them_are_spread_over_all() -> None:
     instance = instance_of("two-phase-commit")
-    every = visited(instance).states
-    some = visited(instance, most=50)
+    every = visited_states(instance).states
+    some = visited_states(instance, most=50)
     assert some.number == len(every)
     assert some.states == every[::6]

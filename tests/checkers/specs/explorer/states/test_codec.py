@@ -6,7 +6,7 @@ from itertools import islice
 
 import pytest
 
-from quorate.checkers.specs.explorer.states.codec import Codec
+from quorate.checkers.specs.explorer.states.codec import StateCodec
 from quorate.checkers.specs.explorer.states.layout import StateLayout
 from quorate.language.ir.nodes import Const, SpecIR, Variable
 from quorate.language.ir.types import (
@@ -52,10 +52,10 @@ KINDS: list[Type] = [
 ]
 
 
-def codec_of(*kinds: Type) -> tuple[Codec, Universe]:
+def codec_of(*kinds: Type) -> tuple[StateCodec, Universe]:
     variables = tuple(Variable(f"v{i}", kind, Const(BOOL, False)) for i, kind in enumerate(kinds))
     universe = Universe.of(SpecIR("s", (NODE.sort,), variables, ()))
-    return Codec(variables, StateLayout.of(variables), universe), universe
+    return StateCodec(variables, StateLayout.of(variables), universe), universe
 
 
 @pytest.mark.parametrize("kind", KINDS, ids=str)

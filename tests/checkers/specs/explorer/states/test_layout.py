@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from quorate.checkers.specs.explorer.states.layout import (
-    Array,
-    Bits,
+    ArrayLayout,
+    BitLayout,
     LayoutError,
     StateLayout,
     layout_of,
@@ -81,15 +81,15 @@ def test_wide_types_take_whole_words(kind: Type, words: int) -> None:
 
 
 def test_sets_are_dense_where_that_is_smaller() -> None:
-    assert isinstance(layout_of(SetType(NODE, 1)), Bits)
-    assert isinstance(layout_of(SetType(IntType(0, 999))), Bits)
-    assert isinstance(layout_of(SetType(IntType(0, 999), 500)), Bits)
-    assert isinstance(layout_of(SetType(IntType(0, 999), 6)), Array)
-    assert isinstance(layout_of(SetType(LARGE, 6)), Array)
+    assert isinstance(layout_of(SetType(NODE, 1)), BitLayout)
+    assert isinstance(layout_of(SetType(IntType(0, 999))), BitLayout)
+    assert isinstance(layout_of(SetType(IntType(0, 999), 500)), BitLayout)
+    assert isinstance(layout_of(SetType(IntType(0, 999), 6)), ArrayLayout)
+    assert isinstance(layout_of(SetType(LARGE, 6)), ArrayLayout)
     dense = layout_of(BagType(NODE, 3))
     sparse = layout_of(BagType(LARGE, 3, 6))
-    assert isinstance(dense, Array)
-    assert isinstance(sparse, Array)
+    assert isinstance(dense, ArrayLayout)
+    assert isinstance(sparse, ArrayLayout)
     assert dense.header is None
     assert sparse.header is not None
 

@@ -7,11 +7,11 @@ import math
 from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.explorer.bfs import search
 from quorate.checkers.specs.explorer.store import (
+    levels,
     local,
     reorganizing,
     runs,
     sorting,
-    stored,
     table,
     tree,
 )
@@ -32,10 +32,12 @@ instance = functools.cache(test_search.instance)  # traces of two equal instance
 
 def squeeze(monkeypatch, *, most=64, disk=True):
     """Pack, reshape, flush, merge and spill after a few states. The table holds `most` keys."""
-    begin, spill = table.Table.__init__, runs.Runs.spill
-    monkeypatch.setattr(table.Table, "__init__", lambda self, crew, _: begin(self, crew, most))
+    begin, spill = table.VisitedTable.__init__, runs.SortedKeyRuns.spill
+    monkeypatch.setattr(
+        table.VisitedTable, "__init__", lambda self, pool, _: begin(self, pool, most)
+    )
     if disk:
-        monkeypatch.setattr(runs.Runs, "spill", lambda self, _: spill(self, 0))
+        monkeypatch.setattr(runs.SortedKeyRuns, "spill", lambda self, _: spill(self, 0))
     for module, name, value in (
         (table, "LEAST", 4),
         (reorganizing, "_AGAIN", 2),
@@ -45,7 +47,7 @@ def squeeze(monkeypatch, *, most=64, disk=True):
         (tree, "FIRST", 2),
         (tree, "_STAGED", 16),
         (sorting, "_ALONE", 4),
-        (stored, "_SEGMENT", max(5, most // 3)),
+        (levels, "_SEGMENT", max(5, most // 3)),
         (runs, "MOST_RUNS", 6),
         (search, "_QUANTUM", 8),
     ):

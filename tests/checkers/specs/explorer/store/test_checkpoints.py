@@ -154,7 +154,7 @@ def test_a_list_that_has_grown_keeps_its_room(tmp_path, monkeypatch):
     plain = explore(instantiate(Log))
     explore(instantiate(Log), checkpoint=tmp_path, max_depth=7)
     assert explore(instantiate(Log), resume=tmp_path, max_depth=11).depth == 11
-    monkeypatch.delattr(search.Search, "_start")
+    monkeypatch.delattr(search.BreadthFirstSearch, "_start")
     assert facts(explore(instantiate(Log), resume=tmp_path)) == facts(plain)
 
 
@@ -203,7 +203,7 @@ def test_the_kept_checkpoints_of_version_1_are_resumed(name, tmp_path, monkeypat
     with tarfile.open(KEPT) as kept:
         for file in ("checkpoint.json", "states"):
             (tmp_path / file).write_bytes(kept.extractfile(f"{name}/{file}").read())
-    monkeypatch.delattr(search.Search, "_start")
+    monkeypatch.delattr(search.BreadthFirstSearch, "_start")
     subject, symmetry = instance(5, wide=name == "wide"), name == "symmetric"
     result = explore(subject, properties=["consistent"], symmetry=symmetry, resume=tmp_path)
     assert result.verdict is Verdict.HOLDS

@@ -9,7 +9,8 @@ import pytest
 
 from quorate.checkers.result import Verdict
 from quorate.checkers.specs.explorer import explore
-from quorate.checkers.specs.explorer.distributed import part, team
+from quorate.checkers.specs.explorer.distributed import actors as team
+from quorate.checkers.specs.explorer.distributed import shard
 from quorate.language.instance import Instance
 from quorate.support.errors import UsageError
 from quorate.support.ray import connection
@@ -34,8 +35,8 @@ class Hosts:
         self.size, self.hosts, self.calls = size, [None] * size, itertools.count()
 
     def seats(self):
-        self.hosts = [host or part.Host() for host in self.hosts]
-        return [team.Seat(1 + number % 2, 1 << 30) for number in range(self.size)]
+        self.hosts = [host or shard.ShardHost() for host in self.hosts]
+        return [team.ActorResources(1 + number % 2, 1 << 30) for number in range(self.size)]
 
     def call(self, method, arguments, **options):
         answers = []
@@ -43,7 +44,7 @@ class Hosts:
             if next(self.calls) in self.lost:
                 self.hosts[number].end()
                 self.hosts[number] = None
-                raise team.LostError
+                raise team.ActorLostError
             if given is not None:
                 answers.append(getattr(self.hosts[number], method)(*given, **options))
         return pickle.loads(pickle.dumps(answers))
@@ -60,8 +61,8 @@ class Hosts:
 @pytest.fixture(autouse=True)
 def _without_ray(monkeypatch):
     monkeypatch.setattr(connection, "connect", lambda _: contextlib.nullcontext())
-    monkeypatch.setattr(team, "Actors", Hosts)
-    monkeypatch.setattr(part, "object_code", functools.cache(part.object_code))
+    monkeypatch.setattr(team, "RayShardHosts", Hosts)
+    monkeypatch.setattr(shard, "object_code", functools.cache(shard.object_code))
 
 
 @pytest.mark.parametrize("name", fast_instances(2))

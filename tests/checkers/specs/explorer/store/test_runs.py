@@ -6,12 +6,12 @@ import random
 import pytest
 
 from quorate.checkers.specs.explorer import control
-from quorate.checkers.specs.explorer.crew.memory import exactly
-from quorate.checkers.specs.explorer.crew.workers import Crew
-from quorate.checkers.specs.explorer.jit.functions import Functions
+from quorate.checkers.specs.explorer.jit.functions import SpecEntryPoints
 from quorate.checkers.specs.explorer.store import sorting
-from quorate.checkers.specs.explorer.store.disk import Disk
-from quorate.checkers.specs.explorer.store.table import Keys, scratch_for
+from quorate.checkers.specs.explorer.store.disk import SpillFile
+from quorate.checkers.specs.explorer.store.table import KeyArray, scratch_for
+from quorate.checkers.specs.explorer.threads.memory import reserve_region
+from quorate.checkers.specs.explorer.threads.workers import SearchThreadPool
 from quorate.tests.depth import by_depth
 
 
@@ -27,22 +27,22 @@ def drawn(chance):
 @pytest.mark.parametrize("seed", range(by_depth(60, 3000)))
 def test_sorting_packing_and_subtracting(seed, monkeypatch, tmp_path):
     monkeypatch.setattr(sorting, "_ALONE", 1)
-    chance, crew = random.Random(seed), Crew(Functions(1, 1, 1, 0, 0), 3)
+    chance, pool = random.Random(seed), SearchThreadPool(SpecEntryPoints(1, 1, 1, 0, 0), 3)
     for _ in range(seed % 3):
-        crew.hire()
-    sorter, old = sorting.Sorter(crew, chance.choice([1, 64, 65, 1000])), drawn(chance)
+        pool.add_workers()
+    sorter, old = sorting.KeySorter(pool, chance.choice([1, 64, 65, 1000])), drawn(chance)
     new = drawn(chance) + chance.sample(old, chance.randrange(len(old) + 1))
     arrays = [(ctypes.c_uint64 * len(keys))(*keys) for keys in (old, new)]
-    old_keys, new_keys = ([Keys(ctypes.addressof(one), len(one))] for one in arrays)
-    run = sorter.packed(old_keys, Disk(tmp_path))
+    old_keys, new_keys = ([KeyArray(ctypes.addressof(one), len(one))] for one in arrays)
+    run = sorter.packed(old_keys, SpillFile(tmp_path))
     room = (ctypes.c_uint64 * (len(old) + control.PADDING))()
     unpacked = [
         key for one in run for key in room[: sorter.unpack(one, ctypes.addressof(room)).size]
     ]
     assert unpacked == sorted(set(old))
-    scratch = exactly(scratch_for(len(new), crew))
+    scratch = reserve_region(scratch_for(len(new), pool))
     ranges = sorter.sort(new_keys, lambda _: scratch.address)
     for keys in ranges:
-        sorter.subtract(crew.workers[0], keys, [run])
-    crew.close()
+        sorter.subtract(pool.workers[0], keys, [run])
+    pool.close()
     assert [key for keys in ranges for key in keys.view()] == sorted(set(new) - set(old))

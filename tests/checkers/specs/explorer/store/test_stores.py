@@ -9,11 +9,11 @@ import pytest
 from quorate.checkers.result import PropertyVerdict, Verdict
 from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.explorer.bfs import search
-from quorate.checkers.specs.explorer.crew import memory
 from quorate.checkers.specs.explorer.judging import growth
-from quorate.checkers.specs.explorer.queries.visited import visited
-from quorate.checkers.specs.explorer.store import local, reorganizing, sorting, stored
-from quorate.checkers.specs.explorer.store.space import StoreError
+from quorate.checkers.specs.explorer.queries.visited import visited_states
+from quorate.checkers.specs.explorer.store import levels, local, reorganizing, sorting
+from quorate.checkers.specs.explorer.store.interface import StateStoreError
+from quorate.checkers.specs.explorer.threads import memory
 from quorate.language import Spec, action, always_possible, between, instantiate, invariant, require
 from quorate.language.instance import Instance
 from quorate.tests.checkers.specs.explorer.bfs.test_search import counts, instance
@@ -59,11 +59,11 @@ def test_the_stored_states_are_those_of_the_reference(monkeypatch):
     subject = checker("zab/two-servers").args[0]
     expected = reference_search(subject.evaluator(), []).states
     squeeze(monkeypatch)
-    shapes, reshape = [], stored.Stored.reshape
+    shapes, reshape = [], levels.ClosedLevels.reshape
     monkeypatch.setattr(
-        stored.Stored, "reshape", lambda *given: shapes.append(reshape(*given)) or 0
+        levels.ClosedLevels, "reshape", lambda *given: shapes.append(reshape(*given)) or 0
     )
-    states = visited(subject).states
+    states = visited_states(subject).states
     assert shapes
     assert sorted(expected.values()) == [expected[state] for state in states]
     assert len(set(states)) == len(expected)
@@ -173,15 +173,15 @@ def test_a_full_disk_ends_the_search_by_name(monkeypatch, tmp_path):
 def test_a_new_shape_that_finds_no_room_is_given_up(monkeypatch):
     plain = checker("zab/two-servers")()
     squeeze(monkeypatch)
-    recode, calls = stored.Stored._recode, []
+    recode, calls = levels.ClosedLevels._recode, []
 
     def failing(*given):
         recode(*given)
         calls.append(given)
         if len(calls) % 3 == 1:
-            raise StoreError
+            raise StateStoreError
 
-    monkeypatch.setattr(stored.Stored, "_recode", failing)
+    monkeypatch.setattr(levels.ClosedLevels, "_recode", failing)
     assert counts(checker("zab/two-servers")()) == counts(plain)
     assert len(calls) > 1
 
@@ -195,11 +195,13 @@ def test_many_cores_do_not_use_up_a_small_budget(monkeypatch):
 
 @pytest.mark.parametrize("workers", [1, 2])
 def test_a_search_that_becomes_thin_goes_back_to_the_table(workers, monkeypatch, tmp_path):
-    subject, unpack, depths = instantiate(Grid), stored.Stored.unpack, []
+    subject, unpack, depths = instantiate(Grid), levels.ClosedLevels.unpack, []
     plain = explore(subject)
     explore(subject, checkpoint=tmp_path, max_depth=60)
     monkeypatch.setattr(reorganizing, "DEEP", 64)
-    monkeypatch.setattr(stored.Stored, "unpack", lambda s: depths.append(len(s.sizes)) or unpack(s))
+    monkeypatch.setattr(
+        levels.ClosedLevels, "unpack", lambda s: depths.append(len(s.sizes)) or unpack(s)
+    )
     assert facts(explore(subject, resume=tmp_path, workers=workers)) == facts(plain)
     assert facts(explore(subject, resume=tmp_path, workers=workers)) == facts(plain)
     assert depths == [65, 81]
@@ -209,7 +211,7 @@ def test_a_save_that_runs_out_of_memory_stops_no_worker(monkeypatch, tmp_path, c
     def failing(*_):
         raise MemoryError
 
-    monkeypatch.setattr(sorting.Sorter, "pack", failing)
+    monkeypatch.setattr(sorting.KeySorter, "pack", failing)
     monkeypatch.setattr(search, "MOST_LEVELS", 1)
     result = explore(
         instance(), properties=[], checkpoint=tmp_path, checkpoint_every=1e-9, workers=2

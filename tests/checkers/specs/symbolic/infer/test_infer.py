@@ -11,7 +11,7 @@ import pytest
 
 from quorate.benchmarks.inference import inferred
 from quorate.checkers.result import PropertyVerdict, Verdict
-from quorate.checkers.specs.explorer.queries.visited import visited
+from quorate.checkers.specs.explorer.queries.visited import visited_states
 from quorate.checkers.specs.symbolic.infer.clauses import (
     CandidateClause,
     ClauseTemplate,
@@ -166,7 +166,7 @@ def learnt(
     instance = make({}, {})
     kinds = [v.type for v in generalize_sizes(instance, lambda sizes: make(sizes, {})).ir.variables]
     grammar = InvariantGrammar(instance, kinds)
-    truth = TruthTable(grammar, visited(instance).states)
+    truth = TruthTable(grammar, visited_states(instance).states)
     return make, grammar, truth, candidates([truth], template, Deadline())
 
 
@@ -233,7 +233,7 @@ def _true_everywhere(
 ) -> list[bool]:
     """Evaluate the clauses' Python source in every state."""
     written = module(grammar, clauses, "")
-    states = visited(grammar.instance).states
+    states = visited_states(grammar.instance).states
     assert len(states) == truth.states
     with loaded(written) as lemmas:
         reference = make({}, lemmas).reference()

@@ -1,0 +1,116 @@
+"""The identity of a search: a checkpoint serves only a search with the same states and goals."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import logging
+from collections.abc import Mapping
+from typing import Any
+
+from ....language.instance import Instance
+from ....language.ir import capacity
+from ....language.ir.capacity import FactKey, Key, StringFact, UnionPayloads
+from ....language.ir.text.printer import print_ir
+from ....support.errors import UsageError
+from ....traces.trace import stored
+from .compiled import CompiledCheck, names_of, restricted_to
+from .store.checkpoint import Checkpoint
+
+
+def take_capacities(instance: Instance, checkpoint: Checkpoint) -> None:
+    """Give an instance the provisional capacity that the saved search had. Raises UsageError."""
+    if saved := checkpoint.summary.get("search"):
+        _require_same(checkpoint, saved, _of_instance(instance))
+        instance.take_capacities({_key(*key): size for *key, size in saved["rooms"]})
+
+
+def fits(
+    checkpoint: Checkpoint, compiled: CompiledCheck, options: Mapping[str, Any], doubts: int
+) -> bool:
+    """Begin a search on a checkpoint. Raises UsageError if the first one is not the saved one.
+
+    False if the saved search renamed fewer nodes, which this one has yet to learn (see
+    `SymmetryUnsound`).
+    """
+    native, names = compiled.native, names_of(compiled.properties, compiled.refinements)
+    places = [
+        (p.word, p.shift, p.layout.width, p.layout.words)
+        for p in native.codec.layout.parts.values()
+    ]
+    identity = {
+        **_of_instance(compiled.instance),
+        "properties": sorted(names),
+        **options,
+        "source": _digest(print_ir(restricted_to(compiled.instance.ir, names))),
+        "doubts": doubts,
+        "text": _digest(f"{print_ir(native.spec)}{places}"),
+        "rooms": sorted(
+            [*_stored(key), size] for key, size in compiled.instance.capacities.items()
+        ),
+    }
+    identity = json.loads(json.dumps(identity))
+    saved = checkpoint.summary.get("search")
+    if saved and not checkpoint.has_begun:
+        if saved["doubts"] > doubts:
+            _require_same(
+                checkpoint,
+                saved,
+                {name: identity[name] for name in ("properties", *options, "source")},
+            )
+            return False
+        _require_same(checkpoint, saved, identity)
+        logging.getLogger("quorate").info(
+            "going on from depth %d, as saved in %s", checkpoint.levels, checkpoint.folder
+        )
+    checkpoint.begin(identity)
+    return True
+
+
+def _digest(text: str) -> str:
+    return hashlib.sha256(text.encode()).hexdigest()
+
+
+def _of_instance(instance: Instance) -> dict[str, Any]:
+    parameters = {name: str(value) for name, value in stored(instance.parameters).items()}
+    return {"spec": instance.name, "parameters": parameters, "flaws": sorted(instance.flaws)}
+
+
+def _require_same(
+    checkpoint: Checkpoint, saved: Mapping[str, Any], ours: Mapping[str, Any]
+) -> None:
+    for name, value in ours.items():
+        if saved[name] == value:
+            continue
+        told = f"{saved['spec']} with {name} {_shown(saved[name])}, not {_shown(value)}"
+        if name == "spec":
+            told = f"{saved[name]}, not of {value}"
+        elif name in ("source", "text", "doubts", "rooms"):
+            told = f"another version of {saved['spec']}: its code has changed"
+        raise UsageError(f"{checkpoint.folder} holds a checkpoint of {told}")
+
+
+def _shown(value: Any) -> str:
+    if isinstance(value, bool):
+        return "on" if value else "off"
+    if isinstance(value, dict):
+        return f"({', '.join(f'{key}={one}' for key, one in value.items()) or 'defaults'})"
+    return f"({', '.join(value) or 'none'})"
+
+
+def _stored(key: Key) -> tuple[str, str]:
+    """A key as its kind and a text."""
+    if isinstance(key, UnionPayloads):
+        return "Payloads", json.dumps(sorted(key.subject))
+    if isinstance(key, FactKey):
+        return type(key).__name__, key.subject
+    return ("Strings", key.name) if isinstance(key, StringFact) else ("", key)
+
+
+def _key(kind: str, text: str) -> Key:
+    if kind == "Payloads":
+        return UnionPayloads(frozenset(map(tuple, json.loads(text))))
+    if kind == "Strings":
+        return StringFact[text]
+    key: Key = getattr(capacity, kind)(text) if kind else text
+    return key

@@ -1,0 +1,104 @@
+"""Two tiers of code: a check starts on code that was made quickly, and goes on with fast code.
+
+Fast code takes a second or more to make, which most checks never earn back. One that is not done
+after a while has it made in another process, searching on meanwhile, and takes it over between two
+calls of the kernels. Both do the same, so a check comes to the same whenever that happens.
+"""
+
+from __future__ import annotations
+
+import time
+from dataclasses import replace
+
+from ....support.limits import Deadline
+from .compiled import CompiledCheck
+from .jit.codegen import FAST
+from .jit.functions import SpecEntryPoints
+from .jit.kernel_code import BackgroundKernelBuild
+from .jit.native import BackgroundSpecBuild, NativeSpec
+
+PATIENCE = 1.0
+"""Seconds of the processor on quickly made code before fast code is worth making: about what it
+takes, so that no check costs more than twice what it had to. On a machine that is busy with other
+things the clock would say so too early.
+"""
+LONGER = 0.25
+"""Extra time to wait for nearly finished fast code, which the next check can reuse.
+
+A multiple of the time taken so far.
+"""
+_POLL_SECONDS = 0.01
+
+
+class JitTierUpgrade:
+    """Fast code for a check under way. Call it now and then; `close` it in the end."""
+
+    def __init__(self, compiled: CompiledCheck) -> None:
+        self._compiled = compiled  # keeps the code alive that it gave
+        specs = (compiled.native, *compiled.abstract)
+        self._todo = [spec for spec in specs if spec.level < FAST]
+        self._made: dict[int, NativeSpec] = {}
+        self._started: float | None = None
+        self._under_way: BackgroundSpecBuild | None = None
+        self._wide = compiled.native.words > 1
+        self._kernels: BackgroundKernelBuild | None = None
+        self._since = 0.0  # when what is under way was begun
+
+    def __call__(self) -> SpecEntryPoints | None:
+        """New functions for the search to switch to, or None to keep the current ones."""
+        used = time.process_time()
+        if self._started is None:
+            self._started = used
+        if used - self._started < PATIENCE:
+            return None
+        if not self._todo:
+            self._renew_kernels()
+            return None
+        if self._under_way is None:
+            self._since = time.perf_counter()
+            self._under_way = BackgroundSpecBuild.start(self._todo[0])
+        if not self._under_way.done():
+            return None
+        self._made[id(self._todo.pop(0))] = self._under_way.finish()
+        self._under_way = None
+        return None if self._todo else self._functions()
+
+    def _renew_kernels(self) -> None:
+        """The search finds faster kernels by itself, once they are there."""
+        if self._kernels is None:
+            if BackgroundKernelBuild.wanted(self._wide):
+                self._since = time.perf_counter()
+                self._kernels = BackgroundKernelBuild(self._wide)
+        elif self._kernels.done():
+            self._kernels.finish()
+            self._kernels = None
+
+    def _functions(self) -> SpecEntryPoints:
+        made, before = self._made, self._compiled
+        self._compiled = replace(
+            before,
+            native=made.get(id(before.native), before.native),
+            abstract=tuple(made.get(id(spec), spec) for spec in before.abstract),
+        )
+        return self._compiled.functions()
+
+    def settle(self) -> None:
+        """Wait a little for what was begun: if the cache has it, the next check starts fast."""
+        begun = self._under_way or self._kernels
+        if begun is None:
+            return
+        deadline = Deadline(LONGER * (time.perf_counter() - self._since))
+        while not begun.done():
+            if deadline.is_over:
+                return
+            time.sleep(_POLL_SECONDS)
+        begun.finish()
+        self._under_way = self._kernels = None
+
+    def close(self) -> None:
+        """Give up what is not done."""
+        if self._under_way is not None:
+            self._under_way.give_up()
+        if self._kernels is not None:
+            self._kernels.give_up()
+        self._todo = []

@@ -1,0 +1,274 @@
+"""The states of a finished search as a graph: its memory, and its kernels within the limits.
+
+No edges are stored. The states are unpacked into one array, with an index to their numbers.
+Kernels run in threads, while the caller's thread watches the limits and takes interrupts.
+"""
+
+from __future__ import annotations
+
+import ctypes
+from bisect import bisect_right
+from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor, wait
+from functools import reduce
+from itertools import accumulate, pairwise
+from operator import or_
+
+from .. import control as c
+from ..bfs.search import BreadthFirstSearch, HitKind, SearchHit
+from ..jit.codegen import FAST, QUICK
+from ..jit.kernel_code import kernels_of
+from ..kernels.graph import fields as f
+from ..lowering.claims import FairActionRole, key_words
+from ..threads.memory import affordable, reserve_region
+from ..threads.workers import Words
+
+LARGE = 500_000
+"""The number of states from which optimised kernels are worth compiling."""
+
+LEAST_RING = 1 << 15
+"""Words of edges that are kept at least. A larger graph gets one or two bytes a state."""
+
+_MOST_BYTES = 40  # of the analysis for each state, beside its words
+_MOST_CUTS = 1 << 20  # steps of one state that end at a bound
+_MOST_OBLIGATIONS = 1 << 24
+_CHECK_EVERY = 0.02  # seconds between two looks at the limits
+_CONDITION = ctypes.CFUNCTYPE(*[ctypes.c_int64] * 3)
+
+
+class UndefinedConditionError(Exception):
+    """A condition of a claim has no value in a state."""
+
+    def __init__(self, hit: SearchHit) -> None:
+        super().__init__()
+        self.hit = hit
+
+
+def words_at(address: int, count: int) -> ctypes.Array[ctypes.c_int64]:
+    """A view of memory."""
+    return (ctypes.c_int64 * count).from_address(address)
+
+
+def evaluated(function: int, state: Words) -> tuple[int, int]:
+    """The result of a compiled condition, and its trap site or 0."""
+    given, trap = (ctypes.c_uint64 * len(state))(*state), ctypes.c_int64(0)
+    return _CONDITION(function)(ctypes.addressof(given), ctypes.addressof(trap)), trap.value
+
+
+class StoredGraph:
+    """`graph[FIELD]` reads the first worker's block, and sets those of all.
+
+    Methods that run kernels raise LimitReached, MemoryError and KeyboardInterrupt. After one of
+    these the graph can only be closed.
+    """
+
+    def __init__(self, search: BreadthFirstSearch, roles: list[FairActionRole]) -> None:
+        self.search = search
+        self.stage = ""
+        self._starts = list(accumulate(search.space.levels, initial=0))
+        self.states = self._starts[-1]
+        workers = range(search.space.workers())
+        self._firsts = [self.states * number // len(workers) for number in (*workers, len(workers))]
+        if self.states > f.MOST_STATES:
+            raise MemoryError
+        self._kernels = kernels_of("graph", FAST if self.states >= LARGE else QUICK)
+        self._blocks = [(ctypes.c_int64 * f.FIELDS)() for _ in workers]
+        self._kept: dict[object, object] = {}
+        self._batch = 0
+        self._actions: Sequence[int] = ()
+        self._pool = ThreadPoolExecutor(len(workers))
+        search.space.rest(self.states * (8 * search.functions.words + _MOST_BYTES))
+        self._describe()
+        self[f.KEY_WORDS] = key_words(roles)
+        assumed = len({one.fairness for one in roles})
+        each = 8 * (f.ENTRY_KEY + self[f.KEY_WORDS]) * assumed * len(workers)
+        self._entries = (self[f.RAW_LIMIT] + affordable(_MOST_CUTS, each)) * assumed
+        for number in workers:
+            self._equip(number)
+        self._reserve(f.MARKS, 8 * self.states, whole=True)
+
+    def __getitem__(self, field: int) -> int:
+        return int(self._blocks[0][field])
+
+    def __setitem__(self, field: int, value: int) -> None:
+        for block in self._blocks:
+            block[field] = value
+
+    def close(self) -> None:
+        """End the kernels and their threads, then free the memory."""
+        self[f.STOP] = f.ASKED_TO
+        self._pool.shutdown()
+        self._kept.clear()
+
+    # Memory
+
+    def _describe(self) -> None:
+        words = self[f.WORDS] = self.search.functions.words
+        self[f.STATES], self[f.INITIAL_END] = self.states, self._starts[min(1, self.states)]
+        self[f.RAW_LIMIT] = self.search.space.counters().successors
+        self.search.charge(8 * words * self.states)
+        self._reserve(f.ROWS, 8 * words * self.states, whole=True)
+        at = self[f.ROWS]
+        for states in self.search.space.every_state():
+            ctypes.memmove(at, states, len(states))
+            at += len(states)
+        self.put(f.ACTIONS, [0] * (self.search.functions.actions + 1))
+        self._reserve(f.TARGETS, 8 * (self[f.RAW_LIMIT] + f.AHEAD))
+
+    def _equip(self, number: int) -> None:
+        block = self._blocks[number]
+        counters = self.search.functions.counters
+        log = self._entries * (f.ENTRY_KEY + self[f.KEY_WORDS])
+        forms = 8 * self[f.WORDS] * (self[f.RAW_LIMIT] + f.AHEAD)
+        block[f.RAW] = self._region((f.RAW, number), forms)
+        block[f.FORMS] = self._region((f.FORMS, number), forms)
+        block[f.COVERAGE] = self._region((f.LOG, number), 8 * (counters + f.LOG_ENTRIES + log))
+        block[f.LOG] = block[f.COVERAGE] + 8 * counters
+        words_at(block[f.LOG], f.LOG_ENTRIES)[f.LOG_LIMIT] = log
+
+    def _region(self, key: object, size: int, *, whole: bool = False) -> int:
+        self._kept.pop(key, None)
+        region = self._kept[key] = reserve_region(size, large_pages=whole)
+        return region.address
+
+    def _reserve(self, field: int, size: int, *, whole: bool = False) -> None:
+        """Point a field at zeroed bytes. `whole`: all of them will be used."""
+        self[field] = self._region(field, size, whole=whole)
+
+    def put(self, field: int, words: Sequence[int]) -> None:
+        """Point a field at a table."""
+        table = self._kept[field] = (ctypes.c_int64 * len(words))(*words)
+        self[field] = ctypes.addressof(table)
+
+    def forget_edges(self) -> None:
+        """Begin without edges and obligations, which depend on the table of roles."""
+        size = self[f.RING_WORDS] = max(LEAST_RING, 1 << (self.states // 8).bit_length())
+        self._reserve(f.RING, 8 * (size + f.LIST_EDGES + self._entries))
+        self[f.RING_HEAD] = self[f.RESOLVED] = 2 * size  # so 0 in the directory is out of date
+        self._reserve(f.DIRECTORY, size)
+        self._reserve(f.CHAINS, size)
+        each = 8 * (f.OBLIGATION_KEY + self[f.KEY_WORDS])
+        self[f.OBLIGATION_COUNT], self[f.OBLIGATION_LIMIT] = 0, affordable(_MOST_OBLIGATIONS, each)
+        self._reserve(f.OBLIGATIONS, each * self[f.OBLIGATION_LIMIT])
+
+    def begin(self, *, ranked: bool = True) -> None:
+        """Prepare a traversal. The work space of the last one is returned to the system."""
+        self._reserve(f.RANKS, 4 * self.states, whole=True)
+        self._reserve(f.STACK, 8 * self.states)
+        self._reserve(f.FRAMES, 16 * self.states + 8)
+        self._reserve(f.ROOTS, 4 * self.states)
+        for field in (f.HEIGHT, f.DEPTH, f.ROOT_COUNT, f.MOST_HEIGHT, f.MOST_DEPTH, f.MOST_ROOTS):
+            self[field] = 0
+        self[f.VISITS] = 0
+        if not ranked:
+            self[f.RANKS] = 0
+        if not self[f.INDEX]:
+            self[f.SLOTS] = self.states * 7 // 4 + 1
+            self[f.TAGS] = f.HALF & -1 << self.states.bit_length()
+            self._reserve(f.INDEX, 4 * self[f.SLOTS], whole=True)
+            self.run("index", 0, self.states)
+
+    def _bytes(self) -> int:
+        tables = (8 * self[f.WORDS] + (12 if self[f.RANKS] else 8)) * self.states + 4 * self[
+            f.SLOTS
+        ]
+        stacks = 4 * (self[f.MOST_HEIGHT] + self[f.MOST_ROOTS]) + 8 * self[f.MOST_DEPTH]
+        obligations = 8 * (f.OBLIGATION_KEY + self[f.KEY_WORDS]) * self[f.OBLIGATION_COUNT]
+        return tables + stacks + obligations + 10 * self[f.RING_WORDS]
+
+    # Kernels
+
+    def use(self, actions: Sequence[int]) -> None:
+        """Choose the actions that `reach` takes, by number."""
+        self._actions = actions
+
+    def run(self, kernel: str, a: int = 0, b: int = 0) -> int:
+        """Run a kernel that may take long."""
+        return self._run_all(kernel, [(a, b)])[0]
+
+    def run_shared(self, kernel: str) -> list[int]:
+        """Run a kernel on every worker, each with a range of states."""
+        return self._run_all(kernel, list(pairwise(self._firsts)))
+
+    def call(self, kernel: str, a: int, b: int) -> int:
+        """Run a short kernel in this thread."""
+        result = self._kernels[kernel](ctypes.addressof(self._blocks[0]), a, b)
+        self._require_capacity()
+        return result
+
+    def _run_all(self, kernel: str, arguments: Sequence[tuple[int, int]]) -> list[int]:
+        self._check_limits()
+        futures = [
+            self._pool.submit(self._kernels[kernel], ctypes.addressof(block), *given)
+            for block, given in zip(self._blocks, arguments, strict=False)
+        ]
+        while wait(futures, _CHECK_EVERY).not_done:
+            self._check_limits()
+        self._require_capacity()
+        self.search.charge(self._bytes())
+        return [future.result() for future in futures]
+
+    def _require_capacity(self) -> None:
+        if any(block[f.STOP] for block in self._blocks):
+            raise MemoryError
+
+    def _check_limits(self) -> None:
+        """Check the limits, and hand faster code to the kernels: both versions stay callable."""
+        search = self.search
+        search.deadline.check()
+        search.charge(self._bytes())
+        search.report(f"{self.stage}: {self[f.VISITS]:,} states of {self.states:,} visited")
+        search.renew()
+        functions = search.functions
+        self[f.EXPAND], self[f.CANONICAL] = functions.expand, functions.canonical
+        self[f.CONSTRAINT] = functions.constraint if search.figures.cut else 0
+        self[f.CONDITIONS] = functions.conditions[self._batch]
+        chosen = [*(functions.expand_only[number] for number in self._actions), 0]
+        words_at(self[f.ACTIONS], len(chosen))[:] = [*chosen]
+
+    def survey(self, batch: int, *, ascending: bool) -> bool:
+        """Mark all states for a batch. True if `ascending` has decided it (see the kernel).
+
+        Raises ValuelessError.
+        """
+        found = (f.FOUND_STAY, f.FOUND_LOOP, f.FOUND_CUT, f.FOUND_ASKED)
+        self._batch, self[f.ASCENDING] = batch, int(ascending)
+        for field in found:
+            self[field] = 0
+        if any(self.run_shared("survey")):
+            trapped = self.earliest(f.TRAPPED)
+            assert trapped is not None
+            level, state = trapped
+            _, site = evaluated(self[f.CONDITIONS], state)
+            raise UndefinedConditionError(SearchHit(HitKind.STATE_TRAP, site, level, state, state))
+        for block in self._blocks:
+            for field in found:
+                self._blocks[0][field] |= block[field]
+        return all(block[f.ASCENDING] for block in self._blocks)
+
+    def beyond(self, expand: int, known: int) -> int:
+        """The cases of the surveyed batch that begin to wait after a step of `expand`.
+
+        Successors that satisfy the predicate `known` are passed over; 0 stands for none.
+        """
+        self[f.BEYOND], self[f.KNOWN] = expand, known
+        return reduce(or_, self.run_shared("beyond"))
+
+    # States
+
+    def state(self, number: int) -> Words:
+        """The state of a number."""
+        words = self[f.WORDS]
+        return tuple((ctypes.c_uint64 * words).from_address(self[f.ROWS] + 8 * words * number))
+
+    def marks(self, number: int) -> int:
+        """The marks of a state."""
+        return int(words_at(self[f.MARKS] + 8 * number, 1)[0])
+
+    def earliest(self, marks: int) -> tuple[int, Words] | None:
+        """The first level that has a state with all these marks, and the least such state."""
+        first = self.call("first", self.states << 32, marks)
+        if first == c.NONE:
+            return None
+        level = bisect_right(self._starts, first)
+        return level, self.state(self.call("least", self._starts[level] << 32 | first, marks))

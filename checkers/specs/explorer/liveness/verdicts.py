@@ -1,0 +1,135 @@
+"""Decides always-possible properties and claims of progress after a complete search."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Collection, Iterator, Sequence
+from contextlib import closing
+from typing import NamedTuple
+
+from .....language.ir.nodes import Property, PropertyKind
+from .....support.limits import Limit
+from ....result import INTERRUPTED, NEVER_ASKED, Violation
+from ..bfs.paths import path_to
+from ..bfs.search import BreadthFirstSearch
+from ..compiled import CompiledCheck
+from ..counterexamples import TraceBuilder
+from ..lowering.claims import Batch, batches, roles
+from ..store.interface import StateStoreError
+from .possible import out_of_reach
+from .progress import LivenessBatchCheck, LivenessFinding
+from .stored_graph import StoredGraph
+
+_STOPS = {
+    StateStoreError: "its states could not be read or written",
+    MemoryError: "the memory limit was reached",
+    KeyboardInterrupt: INTERRUPTED,
+}
+_RAISE = "raise the bound, let the goal include reaching it"
+_INSTEAD = "or write require(...) if the protocol itself stops there"
+
+
+class LivenessAnswer(NamedTuple):
+    """A property holds unless it has a violation, or a reason why it is `open`."""
+
+    name: str
+    violation: Violation | None = None
+    open: str = ""
+    fair_run: bool | None = None
+    remark: str = ""
+
+
+def judge_graph_properties(
+    compiled: CompiledCheck, search: BreadthFirstSearch, witness: TraceBuilder
+) -> Iterator[LivenessAnswer]:
+    """Yield an answer for each such property. Raises Doubt, ValuelessError."""
+    spec = compiled.native.spec
+    left = [item.name for item in spec.properties if item.kind.of_runs]
+    for item in spec.properties:
+        if item.kind is PropertyKind.ALWAYS_POSSIBLE and search.figures.cut:
+            yield LivenessAnswer(item.name, open="states outside the constraint were not expanded")
+        elif item.kind is PropertyKind.ALWAYS_POSSIBLE:
+            left.append(item.name)
+    if not left:
+        return
+    try:
+        with closing(StoredGraph(search, roles(spec))) as graph:
+            for answer in _decided(graph, compiled, witness):
+                left.remove(answer.name)
+                yield answer
+    except Limit.TIME.reached() as late:
+        why = str(late)
+    except tuple(_STOPS) as stop:
+        why = next(text for kind, text in _STOPS.items() if isinstance(stop, kind))
+    else:
+        why = "its parameters have no values, so it says nothing"
+    yield from (LivenessAnswer(name, open=why) for name in left)
+
+
+def _decided(
+    graph: StoredGraph, compiled: CompiledCheck, witness: TraceBuilder
+) -> Iterator[LivenessAnswer]:
+    spec = compiled.native.spec
+    every = batches(spec)
+    last = {claim.name: number for number, batch in enumerate(every) for claim, _ in batch}
+    findings: dict[str, LivenessFinding] = defaultdict(LivenessFinding)
+    for number, batch in enumerate(every):
+        if batch[0][0].kind.of_runs:
+            trial = LivenessBatchCheck(graph, compiled, number, batch)
+            for name, claim in {claim.name: claim for claim, _ in batch}.items():
+                trial.judge(claim, findings[name])
+                if last[name] == number:
+                    yield _answer(claim, findings[name], witness)
+        elif not graph.search.figures.cut:
+            for item, found in out_of_reach(graph, spec, number, batch):
+                if found is None:
+                    yield LivenessAnswer(item.name)
+                    continue
+                level, state = found
+                trace = witness.out_of_reach(path_to(graph.search.space, state, level), item)
+                yield LivenessAnswer(
+                    item.name, Violation(item.name, item.kind.value, trace, trace.claim)
+                )
+
+
+def violated_properties(
+    compiled: CompiledCheck,
+    search: BreadthFirstSearch,
+    every: Sequence[Batch],
+    names: Collection[str],
+) -> Iterator[str]:
+    """Yield the named properties that are violated, without the cost of a trace.
+
+    `every` are the spec's `batches`. Raises Doubt, ValuelessError, and all that the graph does.
+    """
+    spec = compiled.native.spec
+    with closing(StoredGraph(search, roles(spec))) as graph:
+        for number, batch in enumerate(every):
+            claims = {claim.name: claim for claim, _ in batch if claim.name in names}
+            if claims and batch[0][0].kind.of_runs:
+                trial = LivenessBatchCheck(graph, compiled, number, batch)
+                yield from (name for name, claim in claims.items() if trial.refutes(claim))
+            elif claims and not search.figures.cut:
+                found = out_of_reach(graph, spec, number, batch)
+                yield from (item.name for item, state in found if state and item.name in claims)
+
+
+def _answer(claim: Property, found: LivenessFinding, witness: TraceBuilder) -> LivenessAnswer:
+    name = claim.name
+    if found.lasso:
+        return LivenessAnswer(name, witness.lasso(*found.lasso, claim), fair_run=True)
+    if found.cut:
+        if claim.kind in (PropertyKind.EVENTUALLY, PropertyKind.LEADS_TO):
+            why = f"while the claim is waiting; {_RAISE}"
+        else:
+            why = "and the claim is about all that follows; use @eventually or @leads_to"
+        return LivenessAnswer(name, open=f"{found.cut} {why}, {_INSTEAD}")
+    if found.arises_outside or (found.arises_beyond and not found.arises):
+        where = "at the constraint" if found.arises_outside else "just beyond a `within`"
+        why = f"a wait begins {where}, where the search cannot see how it ends"
+        return LivenessAnswer(name, open=f"{why}; {_RAISE}, {_INSTEAD}")
+    if not found.fair_run:
+        why = "the claim is empty: no run satisfies its assumptions"
+        advice = "weaken `once`, or leave the fairness that contradicts them out of `assuming`"
+        return LivenessAnswer(name, open=f"{why}; {advice}", fair_run=False)
+    return LivenessAnswer(name, fair_run=True, remark="" if found.asked else NEVER_ASKED)

@@ -1,0 +1,111 @@
+"""Chooses the shape of the tree for wide states from a sample of them.
+
+A tree is small if the parts that change together lie below one node. So the subtree with the fewest
+values is joined, again and again, with the one that adds the fewest combinations to them.
+"""
+
+from __future__ import annotations
+
+from array import array
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+
+from ..jit.codegen import FAST
+from ..jit.kernel_code import kernels_of
+
+Shape = tuple[tuple[int, int], ...]
+"""The two children of each inner node. Leaves have the first numbers; nodes are in post-order."""
+
+_PARTNERS = 32  # that are tried for a subtree
+
+
+@dataclass(order=True)
+class _SampledSubtree:
+    """`values` has a number for its value in each state of the sample, of `distinct` in all."""
+
+    distinct: int
+    leaves: int
+    first: int
+    values: array[int] = field(compare=False, default_factory=lambda: array("I"))
+    children: tuple[_SampledSubtree, ...] = field(compare=False, default=())
+
+
+def balanced(words: int) -> Shape:
+    """The shape for states of which nothing is known."""
+    return _numbered(_halved([_SampledSubtree(1, 1, leaf) for leaf in range(2 * words)]))
+
+
+def fitted(sample: bytes, words: int) -> Shape:
+    """A shape for states like these."""
+    join, halves = _ColumnPairNumbering(len(sample) // (8 * words)), array("I", sample)
+    every = []
+    for leaf in range(2 * words):
+        values = halves[leaf :: 2 * words]
+        every.append(_SampledSubtree(join(values, values)[0], 1, leaf, values))
+    constant = [one for one in every if one.distinct == 1]
+    trees = [one for one in every if one.distinct > 1] + ([_halved(constant)] if constant else [])
+    while len(trees) > 1:
+        trees.sort()
+        one, best = trees.pop(0), None
+        for place, other in enumerate(trees[:_PARTNERS]):
+            if best is not None and other.distinct >= best[0]:
+                break
+            distinct, values = join(one.values, other.values)
+            if best is None or distinct < best[0]:
+                best = distinct, values, place
+        assert best is not None
+        other = trees.pop(best[2])
+        # The upper half of a key has fewer values, so that sorted keys differ in the lower one.
+        trees.append(
+            _SampledSubtree(best[0], one.leaves + other.leaves, one.first, best[1], (one, other))
+        )
+    return _numbered(trees[0])
+
+
+def nodes_for(shape: Shape, sample: bytes, states: int) -> float:
+    """An estimate of the pairs that a tree of a shape needs for so many states like these."""
+    leaves, halves = len(shape) + 1, array("I", sample)
+    count = len(halves) // leaves
+    join, total = _ColumnPairNumbering(count), 0.0
+    values = {leaf: halves[leaf::leaves] for leaf in range(leaves)}
+    for node, (high, low) in enumerate(shape[:-1], leaves):
+        distinct, values[node] = join(values.pop(high), values.pop(low))
+        # The fewer repeats a sample has, the more values it has missed.
+        total += min(states, distinct * (count - distinct / 2) / (count - distinct + 1))
+    return total
+
+
+class _ColumnPairNumbering:
+    """Numbers the pairs that two columns of a sample make."""
+
+    def __init__(self, count: int) -> None:
+        self._count = count
+        self._kernel = kernels_of("runs", FAST)["join"]
+        self._table = array("I", bytes(8 * count))
+
+    def __call__(self, left: array[int], right: array[int]) -> tuple[int, array[int]]:
+        joined = array("I", bytes(4 * self._count))
+        a, b, table, out = (one.buffer_info()[0] for one in (left, right, self._table, joined))
+        return self._kernel(a, b, self._count, table, out), joined
+
+
+def _halved(leaves: Sequence[_SampledSubtree]) -> _SampledSubtree:
+    """A balanced tree over leaves that have one value each."""
+    if len(leaves) == 1:
+        return leaves[0]
+    both = _halved(leaves[: len(leaves) // 2]), _halved(leaves[len(leaves) // 2 :])
+    return _SampledSubtree(1, len(leaves), leaves[0].first, leaves[0].values, both)
+
+
+def _numbered(root: _SampledSubtree) -> Shape:
+    order, todo = [], [root]
+    while todo:
+        order.append(tree := todo.pop())
+        todo += tree.children
+    numbers, shape = {}, list[tuple[int, int]]()
+    for tree in reversed(order):
+        numbers[id(tree)] = root.leaves + len(shape) if tree.children else tree.first
+        if tree.children:
+            high, low = (numbers[id(child)] for child in tree.children)
+            shape.append((high, low))
+    return tuple(shape)

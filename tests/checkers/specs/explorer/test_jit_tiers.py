@@ -1,0 +1,316 @@
+"""Code made quickly, and fast code taken over in the middle of a search: all comes to the same."""
+
+from __future__ import annotations
+
+import dataclasses
+import importlib
+import os
+import subprocess
+import sys
+import time
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+
+from quorate.checkers.result import CheckResult, Verdict
+from quorate.checkers.specs.explorer import Progress, explore, jit_tiers
+from quorate.checkers.specs.explorer.compiled import CompiledCheck
+from quorate.checkers.specs.explorer.jit import kernel_code
+from quorate.checkers.specs.explorer.jit.background import Errand
+from quorate.checkers.specs.explorer.jit.codegen import FAST, QUICK
+from quorate.checkers.specs.explorer.jit.functions import SpecEntryPoints
+from quorate.checkers.specs.explorer.jit.native import compile_instance, compile_quickly
+from quorate.checkers.specs.explorer.jit_tiers import JitTierUpgrade
+from quorate.language.instance import Instance
+from quorate.tests.checkers.specs.explorer.bfs.test_search import instance
+from quorate.tests.depth import sample, when_deep
+from quorate.tests.generated.ir.specs import random_spec
+from quorate.tests.two_phase_commit_ir import two_phase_commit
+
+# The package has functions of these names, too.
+check_module = importlib.import_module("quorate.checkers.specs.explorer.check")
+native_module = importlib.import_module("quorate.checkers.specs.explorer.jit.native")
+search_module = importlib.import_module("quorate.checkers.specs.explorer.bfs.search")
+
+
+def facts(result: CheckResult) -> CheckResult:
+    """A result without what depends on the clock and the machine."""
+    return dataclasses.replace(result, seconds=0.0, peak_memory_bytes=0, engine_bytes=0)
+
+
+def kernels_of(level: int) -> dict[str, kernel_code._LoadedKernels]:
+    """Kernels made now, at a level."""
+    return {
+        width: kernel_code._new(
+            width, level, kernel_code._object_code(level, kernel_code._bitcode(width))
+        )
+        for width in ("narrow", "wide")
+    }
+
+
+KERNELS = [kernels_of(QUICK), kernels_of(FAST)]
+
+
+class Switch(JitTierUpgrade):
+    """Fast code at the call of a given number, made by then."""
+
+    at = 0
+    calls = 0
+    folder = Path()
+
+    def __call__(self) -> SpecEntryPoints | None:
+        type(self).calls += 1
+        # Kernels made quickly and fast ones take turns, whatever the spec's code is.
+        kernel_code._ready.update(KERNELS[self.calls % 2])
+        if self.calls != self.at:
+            return None
+        for spec in self._todo:
+            assert spec.level == QUICK
+            made = compile_instance(
+                spec.spec,
+                universe=spec.codec.universe,
+                subsets=spec.subsets,
+                cache_dir=self.folder,
+            )
+            assert made.level == FAST
+            self._made[id(spec)] = made
+        self._todo = []
+        return self._functions()
+
+
+def explored(spec: Instance, at: int, folder: Path, **options: Any) -> tuple[CheckResult, int]:
+    """Search in small steps, switching code at one call. Returns the result and the call count.
+
+    Each spec is compiled once and cached in the folder.
+    """
+
+    class SwitchThen(Switch):
+        pass
+
+    SwitchThen.at = at
+    SwitchThen.folder = folder / "fast"
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("QUORATE_CACHE", str(folder / "quick"))  # where no fast code is
+        patch.setattr(check_module, "JitTierUpgrade", SwitchThen)
+        patch.setattr(search_module, "_SLICE", 0.0)  # smaller and smaller parts of a level
+        patch.setattr(search_module, "_QUANTUM", 8)
+        return facts(explore(spec, **options)), SwitchThen.calls
+
+
+@pytest.mark.parametrize("workers", [1, 2])
+@pytest.mark.parametrize(
+    ("spec", "options"),
+    [
+        (instance(4), {"properties": ["consistent", "all_commit", "never_reversed", "can_end"]}),
+        *when_deep(
+            (instance(6, wide=True), {"properties": ["consistent", "can_end"], "symmetry": True}),
+            (instance(4), {"deadlock": True, "witness_traces": True}),
+        ),
+    ],
+)
+def test_a_switch_at_any_time_changes_nothing(
+    spec: Instance, options: dict[str, Any], workers: int, tmp_path: Path
+) -> None:
+    wanted, calls = explored(spec, 0, tmp_path, workers=workers, **options)
+    assert calls > wanted.depth + 3, "some calls are in the middle of a level"
+    # Several workers do not always stop alike, so the number of calls is not compared.
+    for at in (1, 2, calls // 4, calls // 2, calls - 5):
+        assert explored(spec, at, tmp_path, workers=workers, **options)[0] == wanted
+
+
+@pytest.mark.parametrize("start", sample(range(0, 60, 15), 1))
+def test_generated_specs(start: int, tmp_path: Path) -> None:
+    switched = 0
+    for seed in range(start, start + 15):
+        spec = Instance.from_ir(random_spec(seed))
+        folder = tmp_path / str(seed)
+        wanted, calls = explored(spec, 0, folder, max_states=300)
+        if wanted.verdict is Verdict.INCONCLUSIVE:
+            continue  # too many states
+        for at in {1, (calls + 1) // 2, calls}:
+            assert explored(spec, at, folder) == (wanted, calls)
+            switched += 1
+    assert switched > 10
+
+
+# Making it
+
+
+def compiled() -> CompiledCheck:
+    made = CompiledCheck.of(Instance.from_ir(two_phase_commit(3)), None, symmetry=True)
+    assert made.native.level == QUICK
+    return made
+
+
+def taken_over(upgrade: JitTierUpgrade) -> SpecEntryPoints:
+    deadline = time.monotonic() + 60
+    while time.monotonic() < deadline:
+        functions = upgrade()
+        if functions is not None:
+            return functions
+        time.sleep(0.01)
+    raise TimeoutError
+
+
+@pytest.fixture
+def impatient(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("QUORATE_CACHE", str(tmp_path))
+    monkeypatch.setattr(jit_tiers, "PATIENCE", 0.0)
+    monkeypatch.setattr(jit_tiers, "LONGER", 1e9)
+
+
+@pytest.mark.usefixtures("impatient")
+def test_fast_code_is_made_apart_and_kept(monkeypatch: pytest.MonkeyPatch) -> None:
+    before = compiled()
+    monkeypatch.delattr(native_module, "object_code")  # not in this process
+    upgrade = JitTierUpgrade(before)
+    functions = taken_over(upgrade)
+    quick = before.functions()
+    assert functions.expand != quick.expand
+    assert functions.canonical != quick.canonical
+    assert functions.expand_only.keys() == quick.expand_only.keys()
+    assert upgrade() is None, "nothing is left to do"
+    upgrade.close()
+    again = compile_quickly(before.native.spec, subsets=before.native.subsets)
+    assert (again.level, again.from_cache) == (FAST, True)
+    assert again.traps == before.native.traps
+
+
+def test_what_is_needed_once_is_not_kept(tmp_path: Path) -> None:
+    spec = two_phase_commit(2)
+    assert not compile_quickly(spec, cache_dir=tmp_path, once=True).from_cache
+    assert list(tmp_path.iterdir()) == []
+    compile_quickly(spec, cache_dir=tmp_path)
+    assert len(list(tmp_path.iterdir())) == 1
+
+
+@pytest.mark.usefixtures("impatient")
+def test_a_search_that_is_done_once_has_no_fast_code_made() -> None:
+    spec = Instance.from_ir(two_phase_commit(3))
+    once = explore(spec, once=True)
+    assert CompiledCheck.of(spec, None, symmetry=False).native.level == QUICK
+    assert facts(once) == facts(explore(spec))
+
+
+@pytest.mark.usefixtures("impatient")
+def test_where_no_process_can_be_started_fast_code_is_made_here(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    before = compiled()
+    monkeypatch.setattr(sys, "executable", "")
+    assert taken_over(JitTierUpgrade(before)).expand != before.functions().expand
+
+
+@pytest.mark.usefixtures("impatient")
+def test_where_the_process_fails_fast_code_is_made_here(monkeypatch: pytest.MonkeyPatch) -> None:
+    before = compiled()
+    monkeypatch.setattr(native_module, "start_object_code", lambda _: Errand("no:such", b""))
+    assert taken_over(JitTierUpgrade(before)).expand != before.functions().expand
+
+
+@pytest.mark.usefixtures("impatient")
+def test_what_a_search_began_and_did_not_need_serves_the_next() -> None:
+    spec = Instance.from_ir(two_phase_commit(3))
+    assert compiled().native.level == QUICK
+    assert explore(spec).verdict is Verdict.VIOLATED
+    assert CompiledCheck.of(spec, None, symmetry=True).native.level == FAST
+
+
+@pytest.mark.usefixtures("impatient")
+def test_an_answer_does_not_wait_long_for_code_that_it_does_not_need(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    started: list[Errand] = []
+
+    def slow(text: str) -> Errand:
+        started.append(Errand("quorate.tests.checkers.specs.explorer.test_jit_tiers:asleep", b""))
+        return started[0]
+
+    monkeypatch.setattr(native_module, "start_object_code", slow)
+    monkeypatch.setattr(jit_tiers, "LONGER", 1.0)
+    assert explore(instance(3), properties=["consistent"]).distinct_states == 288
+    assert len(started) == 1
+    assert started[0]._process is None, "given up"
+
+
+@pytest.mark.usefixtures("impatient")
+def test_an_interrupt_ends_the_other_process(monkeypatch: pytest.MonkeyPatch) -> None:
+    started: list[Errand] = []
+
+    def slow(text: str) -> Errand:
+        started.append(Errand("quorate.tests.checkers.specs.explorer.test_jit_tiers:asleep", b""))
+        return started[0]
+
+    def interrupt(figures: Progress) -> None:
+        if started:
+            raise KeyboardInterrupt
+
+    monkeypatch.setattr(native_module, "start_object_code", slow)
+    monkeypatch.setattr(search_module, "_SLICE", 0.0)
+    monkeypatch.setattr(search_module, "_EVERY", 0.0)
+    began = time.monotonic()
+    result = explore(instance(8), properties=["consistent"], progress=interrupt)
+    assert (result.verdict, result.reason) == (Verdict.INCONCLUSIVE, "interrupted")
+    assert len(started) == 1
+    assert started[0].done()
+    assert time.monotonic() - began < ASLEEP  # or it was waited for
+
+
+ASLEEP = 900
+
+
+def asleep(given: bytes) -> bytes:
+    time.sleep(ASLEEP)
+    return given
+
+
+def test_another_process_finds_what_was_kept(tmp_path: Path) -> None:
+    code = """
+from quorate.checkers.specs.explorer.jit.native import compile_quickly
+from quorate.tests.two_phase_commit_ir import two_phase_commit
+print(compile_quickly(two_phase_commit(3)).from_cache)
+"""
+    environment = {**os.environ, "QUORATE_CACHE": str(tmp_path)}
+    command = [sys.executable, "-c", code]
+    said = [subprocess.check_output(command, env=environment, text=True) for _ in range(2)]
+    assert said == ["False\n", "True\n"]
+
+
+@pytest.mark.usefixtures("impatient")
+def test_fast_kernels_are_made_when_the_spec_has_its_code() -> None:
+    kernel_code._ready.update(KERNELS[0])
+    before = compiled()
+    quick = kernel_code.load_kernels(wide=False)
+    upgrade = JitTierUpgrade(before)
+    taken_over(upgrade)
+    assert kernel_code.load_kernels(wide=False) is quick
+    upgrade()
+    upgrade.settle()
+    assert kernel_code.load_kernels(wide=False) is not quick
+    kernel_code._ready.clear()
+    kernel_code.load_kernels(wide=False)
+    assert kernel_code._ready["narrow"].level == FAST, "the cache has them"
+
+
+def test_patience_does_not_run_out_while_others_have_the_processor(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("QUORATE_CACHE", str(tmp_path))
+    monkeypatch.delattr(native_module, "start_object_code")
+    now = 0.0
+    clock = SimpleNamespace(perf_counter=lambda: now, process_time=lambda: 0.0)
+    monkeypatch.setattr(jit_tiers, "time", clock)
+    upgrade = JitTierUpgrade(compiled())
+    assert upgrade() is None
+    now = 3600.0
+    assert upgrade() is None
+
+
+def test_patience_is_for_short_searches(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("QUORATE_CACHE", str(tmp_path))
+    monkeypatch.setattr(jit_tiers, "PATIENCE", 3600.0)
+    monkeypatch.delattr(native_module, "start_object_code")
+    for _ in range(2):
+        assert explore(instance(3), properties=["consistent"]).distinct_states == 288
