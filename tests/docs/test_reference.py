@@ -56,7 +56,7 @@ def test_every_optional_method_of_an_adapter_is_there() -> None:
     optional = {
         name for name, one in vars(adapter).items() if getattr(one, "_is_runtime_protocol", False)
     }
-    assert "Forks" in optional
+    assert "ForkableSession" in optional
     assert optional <= {*entries("adapters.md")}
 
 
