@@ -49,7 +49,7 @@ from ...language.values.tuples import Row
 from ...language.values.universe import Universe
 from ...support.plurals import counted
 from ..formatting import show
-from ..itf.values import Json, fail, integer, pairs, without_payload
+from ..itf.values import Json, fail, integer, pairs, scalar, without_payload
 from ..trace import TraceError
 from .text import parsed
 
@@ -102,15 +102,8 @@ class ForeignValueReader:
     def value(self, item: Json, kind: Type, where: str) -> Value:
         """The value of a type that an item stands for; raises TraceError."""
         match kind:
-            case BoolType():
-                if not isinstance(item, bool):
-                    raise fail(where, "true or false", item)
-                return item
-            case IntType(low, high):
-                number = integer(item, where)
-                if not low <= number <= high:
-                    raise fail(where, f"an integer from {low} to {high}", item)
-                return number
+            case BoolType() | IntType():
+                return scalar(item, kind, where)
             case EnumType():
                 return self._member(item, kind, where)
             case NodeType(sort):

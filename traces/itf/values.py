@@ -121,6 +121,18 @@ def integer(item: Json, where: str) -> int:
     raise fail(where, 'an integer such as {"#bigint": "3"}', item)
 
 
+def scalar(item: Json, kind: BoolType | IntType, where: str) -> int:
+    """A truth value, or an integer within the bounds of its type."""
+    if isinstance(kind, BoolType):
+        if not isinstance(item, bool):
+            raise fail(where, "true or false", item)
+        return item
+    number = integer(item, where)
+    if not kind.low <= number <= kind.high:
+        raise fail(where, f"an integer from {kind.low} to {kind.high}", item)
+    return number
+
+
 class ValueCodec:
     """Encodes and decodes the values of one universe."""
 
@@ -191,15 +203,8 @@ class ValueCodec:
         if kind is OBJECT:
             return self.recognise(item, where)
         match kind:
-            case BoolType():
-                if not isinstance(item, bool):
-                    raise fail(where, "true or false", item)
-                return item
-            case IntType(low, high):
-                number = integer(item, where)
-                if not low <= number <= high:
-                    raise fail(where, f"an integer from {low} to {high}", item)
-                return number
+            case BoolType() | IntType():
+                return scalar(item, kind, where)
             case EnumType() | NodeType():
                 return self._named(item, kind, where)
             case OptionType(inner):

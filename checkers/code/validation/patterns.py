@@ -56,7 +56,7 @@ from ....language.values.enums import members_of
 from ....language.values.frozen_dicts import CLASSES
 from ....language.values.tuples import field_value
 from ....language.values.universe import Universe
-from ....traces.itf.values import Json, fail, integer, pairs, without_payload
+from ....traces.itf.values import Json, fail, integer, pairs, scalar, without_payload
 from ....traces.trace import TraceError
 from .persistent import LargeBag, record, settled
 
@@ -248,15 +248,8 @@ class PatternParser:
                 return self._map(item, kind, where)
             case RecordType():
                 return self._record(item, kind, where)
-            case BoolType():
-                if not isinstance(item, bool):
-                    raise fail(where, "true or false", item)
-                return ExactPattern(item)
-            case IntType(low, high):
-                number = integer(item, where)
-                if not low <= number <= high:
-                    raise fail(where, f"an integer from {low} to {high}", item)
-                return ExactPattern(number)
+            case BoolType() | IntType():
+                return ExactPattern(scalar(item, kind, where))
             case EnumType(name) if type(item) is int and item in self._numbers.get(name, ()):
                 return ExactPattern(self._numbers[name][item])
             case EnumType("str", members) if isinstance(item, str) and admits(members, item):
