@@ -10,6 +10,7 @@ import random
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
+from ....support.shrinking import shrink
 from .code import CompiledCodeTrapped
 from .stepper import BOUNDS, CompiledStepper, Observed, PropertyHit
 
@@ -164,16 +165,14 @@ def shortened(
     sent. For most known flaws the result is as short as the explorer's, and takes a few
     milliseconds (`quorate.benchmarks.random_runs`).
     """
-    size = len(walk.steps) // 2
-    while size:
-        start, before = 0, len(walk.steps)
-        while start < len(walk.steps):
-            left = [*walk.steps[:start], *walk.steps[start + size :]]
-            shorter = walker.follow(walk.states[0], left)
-            if len(shorter.steps) < len(walk.steps) and fails(shorter):
-                walk = shorter
-            else:
-                start += size
-        if size > 1 or len(walk.steps) == before:
-            size //= 2
+
+    def tried(steps: tuple[Step, ...]) -> tuple[Step, ...] | None:
+        nonlocal walk
+        shorter = walker.follow(walk.states[0], steps)
+        if not fails(shorter):
+            return None
+        walk = shorter
+        return tuple(walk.steps)
+
+    shrink(tuple(walk.steps), tried)
     return walk
