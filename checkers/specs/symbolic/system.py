@@ -9,15 +9,15 @@ import z3
 
 from ....language.instance import Instance
 from ....language.ir.nodes import Action, Expr, SpecIR
-from ....language.values.core import State, Value
-from ....language.values.labels import Label, Trap
+from ....language.values.core import State
+from ....language.values.labels import Trap
 from ....support.limits import Deadline
 from . import bits, compare
 from .bits import Bit
 from .expressions import ExpressionEncoder, SmtScope
 from .names import named
 from .shapes import Symbolic
-from .statements import SmtActionEffect, SmtChoice, StatementEncoder
+from .statements import SmtActionEffect, StatementEncoder
 from .types import TypeEncoder
 
 
@@ -136,20 +136,6 @@ class SmtTransitionSystem:
     def read_state(self, variables: Mapping[str, Symbolic], model: z3.ModelRef) -> State:
         """The frozen state that formulas have in a model."""
         return tuple(self.types.read(variables[v.name], v.type, model) for v in self.ir.variables)
-
-    def read_label(self, step: SmtTransition, model: z3.ModelRef) -> Label:
-        """The label of a step of a model."""
-        assert step.action is not None, "the start has no label"
-        parameters = tuple(
-            (p.name, self.types.read(step.parameters[p.name], p.type, model))
-            for p in step.action.parameters
-        )
-        taken = [choice for choice in step.body.choices if holds(choice.made, model)]
-        choices = tuple(self._read_choice(choice, model) for choice in taken)
-        return Label(step.action.name, step.action.kind, parameters, choices)
-
-    def _read_choice(self, choice: SmtChoice, model: z3.ModelRef) -> Value:
-        return self.types.read(choice.element, choice.type, model)
 
 
 def holds(bit: Bit, model: z3.ModelRef) -> bool:

@@ -14,7 +14,12 @@ import z3
 
 from quorate.checkers.specs.symbolic import bits
 from quorate.checkers.specs.symbolic.bits import Bit
-from quorate.checkers.specs.symbolic.system import SmtTransition, SmtTransitionSystem, SymbolicState
+from quorate.checkers.specs.symbolic.system import (
+    SmtTransition,
+    SmtTransitionSystem,
+    SymbolicState,
+    holds,
+)
 from quorate.cli.catalog.registry import from_manifest, manifests
 from quorate.cli.catalog.settings import settle
 from quorate.cli.running.instances import build, under_python
@@ -77,6 +82,15 @@ class Formulas:
             solver.add(self.equations[key])
         return solver
 
+    def label(self, step: SmtTransition, model: z3.ModelRef) -> Label:
+        action, read = step.action, self.system.types.read
+        given = tuple(
+            (p.name, read(step.parameters[p.name], p.type, model)) for p in action.parameters
+        )
+        taken = [choice for choice in step.body.choices if holds(choice.made, model)]
+        choices = tuple(read(choice.element, choice.type, model) for choice in taken)
+        return Label(action.name, action.kind, given, choices)
+
     def targets(self, state: State, step: SmtTransition) -> dict[State, Label]:
         """Every next state that the formula of an action allows, with one label each."""
         solver, found = self.at(state), dict[State, Label]()
@@ -86,7 +100,7 @@ class Formulas:
             model = solver.model()
             target = self.system.read_state(self.after.variables, model)
             assert target not in found, "a state that was ruled out came again"
-            found[target] = self.system.read_label(step, model)
+            found[target] = self.label(step, model)
             again = self.system.is_state(self.system.known(target).variables, self.after)
             solver.add(bits.term(bits.negation(again)))
         return found
