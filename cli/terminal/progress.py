@@ -8,7 +8,6 @@ import math
 import shutil
 import sys
 from collections.abc import Callable, Iterable
-from types import TracebackType
 from typing import TYPE_CHECKING, Self
 
 from ...checkers.specs.growth import growth_note
@@ -51,12 +50,7 @@ class Progress:
         _LOG.addFilter(self._logged)
         return self
 
-    def __exit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        tb: TracebackType | None,
-    ) -> None:
+    def __exit__(self, *_: object) -> None:
         _LOG.removeFilter(self._logged)
         _LOG.setLevel(self._level)
         with contextlib.suppress(OSError):

@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import gc
 from collections import Counter
-from collections.abc import Hashable, Iterator
-from contextlib import contextmanager
+from collections.abc import Hashable
 from dataclasses import dataclass, field
 from heapq import heappop, heappush
 from random import Random
@@ -15,6 +13,7 @@ from ...language.instance import Instance
 from ...language.ir.nodes import Kind
 from ...support.errors import UsageError
 from ...support.limits import Deadline
+from ...support.memory import without_collector
 from ..adapter import Adapter
 from ..sessions.clients import ClientHistory
 from ..sessions.results import require_run
@@ -149,7 +148,7 @@ class ClusterSimulator:
         It ends earlier where nothing happens any more for a long time.
         """
         run, agenda = self.run, self._agenda
-        with _without_collection():
+        with without_collector():  # A run creates no cycles, and scans get slower as it grows.
             # The agenda is never empty: requests and faults reschedule themselves.
             while len(run.steps) < events and run.violated is None and agenda[0][0] < self._until:
                 self._next()
@@ -379,18 +378,6 @@ class ClusterSimulator:
             self._plan(length / self._rates[site], ScheduledTimeout(site, key, self._number + 1))
             self._timers[site, key] = self._number
         session.started.clear()
-
-
-@contextmanager
-def _without_collection() -> Iterator[None]:
-    """Pause the cycle collector: a run creates no cycles, and scans get slower as it grows."""
-    enabled = gc.isenabled()
-    gc.disable()
-    try:
-        yield
-    finally:
-        if enabled:
-            gc.enable()
 
 
 def simulate(

@@ -119,6 +119,13 @@ def has_choice(body: Iterable[Stmt]) -> bool:
     return any(isinstance(stmt, Choose) for stmt in statements_of(body))
 
 
+def bare(expr: Expr) -> Expr:
+    """An expression without conversions around it."""
+    while isinstance(expr, Apply) and expr.op is Op.COERCE:
+        expr = expr.args[0]
+    return expr
+
+
 def conjuncts(test: Expr) -> tuple[Expr, ...]:
     """The operands of nested `and`s, in evaluation order."""
     if isinstance(test, Apply) and test.op is Op.AND:

@@ -8,9 +8,8 @@ from __future__ import annotations
 import json
 
 from ...language.values.core import FrozenMap, State, Value
-from ...language.values.labels import Label
 from ...support.escaping import plain
-from ..display.events import Participants, events
+from ..display.events import Participants, events, message_of
 from ..formatting import is_record, record_fields
 from ..trace import Trace
 
@@ -37,17 +36,13 @@ def shiviz(trace: Trace, *, participants: Participants | None = None) -> str:
 
 def _cause(trace: Trace, index: int, clocks: list[Clock]) -> Clock:
     """Return the clock of the step that sent this step's message; empty if there is none."""
-    message = _message(trace.labels[index])
+    message = message_of(trace.labels[index])
     if message is not None:
         for earlier in reversed(range(index)):
             before, after = trace.states[earlier], trace.states[earlier + 1]
             if _holds(after, message) and not _holds(before, message):
                 return clocks[earlier]
     return {}
-
-
-def _message(label: Label) -> Value | None:
-    return next((value for _, value in label.parameters if is_record(value)), None)
 
 
 def _holds(value: State | Value, part: Value) -> bool:

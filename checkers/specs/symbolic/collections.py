@@ -11,7 +11,7 @@ from collections.abc import Iterable
 from ....language.ir.types import BagType, SetType
 from . import bits, numbers
 from .bits import Bit
-from .compare import chosen_slot, equal, less
+from .compare import chosen_slot, equal, less, only_if
 from .numbers import SmtInt
 from .shapes import (
     Collection,
@@ -208,15 +208,11 @@ def _inserted(slots: tuple[SetSlot, ...], new: SetSlot) -> tuple[SetSlot, ...]:
         here = True if place == 0 else before[place - 1]
         shifted = new if place == 0 else chosen_slot(here, new, slots[place - 1])
         if place == len(slots):
-            found.append(_only_where(new.present, shifted))
+            found.append(only_if(new.present, shifted))
         else:
             stays = bits.either(bits.negation(new.present), before[place])
             found.append(chosen_slot(stays, slots[place], shifted))
     return tuple(slot for slot in found if slot.present is not False)
-
-
-def _only_where(condition: Bit, slot: SetSlot) -> SetSlot:
-    return SetSlot(bits.both(condition, slot.present), slot.element, slot.copies)
 
 
 def removed(collection: Symbolic, element: Symbolic) -> DenseSet | SparseSet | DenseBag | SparseBag:
@@ -257,7 +253,7 @@ def _kept(slots: tuple[SetSlot, ...], keep: list[Bit]) -> tuple[SetSlot, ...]:
     """The slots that are kept, moved together."""
     found: tuple[SetSlot, ...] = ()
     for slot, stays in zip(slots, keep, strict=True):
-        found = _appended(found, _only_where(stays, slot))
+        found = _appended(found, only_if(stays, slot))
     return found
 
 
@@ -271,7 +267,7 @@ def _appended(slots: tuple[SetSlot, ...], last: SetSlot) -> tuple[SetSlot, ...]:
         here = bits.every((free, bits.negation(slot.present), last.present))
         found.append(chosen_slot(here, last, slot))
         free = bits.both(free, slot.present)
-    end = _only_where(free, last)
+    end = only_if(free, last)
     return (*found, end) if end.present is not False else tuple(found)
 
 

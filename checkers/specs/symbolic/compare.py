@@ -277,12 +277,13 @@ def _chosen_slots(
         chosen_slot(condition, a, b) for a, b in zip(then[:common], otherwise[:common], strict=True)
     ]
     opposite = bits.negation(condition)
-    merged += [_only_if(condition, slot) for slot in then[common:]]
-    merged += [_only_if(opposite, slot) for slot in otherwise[common:]]
+    merged += [only_if(condition, slot) for slot in then[common:]]
+    merged += [only_if(opposite, slot) for slot in otherwise[common:]]
     return tuple(merged)
 
 
-def _only_if(condition: Bit, slot: SetSlot) -> SetSlot:
+def only_if(condition: Bit, slot: SetSlot) -> SetSlot:
+    """A slot that is present only where a condition holds."""
     return SetSlot(bits.both(condition, slot.present), slot.element, slot.copies)
 
 

@@ -12,11 +12,12 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from ...ir.nodes import Expr, Local
+from ...ir.walk import bare
 from ...syntax.templates import root_of
 from ..core.alias_facts import CopiedObjects, Position
 from ..core.builder import Builder
 from ..core.context import CompileUnit
-from ..core.ir_paths import bare, path_of
+from ..core.ir_paths import path_of
 from . import aliases
 
 

@@ -15,7 +15,7 @@ from ...base.diagnostics import Code
 from ...ir.capacity import parts
 from ...ir.nodes import Apply, Bind, Do, Expr, For, Local, Op, SourceSpan, Stmt
 from ...ir.types import DictType, SeqType, SetType
-from ...ir.walk import locals_read, state_read, statements_of
+from ...ir.walk import bare, locals_read, state_read, statements_of
 from ...schema.tables import SpecFeature
 from ...syntax import scopes
 from ...syntax.facts import SyntaxFact
@@ -25,7 +25,7 @@ from ..analysis import aliases, ordering
 from ..analysis.effects import CHOICE, effects_of
 from ..analysis.ordering import OrderTracker
 from ..checks import sharing
-from ..core import alias_facts, construct, ir_paths, symbols
+from ..core import alias_facts, construct, symbols
 from ..core.alias_facts import GROWS, RESIZES, VIEW, AliasTable, Fact, LocalRoot, Position, Root
 from ..core.builder import Builder
 from ..core.typing_rules import VIEWS
@@ -276,10 +276,10 @@ class LoopMutationCheck:
 
 def _is_appending(store: Bind) -> bool:
     """True if a statement adds items at one end of a local list."""
-    new = ir_paths.bare(store.value)
+    new = bare(store.value)
     if not (isinstance(new, Apply) and new.op is Op.CONCAT):
         return False
-    halves = map(ir_paths.bare, new.args)
+    halves = map(bare, new.args)
     return any(isinstance(one, Local) and one.name == store.name for one in halves)
 
 

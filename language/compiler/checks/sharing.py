@@ -28,6 +28,7 @@ from ...ir.types import (
     is_mutable,
     per_object,
 )
+from ...ir.walk import bare
 from ...syntax.scopes import parents_in
 from ..analysis import aliases, loop_elements
 from ..core.alias_facts import (
@@ -50,7 +51,7 @@ from ..core.alias_facts import (
 )
 from ..core.builder import Builder
 from ..core.context import CompileUnit
-from ..core.ir_paths import bare, path_of
+from ..core.ir_paths import path_of
 from ..core.typing_rules import has_blank, without_none
 from . import class_uses
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from ...ir.nodes import Apply, Assign, Bind, Const, Expr, Key, Local, Mutate, Op, Stmt
 from ...ir.types import strings
+from ...ir.walk import bare
 
 
 def path_of(expr: Expr) -> tuple[Expr, list[Expr]]:
@@ -14,13 +15,6 @@ def path_of(expr: Expr) -> tuple[Expr, list[Expr]]:
         steps[:0] = named or expr.args[1:]
         expr = expr.args[0]
     return expr, steps
-
-
-def bare(expr: Expr) -> Expr:
-    """An expression without conversions around it."""
-    while isinstance(expr, Apply) and expr.op is Op.COERCE:
-        expr = expr.args[0]
-    return expr
 
 
 def store_of(stmt: Stmt) -> tuple[str, list[Expr], Expr | None]:

@@ -15,14 +15,14 @@ from ...ir import dicts
 from ...ir.capacity import has_built_strings, parts
 from ...ir.nodes import Apply, Assign, Bind, Binder, Const, Expr, For, Key, Local, Op, Var
 from ...ir.types import EnumType, NodeType, SeqType
-from ...ir.walk import find
+from ...ir.walk import bare, find
 from ...schema.shape import SpecSchema
 from ...symmetry.order_dependence import symmetric_sorts
 from ...syntax.scopes import own_statements, parents_in
 from ...syntax.templates import edited, located, written
 from ...values.domains import values_of
 from ..analysis import effects, ordering
-from ..core import construct, ir_paths, symbols
+from ..core import construct, symbols
 from ..core.builder import Builder
 from ..core.context import OrderedKeys
 from ..core.typing_rules import is_blank
@@ -257,7 +257,7 @@ def _keeps_keys(shape: SpecSchema, store: Assign, root: object, listings: set[Or
     variable, steps = shape.variables[store.place.var], store.place.steps
     if len(steps) != 1 or not isinstance(steps[0], Key) or dicts.is_absent(store.value):
         return len(steps) > 1
-    whole, key = Var(variable.type, variable.name), ir_paths.bare(steps[0].key)
+    whole, key = Var(variable.type, variable.name), bare(steps[0].key)
     if isinstance(key, Const) and not isinstance(key.type, EnumType):
         return key.value in variable.initial
     if isinstance(key, Const) and isinstance(key.type, EnumType):
@@ -269,7 +269,7 @@ def _keeps_keys(shape: SpecSchema, store: Assign, root: object, listings: set[Or
     old = store.value  # as in `d[key] += 1`
     while isinstance(old, Apply) and old.args and not dicts.is_item(old):
         old = old.args[0]
-    if isinstance(old, Apply) and tuple(map(ir_paths.bare, old.args)) == (whole, key):
+    if isinstance(old, Apply) and tuple(map(bare, old.args)) == (whole, key):
         return True
     if not isinstance(key, Local) or any(one.name == key.name for one in find(root, Bind)):
         return False

@@ -107,10 +107,6 @@ def _strided(block: blocks.PureBlock, items: Expr, cut: ast.Slice, new: Expr | N
     return block.collected([binder], block.either(inside, other, block.at(items, at)))
 
 
-def _is_none(value: Expr) -> bool:
-    return isinstance(value, Const) and value.value is None
-
-
 @OPERATORS.entry((list, ast.Mult), (tuple, ast.Mult))
 def _times(
     body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr
@@ -125,7 +121,7 @@ def repeated(body: Builder, items: Expr, times: Expr, node: ast.expr) -> Expr:
     """`items * times`."""
     block, element = blocks.PureBlock(body, node), element_type(items.type)
     facts = aliases.facts_of(body.unit, items) & {FROZEN}
-    empty = isinstance(items, Apply) and items.op is Op.SEQ and all(map(_is_none, items.args))
+    empty = isinstance(items, Apply) and items.op is Op.SEQ and all(map(tuples.is_none, items.args))
     facts |= {UNKNOWN} if aliases.holds_live(element) and not empty else set()
     made: Expr
     match items, times:

@@ -38,13 +38,13 @@ from ...ir.nodes import (
     Stmt,
 )
 from ...ir.types import BOOL, INT, BagType, DictType, SetType, strings
+from ...ir.walk import bare
 from ...symmetry.order_dependence import loops_in
 from ..analysis import aliases
 from ..analysis.ordering import OrderTracker
 from ..core import construct
 from ..core.builder import Builder
 from ..core.context import LoopOrderVerdicts, SuspectLoops, loop_key
-from ..core.ir_paths import bare
 from ..dispatch import hooks
 
 N = TypeVar("N")

@@ -10,7 +10,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 
 from ..nodes import Apply, Assign, Bind, Expr, For, If, Key, Local, Op, Stmt, Var
-from ..walk import conjuncts, locals_bound, parts_of, state_written
+from ..walk import bare, conjuncts, locals_bound, parts_of, state_written
 from .definedness import KnownFacts, defined
 
 
@@ -126,7 +126,7 @@ def _of_store(
             return None
     if changed.read_by(value, *keys) or (held and keys):
         return None
-    value = _bare(value)
+    value = bare(value)
     if not held:
         return replace(alone, same=keys, alike=(value,))
     names = changed.bound - changed.names
@@ -161,10 +161,3 @@ def _with(expr: Expr, place: Expr, value: Expr) -> Expr:
     if isinstance(expr, Apply):
         return replace(expr, args=tuple(_with(arg, place, value) for arg in expr.args))
     return expr
-
-
-def _bare(value: Expr) -> Expr:
-    """A value without what makes it fit where it is stored."""
-    while isinstance(value, Apply) and value.op is Op.COERCE:
-        value = value.args[0]
-    return value

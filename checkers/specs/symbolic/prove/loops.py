@@ -31,7 +31,14 @@ from .....language.ir.nodes import (
     Var,
 )
 from .....language.ir.types import BOOL, BoolType, DictType, SetType
-from .....language.ir.walk import locals_bound, locals_read, rewritten, state_written, statements_of
+from .....language.ir.walk import (
+    bare,
+    locals_bound,
+    locals_read,
+    rewritten,
+    state_written,
+    statements_of,
+)
 from .asserted import may_fail
 from .values import NotFirstOrder
 
@@ -134,7 +141,7 @@ def _has_only(loop: For, name: str, effect: LoopUpdateKind) -> bool:
             return nothing if own and _is_table(node.args[0], name) else node
         if node.name != name:
             return node
-        value = _bare(node.value)
+        value = bare(node.value)
         old = Local(node.type, name)
         rest = _at_key(value, name, element) if by_key else _operands(value, old, effect)
         return node if rest is None else tuple(Bind("", one.type, one) for one in rest)
@@ -145,13 +152,6 @@ def _has_only(loop: For, name: str, effect: LoopUpdateKind) -> bool:
 
 def _rebinds(loop: For) -> bool:
     return loop.binder.name in locals_bound(loop.body)
-
-
-def _bare(expr: Expr) -> Expr:
-    """An expression without checks of its capacity."""
-    while isinstance(expr, Apply) and expr.op is Op.COERCE:
-        expr = expr.args[0]
-    return expr
 
 
 def _is_table(expr: Expr, name: str) -> bool:
@@ -180,10 +180,10 @@ def _operands(value: Expr, old: Expr, effect: LoopUpdateKind) -> list[Expr] | No
             return []
         case Apply(op=Op.WITH, args=(table, key, item)) if table == old:
             kind: Any = old.type
-            inner = _operands(_bare(item), Apply(kind.value, Op.GET, (old, key)), effect)
+            inner = _operands(bare(item), Apply(kind.value, Op.GET, (old, key)), effect)
             return None if inner is None else [key, *inner]
-        case Apply(op=Op.DIFFERENCE, args=(first, second)) if not grows and _bare(first) == old:
+        case Apply(op=Op.DIFFERENCE, args=(first, second)) if not grows and bare(first) == old:
             return [second]
-        case Apply(op=op, args=args) if op in joins and old in map(_bare, args):
-            return [one for one in args if _bare(one) != old]
+        case Apply(op=op, args=args) if op in joins and old in map(bare, args):
+            return [one for one in args if bare(one) != old]
     return None

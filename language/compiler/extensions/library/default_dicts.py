@@ -43,12 +43,12 @@ from ....ir.nodes import (
     Var,
 )
 from ....ir.types import BOOL, DictType, SeqType, Type, is_subtype
-from ....ir.walk import children, find, locals_bound, parts_of, rewritten, statements_of
+from ....ir.walk import bare, children, find, locals_bound, parts_of, rewritten, statements_of
 from ....schema.dict_annotations import as_initial
 from ....syntax.scopes import assigned_names
 from ...core import construct
 from ...core.builder import Builder
-from ...core.ir_paths import bare, path_of, store_of
+from ...core.ir_paths import path_of, store_of
 from ...core.typing_rules import has_default
 from ...dispatch import hooks
 from ...dispatch.tables import FUNCTIONS

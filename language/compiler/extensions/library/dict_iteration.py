@@ -16,7 +16,7 @@ from ....ir import dicts
 from ....ir.analysis.definedness import reads
 from ....ir.nodes import Apply, Bind, Const, Expr, For, Local, Op, Stmt, Var
 from ....ir.types import DictType, RecordType
-from ....ir.walk import find, locals_bound, statements_of
+from ....ir.walk import bare, find, locals_bound, statements_of
 from ....schema.tables import SpecFeature
 from ....syntax.templates import edited, noted, written
 from ...analysis import aliases
@@ -92,7 +92,7 @@ def _disturbs(stmt: Stmt, loop: For, walked: dict_loops.IteratedDict) -> bool:
         return True
     if name not in reads(root):
         return False
-    for ours, theirs in zip(map(ir_paths.bare, path), map(ir_paths.bare, steps), strict=False):
+    for ours, theirs in zip(map(bare, path), map(bare, steps), strict=False):
         named = isinstance(ours, Const) and isinstance(ours.value, str)
         if named and isinstance(theirs, Const) and getattr(ours, "value", None) != theirs.value:
             return False
@@ -100,7 +100,7 @@ def _disturbs(stmt: Stmt, loop: For, walked: dict_loops.IteratedDict) -> bool:
         return True
     deeper = value is None or len(steps) > len(path) + 1
     own = Local(loop.binder.type, loop.binder.name)
-    if _is_key(ir_paths.bare(steps[len(path)]), own, loop):
+    if _is_key(bare(steps[len(path)]), own, loop):
         return walked.live and not deeper and value is not None and dicts.is_absent(value)
     inserts = getattr(walked.whole.type, "family", "") == "defaultdict"
     return walked.values or inserts or not deeper
@@ -115,7 +115,7 @@ def _is_key(expr: Expr, own: Local, loop: For) -> bool:
 
 
 def _origin(expr: Expr, loop: For) -> Expr:
-    expr = ir_paths.bare(expr)
+    expr = bare(expr)
     if isinstance(expr, Apply) and expr.op is Op.FIELD:
         return replace(expr, args=(_origin(expr.args[0], loop),))
     if not isinstance(expr, Local):

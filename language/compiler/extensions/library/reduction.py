@@ -11,10 +11,10 @@ from collections.abc import Callable
 from ....ir.nodes import Apply, Bind, Do, Expr, Local, Op
 from ....ir.signatures import element_type
 from ....ir.types import BoolType, IntType, RecordType, SetType, Type
-from ....ir.walk import locals_read, rewritten
+from ....ir.walk import bare, locals_read, rewritten
 from ....syntax.forms import SET_FUNCTIONS
 from ...analysis import ordering
-from ...core import construct, ir_paths
+from ...core import construct
 from ...core.builder import Builder
 from ...core.typing_rules import most_elements
 from ...dispatch import blocks
@@ -51,7 +51,7 @@ def _commutes(result: Expr, total: str, item: str | None, fields: _Path = ()) ->
     Without an initial value any element may be the first total. The other operand must then be
     the same field of the local `item`.
     """
-    match ir_paths.bare(result):
+    match bare(result):
         case Do(_, (), inner):
             return _commutes(inner, total, item, fields)
         case Do(kind, (Bind(name, _, value), *rest), inner) if _path(value):
@@ -73,7 +73,7 @@ def _commutes(result: Expr, total: str, item: str | None, fields: _Path = ()) ->
 
 
 def _path(value: Expr) -> _Path:
-    match ir_paths.bare(value):
+    match bare(value):
         case Local(name=name):
             return (name,)
         case Apply(op=Op.FIELD, args=(whole,), name=name) if outer := _path(whole):
