@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import argparse
 import json
-import multiprocessing
 import tempfile
 import time
 from collections.abc import Sequence
@@ -20,6 +19,7 @@ from ..checkers.code.histories import check_history, native
 from ..checkers.code.histories.history import History
 from ..checkers.code.histories.limits import Budget
 from ..checkers.code.histories.reading import read_history
+from ..support import lifeline
 from ..support.memory import peak_memory, without_collector
 from ..tests.checkers.code.histories import generated
 
@@ -60,9 +60,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
             path = (given.keep or Path(scratch)) / f"{name}.jsonl"
             path.parent.mkdir(parents=True, exist_ok=True)
             if not path.exists():  # in another process, whose memory does not count
-                writer = multiprocessing.Process(target=_write, args=(name, path))
-                writer.start()
-                writer.join()
+                lifeline.start(_write, name, path).join()
             with without_collector():
                 begin, history = time.process_time(), History(name)
                 read_history(path, history, Budget())

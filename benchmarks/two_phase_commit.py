@@ -20,6 +20,7 @@ from statistics import median
 from ..checkers.specs.explorer import explore
 from ..language import instantiate
 from ..models.atomic_commit.two_phase import TwoPhaseCommit
+from ..support.programs import SupervisedProcess
 from .baselines import yardstick
 from .measure import KnownStateCounts, explored, prepare
 
@@ -114,7 +115,7 @@ def machine(rms: int, rounds: int) -> None:
 
     def at_once(count: int) -> float:
         running = [
-            subprocess.Popen(command, stdout=subprocess.PIPE, text=True) for _ in range(count)
+            SupervisedProcess(command, stdout=subprocess.PIPE, text=True) for _ in range(count)
         ]
         return max(float(process.communicate()[0]) for process in running)
 

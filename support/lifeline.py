@@ -1,18 +1,19 @@
-"""Ends child processes when their parent dies, even by SIGKILL.
+"""Ends forked processes when their parent dies, even by SIGKILL. For others, see `programs.py`.
 
-The parent holds the only write end of a pipe. A thread in each child blocks on the read end, and
-kills the child at end of file.
+A lifeline is a pair of sockets, of which only the parent holds one end. A thread in the fork blocks
+on the other, and kills the fork at end of file.
 """
 
 from __future__ import annotations
 
 import _thread
 import contextlib
+import functools
 import multiprocessing
 import os
-import runpy
 import signal
-import sys
+import threading
+import weakref
 from collections.abc import Callable, Iterable, Iterator
 from multiprocessing.connection import Connection
 from multiprocessing.process import BaseProcess
@@ -20,60 +21,70 @@ from typing import Any
 
 INTERRUPTS = (signal.SIGINT, signal.SIGTERM)
 
-_ends: tuple[Connection[Any, Any], Connection[Any, Any]] | None = None
+_held: weakref.WeakSet[Connection[Any, Any]] = weakref.WeakSet()
+_forking = threading.local()
 
 
-def end_to_watch() -> Connection[Any, Any]:
-    """Return the read end of the pipe, for this process's children."""
-    global _ends
-    if _ends is None:
-        _ends = multiprocessing.Pipe(duplex=False)
-    return _ends[0]
+def pair() -> tuple[Connection[Any, Any], Connection[Any, Any]]:
+    """A new lifeline: the end to watch, and the end to hold, which no fork inherits."""
+    watched, held = multiprocessing.Pipe()
+    _held.add(held)
+    return watched, held
 
 
-def _forget() -> None:
-    """Close the write end in a forked child: only the parent may hold it."""
-    global _ends
-    if _ends is not None:
-        _ends[1].close()
-        _ends = None
-
-
-os.register_at_fork(after_in_child=_forget)
+_of_process = functools.cache(pair)
 
 
 def start(work: Callable[..., object], *given: object, daemon: bool = True) -> BaseProcess:
     """Fork a child that runs `work` and dies with this process."""
-    context = multiprocessing.get_context("fork")
-    process = context.Process(target=_work, args=(end_to_watch(), work, *given), daemon=daemon)
+    context, watched = multiprocessing.get_context("fork"), _of_process()[0]
+    process = context.Process(target=_work, args=(watched, work, *given), daemon=daemon)
     process.start()
     return process
 
 
 def _work(watched: Connection[Any, Any], work: Callable[..., object], *given: object) -> None:
-    watch(watched)
+    _watch(watched)
     work(*given)
 
 
-def command(module: str, *words: str) -> list[str]:
-    """The command that runs a module as a program, which ends with this process.
-
-    To be started with `pass_fds=passed()`.
-    """
-    return [sys.executable, "-m", __name__, str(end_to_watch().fileno()), module, *words]
-
-
-def passed() -> tuple[int]:
-    """The descriptor that a program has to inherit."""
-    return (end_to_watch().fileno(),)
+@contextlib.contextmanager
+def tied_forks() -> Iterator[None]:
+    """Make the forks of other people's code in this thread die with the block or the process."""
+    _forking.ends = []  # made at the first fork, since threads may be many and descriptors few
+    try:
+        yield
+    finally:
+        for end in vars(_forking).pop("ends"):
+            end.close()
 
 
-def watch(watched: Connection[Any, Any] | int) -> None:
-    """Kill this process, and its process group if it leads one, when the pipe closes."""
-    if isinstance(watched, int):
-        watched = Connection(watched, writable=False)
+def _before_fork() -> None:
+    if getattr(_forking, "ends", None) == []:
+        _forking.ends = pair()
+
+
+def _after_fork() -> None:
+    for end in _held:
+        end.close()
+    _of_process.cache_clear()
+    if hasattr(_forking, "ends"):
+        _watch(_forking.ends[0])
+
+
+os.register_at_fork(before=_before_fork, after_in_child=_after_fork)
+
+
+def _watch(watched: Connection[Any, Any]) -> None:
+    """Kill this process, and its process group if it leads one, when the lifeline closes."""
+
+    def wait() -> None:
+        with contextlib.suppress(EOFError):
+            watched.recv_bytes()
+        os.kill(-os.getpid() if os.getpgrp() == os.getpid() else os.getpid(), signal.SIGKILL)
+
     with blocked(signal.valid_signals()):  # signals must go to the main thread
-        _thread.start_new_thread(_wait, (watched,))
+        _thread.start_new_thread(wait, ())
 
 
 @contextlib.contextmanager
@@ -84,17 +95,3 @@ def blocked(signals: Iterable[int]) -> Iterator[None]:
         yield
     finally:
         signal.pthread_sigmask(signal.SIG_SETMASK, before)
-
-
-def _wait(watched: Connection[Any, Any]) -> None:
-    with contextlib.suppress(EOFError):
-        watched.recv_bytes()
-    if os.getpgrp() == os.getpid():
-        os.killpg(os.getpid(), signal.SIGKILL)
-    os.kill(os.getpid(), signal.SIGKILL)
-
-
-if __name__ == "__main__":
-    watch(int(sys.argv[1]))
-    sys.argv[:] = sys.argv[2:]
-    runpy.run_module(sys.argv[0], run_name="__main__", alter_sys=True)

@@ -70,7 +70,7 @@ def quorate(*, tls: bool) -> Iterator[BenchmarkedCluster]:
                 node.arguments += nodes.tls_options(folder, node.name)
                 node.context = context
         with cluster:
-            pids = [one.process.pid for one in cluster.nodes if one.process]
+            pids = [one.process.program_pid for one in cluster.nodes if one.process]
             port = nodes.leader_of(cluster.nodes).port
             yield BenchmarkedCluster(pids, lambda stack: _http_client(stack, port, context))
 
@@ -101,7 +101,7 @@ def peer(program: str) -> Iterator[BenchmarkedCluster]:
     with etcd.cluster(program) as members:
         port = etcd.leader_of(members).port
         yield BenchmarkedCluster(
-            [one.process.pid for one in members], lambda stack: _grpc_client(stack, port)
+            [one.process.program_pid for one in members], lambda stack: _grpc_client(stack, port)
         )
 
 

@@ -5,12 +5,11 @@ from __future__ import annotations
 import os
 import re
 import shutil
-import subprocess
 import sys
 import tempfile
 from pathlib import Path
 
-from ...support import lifeline
+from ...support import programs
 from ...support.errors import UsageError
 
 _PIP = ("pip", "--disable-pip-version-check", "--no-input")
@@ -62,13 +61,7 @@ def versions(package: str) -> tuple[str, ...]:
 
 def _pip(*arguments: str) -> str:
     """Run pip and return its output. Raises UsageError with pip's message."""
-    done = subprocess.run(
-        lifeline.command(*_PIP, *arguments),
-        pass_fds=lifeline.passed(),
-        capture_output=True,
-        text=True,
-        check=False,
-    )
+    done = programs.run([sys.executable, "-m", *_PIP, *arguments])
     if done.returncode:
         errors = [line for line in done.stderr.splitlines() if line.strip()]
         said = [line for line in errors if line.startswith("ERROR: ")] or errors or ["no reason"]

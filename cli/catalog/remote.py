@@ -10,6 +10,7 @@ import functools
 import os
 import pickle
 import subprocess
+import sys
 import threading
 import weakref
 from collections.abc import Mapping
@@ -19,10 +20,9 @@ from typing import Any
 from ...harness.adapter import Control
 from ...harness.user_errors import RemoteException
 from ...language.values.labels import Label
-from ...support import lifeline
+from ...support.programs import SupervisedProcess
 from ...traces.partial_states import Named
 from ...traces.trace import Setting
-from ..terminal.interrupts import unheard
 
 GRACE = 2.0
 """Seconds that the other process has to end by itself."""
@@ -38,14 +38,12 @@ class Remote:
     def __init__(self, model: str, name: str, folder: Path) -> None:
         """Start the process. Modules in `folder` take precedence over installed ones."""
         path = os.pathsep.join(filter(None, (str(folder), os.environ.get("PYTHONPATH"))))
-        with unheard():
-            self._process = subprocess.Popen(
-                lifeline.command("quorate.cli.catalog.serving", model, name),
-                pass_fds=lifeline.passed(),
-                stdin=subprocess.PIPE,
-                stdout=subprocess.PIPE,
-                env={**os.environ, "PYTHONPATH": path},
-            )
+        self._process = SupervisedProcess(
+            [sys.executable, "-m", "quorate.cli.catalog.serving", model, name],
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            env={**os.environ, "PYTHONPATH": path},
+        )
         weakref.finalize(self, _end, self._process)
         self._turn = threading.Lock()
         self.control: Control = self.ask("control")
@@ -71,18 +69,13 @@ class Remote:
         return answer
 
 
-def _end(process: subprocess.Popen[bytes]) -> None:
+def _end(process: SupervisedProcess) -> None:
     """Close the connection, and kill the process if it does not exit in time."""
     assert process.stdin is not None
     with contextlib.suppress(OSError):
         process.stdin.close()
-    try:
+    with process, contextlib.suppress(subprocess.TimeoutExpired):
         process.wait(GRACE)
-    except subprocess.TimeoutExpired:
-        process.kill()
-        process.wait()
-    if process.stdout is not None:
-        process.stdout.close()
 
 
 class RemoteSession:

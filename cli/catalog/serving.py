@@ -5,7 +5,6 @@ from __future__ import annotations
 import copy
 import os
 import pickle
-import signal
 import sys
 from typing import Any, BinaryIO
 
@@ -71,7 +70,6 @@ def serve(model: str, name: str, calls: BinaryIO, answers: BinaryIO) -> None:
 
 def _main(model: str, name: str) -> None:
     """Serve on stdin and stdout; the library's own output goes to stderr."""
-    signal.signal(signal.SIGINT, signal.SIG_IGN)  # the client ends us by closing the pipe
     with os.fdopen(os.dup(0), "rb") as calls, os.fdopen(os.dup(1), "wb") as answers:
         os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
         os.dup2(2, 1)

@@ -7,13 +7,13 @@ import time
 from collections.abc import Sequence
 from contextlib import nullcontext, suppress
 from pathlib import Path
-from tempfile import TemporaryDirectory
 from typing import Annotated
 
 from ...runtime.node.cluster import LocalCluster, LocalNode
 from ...runtime.node.config import USUAL_TIMEOUT
 from ...support.errors import UsageError
 from ...support.limits import Deadline
+from ...support.programs import scratch_folder
 from ...support.results import Status
 from ..running.serving import ProtocolArgument, SettingOption, TimeoutOption, needing_the_runtime
 from ..terminal.options import FlawOption, int_option, path_option, seconds_option
@@ -48,7 +48,7 @@ def command(
         from ...runtime.node.service import find
 
         roles = find(protocol).layout(nodes)
-    with nullcontext(data) if data else TemporaryDirectory(prefix="quorate-") as folder:
+    with nullcontext(data) if data else scratch_folder() as folder:
         try:
             with (
                 suppress(KeyboardInterrupt),
@@ -64,7 +64,8 @@ def _watch(nodes: Sequence[LocalNode], deadline: Deadline) -> Status:
     """Print a line whenever a node's state has changed."""
     for node in nodes:
         assert node.process is not None
-        tell(f"{node.name}  http://127.0.0.1:{node.port}  pid {node.process.pid}  {node.data}")
+        pid = node.process.program_pid
+        tell(f"{node.name}  http://127.0.0.1:{node.port}  pid {pid}  {node.data}")
     shown: dict[str, str] = {}
     started = False
     while not deadline.is_over:

@@ -7,7 +7,6 @@ import functools
 import os
 import pickle
 import shlex
-import subprocess
 import sys
 import time
 from collections.abc import Sequence
@@ -23,6 +22,7 @@ from ...reports.changes import Facts, changes, facts_of
 from ...reports.contents import Contents, Protocol
 from ...reports.judged import Judged
 from ...reports.problems import KNOWN, assurance, problems
+from ...support import programs
 from ...support.errors import UsageError
 from ...support.processes import ProcessDied, apart
 from ...support.results import CommandResult, Status, gravest
@@ -158,14 +158,11 @@ def _facts_then(copy: Copy, paths: list[Path], configuration: Configuration, cac
     here.mkdir(parents=True, exist_ok=True)
     configuration = replace(configuration, trace_dir=str(copy.root.with_name("traces")))
     exchange.write_bytes(pickle.dumps((paths, configuration, cache)))
-    ran = subprocess.run(
+    ran = programs.run(
         [sys.executable, "-P", "-m", __name__, str(exchange)],
         cwd=here,
         env=os.environ | {"PYTHONPATH": copy.search_path(sys.path)},
-        capture_output=True,
         encoding="utf-8",
-        errors="replace",
-        check=False,
     )
     if ran.returncode:
         why = ran.stderr.strip().replace(f"{copy.root}{os.sep}", "").rpartition("error: ")[2]

@@ -14,6 +14,7 @@ from ...checkers.errors import SpecProblem
 from ...language.base.diagnostics import SpecErrors
 from ...support.errors import UsageError
 from ...support.limits import LimitReached
+from ...support.programs import SupervisedProcess
 from ..watching.files import SOURCES, Stamp, Use, drop_bytecode, record, saved, stamp
 from .questions import Options, Question
 
@@ -27,7 +28,7 @@ class Worker:
     def __init__(self, options: Options) -> None:
         self._options = options
         self._lock = threading.Lock()
-        self._running: tuple[subprocess.Popen[bytes], Connection] | None = None
+        self._running: tuple[SupervisedProcess, Connection] | None = None
         self._loaded: tuple[int, dict[str, Stamp]] = 0, {}
         """The number of the spec's version, and its files as they were."""
 
@@ -59,15 +60,14 @@ class Worker:
         self.close()
         return {"error": "the process of the spec has ended, or did not answer"}, {}
 
-    def _start(self) -> tuple[subprocess.Popen[bytes], Connection]:
+    def _start(self) -> tuple[SupervisedProcess, Connection]:
         ours, theirs = multiprocessing.Pipe()
         with theirs:
-            process = subprocess.Popen(
+            process = SupervisedProcess(
                 [sys.executable, "-P", "-m", __name__, str(theirs.fileno())],
                 pass_fds=[theirs.fileno()],
                 stdin=subprocess.DEVNULL,
                 stdout=subprocess.DEVNULL,
-                start_new_session=True,  # Ctrl-C is for the server.
             )
         self._running = process, ours
         return self._running
@@ -76,8 +76,7 @@ class Worker:
         """End the process."""
         running, self._running = self._running, None
         if running is not None:
-            running[0].kill()
-            running[0].wait()
+            running[0].stop()
             running[1].close()
 
 

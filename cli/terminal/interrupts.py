@@ -7,11 +7,9 @@ first, so it imports almost nothing.
 
 from __future__ import annotations
 
-import contextlib
 import signal
 import sys
 import time
-from collections.abc import Iterator
 
 _AGAIN = 0.02  # seconds after which an interrupt that was lost comes again
 
@@ -45,16 +43,6 @@ def release() -> None:
     if _noted:
         _noted.clear()
         raise KeyboardInterrupt
-
-
-@contextlib.contextmanager
-def unheard() -> Iterator[None]:
-    """Block Ctrl-C inside the block. Child processes inherit that, and their parent ends them."""
-    before = signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT})
-    try:
-        yield
-    finally:
-        signal.pthread_sigmask(signal.SIG_SETMASK, before)
 
 
 def answered() -> None:

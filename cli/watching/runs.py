@@ -5,8 +5,8 @@ from __future__ import annotations
 import contextlib
 import json
 import os
-import signal
 import subprocess
+import sys
 import tempfile
 import time
 from collections.abc import Iterator
@@ -14,6 +14,7 @@ from pathlib import Path
 
 from ...support import lifeline
 from ...support.files import from_here
+from ...support.programs import SupervisedProcess
 from ...support.results import Status
 from ..terminal.status import say
 from .files import SOURCES, Stamp, Use, drop_bytecode, record, saved, stamp
@@ -75,7 +76,7 @@ class _Run:
     Earlier ones count, since a run that fails at a syntax error or a missing file reads few.
     """
 
-    def __init__(self, process: subprocess.Popen[bytes], log: Path, stamps: dict[str, Stamp]):
+    def __init__(self, process: SupervisedProcess, log: Path, stamps: dict[str, Stamp]):
         self._process, self._log, self._position = process, log, 0
         self._written: set[str] = set()
         self.stamps = stamps
@@ -123,25 +124,15 @@ def _started(words: list[str], known: list[str]) -> Iterator[_Run]:
     with tempfile.TemporaryDirectory(prefix="quorate-", ignore_cleanup_errors=True) as folder:
         log = Path(folder, _USES)
         log.touch()
-        python, *command = lifeline.command("quorate.cli.main", *words)
-        process = subprocess.Popen(
-            [python, "-P", *command],
+        process = SupervisedProcess(
+            [sys.executable, "-P", "-m", "quorate.cli.main", *words],
             env={**os.environ, _FOLDER: folder, "TMPDIR": folder},
-            pass_fds=lifeline.passed(),
             stdin=subprocess.DEVNULL,
-            start_new_session=True,
         )
         try:
             yield _Run(process, log, stamps)
         finally:
-            with lifeline.blocked(lifeline.INTERRUPTS):
-                _stop(process)
-
-
-def _stop(process: subprocess.Popen[bytes]) -> None:
-    process.terminate()
-    with contextlib.suppress(subprocess.TimeoutExpired):
-        process.wait(_GRACE)
-    with contextlib.suppress(ProcessLookupError, PermissionError):
-        os.killpg(process.pid, signal.SIGKILL)
-    process.wait()
+            with lifeline.blocked(lifeline.INTERRUPTS), process:
+                process.terminate()
+                with contextlib.suppress(subprocess.TimeoutExpired):
+                    process.wait(_GRACE)

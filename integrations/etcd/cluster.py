@@ -11,10 +11,10 @@ from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, closing, contextmanager, suppress
 from dataclasses import dataclass
 from http.client import HTTPConnection, HTTPException
-from tempfile import TemporaryDirectory
 from typing import Any
 
 from ...support.limits import Deadline
+from ...support.programs import SupervisedProcess, scratch_folder
 
 HOST = "127.0.0.1"
 PATIENCE = 40
@@ -67,7 +67,7 @@ def arguments(name: str, client_port: int, peer_port: int, members: Mapping[str,
 class EtcdMember:
     """A process of etcd, and its port for clients."""
 
-    process: subprocess.Popen[bytes]
+    process: SupervisedProcess
     port: int
 
     def call(self, path: str, **request: Any) -> Any:
@@ -85,8 +85,7 @@ class EtcdMember:
 
     def kill(self) -> None:
         """End the process without warning."""
-        self.process.kill()
-        self.process.wait()
+        self.process.stop()
 
 
 def leader_of(members: list[EtcdMember]) -> EtcdMember:
@@ -102,12 +101,12 @@ def cluster(program: str) -> Iterator[list[EtcdMember]]:
             stack.enter_context(socket.create_server((HOST, 0))).getsockname()[1] for _ in range(6)
         ]
     peers = {f"m{at}": ports[3 + at] for at in range(3)}
-    with TemporaryDirectory() as folder, ExitStack() as stack:
+    with scratch_folder("quorate-etcd-") as folder, ExitStack() as stack:
         members = []
         for at in range(3):
             command = [program, *arguments(f"m{at}", ports[at], ports[3 + at], peers)]
             # An inherited ETCD_DATA_DIR, for one, would point it at somebody's real data.
-            process = subprocess.Popen(
+            process = SupervisedProcess(
                 command, cwd=folder, env={}, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
             )
             members.append(EtcdMember(process, ports[at]))

@@ -11,10 +11,10 @@ from argparse import ArgumentParser, Namespace
 from collections.abc import Iterable, Sequence
 from functools import partial
 from pathlib import Path
-from tempfile import TemporaryDirectory
 from typing import Any
 
 from ...implementations.batch.jobs import JOBS, compare, parse
+from ...support.programs import scratch_folder
 
 
 def _submit(context: Any, given: Namespace, scratch: Path) -> None:
@@ -66,14 +66,14 @@ def main(arguments: Sequence[str] | None = None) -> int:
     if not (os.environ.get("JAVA_HOME") or shutil.which("java")):
         parser.error("Java is missing: install version 17 or later")
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # stop the cluster then, too
-    with TemporaryDirectory() as scratch:
-        os.environ.update(_environment(Path(pyspark.__path__[0]), Path(scratch)))
+    with scratch_folder("quorate-spark-") as scratch:
+        os.environ.update(_environment(Path(pyspark.__path__[0]), scratch))
         java = f'-XX:TieredStopAtLevel=1 -XX:+UseSerialGC "-Djava.io.tmpdir={scratch}"'
         settings = {
             "spark.ui.enabled": "false",
             "spark.ui.showConsoleProgress": "false",
             "spark.eventLog.enabled": "true",
-            "spark.eventLog.dir": scratch,
+            "spark.eventLog.dir": str(scratch),
             "spark.eventLog.compress": "false",
             "spark.eventLog.rolling.enabled": "false",
             "spark.python.use.daemon": "false",
@@ -88,7 +88,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         with pyspark.SparkContext(master, given.job, conf=conf) as context:
             context.setLogLevel("OFF")
             log = Path(scratch, context.applicationId)
-            _submit(context, given, Path(scratch))
+            _submit(context, given, scratch)
         shutil.copy(log, given.output / "_events.ndjson")
     return compare(given)
 

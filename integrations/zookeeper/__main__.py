@@ -7,11 +7,11 @@ import json
 import shutil
 import signal
 import sys
-import tempfile
 from collections.abc import Sequence
 from contextlib import closing
 from pathlib import Path
 
+from ...support.programs import scratch_folder
 from .ensemble import SERVERS, Ensemble, exercise, missing
 from .events import Event, extract
 
@@ -20,12 +20,12 @@ MOST_WRITES = 100
 
 def record(writes: int, keep: Path | None) -> list[Event]:
     """Run the ensemble in a temporary folder. Its text logs are copied to `keep`."""
-    with tempfile.TemporaryDirectory(prefix="quorate-zookeeper-") as folder:
+    with scratch_folder("quorate-zookeeper-") as folder:
         try:
-            with closing(Ensemble(Path(folder))) as ensemble:
+            with closing(Ensemble(folder)) as ensemble:
                 exercise(ensemble, writes)
         finally:
-            for log in Path(folder).glob("*.log") if keep else ():
+            for log in folder.glob("*.log") if keep else ():
                 shutil.copy(log, str(keep))
         return extract({one: ensemble.log(one).read_text(errors="replace") for one in SERVERS})
 

@@ -13,6 +13,7 @@ from contextlib import ExitStack, closing
 from pathlib import Path
 
 from ...support.limits import Deadline
+from ...support.programs import SupervisedProcess
 from .client import HOST, ZooKeeperClient, mode
 
 SERVERS = (1, 2, 3)
@@ -71,7 +72,7 @@ class Ensemble:
 
     def __init__(self, folder: Path) -> None:
         self._folder = folder
-        self._running: dict[int, subprocess.Popen[bytes]] = {}
+        self._running: dict[int, SupervisedProcess] = {}
         ports = _free_ports(3 * len(SERVERS))
         self.ports = {server: ports.pop() for server in SERVERS}
         members = {one: (ports.pop(), ports.pop()) for one in SERVERS}
@@ -88,7 +89,7 @@ class Ensemble:
         for server in servers:
             command = command_of(self.log(server).with_suffix(""), _LOGGING)
             with self.log(server).open("ab") as log:
-                self._running[server] = subprocess.Popen(
+                self._running[server] = SupervisedProcess(
                     command, stdin=subprocess.DEVNULL, stdout=log, stderr=log
                 )
 

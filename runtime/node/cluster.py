@@ -14,8 +14,10 @@ from http.client import HTTPConnection, HTTPException, HTTPSConnection
 from pathlib import Path
 from typing import Any, Self
 
+from ...support.programs import SupervisedProcess
+
 _HOST = "127.0.0.1"
-_GRACE = 12.0  # seconds for a node to answer its requests and hand over
+_GRACE = 12  # seconds for a node to answer its requests and hand over
 
 
 @dataclass
@@ -29,7 +31,7 @@ class LocalNode:
     peer_port: int
     arguments: list[str]
     """The arguments of `quorate serve`."""
-    process: subprocess.Popen[bytes] | None = None
+    process: SupervisedProcess | None = None
     context: ssl.SSLContext | None = None
     """The client's certificate, if the node runs with TLS."""
 
@@ -44,8 +46,8 @@ class LocalNode:
         self.data.mkdir(parents=True, exist_ok=True)
         command = [sys.executable, "-P", "-m", __package__, *self.arguments, "--tied"]
         with self.output.open("wb") as output:
-            self.process = subprocess.Popen(
-                command, stdin=subprocess.PIPE, stdout=output, stderr=output, start_new_session=True
+            self.process = SupervisedProcess(
+                command, stdin=subprocess.PIPE, stdout=output, stderr=output, grace=_GRACE
             )
 
     def ask_to_stop(self) -> None:
@@ -60,8 +62,7 @@ class LocalNode:
         self.ask_to_stop()
         with suppress(subprocess.TimeoutExpired):
             self.process.wait(_GRACE)
-        self.process.kill()
-        return self.process.wait()
+        return self.process.stop()
 
     def request(
         self, method: str, path: str, body: object = None, timeout: float = 10

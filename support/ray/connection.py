@@ -133,7 +133,7 @@ def require_address(address: str) -> None:
             f"--cluster {address!r}: write `local`, `auto`, or HOST:PORT of the head of a Ray "
             "cluster (its port is usually 6379)"
         )
-    if not all(map(importlib.util.find_spec, ("ray", "psutil"))):
+    if not importlib.util.find_spec("ray"):
         raise UsageError("--cluster needs Ray: pip install 'quorate-protocol-checker[cluster]'")
 
 

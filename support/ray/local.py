@@ -1,17 +1,13 @@
 """Starts Ray on this machine so that it stays there, and removes all of it afterwards.
 
-Ray runs under a keeper: this module as a program, in a session of its own. When its standard input
-ends, as it does however the command ends, the keeper kills all its descendants and deletes Ray's
-files. `ray.shutdown` alone leaves files and orphans, and does not run after SIGKILL.
+Ray runs below this module as a tied program: `ray.shutdown` alone leaves files and orphans, and
+does not run after SIGKILL.
 """
 
 from __future__ import annotations
 
 import contextlib
-import ctypes
 import os
-import shutil
-import signal
 import site
 import subprocess
 import sys
@@ -19,10 +15,10 @@ import tempfile
 import threading
 from collections.abc import Iterator, Mapping
 from pathlib import Path
-from typing import NoReturn
+from typing import Any, NoReturn
 
-from .. import lifeline
 from ..errors import UsageError
+from ..programs import SupervisedProcess, scratch_folder
 
 LOOPBACK = "127.0.0.1"
 HOME = "QUORATE_HOME"
@@ -34,7 +30,6 @@ _CONFINED = {
     "RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER": "0",
 }
 _LONGEST_PARENT = 24  # Ray's sockets lie deep in its folder, and their paths end at 103 bytes
-_PR_SET_CHILD_SUBREAPER = 36
 
 
 def confined(home: Path) -> dict[str, str]:
@@ -56,46 +51,23 @@ def started(settings: Mapping[str, str]) -> Iterator[str]:
     parent = tempfile.gettempdir()
     short = len(os.fsencode(parent)) <= _LONGEST_PARENT
     with contextlib.ExitStack() as stack:
-        with lifeline.blocked(lifeline.INTERRUPTS):
-            folder = Path(tempfile.mkdtemp(prefix="ray-", dir=parent if short else "/tmp"))
-            stack.callback(shutil.rmtree, folder, ignore_errors=True)
-            log = stack.enter_context(tempfile.TemporaryFile())
-            keeper = subprocess.Popen(
-                [sys.executable, "-P", "-m", __name__, folder],
-                stdin=subprocess.PIPE,
-                stdout=subprocess.PIPE,
-                stderr=log,
-                env={**confined(folder), **settings},
-                start_new_session=True,
-            )
-            stack.callback(_stop, keeper)
-        assert keeper.stdout is not None
-        if not (address := keeper.stdout.readline().decode().strip()):
+        folder = stack.enter_context(scratch_folder("ray-", parent if short else "/tmp"))
+        log = stack.enter_context(tempfile.TemporaryFile())
+        command, env = [sys.executable, "-P", "-m", __name__, str(folder)], confined(folder)
+        streams: Any = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": log}
+        head = stack.enter_context(SupervisedProcess(command, env={**env, **settings}, **streams))
+        assert head.stdout is not None
+        if not (address := head.stdout.readline().decode().strip()):
             log.seek(0)
             last = log.read().decode(errors="replace").strip().rpartition("\n")[2]
             raise UsageError(f"--cluster local: Ray did not start: {last}")
         yield address
 
 
-def _stop(keeper: subprocess.Popen[bytes]) -> None:
-    with lifeline.blocked(lifeline.INTERRUPTS):
-        keeper.communicate(b"\n")  # closing is not enough: a forked child may hold the pipe too
-
-
-def _keep(folder: str) -> NoReturn:
-    """Start Ray, print its address, and remove it when standard input has a line or ends."""
-    signal.pthread_sigmask(signal.SIG_UNBLOCK, lifeline.INTERRUPTS)
-    if sys.platform == "linux":  # orphans become our children, so that none escapes
-        ctypes.CDLL(None).prctl(_PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
+def _serve(folder: str) -> NoReturn:
+    """Start Ray, print its address, and wait to be killed."""
     answer = os.dup(1)
     os.dup2(2, 1)
-
-    def watch() -> None:
-        os.read(0, 1)
-        _remove(folder)
-
-    watcher = threading.Thread(target=watch)
-    watcher.start()
     try:
         import ray
 
@@ -109,27 +81,12 @@ def _keep(folder: str) -> NoReturn:
             resources={"TPU": 0},  # Ray asks a metadata address about any that it detects
         )
         os.write(answer, f"{context.address_info['gcs_address']}\n".encode())
-        watcher.join()
+        threading.Event().wait()
     except Exception as error:  # noqa: BLE001 - the command reports it
         os.write(2, f"\n{type(error).__name__}: {' '.join(str(error).split())}\n".encode())
     finally:
-        _remove(folder)
-
-
-def _remove(folder: str) -> NoReturn:
-    """Kill all descendants, delete the folder and exit."""
-    import psutil
-
-    while children := psutil.Process().children(recursive=True):
-        for child in children:
-            with contextlib.suppress(psutil.NoSuchProcess):
-                child.kill()
-        for child in children:
-            with contextlib.suppress(ChildProcessError):  # it is ours once its parent has ended
-                os.waitpid(child.pid, 0)
-    shutil.rmtree(folder, ignore_errors=True)
-    os._exit(0)
+        os._exit(1)  # Ray's own shutdown may hang
 
 
 if __name__ == "__main__":
-    _keep(sys.argv[1])
+    _serve(sys.argv[1])

@@ -70,6 +70,15 @@ HANDLER = re.compile(
     r"quorate\.language\.compiler\.(build\.(?!visitor)|primitives\.|extensions\.(library\.)?)\w+"
 )
 CLAIM = re.compile(r" *@(invariant|step_property|always_\w+|eventually\w*|leads_to)\b")
+ONE_OF_EACH = (  # a pattern, its module in support, and code that may not import support
+    (r"(import|from) tomllib", "toml"),
+    (r"did you mean", "suggestions", "runtime.contract"),
+    (r"\bPopen\(|\bcreate_subprocess_\w+\(|start_new_session", "programs"),
+    (
+        r"\bos\.fork\(|(multiprocessing|context|\))\.(Process|Pool)\(|ProcessPoolExecutor",
+        *("lifeline", "support.supervisor", "implementations.batch"),
+    ),
+)
 CLOCK = re.compile(r"(time\.)?(monotonic|perf_counter)(_ns)?|time\.time")
 OWN_CLOCKS = (
     "support.limits",
@@ -484,6 +493,18 @@ def machine_paths(root: Path) -> list[str]:
 def _tracked(root: Path, path: Path) -> bool:
     parts = path.relative_to(root).parts
     return parts[0] in {*LAYERS, ".ci"} or len(parts) == 1
+
+
+def one_of_each(root: Path) -> list[str]:
+    """A second way to read TOML, to suggest a name, or to start a process."""
+    return [
+        f"{path.relative_to(root)}:{number}: use support/{home}.py"
+        for path in python_files(root)
+        for pattern, home, *excepted in ONE_OF_EACH
+        if not module_name(root, path).startswith((f"support.{home}", *excepted, *NOT_SHIPPED))
+        for number, line in enumerate(path.read_text(encoding="utf-8").splitlines(), 1)
+        if re.search(pattern, line)
+    ]
 
 
 def deadlines(root: Path) -> list[str]:

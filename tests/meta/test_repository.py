@@ -28,6 +28,7 @@ RULES: list[Rule] = [
     repository.dead_modules,
     repository.machine_paths,
     repository.deadlines,
+    repository.one_of_each,
 ]
 
 PROJECT = """
@@ -126,6 +127,10 @@ def test_the_made_up_repository_keeps_every_rule(tree: Path) -> None:
         (repository.dead_modules, "language/unused.py", "", "nothing uses it"),
         (repository.dead_modules, "cli/main.py", "", "words.py: nothing uses it"),
         (repository.machine_paths, "docs/x.md", "see /" + "home/me/x\n", "docs/x.md:1"),
+        (repository.one_of_each, "cli/x.py", "import tomllib\n", "x.py:1: use support/toml"),
+        (repository.one_of_each, "cli/x.py", "'did you mean'\n", "support/suggestions"),
+        (repository.one_of_each, "cli/x.py", "subprocess.Popen([])\n", "support/programs"),
+        (repository.one_of_each, "cli/x.py", "multiprocessing.Process()\n", "support/lifeline"),
         (repository.deadlines, "cli/x.py", "end = time.monotonic() + 5\n", "x.py:1"),
         (repository.deadlines, "cli/x.py", "late = perf_counter() - began > 5\n", "x.py:1"),
         (repository.deadlines, "cli/x.py", "\nlate = end < time.time()\n", "x.py:2"),

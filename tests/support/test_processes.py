@@ -32,10 +32,10 @@ def busy(*_):
 WAYS = {
     "workers": "list(Pool(2).run(busy, [1, 2]))",
     "nested workers": "list(Pool().run(lambda _: list(Pool(2).run(busy, [1, 2])), [1]))",
-    "a module": """
-import subprocess
-from quorate.checkers import lifeline
-subprocess.run(lifeline.command("busy"), pass_fds=lifeline.passed())
+    "a program": """
+import sys
+from quorate.support import programs
+programs.run([sys.executable, "-m", "busy"])
 """,
     "an errand": """
 from quorate.checkers.specs.explorer.jit.background import Errand

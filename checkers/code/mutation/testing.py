@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import contextlib
 import os
 import re
-import signal
 import subprocess
+import sys
 import time
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -14,7 +13,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from types import CodeType
 
-from ....support import lifeline
+from ....support import programs
 from . import import_hook
 
 TESTS = "tests in "
@@ -74,20 +73,5 @@ def _run(
 ) -> subprocess.CompletedProcess[str]:
     """Run pytest, then kill every process that it left behind."""
     plugin = ("-p", import_hook.__name__) if settings else ()
-    words = lifeline.command(*_PYTEST, *plugin, *paths)
-    with subprocess.Popen(
-        words,
-        env={**os.environ, **settings},
-        stdin=subprocess.DEVNULL,
-        stdout=subprocess.PIPE,
-        stderr=subprocess.PIPE,
-        text=True,
-        start_new_session=True,
-        pass_fds=lifeline.passed(),
-    ) as ran:
-        try:
-            out, err = ran.communicate(timeout=seconds)
-        finally:
-            with contextlib.suppress(ProcessLookupError):
-                os.killpg(ran.pid, signal.SIGKILL)
-    return subprocess.CompletedProcess(words, ran.returncode, out, err)
+    words = [sys.executable, "-m", *_PYTEST, *plugin, *paths]
+    return programs.run(words, seconds, env={**os.environ, **settings})

@@ -14,11 +14,11 @@ from random import Random
 from typing import Any
 
 from ....support.errors import UsageError
+from ....support.lifeline import tied_forks
 from ....support.limits import Deadline
 from .calls import Call, Refused, Workload
 from .cluster import NodeProcess, ProcessCluster
 from .loopback import NonLoopbackAddress, confined
-from .processes import bind_forks
 from .target import NodeClient
 
 _MOST_ERRORS = 50
@@ -193,9 +193,8 @@ class ClientPool:
 
     def _spawn(self, work: Callable[..., None], session: _ClientSession, *given: Any) -> None:
         def guarded() -> None:
-            bind_forks()
             try:
-                with confined():
+                with tied_forks(), confined():
                     try:
                         work(session, *given)
                     finally:

@@ -14,10 +14,11 @@ from shutil import chown
 from typing import Any
 
 from ....support.errors import UsageError
+from ....support.programs import scratch_folder
 from .calls import HOST, Endpoint
 from .loopback import require_loopback_text
 from .network import FaultyNetwork
-from .processes import Stream, Tree, scratch_folder, socket_between
+from .processes import RUN_VARIABLE, ProcessTree, Stream, socket_between
 from .proxies import ProxyNetwork
 from .schedule import CLIENTS, ScheduledFault
 from .target import NodeClient, NodeGroup, StressTarget
@@ -35,7 +36,7 @@ class NodeProcess:
     place: Place
     log: Path
     command: Sequence[str] = ()
-    tree: Tree | None = None
+    tree: ProcessTree | None = None
     up: bool = False
     """True from the moment at which it serves until it is killed."""
 
@@ -62,7 +63,8 @@ class ProcessCluster:
         self.problem = ""
         """A breach of the rules by a node, after which the run cannot go on."""
         self._holds = Counter[tuple[str, str]]()
-        root, places = stack.enter_context(scratch_folder()), list[Place]()
+        root = stack.enter_context(scratch_folder("quorate-stress-", variable=RUN_VARIABLE))
+        places = list[Place]()
         root.chmod(0o711)  # for nodes that run as another user
         values = {"here": str(target.folder), "target": target.name, **target.values}
         for group in target.groups:
@@ -107,9 +109,9 @@ class ProcessCluster:
         """Note the nodes that have come up. Return those that have ended, with their status."""
         ended = []
         for node in self.nodes.values():
-            if node.tree and (status := node.tree.keeper.poll()) is not None:
+            if node.tree and (status := node.tree.poll()) is not None:
                 self._kill([node])
-                ended.append((node, status))
+                ended.append((node, status if status >= 0 else 128 - status))  # as a shell says it
             elif node.tree and not node.up and not self._holds["pause", node.place.name]:
                 node.up = self._serves(node)
         return ended
@@ -153,7 +155,7 @@ class ProcessCluster:
 
     def _launch(self, node: NodeProcess, pipe: Stream | None = None) -> None:
         with node.log.open("ab") as log:
-            node.tree = Tree(
+            node.tree = ProcessTree(
                 node.command,
                 source=pipe or subprocess.DEVNULL,
                 output=pipe or log,
@@ -170,7 +172,7 @@ class ProcessCluster:
         for node in nodes:
             node.tree, node.up = None, False
         for tree in trees:
-            tree.keeper.wait()
+            tree.wait()
 
 
 def _prepare(node: NodeProcess) -> None:

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from ....support.limits import Deadline
 from .cluster import ProcessCluster
-from .processes import Tree
+from .processes import ProcessTree
 from .target import EventLogSettings
 
 _QUORATE = "from quorate.cli.main import main; main()"
@@ -45,14 +45,10 @@ def validate(path: Path, arguments: list[str], until: Deadline) -> EventLogVerdi
         # The command's own limit leaves it time to say how far it came, and misses the reading.
         limit = ["--time-limit", f"{max(0.1, 0.8 * until.remaining - 3):.1f}"]
         program = [sys.executable, "-c", _QUORATE, *words, *limit, "--json", str(result)]
-        tree = Tree(program, output=text, errors=text)
-    try:
-        with suppress(subprocess.TimeoutExpired):
-            tree.keeper.wait(max(0.0, until.remaining))
-        status = tree.keeper.returncode
-    finally:
-        tree.kill()
-        tree.keeper.wait()
+        tree = ProcessTree(program, output=text, errors=text)
+    status = None
+    with tree, suppress(subprocess.TimeoutExpired):
+        status = tree.wait(max(0.0, until.remaining))
     if status is None:
         return EventLogVerdict("not decided", "the time limit was reached", command)
     said = path.with_suffix(".txt").read_text(encoding="utf-8", errors="replace").strip()

@@ -248,7 +248,7 @@ class MaelstromCluster(ProcessCluster):
     def _launch(self, node: NodeProcess, pipe: Stream | None = None) -> None:
         self.network.ready.discard(node.place.name)
         super()._launch(node, subprocess.PIPE)
-        process: Any = node.tree and node.tree.keeper
+        process: Any = node.tree
         greet = partial(self._greet, node.place.name)
         life = self.network.serve(node.place.name, process.stdin, process.stdout, greet)
         asyncio.run_coroutine_threadsafe(life, self.network.loop)

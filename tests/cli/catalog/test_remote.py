@@ -19,10 +19,10 @@ from quorate.cli.catalog.remote import Remote, RemoteError
 from quorate.cli.catalog.serving import serve
 from quorate.cli.running.instances import build
 from quorate.cli.running.replay import load
-from quorate.cli.terminal.interrupts import unheard
 from quorate.harness import Control
 from quorate.harness.replay import follow
 from quorate.support.errors import UsageError
+from quorate.support.programs import SupervisedProcess
 from quorate.traces import Outcome
 
 
@@ -70,7 +70,7 @@ def test_modules_in_the_folder_come_first(tmp_path: Path) -> None:
 def test_a_process_that_has_ended_is_an_error(tmp_path: Path) -> None:
     remote = Remote("raft", "raft", tmp_path)
     session = remote.start({"servers": 2, "values": 1}, ()).fork()
-    remote._process.kill()
+    remote._process.stop()
     with pytest.raises(RemoteError, match="has ended"):
         session.project()
 
@@ -78,17 +78,9 @@ def test_a_process_that_has_ended_is_an_error(tmp_path: Path) -> None:
 def test_a_process_whose_adapter_hangs_is_ended(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(remote, "GRACE", 0.01)
     words = [sys.executable, "-c", "import time; time.sleep(600)"]
-    process = subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    process = SupervisedProcess(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
     remote._end(process)
     assert process.returncode == -signal.SIGKILL
-
-
-def test_what_starts_unheard_does_not_hear_an_interrupt() -> None:
-    asks = "import signal; print(signal.SIGINT in signal.pthread_sigmask(signal.SIG_BLOCK, []))"
-    with unheard():
-        inside = subprocess.run([sys.executable, "-c", asks], capture_output=True, check=True)
-    assert inside.stdout == b"True\n"
-    assert signal.SIGINT not in signal.pthread_sigmask(signal.SIG_BLOCK, [])
 
 
 def test_torn_and_half_refused_steps_are_judged_there_as_here(tmp_path):

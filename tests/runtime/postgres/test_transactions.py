@@ -14,7 +14,7 @@ from pathlib import Path
 import psycopg
 import pytest
 
-from quorate.checkers.code.stress.processes import Tree
+from quorate.checkers.code.stress.processes import ProcessTree
 from quorate.integrations.postgres import stress
 from quorate.runtime.node.cluster import LocalCluster, free_ports
 from quorate.runtime.postgres.database import PostgresDatabase, SqlStatement
@@ -72,7 +72,9 @@ def running():
         for path in (folder, f"{folder}/password") if os.getuid() == 0 else ():
             shutil.chown(path, "postgres")
         quiet = subprocess.DEVNULL
-        tree = Tree(command, output=quiet, errors=quiet, folder=Path(folder), user="postgres")
+        tree = ProcessTree(
+            command, output=quiet, errors=quiet, folder=Path(folder), user="postgres"
+        )
         try:
             eventually(server.answers)
             for name in ("n1", "n2"):
@@ -81,7 +83,7 @@ def running():
             yield server
         finally:
             tree.kill()
-            tree.keeper.wait()
+            tree.wait()
 
 
 @pytest.fixture

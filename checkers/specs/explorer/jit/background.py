@@ -14,43 +14,35 @@ import tempfile
 from importlib import import_module
 
 from .....support import lifeline
+from .....support.programs import SupervisedProcess
 
 # The other process finds modules where this one does, however this one was started.
 _START = f"""
 import json, sys
 sys.path[:] = json.loads(sys.argv[1])
-from {lifeline.__name__} import watch
 from {__name__} import answer
-watch(int(sys.argv[2]))
-answer(*sys.argv[3:])
+answer(sys.argv[2])
 """
 
 
 class Errand:
     """A call of `module:function`, from bytes to bytes, in a process of its own."""
 
-    _process: subprocess.Popen[bytes] | None = None
+    _process: SupervisedProcess | None = None
 
     def __init__(self, function: str, given: bytes) -> None:
         """Start. Raises OSError where no process can be started."""
         if not sys.executable:
             raise OSError("the path of this Python is unknown")
         self._answer = tempfile.TemporaryFile()  # noqa: SIM115 - a pipe could fill up
-        (end,) = lifeline.passed()
-        command = [sys.executable, "-P", "-c", _START, json.dumps(sys.path), str(end), function]
+        command = [sys.executable, "-P", "-c", _START, json.dumps(sys.path), function]
         with tempfile.TemporaryFile() as question:
             question.write(given)
             question.seek(0)
             # An interrupt has to find the process started, or not started.
             with lifeline.blocked(lifeline.INTERRUPTS):
-                # In a session of its own: an interrupt from the terminal is not for it.
-                self._process = subprocess.Popen(
-                    command,
-                    stdin=question,
-                    stdout=self._answer,
-                    stderr=subprocess.DEVNULL,
-                    start_new_session=True,
-                    pass_fds=(end,),
+                self._process = SupervisedProcess(
+                    command, stdin=question, stdout=self._answer, stderr=subprocess.DEVNULL
                 )
 
     def __del__(self) -> None:
@@ -75,8 +67,7 @@ class Errand:
     def give_up(self) -> None:
         """End it, if it has not ended."""
         if self._process is not None:
-            self._process.kill()
-            self._process.wait()
+            self._process.stop()
             self._process = None
             self._answer.close()
 

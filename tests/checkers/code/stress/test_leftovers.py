@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.code.stress.keeper import descendants
+from quorate.support.supervisor import descendants
 from quorate.tests.checkers.code.stress.runs import wait_for
 from quorate.tests.depth import when_deep
 
