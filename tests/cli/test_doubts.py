@@ -1,0 +1,264 @@
+"""Every form of output of every command shows every doubt next to the verdict."""
+
+import html
+import json
+import re
+import typing
+from importlib import import_module
+from pathlib import Path
+from xml.etree import ElementTree
+
+import pytest
+
+from quorate.cli.catalog.registry import find
+from quorate.cli.commands.table import COMMANDS, load_command
+from quorate.cli.running.instances import build
+from quorate.support.omissions import OmissionKind
+from quorate.support.results import CommandResult
+from quorate.traces import Trace, TraceMeta, itf
+
+pytest_plugins = "pytester"
+
+# Compiled code copies at `self.saved = self.items`, no step can `overflow`, and the adapter hides
+# `saved`. Without a second opinion, as in all tests, nothing rules out that Python shares the list.
+SPEC = """
+from quorate.harness import Control
+from quorate.language import Spec, invariant, request, require
+
+
+class Shelf(Spec):
+    items: list[int] = []
+    saved: list[int] = []
+
+    @request
+    def add(self) -> None:
+        require(len(self.items) < 2)
+        self.items = [*self.items, 1]
+
+    @request
+    def save(self) -> None:
+        self.saved = self.items
+
+    @request
+    def overflow(self) -> None:
+        require(len(self.items) > 2)
+        self.items = []
+
+    @invariant
+    def saved_is_older(self) -> bool:
+        return len(self.saved) <= len(self.items)
+
+
+class Session:
+    def __init__(self):
+        self.items = []
+
+    def apply(self, label, before, after):
+        self.items += [1] * (label.action == "add")
+
+    def project(self):
+        return {"items": list(self.items)}
+
+    def close(self): ...
+
+
+class Adapter:
+    control = Control.IN_PROCESS
+
+    def start(self, parameters, flaws):
+        return Session()
+"""
+MANIFEST = """
+[model]
+name = "shelf"
+spec = "shelf:Shelf"
+title = "A shelf"
+
+[[instances]]
+name = "small"
+parameters = {}
+
+[[implementations]]
+name = "code"
+adapter = "shelf:Adapter"
+"""
+SHARED = {("shared_object", "items"), ("shared_object", "saved")}
+OF_SPEC = {*SHARED, ("untaken_action", "overflow")}
+HIDDEN = {("hidden_state", "saved")}
+OF_CODE = {*SHARED, *HIDDEN, ("undriven_action", "overflow")}
+
+
+def a_run():
+    """Write a trace without a claim."""
+
+    instance = build(find("shelf.py"), {}, ())
+    evaluator = instance.evaluator()
+    (first,) = evaluator.initial_states()
+    step = next(iter(evaluator.successors(first)))
+    trace = Trace(("items", "saved"), (first, step.target), (step.label,), TraceMeta("shelf.py"))
+    itf.write(trace, instance.ir, instance.universe, Path("run.itf.json"))
+
+
+# command: its words, the kinds and subjects of its doubts, and a function that writes its inputs
+SCENARIOS = {
+    "check": ("shelf.py", OF_SPEC, None),
+    "conform": ("shelf.py", OF_CODE, None),
+    "replay": ("run.itf.json --against code", HIDDEN, a_run),
+    "ci": ("", OF_SPEC | OF_CODE, None),
+    "report": ("--trials 0", OF_SPEC | OF_CODE, None),
+}
+WITHOUT_DOUBTS: dict[str, str] = {}
+"""The commands that cannot have a doubt, each with the reason."""
+
+FIXTURES = {
+    "check_spec": ('check_spec("shelf.py:Shelf")', "check"),
+    "check_instance": ("check_instance()", "check"),
+    "check_code": ('check_code("shelf.py:Shelf")', "conform"),
+    "replay_corpus": ('replay_corpus("run.itf.json", against="code")', "replay"),
+}
+
+
+def write_project(prepare):
+    Path("shelf.py").write_text(SPEC)
+    Path("manifest.toml").write_text(MANIFEST)
+    Path("pyproject.toml").write_text('[tool.quorate]\nmanifests = ["manifest.toml"]\n')
+    if prepare:
+        prepare()
+
+
+def unshown(doubts, text):
+    """The doubts that a text does not tell: with their own words, and perhaps further subjects."""
+
+    def is_shown(kind, subject):
+        before, _, after = map(re.escape, OmissionKind[kind.upper()].template.partition("{}"))
+        return re.search(rf"doubt: .*{before}[^;\n]*{re.escape(subject)}[^;\n]*{after}", text)
+
+    return {one for one in doubts if not is_shown(*one)}
+
+
+def below_the_verdict(text):
+    lines = text.splitlines()[1:]
+    return "\n".join(lines[: next((n for n, x in enumerate(lines) if x[:6] != "doubt:"), None)])
+
+
+def of_junit(text):
+    return "\n".join(one.text for one in ElementTree.fromstring(text).iterfind(".//testcase/*"))
+
+
+def of_sarif(text):
+    results = json.loads(text)["runs"][0]["results"]
+    return "\n".join(one["message"]["text"] for one in results if one["level"] == "warning")
+
+
+def of_markdown(text):
+    return "\n".join(text.split("\n\n")[:2]).replace("\\", "")
+
+
+def of_page(text):
+    """The first screen: what stands above the page's first table or fold."""
+    top = re.split("<table|<details", text.partition("<body")[2] or text)[0]
+    return html.unescape(re.sub("<[^>]*>", "", top.replace("<li", "\n<li")))
+
+
+FILES = {
+    "--junit": of_junit,
+    "--sarif": of_sarif,
+    "--markdown": of_markdown,
+    "--html": of_page,
+    "--out": of_page,
+}
+
+
+def test_every_command_has_a_scenario():
+    assert {*SCENARIOS, *WITHOUT_DOUBTS} == {*COMMANDS}
+
+
+@pytest.mark.parametrize("name", COMMANDS)
+def test_a_command_returns_the_one_result(name):
+    command = import_module(f"quorate.cli.commands.{COMMANDS[name].module}").command
+    returned = typing.get_type_hints(command.__wrapped__)["return"]
+    assert typing.get_origin(returned) is CommandResult
+
+
+@pytest.mark.parametrize("name", SCENARIOS)
+def test_every_form_shows_every_doubt(name, quorate, monkeypatch):
+    words, doubts, prepare = SCENARIOS[name]
+    write_project(prepare)
+    options = {word for one in load_command(name).params for word in one.opts}
+    files = [one for one in FILES if one in options and (one != "--out" or name == "report")]
+    writing = [word for one in {*files, "--json"} & options for word in (one, one.lstrip("-"))]
+    ran = quorate(name, *words.split(), *writing)
+    assert ran.status in (0, 3), ran
+    forms = {"terminal": below_the_verdict(ran.out)}
+    forms |= {one: FILES[one](Path(one.lstrip("-")).read_text()) for one in files}
+    if "--json" in options:
+        found = json.loads(Path("json").read_text())["doubts"]
+        assert {(one["kind"], one["subject"]) for one in found} == doubts
+        assert all(one["remedy"] for one in found)
+    if "-q" in options:
+        (forms["-q"],) = quorate(name, *words.split(), "-q").out.splitlines()
+    if name == "ci":  # from the cache, by now
+        monkeypatch.setenv("GITHUB_ACTIONS", "true")
+        forms["annotations"] = "\n".join(re.findall("::warning file=.*", quorate(name).out))
+    missing = {form: unshown(doubts, text) for form, text in forms.items()}
+    assert missing == {form: set() for form in forms}
+
+
+@pytest.mark.parametrize("fixture", FIXTURES)
+def test_pytest_shows_every_doubt(fixture, pytester, monkeypatch):
+    call, name = FIXTURES[fixture]
+    _, doubts, prepare = SCENARIOS[name]
+    monkeypatch.delenv("PYTEST_XDIST_WORKER", raising=False)
+    monkeypatch.setenv("COLUMNS", "1000")
+    write_project(prepare)
+    marked = 'import pytest\n@pytest.mark.quorate("manifest.toml")\n'
+    pytester.makepyfile(f"{marked}def test_it({fixture}):\n    {call}\n")
+    ran = pytester.runpytest_inprocess("-q", "-W", "ignore", "--junitxml=junit.xml")
+    ran.assert_outcomes(passed=1)
+    assert unshown(doubts, "\n".join(one for one in ran.outlines if one[:6] == "PASSED")) == set()
+    properties = ElementTree.parse("junit.xml").iterfind(".//property")
+    assert unshown(doubts, "\n".join(one.get("value") for one in properties)) == set()
+
+
+def test_a_doubt_names_its_line_and_what_would_close_it(quorate):
+    write_project(None)
+    line = SPEC.splitlines().index("    def overflow(self) -> None:") + 1
+    told = f"doubt: actions never taken: overflow (shelf.py:{line}); look at the guards"
+    assert told in quorate("check", "shelf.py").out
+
+
+def test_a_second_opinion_on_all_states_closes_the_doubt_about_sharing(quorate):
+    write_project(None)
+    doubts = quorate("check", "shelf.py", "--confirm", "all", "--json", "-").json["doubts"]
+    assert [one["kind"] for one in doubts] == ["untaken_action"]
+
+
+def test_no_doubt_can_turn_a_counterexample(quorate):
+    write_project(None)
+    Path("shelf.py").write_text(SPEC.replace("<= len(self.items)", "< 2"))
+    found = quorate("check", "shelf.py", "--json", "-").json
+    assert (found["verdict"], found["doubts"]) == ("violated", [])
+    assert ("untaken_action", "overflow") in {(x["kind"], x["subject"]) for x in found["limits"]}
+
+
+def test_an_instance_that_takes_an_action_closes_the_doubt_of_another(quorate):
+    write_project(None)
+    spec = SPEC.replace("< 2)", "< self.most)").replace(
+        "    items:", "    most: int = p(2)\n    items:"
+    )
+    Path("shelf.py").write_text(spec.replace("invariant, ", "invariant, parameter as p, "))
+
+    def untaken():
+        doubts = quorate("ci", "--json", "-").json["doubts"]
+        return [(one["scope"], one["subject"]) for one in doubts if one["kind"] == "untaken_action"]
+
+    assert untaken() == [("shelf/small", "overflow")]
+    Path("manifest.toml").write_text(f'{MANIFEST}[[instances]]\nname = "more"\nparameters.most = 3')
+    assert untaken() == []
+
+
+def test_a_small_window_cuts_no_doubt(quorate, monkeypatch):
+    write_project(None)
+    monkeypatch.setenv("COLUMNS", "40")
+    monkeypatch.setenv("LINES", "20")
+    assert unshown(OF_SPEC | OF_CODE, " ".join(quorate("ci").out.split())) == set()
