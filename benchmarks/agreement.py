@@ -22,7 +22,7 @@ from ..checkers.specs.explorer import explore
 from ..checkers.specs.symbolic.bmc import search
 from ..cli.catalog.manifest import InstanceEntry
 from ..cli.catalog.registry import Model, from_manifest, manifests
-from ..cli.catalog.settings import settle
+from ..cli.catalog.settings import resolve_settings
 from ..cli.running.instances import build
 from ..cli.terminal.status import outcome, quit_with
 from ..language import Instance
@@ -138,7 +138,7 @@ def instances(models: Sequence[str], every: bool = False) -> Iterator[tuple[Mode
 
 def instance_of(model: Model, entry: InstanceEntry) -> tuple[Instance, Sequence[str] | None]:
     """An instance of a manifest, and the properties that are checked in it."""
-    settings = settle(model, instance=entry.name)
+    settings = resolve_settings(model, instance=entry.name)
     return build(model, settings.parameters, settings.flaws), settings.properties
 
 

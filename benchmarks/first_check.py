@@ -21,7 +21,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from ..cli.catalog.registry import find
-from ..cli.catalog.settings import settle
+from ..cli.catalog.settings import resolve_settings
 from ..cli.commands.export import module_of
 from ..tests.cli.documents import block
 from .tlc import counted_by_tlc, tlc_command
@@ -90,7 +90,7 @@ def one_round(words: str) -> tuple[ElapsedTime, ElapsedTime, ElapsedTime]:
 def by_tlc(command: Sequence[str]) -> ElapsedTime:
     """TLC's search of the smaller model."""
     found = find(SMALL)
-    module = module_of(found, settle(found))
+    module = module_of(found, resolve_settings(found))
     return spent(partial(counted_by_tlc, module, command, 600))
 
 

@@ -18,7 +18,7 @@ from statistics import fmean
 from ..checkers.specs.explorer import explore
 from ..checkers.specs.explorer.forecast import total_states
 from ..cli.catalog.registry import find, manifests
-from ..cli.catalog.settings import settle
+from ..cli.catalog.settings import resolve_settings
 from ..cli.running.instances import build
 
 FITTED = ("atomic_commit", "batch", "counters", "locks", "raft")
@@ -35,7 +35,7 @@ def searched(names: Sequence[str], most: int) -> Iterator[tuple[str, Sequence[in
             if entry.distinct in counts or not 30_000 <= (entry.distinct or 0) <= most:
                 continue
             counts.add(entry.distinct)
-            settings = settle(model, instance=entry.name)
+            settings = resolve_settings(model, instance=entry.name)
             instance = build(model, settings.parameters, settings.flaws)
             result = explore(instance, properties=[], symmetry=settings.symmetry, max_states=most)
             if result.distinct_states == entry.distinct:

@@ -17,7 +17,7 @@ from typing import NamedTuple
 from ..checkers.result import Verdict
 from ..checkers.specs.explorer import explore
 from ..cli.catalog.registry import find
-from ..cli.catalog.settings import Settings, settle
+from ..cli.catalog.settings import CheckSettings, resolve_settings
 from ..cli.running.instances import build
 from .measure import prepare
 from .peers import commit, paxos
@@ -31,7 +31,7 @@ class SizedInstance(NamedTuple):
 
     model: str
     name: str
-    settings: Settings
+    settings: CheckSettings
     states: int
 
 
@@ -43,13 +43,15 @@ def sizes(name: str, most: int) -> Iterator[SizedInstance]:
         for case in own:
             given = [f"{parameter}={value}" for parameter, value in case.parameters.items()]
             yield SizedInstance(
-                name, given[-1], settle(model, set_=given, symmetry=False), case.states
+                name, given[-1], resolve_settings(model, set_=given, symmetry=False), case.states
             )
         return
     for entry in sorted(model.instances, key=lambda entry: entry.distinct or 0):
         if entry.distinct and entry.distinct >= _FEWEST and entry.expected == "holds":
             title = entry.name + (", symmetry" if entry.symmetry else "")
-            yield SizedInstance(name, title, settle(model, instance=entry.name), entry.distinct)
+            yield SizedInstance(
+                name, title, resolve_settings(model, instance=entry.name), entry.distinct
+            )
 
 
 def search(size: SizedInstance, workers: int) -> tuple[float, int, int]:

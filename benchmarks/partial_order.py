@@ -18,7 +18,7 @@ from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.explorer.compiled import restricted_to
 from quorate.checkers.specs.explorer.partial_order.search import PRESERVED
 from quorate.cli.catalog import registry
-from quorate.cli.catalog.settings import settle
+from quorate.cli.catalog.settings import resolve_settings
 from quorate.cli.running.instances import build
 from quorate.language import Node, Nodes, Spec, action, each, instantiate, invariant, require
 
@@ -87,7 +87,7 @@ def findings(result: CheckResult) -> object:
 def _check(name: str, entry: str | None, set_: Sequence[str] = (), only: Sequence[str] = ()) -> Run:
     """The check of an instance, with those of its properties that the reduction preserves."""
     model = registry.find(name)
-    settings = settle(model, instance=entry, set_=set_, properties=only)
+    settings = resolve_settings(model, instance=entry, set_=set_, properties=only)
     instance = build(model, settings.parameters, settings.flaws)
     asked = restricted_to(instance.ir, settings.properties).properties
     return partial(

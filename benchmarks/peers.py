@@ -24,7 +24,7 @@ from typing import NamedTuple
 
 from ..checkers.specs.explorer import explore
 from ..cli.catalog.registry import find
-from ..cli.catalog.settings import assignments, settle
+from ..cli.catalog.settings import assignments, resolve_settings
 from ..cli.commands.export import module_of
 from ..cli.running.instances import build
 from ..language import Instance
@@ -110,7 +110,7 @@ def by_tlc(module: TlaModule, command: Sequence[str]) -> SearchTiming:
 def compare(case: PeerBenchmark, rounds: int, *, spin: bool, java: Sequence[str] | None) -> None:
     """Measure a case and print it. Raises AssertionError if a count is wrong."""
     model, given = find(case.model), assignments(case.parameters)
-    settings = replace(settle(model, set_=given, symmetry=False), properties=())
+    settings = replace(resolve_settings(model, set_=given, symmetry=False), properties=())
     instance = build(model, settings.parameters, ())
     prepare(instance, [])
     tools: dict[str, Callable[[], SearchTiming]] = {"Quorate": partial(by_explorer, instance)}

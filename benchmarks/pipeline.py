@@ -16,18 +16,18 @@ from ..checkers.specs.explorer.jit.cache import cache_directory
 from ..checkers.specs.explorer.jit.kernel_code import load_kernels
 from ..cli.catalog.registry import manifests
 from ..cli.judging.parallel import judge_all
-from ..cli.judging.specs import Case, cases_of
-from ..reports.judged import Standing
+from ..cli.judging.specs import SpecCheckJob, cases_of
+from ..reports.judged import CiVerdict
 
 MODELS = ("two-phase-commit", "paxos", "lock-service", "raft-election")
 
 
-def measured(cases: list[Case], traces: Path) -> tuple[float, float, int]:
+def measured(cases: list[SpecCheckJob], traces: Path) -> tuple[float, float, int]:
     """Seconds on the clock, seconds of all processors, and how many verdicts were there already."""
     before, began = os.times(), time.perf_counter()
     judged = list(judge_all(cases, trace_dir=traces))
     seconds, after = time.perf_counter() - began, os.times()
-    assert all(one.standing is Standing.EXPECTED for one in judged)
+    assert all(one.ci_verdict is CiVerdict.EXPECTED for one in judged)
     spent = sum(after[:4]) - sum(before[:4])
     return seconds, spent, sum(one.cached for one in judged)
 

@@ -24,9 +24,9 @@ from dataclasses import dataclass, replace
 
 from ..checkers.code.simulation import Judge
 from ..cli.catalog.registry import find
-from ..cli.catalog.settings import settle
+from ..cli.catalog.settings import resolve_settings
 from ..cli.running.instances import build
-from ..cli.running.seeds import in_processes
+from ..cli.running.seeds import simulate_in_parallel
 from ..harness.adapter import Adapter
 from ..harness.simulation import NO_FAULTS, Faults, simulate
 from ..language.instance import Instance
@@ -78,9 +78,9 @@ def by_the_clock(workers: int, events: int, length: int) -> float:
     """Events a second of the first cluster in so many processes, once these have begun."""
     name, against, parameters, _ = CLUSTERS[0]
     model = find(name)
-    settings = settle(model, set_=[f"{key}={value}" for key, value in parameters.items()])
+    settings = resolve_settings(model, set_=[f"{key}={value}" for key, value in parameters.items()])
     seeds = itertools.count()
-    runs = in_processes(model, settings, against, seeds, events=length, pool=Pool(workers))
+    runs = simulate_in_parallel(model, settings, against, seeds, events=length, pool=Pool(workers))
     with closing(runs):
         for _ in itertools.islice(runs, 4 * workers):  # warm up
             pass

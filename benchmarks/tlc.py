@@ -23,7 +23,7 @@ from typing import NamedTuple
 from ..checkers.result import Verdict
 from ..checkers.specs.explorer import explore
 from ..cli.catalog.registry import Model, find, manifests
-from ..cli.catalog.settings import Settings, settle
+from ..cli.catalog.settings import CheckSettings, resolve_settings
 from ..cli.commands.export import module_of
 from ..cli.running.instances import build
 from ..language.ir.nodes import PropertyKind
@@ -102,7 +102,7 @@ def counted_by_tlc(module: TlaModule, command: Sequence[str], seconds: float) ->
     return StateCounts(int(sizes[2]), int(sizes[1]), int(depth[1]))
 
 
-def instances(model: Model) -> Iterator[Settings]:
+def instances(model: Model) -> Iterator[CheckSettings]:
     """The instances of a model that are fast and have nothing to find, without symmetry.
 
     Claims of progress are left to `agreement`: they change no count, and can take TLC very long.
@@ -111,12 +111,12 @@ def instances(model: Model) -> Iterator[Settings]:
     claims = {name for name, info in model.properties.items() if info.kind in of_runs}
     for entry in model.instances:
         if entry.fast and entry.expected == "holds":
-            settings = settle(model, instance=entry.name, symmetry=False)
+            settings = resolve_settings(model, instance=entry.name, symmetry=False)
             asked = model.properties if settings.properties is None else settings.properties
             yield replace(settings, properties=tuple(name for name in asked if name not in claims))
 
 
-def counted(model: Model, settings: Settings, most: int) -> StateCounts | None:
+def counted(model: Model, settings: CheckSettings, most: int) -> StateCounts | None:
     """The explorer's counts; None if there are more than `most` states."""
     instance = build(model, settings.parameters, settings.flaws)
     found = explore(instance, properties=[], max_states=most)

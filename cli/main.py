@@ -20,7 +20,7 @@ def main() -> None:
     """Run the command and end the process with its status."""
     if shell := os.environ.get("_QUORATE_COMPLETE"):
         signal.signal(signal.SIGINT, signal.SIG_DFL)
-        from .completing.answer import answer
+        from .shell_completion.answer import answer
 
         answer(shell, " ".join(sys.argv[1:]))
         return

@@ -19,10 +19,10 @@ if TYPE_CHECKING:
     from ..checkers.code.histories import Judgement, Recorder
     from ..checkers.result import CheckResult
     from ..language.spec import Spec
-    from ..reports.judged import Judged
+    from ..reports.judged import JobResult
     from ..support.omissions import Omission
     from ..traces.trace import Setting
-    from .judging.specs import Case
+    from .judging.specs import SpecCheckJob
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -103,7 +103,7 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
         return
     from ..support.errors import UsageError
 
-    cases: list[Case] = []
+    cases: list[SpecCheckJob] = []
     marks = list(metafunc.definition.iter_markers(_MARKER))
     try:
         if not any(mark.args for mark in marks):
@@ -116,7 +116,7 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     metafunc.parametrize(_CASE, cases, indirect=True, ids=[case.name for case in cases])
 
 
-def _cases(config: pytest.Config, *places: str | Path, slow: bool = False) -> list[Case]:
+def _cases(config: pytest.Config, *places: str | Path, slow: bool = False) -> list[SpecCheckJob]:
     """The instances that a marker's arguments select. Raises UsageError."""
     from .catalog.manifest import load
     from .judging.specs import cases_of
@@ -125,16 +125,16 @@ def _cases(config: pytest.Config, *places: str | Path, slow: bool = False) -> li
 
 
 @pytest.fixture
-def check_instance(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..., Judged]:
+def check_instance(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..., JobResult]:
     """`check_instance()` fails unless this test's instance behaves as its manifest expects.
 
     Cached verdicts are reused if their inputs are unchanged.
     """
-    from .running.engines import Limits
+    from .running.engines import CheckLimits
     from .testing import judged_as_expected
 
-    def check(*, time_limit: float | None = None) -> Judged:
-        limits, doubted = Limits(time_limit=time_limit), partial(_record, request.node)
+    def check(*, time_limit: float | None = None) -> JobResult:
+        limits, doubted = CheckLimits(time_limit=time_limit), partial(_record, request.node)
         return judged_as_expected(request.param, limits, tmp_path, doubted)
 
     return _failing_plainly(check)
@@ -266,14 +266,14 @@ def _failing_plainly(check: Callable[P, T]) -> Callable[P, T]:
     from ..language.ir.capacity import CapacityLimitReached
     from ..support.errors import UsageError
     from ..support.escaping import plain
-    from .testing import NotAsExpected
+    from .testing import UnexpectedResult
 
     def run(*args: P.args, **kwargs: P.kwargs) -> T:
         __tracebackhide__ = True
         try:
             return check(*args, **kwargs)
         except (
-            NotAsExpected,
+            UnexpectedResult,
             UsageError,
             SpecErrors,
             SpecProblem,

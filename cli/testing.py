@@ -17,22 +17,22 @@ from ..checkers.specs.growth import growth_note
 from ..harness.judgement import CodeGrade
 from ..language.spec import Spec
 from ..reports.findings import findings
-from ..reports.judged import Judged
+from ..reports.judged import JobResult
 from ..support.errors import UsageError
 from ..support.omissions import Omission, OmissionKind, sentences, within
 from ..support.results import Status
 from ..traces.display.render import diagram_text
 from ..traces.trace import Setting
-from .catalog.layers import counterpart, select
+from .catalog.layers import layer_implementation, select_layer
 from .catalog.locations import located
 from .catalog.named_code import replay_command
 from .catalog.registry import find, from_class
 from .catalog.settings import assignments
-from .judging.specs import Case, judge
+from .judging.specs import SpecCheckJob, judge
 from .running import conform, replay
 from .running.check import run
 from .running.divergences import cause_in, decisive, differs
-from .running.engines import Limits
+from .running.engines import CheckLimits
 from .running.instances import CORRECT
 from .running.results import CheckReport
 
@@ -44,7 +44,7 @@ Doubted = Callable[[Iterable[Omission]], None]
 """Receives the omissions of a check, to show its doubts beside the test's outcome."""
 
 
-class NotAsExpected(AssertionError):
+class UnexpectedResult(AssertionError):
     """A check or replay had an unexpected result."""
 
 
@@ -65,15 +65,15 @@ def checked(
     The other arguments are the options of `quorate check`. Raises UsageError, SpecErrors.
     """
     named = find(spec) if isinstance(spec, str) else from_class(spec)
-    model, settings = select(named, instance, assignments(parameters), flaws, properties)
-    limits = Limits(time_limit=time_limit)
+    model, settings = select_layer(named, instance, assignments(parameters), flaws, properties)
+    limits = CheckLimits(time_limit=time_limit)
     report = run(model, settings, limits=limits, trace_dir=trace_dir, quiet=True)
     result = report.result
     found = [violation.property for violation in result.violations]
     doubted(report.omissions)
     wanted = Verdict.HOLDS if violates is None else Verdict.VIOLATED
     if result.verdict is not wanted or (violates is not None and violates not in found):
-        raise NotAsExpected("\n".join(_told(report, violates)))
+        raise UnexpectedResult("\n".join(_told(report, violates)))
     if not result.properties:
         warnings.warn(f"{model.name}: {result.covered}", stacklevel=2)
     return result
@@ -96,13 +96,15 @@ def conformed(
     or not all was driven; UsageError, SpecErrors.
     """
     named = find(spec) if isinstance(spec, str) else from_class(spec)
-    model, settings = select(named, instance, assignments(parameters), flaws)
+    model, settings = select_layer(named, instance, assignments(parameters), flaws)
     against = against or named.only_implementation()
-    asked = conform.Asked(counterpart(against, named, model), time_limit=time_limit)
+    asked = conform.ConformRequest(
+        layer_implementation(against, named, model), time_limit=time_limit
+    )
     report, _ = conform.run(model, settings, asked, trace_dir, quiet=True)
     doubted(report.omissions)
     if report.result.agreement.status is not Status.HOLDS:
-        raise NotAsExpected("\n".join(_parted(report)))
+        raise UnexpectedResult("\n".join(_parted(report)))
     for line in sentences(OmissionKind.HIDDEN_STATE.each(report.result.never_shown)):
         warnings.warn(f"{against}: {line}", stacklevel=2)
     return report.result
@@ -145,8 +147,8 @@ def _violation(report: CheckReport, violation: Violation) -> Iterator[str]:
 
 
 def judged_as_expected(
-    case: Case, limits: Limits, trace_dir: Path, doubted: Doubted = lambda _: None
-) -> Judged:
+    case: SpecCheckJob, limits: CheckLimits, trace_dir: Path, doubted: Doubted = lambda _: None
+) -> JobResult:
     """Judge an instance of a manifest. Raises NotAsExpected."""
     judged = judge(case, limits, trace_dir)
     doubted(judged.omissions)
@@ -158,7 +160,7 @@ def judged_as_expected(
         lines += [f"check again: {finding.command}"] if finding.command else []
         lines += [f"trace: {finding.path}"] if finding.path else []
     if lines:
-        raise NotAsExpected("\n".join(lines))
+        raise UnexpectedResult("\n".join(lines))
     return judged
 
 
@@ -190,7 +192,7 @@ def replayed(
             wrong.append(diagram_text(loaded.trace))
             wrong.append(f"replay again: {replay_command(path, loaded.trace.meta.model, against)}")
     if wrong:
-        raise NotAsExpected("\n".join(wrong))
+        raise UnexpectedResult("\n".join(wrong))
     return len(traces)
 
 
@@ -240,7 +242,7 @@ def interleaved(
     if found.saved is not None and schedule is None:
         path = folder / (re.sub(r"[^\w.-]+", ".", test).strip(".")[-150:] + ".schedule.json")
         lines.append(found.save(path, test) or f'again: @pytest.mark.interleave(schedule="{path}")')
-    raise NotAsExpected("\n".join(lines))
+    raise UnexpectedResult("\n".join(lines))
 
 
 def linearized(history: Any, model: Any, folder: Path, options: Mapping[str, Any]) -> Judgement:
@@ -260,4 +262,4 @@ def linearized(history: Any, model: Any, folder: Path, options: Mapping[str, Any
     if isinstance(history, Recorder):
         history.save(saved)
     kept = f"\nhistory: {saved}" if isinstance(history, Recorder) else ""
-    raise NotAsExpected(f"{found}\npage: {page}{kept}")
+    raise UnexpectedResult(f"{found}\npage: {page}{kept}")

@@ -12,7 +12,7 @@ from ..support.escaping import plain
 from ..support.omissions import SourceLine
 from .doubts import placed_doubts
 from .findings import findings
-from .judged import Judged
+from .judged import JobResult
 from .repository import from_root, shown
 
 
@@ -33,7 +33,7 @@ def without_commands(stream: IO[str]) -> Iterator[None]:
     stream.write(f"::{token}::\n")
 
 
-def workflow_commands(judged: Sequence[Judged]) -> str:
+def workflow_commands(judged: Sequence[JobResult]) -> str:
     """A line for each finding and doubt: GitHub Actions reads them from what a step prints."""
     lines = []
     for one in findings(judged):

@@ -5,35 +5,37 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
-from .contents import Case, Change, Protocol, states
-from .counterexample import Counterexample
-from .judged import Standing
+from .contents import ProtocolReport, ReportChange, ReportedInstance, states
+from .counterexample import CounterexampleView
+from .judged import CiVerdict
 
 TOPICS = ("Model", "Verdict", "Counterexample", "Code", "Claim", "Assumption", "States")
 """The kinds of fact, in the order in which a reviewer needs them."""
 
 
-class Fact(NamedTuple):
+class ReportFact(NamedTuple):
     """A statement of a report, and its address on the page."""
 
     text: str
     link: str
 
 
-Facts = Mapping[tuple[str, str, str], Fact]
+Facts = Mapping[tuple[str, str, str], ReportFact]
 """Facts by model, topic and subject."""
 
 
-def facts_of(protocols: tuple[Protocol, ...]) -> Facts:
+def facts_of(protocols: tuple[ProtocolReport, ...]) -> Facts:
     """Everything that two reports are compared by. Times and places are not among it."""
     return {
-        (protocol.name, topic, subject): Fact(text, "/".join(filter(None, (protocol.name, link))))
+        (protocol.name, topic, subject): ReportFact(
+            text, "/".join(filter(None, (protocol.name, link)))
+        )
         for protocol in protocols
         for topic, subject, text, link in _facts(protocol)
     }
 
 
-def _facts(protocol: Protocol) -> Iterator[tuple[str, str, str, str]]:
+def _facts(protocol: ProtocolReport) -> Iterator[tuple[str, str, str, str]]:
     yield "Model", protocol.name, protocol.title or protocol.name, ""
     for answer in protocol.claims:
         name = answer.claim.name
@@ -54,7 +56,7 @@ def _facts(protocol: Protocol) -> Iterator[tuple[str, str, str, str]]:
             )
             yield from _asked(case)
         # The count of a search that a limit has ended differs from run to run.
-        if (count := states(case)) and judged.standing is not Standing.INCONCLUSIVE:
+        if (count := states(case)) and judged.ci_verdict is not CiVerdict.INCONCLUSIVE:
             yield "States", name, f"{count:,}", name
         if case.shown:
             yield "Counterexample", name, _run(case.shown), name
@@ -70,7 +72,7 @@ def _facts(protocol: Protocol) -> Iterator[tuple[str, str, str, str]]:
             yield "Counterexample", f"code {one.implementation}", _run(one.shown), link
 
 
-def _asked(case: Case) -> Iterator[tuple[str, str, str, str]]:
+def _asked(case: ReportedInstance) -> Iterator[tuple[str, str, str, str]]:
     """The claims that an instance is checked for, and its parameters and flaws."""
     check, name = case.judged.check, case.judged.instance
     if case.judged.evidence:
@@ -85,17 +87,17 @@ def _asked(case: Case) -> Iterator[tuple[str, str, str, str]]:
         )
 
 
-def _run(shown: Counterexample) -> str:
+def _run(shown: CounterexampleView) -> str:
     steps = (f"{one.number}. {one.text}" for one in shown.steps[1:])
     return "\n".join([shown.claim or "the code differs in the last step", *steps])
 
 
-def changes(before: Facts, now: Facts) -> tuple[Change, ...]:
+def changes(before: Facts, now: Facts) -> tuple[ReportChange, ...]:
     """The facts that differ. A model that came or went is one change."""
     both = {key[0] for key in before} & {key[0] for key in now}
     found = []
     for key in {**now, **before}:
         old, new = (facts[key].text if key in facts else None for facts in (before, now))
         if old != new and (key[0] in both or key[1] == "Model"):
-            found.append(Change(*key, old, new, now[key].link if key in now else ""))
+            found.append(ReportChange(*key, old, new, now[key].link if key in now else ""))
     return tuple(sorted(found, key=lambda one: (one.model, TOPICS.index(one.topic))))

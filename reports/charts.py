@@ -19,14 +19,14 @@ _NAMES = 170
 
 
 @dataclass(frozen=True)
-class Chart:
+class SvgChart:
     """A chart and its text alternative."""
 
     svg: Markup
     text: str
 
 
-def by_depth(levels: Sequence[int], instance: str) -> Chart:
+def by_depth(levels: Sequence[int], instance: str) -> SvgChart:
     """A bar chart of states per depth."""
     most = max(levels)
     step = WIDTH / len(levels)
@@ -49,15 +49,15 @@ def by_depth(levels: Sequence[int], instance: str) -> Chart:
     return _chart([_bars(bars), axis, *labels], _HEIGHT, text)
 
 
-def by_size(sizes: Sequence[tuple[str, int]]) -> Chart:
+def by_size(sizes: Sequence[tuple[str, int]]) -> SvgChart:
     """A logarithmic bar chart of states per instance, smallest first."""
     ordered = sorted(sizes, key=lambda one: one[1])
     longest = math.log10(max(10, ordered[-1][1]))
-    room = WIDTH - _NAMES - 70
+    longest_bar = WIDTH - _NAMES - 70
     drawn, bars = [], []
     for number, (name, count) in enumerate(ordered):
         top = number * _ROW
-        length = max(2.0, room * math.log10(max(count, 1)) / longest)
+        length = max(2.0, longest_bar * math.log10(max(count, 1)) / longest)
         shown = name if len(name) <= 28 else name[:27] + "…"
         bars.append(f"M{_NAMES} {top + 1}h{length:.1f}v{_BAR}h{-length:.1f}z")
         drawn += [
@@ -77,7 +77,7 @@ def curve(
     across: str,
     points: Sequence[tuple[str, str, float, float]],
     ticks: Sequence[tuple[str, float]],
-) -> Chart:
+) -> SvgChart:
     """A line through points over an axis called `across`. Heights go from 0 to 1.
 
     A point has a name, a text and the two ends of its height; a tick has a text and a height.
@@ -104,12 +104,12 @@ def curve(
     return _chart([*drawn, _text((left + WIDTH) / 2, _CURVE - 4, across, "middle")], _CURVE, text)
 
 
-def _chart(parts: Sequence[str], height: int, text: str) -> Chart:
+def _chart(parts: Sequence[str], height: int, text: str) -> SvgChart:
     head = (
         f'<svg class="chart" width="{WIDTH}" height="{height}" viewBox="0 0 {WIDTH} {height}" '
         f'role="img" aria-label="{escape(text)}">'
     )
-    return Chart(Markup(head + "".join(parts) + "</svg>"), text)
+    return SvgChart(Markup(head + "".join(parts) + "</svg>"), text)
 
 
 def _bars(outlines: Sequence[str]) -> str:

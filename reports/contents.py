@@ -10,12 +10,12 @@ from ..checkers.result import Verdict
 from ..checkers.specs.review.result import ReviewResult
 from ..support.omissions import Omission, OmissionKind, sentences
 from ..support.results import Status
-from .counterexample import Counterexample
+from .counterexample import CounterexampleView
 from .doubts import omissions_of
-from .implementations import Implementation
-from .judged import Claim, Judged, Standing
-from .listing import Listing
-from .measures import Measurement
+from .implementations import ImplementationResults
+from .judged import CiVerdict, JobResult, PropertySource
+from .listing import CoverageListing
+from .measures import MeasureReport
 
 GOOD = ("holds", "reached")
 _VERDICTS = ("violated", "unreached", "inconclusive", "limited", *GOOD, "not checked")
@@ -24,7 +24,7 @@ _OF_ONE_SEARCH = OmissionKind.OTHER_PARAMETERS, OmissionKind.FLAW
 
 
 @dataclass(frozen=True)
-class Flaw:
+class FlawDescription:
     """A known flaw: optional identifier, switch name, description and source."""
 
     identifier: str
@@ -34,15 +34,15 @@ class Flaw:
 
 
 @dataclass(frozen=True)
-class Case:
+class ReportedInstance:
     """An instance, its flaws, and the counterexample that was found. `control` says why nothing
     breaks where a reader would expect it.
     """
 
-    judged: Judged
-    flaws: tuple[Flaw, ...] = ()
+    judged: JobResult
+    flaws: tuple[FlawDescription, ...] = ()
     control: str = ""
-    shown: Counterexample | None = None
+    shown: CounterexampleView | None = None
 
     @property
     def holds(self) -> bool:
@@ -61,7 +61,7 @@ class Case:
 
 
 @dataclass(frozen=True)
-class Fault:
+class FaultDescription:
     """A kind of environment step, with its actions."""
 
     kind: str
@@ -69,7 +69,7 @@ class Fault:
 
 
 @dataclass(frozen=True)
-class Conformed:
+class ConformanceRow:
     """A conformance result: `driven` of the instance's `edges` agreed.
 
     `answer` is the verdict, `notes` list differences and omissions, and `shown` is the shortest run
@@ -83,13 +83,13 @@ class Conformed:
     edges: int
     driven: int
     notes: tuple[str, ...]
-    shown: Counterexample | None = None
+    shown: CounterexampleView | None = None
     overlapped: bool = False
     same_node: bool = False
 
 
 @dataclass(frozen=True)
-class OutOfReach:
+class UnreachedFlaw:
     """A known flaw that no instance shows: why, and what was tried."""
 
     name: str
@@ -100,7 +100,7 @@ class OutOfReach:
 
 
 @dataclass(frozen=True)
-class Premise:
+class ModelAssumption:
     """An assumption of some `claims`, or of all, and what was found without it.
 
     `told` is a sentence, or with `breaks`, the name of a claim, where that is violated. The
@@ -113,11 +113,11 @@ class Premise:
     told: str = ""
     breaks: str = ""
     instance: str = ""
-    shown: Counterexample | None = None
+    shown: CounterexampleView | None = None
 
 
 @dataclass(frozen=True)
-class Glossary:
+class SpecGlossary:
     """The author's words on the actions and variables of a spec; some have none."""
 
     steps: Mapping[str, str] = field(default_factory=dict)
@@ -125,7 +125,7 @@ class Glossary:
 
 
 @dataclass(frozen=True)
-class Protocol:
+class ProtocolReport:
     """A model. `about` is its spec's docstring; `assumptions` constrain its parameters.
 
     `declared` are all its properties, checked or not, and `definitions` their code. `helpers` has
@@ -136,30 +136,30 @@ class Protocol:
     title: str
     source: str
     about: tuple[str, ...]
-    cases: tuple[Case, ...]
-    faults: tuple[Fault, ...] = ()
+    cases: tuple[ReportedInstance, ...]
+    faults: tuple[FaultDescription, ...] = ()
     assumptions: tuple[str, ...] = ()
-    conformed: tuple[Conformed, ...] = ()
-    out_of_reach: tuple[OutOfReach, ...] = ()
-    listing: Listing | None = None
-    code: tuple[Implementation, ...] = ()
-    declared: tuple[Claim, ...] = ()
+    conformed: tuple[ConformanceRow, ...] = ()
+    out_of_reach: tuple[UnreachedFlaw, ...] = ()
+    listing: CoverageListing | None = None
+    code: tuple[ImplementationResults, ...] = ()
+    declared: tuple[PropertySource, ...] = ()
     definitions: Mapping[str, str] = field(default_factory=dict)
-    premises: tuple[Premise, ...] = ()
-    glossary: Glossary = Glossary()
-    measurements: tuple[Measurement, ...] = ()
+    premises: tuple[ModelAssumption, ...] = ()
+    glossary: SpecGlossary = SpecGlossary()
+    measurements: tuple[MeasureReport, ...] = ()
     review: ReviewResult | None = None
     helpers: Mapping[str, str] = field(default_factory=dict)
 
     @property
-    def found(self) -> tuple[Case, ...]:
+    def found(self) -> tuple[ReportedInstance, ...]:
         """The instances that a counterexample is expected of, or was found in."""
         return tuple(one for one in self.cases if one.is_broken)
 
     @property
-    def mistakes(self) -> dict[str, list[Case]]:
+    def mistakes(self) -> dict[str, list[ReportedInstance]]:
         """The first instance of each flaw, by the claim that it breaks."""
-        found: dict[str, list[Case]] = {}
+        found: dict[str, list[ReportedInstance]] = {}
         seen = set()
         for case in self.cases:
             if case.flaws and case.shown and case.flaws not in seen:
@@ -167,7 +167,7 @@ class Protocol:
                 found.setdefault(case.shown.property, []).append(case)
         return found
 
-    def blamed(self, address: str) -> Judged | None:
+    def blamed(self, address: str) -> JobResult | None:
         """The result of the code whose line is quoted beside the run that has this address."""
         for one in (one for code in self.code for one in code.judged if one.place):
             if address == (one.instance if one.readings else f"code/{one.implementation}"):
@@ -175,23 +175,25 @@ class Protocol:
         return None
 
     @property
-    def clean(self) -> tuple[Case, ...]:
+    def clean(self) -> tuple[ReportedInstance, ...]:
         """The instances with no expected or actual violation."""
         return tuple(one for one in self.cases if not one.is_broken)
 
-    def count(self, standing: Standing) -> int:
-        """The number of instances and implementations with this standing."""
-        stand = [one.judged.standing for one in self.cases] + [one.standing for one in self.code]
-        return stand.count(standing)
+    def count(self, ci_verdict: CiVerdict) -> int:
+        """The number of instances and implementations with this verdict."""
+        stand = [one.judged.ci_verdict for one in self.cases] + [
+            one.ci_verdict for one in self.code
+        ]
+        return stand.count(ci_verdict)
 
     @property
-    def standing(self) -> Standing:
-        """The worst standing among its instances and implementations."""
-        order = (Standing.FAILED, Standing.SURPRISING, Standing.INCONCLUSIVE)
-        return next((one for one in order if self.count(one)), Standing.EXPECTED)
+    def ci_verdict(self) -> CiVerdict:
+        """The worst verdict among its instances and implementations."""
+        order = (CiVerdict.FAILED, CiVerdict.SURPRISING, CiVerdict.INCONCLUSIVE)
+        return next((one for one in order if self.count(one)), CiVerdict.EXPECTED)
 
     @property
-    def judged(self) -> list[Judged]:
+    def judged(self) -> list[JobResult]:
         """The results of its instances and implementations."""
         return [*(one.judged for one in self.cases), *(j for one in self.code for j in one.judged)]
 
@@ -218,11 +220,11 @@ class Protocol:
         return tuple(dict.fromkeys(found))
 
     @cached_property
-    def claims(self) -> tuple[Answer, ...]:
+    def claims(self) -> tuple[PropertyRow, ...]:
         """The properties with their results: the worst first, and the unchecked last."""
         checked = (claim for one in self.cases for claim in one.judged.claims)
         named = {claim.name: claim for claim in (*self.declared, *checked)}
-        found = [Answer(claim, *self._answers(name)) for name, claim in named.items()]
+        found = [PropertyRow(claim, *self._answers(name)) for name, claim in named.items()]
         return tuple(sorted(found, key=lambda one: _VERDICTS.index(one.verdict)))
 
     @property
@@ -230,20 +232,20 @@ class Protocol:
         """The description of each property."""
         return {one.claim.name: one.claim.text for one in self.claims if one.claim.text}
 
-    def _answers(self, name: str) -> Iterator[tuple[Case, ...]]:
+    def _answers(self, name: str) -> Iterator[tuple[ReportedInstance, ...]]:
         asked = [(one, one.judged.result.properties.get(name)) for one in self.cases]
         for status in (Status.HOLDS, Status.VIOLATED, Status.INCONCLUSIVE):
             yield tuple(one for one, answer in asked if answer and answer.status is status)
 
 
 @dataclass(frozen=True)
-class Answer:
+class PropertyRow:
     """A property, with the instances in which it holds, fails, and is not decided."""
 
-    claim: Claim
-    holds: tuple[Case, ...]
-    broken: tuple[Case, ...]
-    undecided: tuple[Case, ...] = ()
+    claim: PropertySource
+    holds: tuple[ReportedInstance, ...]
+    broken: tuple[ReportedInstance, ...]
+    undecided: tuple[ReportedInstance, ...] = ()
 
     @property
     def is_witness(self) -> bool:
@@ -251,7 +253,7 @@ class Answer:
         return "sometimes" in self.claim.kind
 
     @property
-    def failures(self) -> tuple[Case, ...]:
+    def failures(self) -> tuple[ReportedInstance, ...]:
         """The instances without flaws in which the property fails."""
         return tuple(one for one in self.broken if not one.flaws)
 
@@ -269,7 +271,7 @@ class Answer:
         return "inconclusive" if any(not one.flaws for one in self.undecided) else "not checked"
 
     @property
-    def unflawed(self) -> tuple[Case, ...]:
+    def unflawed(self) -> tuple[ReportedInstance, ...]:
         """The explored instances without flaws in which the property holds."""
         return tuple(one for one in self.holds if not one.flaws and not one.is_proof)
 
@@ -279,13 +281,13 @@ class Answer:
         return tuple(one.judged.result.covered for one in self.holds if one.is_proof)
 
     @property
-    def largest(self) -> Case | None:
+    def largest(self) -> ReportedInstance | None:
         """The largest instance without flaws in which the property holds."""
         return max(self.unflawed, key=lambda one: states(one) or 0, default=None)
 
 
 @dataclass(frozen=True)
-class Change:
+class ReportChange:
     """A fact of a model that differs from an earlier report; None where there is no such fact."""
 
     model: str
@@ -297,7 +299,7 @@ class Change:
 
 
 @dataclass(frozen=True)
-class Contents:
+class ReportContents:
     """A whole report, with the time, version and command that produced it.
 
     `changes` are those `since` a revision, if one is given.
@@ -306,9 +308,9 @@ class Contents:
     made: str
     version: str
     command: str
-    protocols: tuple[Protocol, ...]
+    protocols: tuple[ProtocolReport, ...]
     since: str = ""
-    changes: tuple[Change, ...] = ()
+    changes: tuple[ReportChange, ...] = ()
 
     @property
     def omissions(self) -> tuple[Omission, ...]:
@@ -316,6 +318,6 @@ class Contents:
         return omissions_of(one for protocol in self.protocols for one in protocol.judged)
 
 
-def states(case: Case) -> int | None:
+def states(case: ReportedInstance) -> int | None:
     """The distinct states of an instance; None where its engine counts none."""
     return case.judged.result.distinct_states

@@ -28,7 +28,7 @@ STILL_RUNNING = "; still running: "
 
 
 @dataclass(frozen=True)
-class Lane:
+class ReplayLane:
     """A replay on an implementation, which matched the spec for `agreed` steps.
 
     `parts` is the step at which it diverged. `differences` has the spec's values on the left and
@@ -54,7 +54,7 @@ class Lane:
 
 
 @dataclass(frozen=True)
-class Step:
+class TraceRow:
     """A row: the state of that number, and the step that leads there; the first has no event.
 
     `changes` are by variable and, in a map, by key; those of the first state have no left side.
@@ -74,7 +74,7 @@ class Step:
 
 
 @dataclass(frozen=True)
-class Counterexample:
+class CounterexampleView:
     """A trace to step through. `processes` are the lanes of its diagram, `trapped` says why there
     is no next state, where that is what it shows, and `implementation` is what `lanes` are of.
     A lasso has `loop`, as its trace does, and the `reasons` why it refutes the claim.
@@ -88,8 +88,8 @@ class Counterexample:
     processes: tuple[str, ...]
     nodes: tuple[str, ...]
     properties: tuple[PropertyValues, ...]
-    steps: tuple[Step, ...]
-    lanes: tuple[Lane, ...]
+    steps: tuple[TraceRow, ...]
+    lanes: tuple[ReplayLane, ...]
     trapped: str = ""
     implementation: str = ""
     loop: int | None = None
@@ -103,14 +103,14 @@ def counterexample(
     universe: Universe,
     replays: Mapping[str, ReplayResult],
     readings: Mapping[str, ReplayVerdict] | None = None,
-) -> Counterexample:
+) -> CounterexampleView:
     """Prepare a trace for display. `replays` and `readings` are keyed by lane title."""
     labels = list(trace.labels)
     if trace.meta.trap is not None:
         labels.append(trace.meta.trap.label)
     sent, found = sent_in(trace, labels), events_of(trace)
     properties = property_values(trace, semantics, ir, universe)
-    return Counterexample(
+    return CounterexampleView(
         property=trace.meta.property,
         kind=trace.meta.property_kind,
         claim=trace.claim,
@@ -137,8 +137,8 @@ def _steps(
     found: Sequence[DiagramEvent],
     sent: Sequence[int | None],
     properties: Sequence[PropertyValues],
-) -> Iterator[Step]:
-    yield Step(0, "", None, tuple(_first(trace.named(0))), _truth(properties, 0))
+) -> Iterator[TraceRow]:
+    yield TraceRow(0, "", None, tuple(_first(trace.named(0))), _truth(properties, 0))
     for number, (label, event) in enumerate(zip(labels, found, strict=True), start=1):
         changes: tuple[FieldDiff, ...] = ()
         truth = ""
@@ -147,7 +147,9 @@ def _steps(
             truth = _truth(properties, number)
         told = move_text(move) if (move := trace.move(number)) else ""
         message = message_text(label, event) if event.source else ""
-        yield Step(number, step_text(label), event, changes, truth, sent[number - 1], told, message)
+        yield TraceRow(
+            number, step_text(label), event, changes, truth, sent[number - 1], told, message
+        )
 
 
 def _is_map(value: Value) -> bool:
@@ -230,9 +232,9 @@ def _nodes(state: Named) -> Iterator[str]:
             yield from (show(key) for key in sorted_values(value) if isinstance(key, Node))
 
 
-def _lane(title: str, result: ReplayResult, told: ReplayVerdict | None) -> Lane:
+def _lane(title: str, result: ReplayResult, told: ReplayVerdict | None) -> ReplayLane:
     parted = result.on == IMPLEMENTATION and result.outcome in PARTED
-    return Lane(
+    return ReplayLane(
         title=title,
         outcome=result.outcome,
         agreed=result.steps if result.on == IMPLEMENTATION else 0,

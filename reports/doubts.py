@@ -7,14 +7,14 @@ from dataclasses import replace
 
 from ..support.omissions import Omission, OmissionKind, merged
 from ..support.plurals import counted
-from .judged import Judged
+from .judged import JobResult
 from .repository import shown
 from .summaries import CheckSummary
 
 _NAMED = 3  # instances in a scope
 
 
-def with_doubts_closed(judged: Sequence[Judged]) -> list[Judged]:
+def with_doubts_closed(judged: Sequence[JobResult]) -> list[JobResult]:
     """Turn the doubt about an action into a limit where another instance without flaws takes it."""
     taken = {
         (one.model, action)
@@ -23,7 +23,7 @@ def with_doubts_closed(judged: Sequence[Judged]) -> list[Judged]:
         if times and not one.check.inputs.flaws
     }
 
-    def closed(one: Judged) -> Judged:
+    def closed(one: JobResult) -> JobResult:
         omissions = tuple(
             replace(each, is_doubt=False)
             if each.kind is OmissionKind.UNTAKEN_ACTION and (one.model, each.subject) in taken
@@ -35,7 +35,7 @@ def with_doubts_closed(judged: Sequence[Judged]) -> list[Judged]:
     return [closed(one) if isinstance(one.evidence, CheckSummary) else one for one in judged]
 
 
-def omissions_of(judged: Iterable[Judged]) -> tuple[Omission, ...]:
+def omissions_of(judged: Iterable[JobResult]) -> tuple[Omission, ...]:
     """List each omission once for a spec or an implementation, with that as its scope."""
     found: dict[tuple[str, str, Omission], dict[str, None]] = {}
     for one in judged:
@@ -53,7 +53,7 @@ def _scope(model: str, instances: list[str]) -> str:
     return f"{model}/{', '.join(instances)}"
 
 
-def placed_doubts(judged: Sequence[Judged]) -> Iterator[Omission]:
+def placed_doubts(judged: Sequence[JobResult]) -> Iterator[Omission]:
     """The doubts for code hosts, which need a line: their own, or else that of the manifest."""
     for owner in dict.fromkeys((one.model, one.implementation) for one in judged):
         own = [one for one in judged if (one.model, one.implementation) == owner]

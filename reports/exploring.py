@@ -16,7 +16,7 @@ from ..support.files import from_here
 from ..traces.differences import FieldDiff
 from ..traces.formatting import show_briefly
 from ..traces.trace import Trace
-from .contents import Glossary
+from .contents import SpecGlossary
 from .counterexample import changes_of, counterexample
 from .graph import picture
 from .html import STEPPER, inlined, template
@@ -31,7 +31,7 @@ _KEYS = (
 )
 
 
-class Move(NamedTuple):
+class NextStepChoice(NamedTuple):
     """A step that may happen next. `failure` says why it has no next state."""
 
     name: str
@@ -62,7 +62,7 @@ def frame() -> tuple[str, str]:
     return template("explore.html").render(style=style, script=script, more_keys=_KEYS), policy
 
 
-def run_part(navigator: StateNavigator, trace: Trace, glossary: Glossary) -> str:
+def run_part(navigator: StateNavigator, trace: Trace, glossary: SpecGlossary) -> str:
     """The steps of a path, as the stepper reads them."""
     shown = counterexample(
         trace, navigator.semantics, navigator.ir, navigator.instance.universe, {}
@@ -75,7 +75,7 @@ def next_part(
     trace: Trace,
     path: NamedPath,
     at: int,
-    glossary: Glossary,
+    glossary: SpecGlossary,
     opened: str,
 ) -> str:
     """The steps that may and may not follow a state of a path, and the graph around it."""
@@ -106,13 +106,15 @@ def _moves(
     navigator: StateNavigator,
     trace: Trace,
     path: NamedPath,
-    glossary: Glossary,
+    glossary: SpecGlossary,
     link: Callable[[NamedPath], str],
-) -> list[Move]:
+) -> list[NextStepChoice]:
     at, found = len(path.steps), []
     already = navigator.violated([trace.states[at]])
     for name, step in list(navigator.moves(trace.states[at]).items())[:MOST_MOVES]:
-        move = Move(name, link(path.then(name)), glossary.steps.get(step.label.action, ""))
+        move = NextStepChoice(
+            name, link(path.then(name)), glossary.steps.get(step.label.action, "")
+        )
         if isinstance(step.target, Trap):
             found.append(move._replace(failure=step.target.message))
             continue

@@ -13,7 +13,7 @@ from ..support.plurals import counted
 from ..traces.itf.document import ItfDocument, read_document
 from ..traces.itf.untyped import as_trace
 from ..traces.trace import Trace, TraceError
-from .judged import Judged, Standing
+from .judged import CiVerdict, JobResult
 
 INSTANCE = "instance"
 """The subject of a finding that concerns no single property."""
@@ -30,7 +30,7 @@ class ReportedFinding:
     limit was reached and nothing is known to be wrong.
     """
 
-    judged: Judged
+    judged: JobResult
     about: str
     text: str
     place: SourceLine | None = None
@@ -65,7 +65,7 @@ class ReportedFinding:
         return trace and replace(trace, meta=replace(trace.meta, roles=self.judged.roles))
 
 
-def findings(judged: Iterable[Judged]) -> Iterator[ReportedFinding]:
+def findings(judged: Iterable[JobResult]) -> Iterator[ReportedFinding]:
     """The findings of some instances, in their order."""
     judged = list(judged)
     broken = {one.model for one in judged if is_broken(one)}
@@ -73,38 +73,38 @@ def findings(judged: Iterable[Judged]) -> Iterator[ReportedFinding]:
         if one.implementation:
             yield from _of_code(one, [SPEC_FIRST] * (one.model in broken))
             continue
-        match one.standing:
-            case Standing.FAILED:
+        match one.ci_verdict:
+            case CiVerdict.FAILED:
                 yield ReportedFinding(one, INSTANCE, f"cannot be judged: {one.problem}", one.place)
-            case Standing.INCONCLUSIVE:
+            case CiVerdict.INCONCLUSIVE:
                 reason = f"inconclusive: {one.reason}"
                 if names := one.result.growing:
                     reason += f"\n{growth_note(names, one.result.growth_limits)}"
                 yield ReportedFinding(one, INSTANCE, reason, _place(one, one.violates), open=True)
-            case Standing.SURPRISING:
+            case CiVerdict.SURPRISING:
                 yield from _surprising(one)
 
 
-def is_broken(judged: Judged) -> bool:
+def is_broken(judged: JobResult) -> bool:
     """True if a spec violates a claim in an instance that should hold."""
     return judged.expected == "holds" and judged.verdict is Verdict.VIOLATED
 
 
-def _of_code(judged: Judged, advice: list[str]) -> Iterator[ReportedFinding]:
+def _of_code(judged: JobResult, advice: list[str]) -> Iterator[ReportedFinding]:
     """At most one for an implementation on an instance."""
     name = judged.implementation
-    match judged.standing:
-        case Standing.FAILED:
+    match judged.ci_verdict:
+        case CiVerdict.FAILED:
             yield ReportedFinding(judged, name, f"cannot be judged: {judged.problem}", judged.place)
-        case Standing.INCONCLUSIVE:
+        case CiVerdict.INCONCLUSIVE:
             reason = f"inconclusive: {judged.reason}"
             yield ReportedFinding(judged, name, reason, judged.place, open=True)
-        case Standing.SURPRISING:
+        case CiVerdict.SURPRISING:
             told = "\n".join([*judged.surprises, *_cause(judged), *advice])
             yield _shown_by(name, ReportedFinding(judged, name, told, judged.place))
 
 
-def _cause(judged: Judged) -> Iterator[str]:
+def _cause(judged: JobResult) -> Iterator[str]:
     """The claims that the code's state breaks, and the line of code."""
     for name, assumed in judged.breaks.items():
         hidden = f" (with {', '.join(assumed)} as in the spec)" if assumed else ""
@@ -113,7 +113,7 @@ def _cause(judged: Judged) -> Iterator[str]:
         yield f"{judged.place.file}:{judged.place.line}: {judged.place.text}"
 
 
-def _surprising(judged: Judged) -> Iterator[ReportedFinding]:
+def _surprising(judged: JobResult) -> Iterator[ReportedFinding]:
     """Yield a finding per unexpected violation, or else one for the remaining differences."""
     details = "\n".join(judged.surprises)
     unexpected = [v for v in judged.check.violations if v.property != judged.violates]
@@ -139,7 +139,7 @@ def _shown_by(name: str, finding: ReportedFinding) -> ReportedFinding:
     return replace(finding, path=judged.traces.get(name), in_memory=judged.in_memory.get(name))
 
 
-def _place(judged: Judged, name: str | None) -> SourceLine | None:
+def _place(judged: JobResult, name: str | None) -> SourceLine | None:
     """The source line of a property, falling back to that of the first property."""
     claims = sorted(judged.claims, key=lambda claim: claim.name != name)
     return next((SourceLine(claim.file, claim.line) for claim in claims if claim.file), None)

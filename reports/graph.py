@@ -21,7 +21,7 @@ _BEFORE = 2  # steps of the path
 
 
 @dataclass(frozen=True)
-class Dot:
+class DrawnState:
     """A state. `label` has the lines of the step that leads there, if there is room."""
 
     x: int
@@ -33,17 +33,19 @@ class Dot:
 
 
 @dataclass(frozen=True)
-class Picture:
+class StateGraphLayout:
     """States, and steps as their outline in SVG, their name, and their marks."""
 
-    dots: tuple[Dot, ...]
+    dots: tuple[DrawnState, ...]
     lines: tuple[tuple[str, str, str], ...]
     height: int
     is_whole: bool
     width: int = WIDTH
 
 
-def picture(navigator: StateNavigator, path: NamedPath, states: Sequence[State]) -> Picture:
+def picture(
+    navigator: StateNavigator, path: NamedPath, states: Sequence[State]
+) -> StateGraphLayout:
     """The whole graph if it is small, else that around the last of the `states` on `path`."""
     paths = navigator.whole
     if paths is None or states[-1] not in paths:
@@ -63,10 +65,12 @@ def picture(navigator: StateNavigator, path: NamedPath, states: Sequence[State])
     for state, own in paths.items():
         marks = "here" if state == states[-1] else "walked" * (state in states)
         dots.append(
-            Dot(*places[state], own, labels[state], marks, tuple(navigator.violated([state])))
+            DrawnState(
+                *places[state], own, labels[state], marks, tuple(navigator.violated([state]))
+            )
         )
     lines = _lines(navigator, places, states)
-    return Picture(tuple(dots), lines, height, paths is navigator.whole)
+    return StateGraphLayout(tuple(dots), lines, height, paths is navigator.whole)
 
 
 def _label(path: NamedPath, letters: int) -> list[str]:

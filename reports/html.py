@@ -16,10 +16,10 @@ from markupsafe import Markup
 from ..support.omissions import doubt_lines
 from ..support.plurals import counted
 from ..traces.differences import FieldDiff
-from .charts import Chart, by_depth, by_size
-from .contents import Case, Contents, Protocol, states
-from .counterexample import FALSE, Counterexample, Step
-from .judged import Standing
+from .charts import SvgChart, by_depth, by_size
+from .contents import ProtocolReport, ReportContents, ReportedInstance, states
+from .counterexample import FALSE, CounterexampleView, TraceRow
+from .judged import CiVerdict
 from .measures import dependency_rows, method_text
 from .problems import assurance, broken_by_code, problems, promise
 
@@ -57,7 +57,7 @@ _FAULTS = {
 }
 
 
-def render(contents: Contents) -> str:
+def render(contents: ReportContents) -> str:
     """The whole page."""
     return template("page.html").render(
         contents=contents,
@@ -92,7 +92,7 @@ def _environment() -> Environment:
         figure=_figure,
         most=_most,
         count=counted,
-        counted=lambda protocol, word: protocol.count(Standing(word)),
+        counted=lambda protocol, word: protocol.count(CiVerdict(word)),
         charts=_charts,
         dependency_rows=dependency_rows,
         method_text=method_text,
@@ -118,11 +118,11 @@ def inlined(names: tuple[str, ...]) -> Markup:
     return Markup("\n".join((PAGE / name).read_text(encoding="utf-8") for name in names))
 
 
-def _total(contents: Contents) -> SimpleNamespace:
+def _total(contents: ReportContents) -> SimpleNamespace:
     """The figures of the overview."""
     cases = [case for protocol in contents.protocols for case in protocol.cases]
     counts = {
-        one.value: sum(protocol.count(one) for protocol in contents.protocols) for one in Standing
+        one.value: sum(protocol.count(one) for protocol in contents.protocols) for one in CiVerdict
     }
     code = sum(len(protocol.code) for protocol in contents.protocols)
     shown = sum(case.shown is not None for case in cases)
@@ -156,17 +156,17 @@ def _figure(number: int | None) -> str:
     return "–" if number is None else f"{number:,}"
 
 
-def _most(protocol: Protocol) -> str:
+def _most(protocol: ProtocolReport) -> str:
     return _figure(max((states(case) or 0 for case in protocol.cases), default=0) or None)
 
 
-def _deepest(protocol: Protocol) -> Case | None:
+def _deepest(protocol: ProtocolReport) -> ReportedInstance | None:
     """Of the instances without flaws, the one with the most states that has them by depth."""
     known = [one for one in protocol.clean if not one.flaws and one.judged.result.levels]
     return max(known, key=lambda one: states(one) or 0, default=None)
 
 
-def _charts(protocol: Protocol) -> tuple[Chart | None, Chart | None]:
+def _charts(protocol: ProtocolReport) -> tuple[SvgChart | None, SvgChart | None]:
     """States by depth, and by instance; None where there are too few for a chart."""
     deepest = _deepest(protocol)
     levels = deepest.judged.result.levels if deepest else ()
@@ -181,7 +181,7 @@ def _charts(protocol: Protocol) -> tuple[Chart | None, Chart | None]:
     )
 
 
-def _fallen(shown: Counterexample, number: int) -> Iterator[str]:
+def _fallen(shown: CounterexampleView, number: int) -> Iterator[str]:
     """The properties that a state or step violates, where the one before did not."""
     truth = shown.steps[number].truth
     before = shown.steps[number - 1].truth if number else ""
@@ -191,17 +191,17 @@ def _fallen(shown: Counterexample, number: int) -> Iterator[str]:
             yield item.name
 
 
-def _properties(shown: Counterexample) -> str:
+def _properties(shown: CounterexampleView) -> str:
     """The properties whose truth the rows have, as the stepper reads them."""
     return "|".join(f"{one.name}:{one.kind}" for one in shown.properties)
 
 
-def _usual_properties(protocol: Protocol) -> str:
+def _usual_properties(protocol: ProtocolReport) -> str:
     """The properties of the first counterexample, which most others share."""
     return next((_properties(case.shown) for case in protocol.found if case.shown), "")
 
 
-def _truth(shown: Counterexample, number: int) -> Markup:
+def _truth(shown: CounterexampleView, number: int) -> Markup:
     """A row attribute with all property values, if they differ from the previous row."""
     truth = shown.steps[number].truth
     if number and truth == shown.steps[number - 1].truth:
@@ -209,7 +209,7 @@ def _truth(shown: Counterexample, number: int) -> Markup:
     return Markup(' data-truth="{}"').format(truth)
 
 
-def _where(step: Step) -> str:
+def _where(step: TraceRow) -> str:
     """Describe a step's kind and processes. The stepper parses this to draw its diagram."""
     event = step.event
     if event is None:

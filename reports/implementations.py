@@ -6,41 +6,41 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from ..harness.judgement import CodeGrade
-from .judged import Judged, Standing
+from .judged import CiVerdict, JobResult
 from .summaries import ReplayPair
 
-_GRAVEST = (Standing.FAILED, Standing.SURPRISING, Standing.INCONCLUSIVE, Standing.EXPECTED)
+_GRAVEST = (CiVerdict.FAILED, CiVerdict.SURPRISING, CiVerdict.INCONCLUSIVE, CiVerdict.EXPECTED)
 
 
 @dataclass(frozen=True)
-class Implementation:
+class ImplementationResults:
     """An implementation of a model: driven through a state graph, and tried on counterexamples."""
 
     model: str
     name: str
-    judged: tuple[Judged, ...]
+    judged: tuple[JobResult, ...]
 
     @property
-    def standing(self) -> Standing:
-        """The worst standing among its results."""
-        return next(one for one in _GRAVEST if one in [each.standing for each in self.judged])
+    def ci_verdict(self) -> CiVerdict:
+        """The worst verdict among its results."""
+        return next(one for one in _GRAVEST if one in [each.ci_verdict for each in self.judged])
 
     @property
     def word(self) -> str:
         """A short summary of its results."""
-        wrong = [one for one in self.judged if one.standing is Standing.SURPRISING]
-        match self.standing:
-            case Standing.FAILED:
+        wrong = [one for one in self.judged if one.ci_verdict is CiVerdict.SURPRISING]
+        match self.ci_verdict:
+            case CiVerdict.FAILED:
                 return "cannot be judged"
-            case Standing.INCONCLUSIVE:
+            case CiVerdict.INCONCLUSIVE:
                 return "inconclusive"
-            case Standing.SURPRISING if wrong[0].diverges:
+            case CiVerdict.SURPRISING if wrong[0].diverges:
                 return "differs from the spec"
-            case Standing.SURPRISING if (
+            case CiVerdict.SURPRISING if (
                 wrong[0].readings and wrong[0].readings[0].mark is CodeGrade.BAD
             ):
                 return "has a mistake"
-            case Standing.SURPRISING:
+            case CiVerdict.SURPRISING:
                 return "is not as expected"
         if any(one.expected == "wrong" for one in self.judged):
             return "has only the bugs its manifest lists"
@@ -49,15 +49,15 @@ class Implementation:
         return "replays as expected" if any(one.with_flaws.lifted for one in pairs) else "conforms"
 
 
-def implementations(judged: Iterable[Judged]) -> list[Implementation]:
+def implementations(judged: Iterable[JobResult]) -> list[ImplementationResults]:
     """Group the results for code by implementation, in order."""
-    found: dict[tuple[str, str], list[Judged]] = {}
+    found: dict[tuple[str, str], list[JobResult]] = {}
     for one in judged:
         if one.implementation:
             found.setdefault((one.model, one.implementation), []).append(one)
-    return [Implementation(*names, tuple(each)) for names, each in found.items()]
+    return [ImplementationResults(*names, tuple(each)) for names, each in found.items()]
 
 
-def instances(judged: Iterable[Judged]) -> list[Judged]:
+def instances(judged: Iterable[JobResult]) -> list[JobResult]:
     """Select the results for specs."""
     return [one for one in judged if not one.implementation]

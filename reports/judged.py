@@ -15,7 +15,7 @@ from .json_objects import Json, check_json, conformance_json, replay_pair_json
 from .summaries import CheckSummary, ConformanceSummary, MistakeVerdict, ReplayPair, RunInputs
 
 
-class Standing(VerdictEnum):
+class CiVerdict(VerdictEnum):
     """A result compared with the manifest's expectation.
 
     EXPECTED: as it should be, which may be a flaw that was found. SURPRISING: another verdict,
@@ -29,7 +29,7 @@ class Standing(VerdictEnum):
 
 
 @dataclass(frozen=True)
-class Claim:
+class PropertySource:
     """A property as its author wrote it. `kind` is as in `PropertyKind`, or `refinement`.
 
     `file` and `line` are where it is defined; a file of the project is relative to its folder.
@@ -43,7 +43,7 @@ class Claim:
 
 
 @dataclass(frozen=True)
-class Judged:
+class JobResult:
     """The result for one instance of a manifest.
 
     `model`, `title`, `source`, `expected` and `violates` come from the manifest, and `surprises`
@@ -68,7 +68,7 @@ class Judged:
     engine: str
     expected: str
     violates: str | None
-    claims: tuple[Claim, ...]
+    claims: tuple[PropertySource, ...]
     evidence: CheckSummary | ConformanceSummary | ReplayPair | None = None
     verdict: VerdictEnum | None = None
     reason: str = ""
@@ -159,13 +159,13 @@ class Judged:
         return told if self.verdict is Verdict.HOLDS and told != EVERY_STATE else ""
 
     @property
-    def standing(self) -> Standing:
+    def ci_verdict(self) -> CiVerdict:
         """The verdict compared with the expectation."""
         if self.problem or self.verdict is None:
-            return Standing.FAILED
+            return CiVerdict.FAILED
         if self.verdict.status is Status.INCONCLUSIVE:
-            return Standing.INCONCLUSIVE
-        return Standing.SURPRISING if self.surprises else Standing.EXPECTED
+            return CiVerdict.INCONCLUSIVE
+        return CiVerdict.SURPRISING if self.surprises else CiVerdict.EXPECTED
 
     @property
     def diverges(self) -> bool:

@@ -10,13 +10,13 @@ from xml.etree import ElementTree
 from ..checkers.result import PropertyVerdict
 from ..support.omissions import doubt_lines
 from .findings import INSTANCE, ReportedFinding, findings
-from .judged import Judged, Standing
+from .judged import CiVerdict, JobResult
 
 _FAILED = "failure"
 _UNPRINTABLE = re.compile("[^\t\n\r -\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
 
 
-def junit(judged: Sequence[Judged]) -> str:
+def junit(judged: Sequence[JobResult]) -> str:
     """Render a suite per model, a class per instance and a case per property or implementation.
 
     Inconclusive results are skipped, never passed. Properties left undecided by an expected
@@ -34,11 +34,11 @@ def junit(judged: Sequence[Judged]) -> str:
     return '<?xml version="1.0" encoding="UTF-8"?>\n' + ElementTree.tostring(root, "unicode") + "\n"
 
 
-def _model(judged: Judged) -> str:
+def _model(judged: JobResult) -> str:
     return judged.model
 
 
-def _cases(judged: Judged) -> list[ElementTree.Element]:
+def _cases(judged: JobResult) -> list[ElementTree.Element]:
     wrong = {finding.about: finding for finding in findings([judged])}
     whole = wrong.pop(INSTANCE, None)
     cases = []
@@ -49,7 +49,7 @@ def _cases(judged: Judged) -> list[ElementTree.Element]:
             cases.append(_case(judged, name, wrong.pop(name)))
         elif verdict is not PropertyVerdict.INCONCLUSIVE:
             cases.append(_case(judged, name))
-        elif judged.standing is Standing.INCONCLUSIVE:
+        elif judged.ci_verdict is CiVerdict.INCONCLUSIVE:
             cases.append(_case(judged, name, whole))
     cases += [_case(judged, name, finding) for name, finding in wrong.items()]
     if whole is not None or not cases:
@@ -58,7 +58,9 @@ def _cases(judged: Judged) -> list[ElementTree.Element]:
     return cases
 
 
-def _case(judged: Judged, name: str, finding: ReportedFinding | None = None) -> ElementTree.Element:
+def _case(
+    judged: JobResult, name: str, finding: ReportedFinding | None = None
+) -> ElementTree.Element:
     case = ElementTree.Element(
         "testcase",
         classname=f"{judged.model}.{judged.instance}",
@@ -67,11 +69,11 @@ def _case(judged: Judged, name: str, finding: ReportedFinding | None = None) -> 
     )
     if finding is not None:
         kind = "skipped" if finding.open else _FAILED
-        kind = "error" if judged.standing is Standing.FAILED else kind
+        kind = "error" if judged.ci_verdict is CiVerdict.FAILED else kind
         text = _UNPRINTABLE.sub("?", finding.text)
         result = ElementTree.SubElement(case, kind, message=text.partition("\n")[0])
         if kind != "skipped":
-            result.set("type", judged.standing.value)
+            result.set("type", judged.ci_verdict.value)
             result.text = "\n".join([text, *_next(finding)])
     premises = () if finding else judged.premises.get(name, ())
     if told := "\n".join([*doubt_lines(judged.omissions), *premises]):

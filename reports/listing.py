@@ -17,7 +17,7 @@ properties; part of a disabled option or flaw.
 
 
 @dataclass(frozen=True)
-class Line:
+class CoveredLine:
     """A source line. `mark` is empty if it is not executable; `times` counts the steps that ran
     it.
     """
@@ -28,12 +28,12 @@ class Line:
 
 
 @dataclass(frozen=True)
-class Listing:
+class CoverageListing:
     """The line coverage of a spec's file in one instance."""
 
     file: str
     instance: str
-    lines: tuple[Line, ...]
+    lines: tuple[CoveredLine, ...]
     states: int
     steps: int
     complete: bool
@@ -49,7 +49,7 @@ class Listing:
         return 100 * ran // (ran + never) if ran + never else None
 
 
-def listing(path: Path, shown: str, instance: str, lines: LineCoverage) -> Listing:
+def listing(path: Path, shown: str, instance: str, lines: LineCoverage) -> CoverageListing:
     """Annotate a file with coverage. `shown` is its display name."""
     text = read_python(path)
     known = lines.ran.keys() | lines.either | lines.judged
@@ -72,8 +72,8 @@ def listing(path: Path, shown: str, instance: str, lines: LineCoverage) -> Listi
             mark = JUDGED
         else:
             mark = OFF if number in off else ""
-        found.append(Line(line, mark, times if mark == RAN else 0))
-    return Listing(shown, instance, tuple(found), lines.states, lines.steps, lines.complete)
+        found.append(CoveredLine(line, mark, times if mark == RAN else 0))
+    return CoverageListing(shown, instance, tuple(found), lines.states, lines.steps, lines.complete)
 
 
 def _statements(tree: ast.AST) -> Iterator[range]:

@@ -13,27 +13,27 @@ from ..traces.display.mermaid import mermaid
 from .doubts import omissions_of
 from .findings import ReportedFinding, findings
 from .implementations import implementations, instances
-from .judged import Judged, Standing
+from .judged import CiVerdict, JobResult
 
 _MOST = 50
 """Maximum findings in a summary. GitHub truncates it at one megabyte."""
 
 
-def markdown(judged: Sequence[Judged]) -> str:
+def markdown(judged: Sequence[JobResult]) -> str:
     """The text. GitHub and GitLab draw the diagram."""
     lines = [*_head(judged), *_findings(list(findings(judged))), *_table(judged)]
     return plain("\n".join(lines) + "\n")
 
 
-def headline(judged: Sequence[Judged]) -> str:
+def headline(judged: Sequence[JobResult]) -> str:
     """Summarise all results in one line."""
     specs, code = instances(judged), implementations(judged)
-    good = sum(one.standing is Standing.EXPECTED for one in specs)
-    right = sum(one.standing is Standing.EXPECTED for one in code)
+    good = sum(one.ci_verdict is CiVerdict.EXPECTED for one in specs)
+    right = sum(one.ci_verdict is CiVerdict.EXPECTED for one in code)
     also = f" and {right:,} of {counted(len(code), 'implementation')}" if code else ""
     verb = "is" if len(specs) == 1 and not code else "are"
     told = [f"{good:,} of {counted(len(specs), 'instance')}{also} {verb} as expected"]
-    counts = Counter([one.standing for one in specs] + [one.standing for one in code])
+    counts = Counter([one.ci_verdict for one in specs] + [one.ci_verdict for one in code])
     told += [f"{counts[one]:,} {word}" for one, word in _OPEN.items() if counts[one]]
     if silent := sum(one.claims_nothing for one in specs):
         told.append(f"{silent:,} without a property that was judged")
@@ -41,10 +41,10 @@ def headline(judged: Sequence[Judged]) -> str:
     return ", ".join(told) + (f" ({cached:,} from earlier runs)" if cached else "")
 
 
-_OPEN = {Standing.FAILED: "could not be checked", Standing.INCONCLUSIVE: "inconclusive"}
+_OPEN = {CiVerdict.FAILED: "could not be checked", CiVerdict.INCONCLUSIVE: "inconclusive"}
 
 
-def _head(judged: Sequence[Judged]) -> Iterator[str]:
+def _head(judged: Sequence[JobResult]) -> Iterator[str]:
     doubts = doubt_lines(omissions_of(judged))
     yield f"## Quorate: {headline(judged)}" + f", with {counted(len(doubts), 'doubt')}" * bool(
         doubts
@@ -74,14 +74,14 @@ def _findings(found: Sequence[ReportedFinding]) -> Iterator[str]:
         yield ""
 
 
-def _table(judged: Sequence[Judged]) -> Iterator[str]:
+def _table(judged: Sequence[JobResult]) -> Iterator[str]:
     yield "| model | instances | as expected | states | seconds | code |"
     yield "| --- | ---: | ---: | ---: | ---: | --- |"
     code = implementations(judged)
     for model in dict.fromkeys(one.model for one in judged):
         own = [one for one in instances(judged) if one.model == model]
         told = ", ".join(f"{one.name} {one.word}" for one in code if one.model == model)
-        good = sum(one.standing is Standing.EXPECTED for one in own)
+        good = sum(one.ci_verdict is CiVerdict.EXPECTED for one in own)
         states = sum(one.result.distinct_states or 0 for one in own)
         seconds = sum(one.seconds for one in own)
         yield (

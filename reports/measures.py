@@ -10,7 +10,7 @@ from decimal import Decimal
 from ..checkers.specs.measure.dependencies import TopLevelComponent
 from ..checkers.specs.measure.figures import CONFIDENCE, IntervalCause, MeasureResult, MetricValue
 from ..checkers.specs.measure.units import YEAR, duration_text
-from .charts import Chart, curve
+from .charts import SvgChart, curve
 
 _DIGITS = 7
 _WIDTH = 40
@@ -158,7 +158,7 @@ def _round_steps(most: float) -> list[float]:
 
 
 @dataclass(frozen=True)
-class Point:
+class SweepPoint:
     """A measurement, with the value of what is swept; "" without a sweep."""
 
     value: str
@@ -166,12 +166,12 @@ class Point:
 
 
 @dataclass(frozen=True)
-class Measurement:
+class MeasureReport:
     """All that one `quorate measure` has found. `swept` names a parameter or a rate."""
 
     name: str
     setting: str
-    points: tuple[Point, ...] = ()
+    points: tuple[SweepPoint, ...] = ()
     swept: str = ""
     wholes: tuple[TopLevelComponent, ...] = ()
     start_order: tuple[tuple[str, ...], ...] = ()
@@ -228,7 +228,7 @@ class Measurement:
         points = [(at, text_of(f, shown), height(f.low), height(f.high)) for at, f in known]
         return title, points, [(shown(one, 2), height(one)) for one in ticks]
 
-    def chart(self) -> Chart | None:
+    def chart(self) -> SvgChart | None:
         """The curve of a sweep."""
         title, points, ticks = self._curve()
         text = f"The {title}.".replace(f" by {self.swept}", f", for each value of {self.swept}")

@@ -11,10 +11,10 @@ from ..support.omissions import SourceLine
 from ..support.plurals import counted
 from ..traces.differences import FieldDiff
 from ..traces.trace import Outcome
-from .contents import Case, Protocol
-from .counterexample import Counterexample
+from .contents import ProtocolReport, ReportedInstance
+from .counterexample import CounterexampleView
 from .findings import SPEC_FIRST, is_broken
-from .judged import Judged, Standing
+from .judged import CiVerdict, JobResult
 from .summaries import ConformanceSummary, MistakeVerdict, ReplayPair, ViolationSummary
 
 WRONG, OPEN, KNOWN = "wrong", "open", "known"
@@ -28,7 +28,7 @@ _EMPTY = {
 
 
 @dataclass(frozen=True)
-class Problem:
+class ProblemStatement:
     """A sentence, with the address of its evidence on the page and the line that it is about.
 
     Of several problems with the same `claim`, only the first is told.
@@ -42,9 +42,9 @@ class Problem:
     claim: str = ""
 
 
-def problems(protocols: Sequence[Protocol]) -> list[Problem]:
+def problems(protocols: Sequence[ProtocolReport]) -> list[ProblemStatement]:
     """The problems of all protocols, the gravest first."""
-    once: dict[tuple[str, ...], Problem] = {}
+    once: dict[tuple[str, ...], ProblemStatement] = {}
     for protocol in protocols:
         for one in (*_of_design(protocol), *_of_code(protocol)):
             once.setdefault((protocol.name, one.weight, one.claim or one.text), one)
@@ -52,7 +52,7 @@ def problems(protocols: Sequence[Protocol]) -> list[Problem]:
     return sorted(once.values(), key=lambda one: (order.index(one.weight), not one.has_run))
 
 
-def assurance(protocols: Sequence[Protocol]) -> str:
+def assurance(protocols: Sequence[ProtocolReport]) -> str:
     """The sentence for a report in which nothing is wrong."""
     claims = [one for protocol in protocols for one in protocol.claims if not one.is_witness]
     kept = sum(one.verdict == "holds" for one in claims)
@@ -76,23 +76,23 @@ def assurance(protocols: Sequence[Protocol]) -> str:
     return f"{told}." + " The code does what the design says in every step that was tried." * agrees
 
 
-def promise(protocol: Protocol, name: str) -> str:
+def promise(protocol: ProtocolReport, name: str) -> str:
     """A property in its author's words, and by name."""
     text = protocol.sentences.get(name, "").removesuffix(".")
     return f"“{text}” ({name})" if text else name
 
 
-def _of_design(protocol: Protocol) -> Iterator[Problem]:
+def _of_design(protocol: ProtocolReport) -> Iterator[ProblemStatement]:
     for case in protocol.cases:
         judged = case.judged
         link = f"{protocol.name}/{judged.instance}"
-        if judged.standing is Standing.FAILED:
+        if judged.ci_verdict is CiVerdict.FAILED:
             told = f"The design could not be checked: {judged.problem}"
-            yield Problem(WRONG, told, link, judged.place)
-        elif judged.standing is Standing.INCONCLUSIVE:
+            yield ProblemStatement(WRONG, told, link, judged.place)
+        elif judged.ci_verdict is CiVerdict.INCONCLUSIVE:
             told = f"The check of {judged.instance} has no answer: {judged.reason}."
-            yield Problem(OPEN, told, link)
-        elif judged.standing is Standing.SURPRISING:
+            yield ProblemStatement(OPEN, told, link)
+        elif judged.ci_verdict is CiVerdict.SURPRISING:
             yield from _surprises(protocol, case, link)
         elif not case.flaws:
             for one in judged.check.violations:
@@ -102,10 +102,12 @@ def _of_design(protocol: Protocol) -> Iterator[Problem]:
             told = f"The promise {promise(protocol, finding.subject)} says nothing in "
             told += f"{', '.join(finding.instances)}: {_EMPTY[finding.kind]}."
             place = SourceLine(finding.file, finding.line) if finding.file else None
-            yield Problem(WRONG, told, f"{protocol.name}/review", place)
+            yield ProblemStatement(WRONG, told, f"{protocol.name}/review", place)
 
 
-def _surprises(protocol: Protocol, case: Case, link: str) -> Iterator[Problem]:
+def _surprises(
+    protocol: ProtocolReport, case: ReportedInstance, link: str
+) -> Iterator[ProblemStatement]:
     judged = case.judged
     violations = judged.check.violations
     new = [one for one in violations if one.property != judged.violates]
@@ -119,12 +121,16 @@ def _surprises(protocol: Protocol, case: Case, link: str) -> Iterator[Problem]:
     else:
         told = f"The design behaves differently than was recorded for {judged.instance}: "
         told += f"{'; '.join(judged.surprises)}."
-    yield Problem(WRONG, told, link, judged.described)
+    yield ProblemStatement(WRONG, told, link, judged.described)
 
 
 def _violation(
-    protocol: Protocol, case: Case, violation: ViolationSummary, weight: str, link: str
-) -> Problem:
+    protocol: ProtocolReport,
+    case: ReportedInstance,
+    violation: ViolationSummary,
+    weight: str,
+    link: str,
+) -> ProblemStatement:
     name, kind, length = violation.property, violation.kind, violation.length
     said = promise(protocol, name)
     steps = "at the very start" if length == 1 else f"after {counted((length or 1) - 1, 'step')}"
@@ -143,31 +149,33 @@ def _violation(
     place = SourceLine(claim.file, claim.line) if claim else None
     has_run = case.shown is not None and case.shown.property == name
     text = f"The design{flawed} {told} (in the configuration {case.judged.instance})."
-    return Problem(weight, text, link, place, has_run, claim=name if weight == WRONG else "")
+    return ProblemStatement(
+        weight, text, link, place, has_run, claim=name if weight == WRONG else ""
+    )
 
 
-def _mistake(case: Case) -> str:
+def _mistake(case: ReportedInstance) -> str:
     return f"The known mistake “{'; '.join(one.text for one in case.flaws)}”"
 
 
-def _of_code(protocol: Protocol) -> Iterator[Problem]:
+def _of_code(protocol: ProtocolReport) -> Iterator[ProblemStatement]:
     for code in protocol.code:
         for judged in code.judged:
             link, subject = f"{protocol.name}/code", f"The code ({code.name})"
-            if judged.standing is Standing.FAILED:
+            if judged.ci_verdict is CiVerdict.FAILED:
                 told = f"{subject} could not be compared with the design: {judged.problem}"
-                yield Problem(WRONG, told, link, judged.place)
-            elif judged.standing is Standing.INCONCLUSIVE:
-                yield Problem(OPEN, _undecided(protocol, judged, subject), link)
+                yield ProblemStatement(WRONG, told, link, judged.place)
+            elif judged.ci_verdict is CiVerdict.INCONCLUSIVE:
+                yield ProblemStatement(OPEN, _undecided(protocol, judged, subject), link)
             elif judged.surprises or judged.expected == "wrong":
                 yield _wrong_code(protocol, judged, subject)
 
 
-def _case_of(protocol: Protocol, judged: Judged) -> Case | None:
+def _case_of(protocol: ProtocolReport, judged: JobResult) -> ReportedInstance | None:
     return next((one for one in protocol.cases if one.judged.instance == judged.instance), None)
 
 
-def _undecided(protocol: Protocol, judged: Judged, subject: str) -> str:
+def _undecided(protocol: ProtocolReport, judged: JobResult, subject: str) -> str:
     reason, case = judged.reason, _case_of(protocol, judged)
     if not (judged.readings and case and case.flaws):
         return f"{subject} was compared only in part: {reason}."
@@ -175,7 +183,7 @@ def _undecided(protocol: Protocol, judged: Judged, subject: str) -> str:
     return f"It cannot be told if t{subject[1:]} makes t{_mistake(case)[1:]}: {why}."
 
 
-def _follows(judged: Judged) -> bool:
+def _follows(judged: JobResult) -> bool:
     """True if code without flaws follows a counterexample to its end."""
     if judged.verdict is not MistakeVerdict.MISTAKEN or not isinstance(judged.evidence, ReplayPair):
         return False
@@ -183,7 +191,7 @@ def _follows(judged: Judged) -> bool:
     return followed and judged.readings[0].mark is CodeGrade.BAD
 
 
-def broken_by_code(protocol: Protocol) -> dict[str, str]:
+def broken_by_code(protocol: ProtocolReport) -> dict[str, str]:
     """The claims that an implementation breaks, each with the address of a run that shows it."""
     found: dict[str, str] = {}
     for judged in (judged for code in protocol.code for judged in code.judged):
@@ -194,7 +202,7 @@ def broken_by_code(protocol: Protocol) -> dict[str, str]:
     return found
 
 
-def _wrong_code(protocol: Protocol, judged: Judged, subject: str) -> Problem:
+def _wrong_code(protocol: ProtocolReport, judged: JobResult, subject: str) -> ProblemStatement:
     weight = WRONG if judged.surprises else KNOWN
     driven = (
         one.shown for one in protocol.conformed if one.implementation == judged.implementation
@@ -210,21 +218,23 @@ def _wrong_code(protocol: Protocol, judged: Judged, subject: str) -> Problem:
             told = f"{subject} has a race: {race.reason}."
         told += f" {SPEC_FIRST}" * any(is_broken(case.judged) for case in protocol.cases)
         link = f"{protocol.name}/code/{judged.implementation}"
-        return Problem(weight, told, link, judged.place, has_run=True)
+        return ProblemStatement(weight, told, link, judged.place, has_run=True)
     case, link = _case_of(protocol, judged), f"{protocol.name}/{judged.instance}"
     if case and _follows(judged):
         told = f"{subject} breaks the promise {promise(protocol, case.judged.violates or '')}"
         if isinstance(judged.evidence, ReplayPair) and judged.evidence.fails_without_flaws:
             name = case.judged.violates or ""  # the design's own problem says it all
-            return Problem(weight, f"{told}, as does the design.", link, claim=name)
+            return ProblemStatement(weight, f"{told}, as does the design.", link, claim=name)
         told += "".join(f": {one.text}" for one in case.flaws)
-        return Problem(weight, f"{told}.", link, judged.place, has_run=case.shown is not None)
+        return ProblemStatement(
+            weight, f"{told}.", link, judged.place, has_run=case.shown is not None
+        )
     why = judged.surprises or [one.text for one in judged.readings] or ["it differs"]
     told = f"{subject} does not behave as expected in {judged.instance}: {why[0]}."
-    return Problem(weight, told, link, judged.place, has_run=bool(case and case.shown))
+    return ProblemStatement(weight, told, link, judged.place, has_run=bool(case and case.shown))
 
 
-def _parting(shown: Counterexample) -> str:
+def _parting(shown: CounterexampleView) -> str:
     """The step at which the code leaves a run, and the first values that differ there."""
     lane = next((one for one in shown.lanes if one.parts is not None), None)
     if lane is None or lane.parts is None:

@@ -23,7 +23,7 @@ from ..traces.trace import Trace
 from .doubts import placed_doubts
 from .findings import ReportedFinding, findings
 from .json_objects import Json
-from .judged import Judged, Standing
+from .judged import CiVerdict, JobResult
 from .repository import from_root, shown
 
 _SCHEMA = "https://json.schemastore.org/sarif-2.1.0.json"
@@ -34,11 +34,11 @@ _HELP = (
 )
 
 
-def sarif(judged: Sequence[Judged]) -> str:
+def sarif(judged: Sequence[JobResult]) -> str:
     """Render the document. Doubts are warnings; checks without a verdict are notifications."""
     found = list(findings(judged))
-    wrong = [one for one in found if one.judged.standing is Standing.SURPRISING]
-    aside = [one for one in found if one.judged.standing is not Standing.SURPRISING]
+    wrong = [one for one in found if one.judged.ci_verdict is CiVerdict.SURPRISING]
+    others = [one for one in found if one.judged.ci_verdict is not CiVerdict.SURPRISING]
     rules = {_rule_name(finding): _rule(finding) for finding in wrong}
     doubts = list(placed_doubts(judged))
     rules |= {_doubt_name(one): _doubt_rule(one) for one in doubts}
@@ -55,8 +55,10 @@ def sarif(judged: Sequence[Judged]) -> str:
         "tool": {"driver": driver},
         "invocations": [
             {
-                "executionSuccessful": not any(one.standing is Standing.FAILED for one in judged),
-                "toolExecutionNotifications": [_notification(finding) for finding in aside],
+                "executionSuccessful": not any(
+                    one.ci_verdict is CiVerdict.FAILED for one in judged
+                ),
+                "toolExecutionNotifications": [_notification(finding) for finding in others],
             }
         ],
         "results": [
@@ -143,7 +145,7 @@ def _fingerprints(fingerprint: str) -> Json:
 
 
 def _notification(finding: ReportedFinding) -> Json:
-    failed = finding.judged.standing is Standing.FAILED
+    failed = finding.judged.ci_verdict is CiVerdict.FAILED
     return {
         "level": "error" if failed else "warning",
         "message": {"text": f"{finding.title}\n{finding.text}"},

@@ -12,12 +12,12 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from ..cli.catalog.built_in import CORPUS
-from ..cli.catalog.expectations import surprises
+from ..cli.catalog.expectations import unmet_expectations
 from ..cli.catalog.manifest import InstanceEntry
 from ..cli.catalog.registry import Model, from_manifest, manifests
-from ..cli.catalog.settings import settle
+from ..cli.catalog.settings import resolve_settings
 from ..cli.running.check import run
-from ..cli.running.engines import Limits
+from ..cli.running.engines import CheckLimits
 from ..cli.terminal.status import outcome, quit_with, tell
 from ..support.errors import UsageError
 from ..support.plurals import counted
@@ -46,10 +46,10 @@ def record(folder: Path, models: Sequence[str] = ()) -> Status:
         if model.name not in chosen:
             continue
         wanted.add(folder / name)
-        settings = settle(model, instance=entry.name)
+        settings = resolve_settings(model, instance=entry.name)
         scratch = folder / ".recording"
-        report = run(model, settings, limits=Limits(), trace_dir=scratch, quiet=True)
-        problems = surprises(entry, report.result)
+        report = run(model, settings, limits=CheckLimits(), trace_dir=scratch, quiet=True)
+        problems = unmet_expectations(entry, report.result)
         found = [v.trace for v in report.result.violations if v.property == entry.violates]
         for path in report.saved.values():
             path.unlink(missing_ok=True)

@@ -11,12 +11,12 @@ import time
 from pathlib import Path
 
 from ..checkers.specs.explorer.jit.kernel_code import load_kernels
-from ..cli.catalog.expectations import surprises
+from ..cli.catalog.expectations import unmet_expectations
 from ..cli.catalog.registry import Model, find
-from ..cli.catalog.settings import settle
+from ..cli.catalog.settings import resolve_settings
 from ..cli.commands import replay
 from ..cli.running.check import run
-from ..cli.running.engines import Limits
+from ..cli.running.engines import CheckLimits
 from ..cli.running.instances import CORRECT
 from ..cli.running.present import check_details, check_result
 from ..cli.running.results import CheckReport
@@ -51,7 +51,7 @@ def _holds(model: Model, folder: Path) -> bool:
     """Check a model and print one line. Return True if the result is as expected."""
     report = _checked(model, None, folder)
     result, instance = report.result, report.settings.entry
-    unexpected = surprises(instance, result) if instance else []
+    unexpected = unmet_expectations(instance, result) if instance else []
     name = instance.name if instance else ""
     figures = f"{result.distinct_states or 0:>7,} states {result.seconds:6.2f} s"
     tell(f"  {model.name:<26} {name:<18} {figures}  {result.verdict.value}")
@@ -68,7 +68,7 @@ def _flaw(name: str, instance: str, folder: Path) -> Status:
     report = _checked(model, instance, folder)
     present(check_result(report), check_details)
     entry = report.settings.entry
-    if entry is None or entry.implementation is None or surprises(entry, report.result):
+    if entry is None or entry.implementation is None or unmet_expectations(entry, report.result):
         return Status.VIOLATED
     (path,) = report.saved.values()
     tell("\nThe counterexample on the spec, then on the code with the same flaw:\n")
@@ -81,8 +81,8 @@ def _flaw(name: str, instance: str, folder: Path) -> Status:
 
 
 def _checked(model: Model, instance: str | None, folder: Path) -> CheckReport:
-    settings = settle(model, instance=instance)
-    return run(model, settings, limits=Limits(), trace_dir=folder, quiet=True)
+    settings = resolve_settings(model, instance=instance)
+    return run(model, settings, limits=CheckLimits(), trace_dir=folder, quiet=True)
 
 
 def _where(report: CheckReport, path: Path, implementation: str) -> None:

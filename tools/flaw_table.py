@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from ..cli.catalog.built_in import CORPUS
-from ..cli.catalog.flaws import corpus_file, named, source_of
+from ..cli.catalog.flaws import corpus_file, source_of, split_identifier
 from ..cli.catalog.manifest import InstanceEntry, Manifest
 from ..cli.catalog.registry import Model, from_manifest, manifests
 from ..cli.running.instances import CORRECT
@@ -95,7 +95,7 @@ Database Systems* (1987).
 
 
 @dataclass(frozen=True)
-class Replayed:
+class FlawReplayOutcomes:
     """Replay outcomes with and without the flaw, and the step at which the correct code
     diverges.
     """
@@ -106,7 +106,7 @@ class Replayed:
     action: str
 
 
-Replay = Callable[[InstanceEntry, Path], Replayed]
+Replay = Callable[[InstanceEntry, Path], FlawReplayOutcomes]
 """Replays an instance's corpus file on its implementation."""
 
 
@@ -126,13 +126,13 @@ def clean_instances(models: Iterable[Model]) -> Iterator[tuple[Model, InstanceEn
                 yield model, entry
 
 
-def replayed(entry: InstanceEntry, name: Path) -> Replayed:
+def replayed(entry: InstanceEntry, name: Path) -> FlawReplayOutcomes:
     """Replay a counterexample on the implementation with its flaw, and without."""
     loaded = load(CORPUS / name)
     flawed = run(loaded, entry.implementation)
     correct = run(loaded, f"{entry.implementation}{CORRECT}")
     action = "" if correct.label is None else correct.label.action
-    return Replayed(flawed.outcome.value, correct.outcome, correct.step, action)
+    return FlawReplayOutcomes(flawed.outcome.value, correct.outcome, correct.step, action)
 
 
 def render(described: Iterable[Manifest], replay: Replay) -> str:
@@ -192,7 +192,7 @@ def _on_releases(name: Path) -> Iterator[str]:
     for line in file.read_text(encoding="utf-8").splitlines() if file.exists() else ():
         trace, release, ended, step, action = line.split()[:5]
         if trace == name.name:
-            result = Replayed("", Outcome(ended), int(step), action)
+            result = FlawReplayOutcomes("", Outcome(ended), int(step), action)
             told = ended if result.correct is Outcome.REPRODUCED else _parting(result, stuck=False)
             yield f"{told} on [`{release}`](robustness.md)"
 
@@ -234,7 +234,7 @@ def _count(properties: int) -> str:
 
 def _about(model: Model, entry: InstanceEntry, models: Iterable[Model]) -> Iterator[str]:
     """The first three cells: names, descriptions and sources of an instance's flaws."""
-    known = [named(model.flaws[flaw]) for flaw in entry.flaws]
+    known = [split_identifier(model.flaws[flaw]) for flaw in entry.flaws]
     switches = zip(known, entry.flaws, strict=True)
     sources = dict.fromkeys(source_of(model, flaw, models) or "-" for flaw in entry.flaws)
     yield ", ".join(f"{identifier} `{flaw}`".lstrip() for (identifier, _), flaw in switches) or "-"
@@ -246,7 +246,7 @@ def _command(model: Model, entry: InstanceEntry) -> str:
     return f"`{shlex.join(['quorate', 'check', model.name, '--instance', entry.name])}`"
 
 
-def _parting(result: Replayed, *, stuck: bool) -> str:
+def _parting(result: FlawReplayOutcomes, *, stuck: bool) -> str:
     """Describe the outcome on the correct code, with the step at which it diverges."""
     word = result.correct.value.replace("_", " ")
     if result.correct is Outcome.NOT_REPRODUCED:

@@ -17,7 +17,7 @@ from ..checkers.code.mutation.testing import TESTS
 from ..checkers.specs.mutation.judging import MutantVerdict
 from ..checkers.specs.mutation.sites import MutationSite
 from ..cli.catalog.registry import find, manifests
-from ..cli.catalog.survivors import reasons, score
+from ..cli.catalog.survivors import score, survivor_reasons
 from ..cli.judging.code_mutation import together
 from ..cli.terminal.status import outcome, quit_with
 from ..support.errors import UsageError
@@ -53,7 +53,7 @@ def row(result: Mapping[str, Any]) -> tuple[str, str]:
     judged = [
         MutantVerdict(**{**one, "place": MutationSite(**one["place"])}) for one in result["mutants"]
     ]
-    found = score(judged, reasons(model, against), whole=True)
+    found = score(judged, survivor_reasons(model, against), whole=True)
     counted = sum(set(one.noticed) <= set(_COUNTS) for one in found.noticed)
     tested = sum(one.noticed[0].startswith(TESTS) for one in found.noticed)
     figures = (

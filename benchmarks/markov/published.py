@@ -9,8 +9,8 @@ from typing import NamedTuple
 from ...checkers.specs.measure.figures import MeasureResult
 from ...cli.catalog.manifest import MeasureEntry
 from ...cli.catalog.registry import from_class
-from ...cli.catalog.settings import settle
-from ...cli.running.measure import Limits, run
+from ...cli.catalog.settings import resolve_settings
+from ...cli.running.measure import MeasureLimits, run
 from ...language import Spec
 from .qcomp import KanbanSystem, PollingServer, WorkstationCluster
 
@@ -29,8 +29,8 @@ class PublishedResult(NamedTuple):
     def measured(self) -> MeasureResult:
         """Our answer."""
         model, rates = from_class(self.spec), f"{self.spec.__name__.lower()}.toml"
-        settings = settle(model, set_=[self.setting])
-        found = run(model, settings, self.asked, Path(__file__).with_name(rates), Limits())
+        settings = resolve_settings(model, set_=[self.setting])
+        found = run(model, settings, self.asked, Path(__file__).with_name(rates), MeasureLimits())
         return found.points[0].found
 
 

@@ -80,12 +80,12 @@ _SHOWN = (
 """Standard modules whose remaining objects are identified by their repr."""
 
 
-class _Unsure(Exception):
+class _UndigestableValue(Exception):
     """Raised for a value without a reliable representation."""
 
 
 @dataclasses.dataclass(frozen=True)
-class _Types:
+class _DeclaredTypes:
     """Types in a declaration. Naming a class there does not call it."""
 
     inside: Any
@@ -98,7 +98,7 @@ def identity(parts: tuple[object, ...], *, installed: bool = False) -> str | Non
     the code it drives. Installed packages are identified by version if `installed` is set, and
     otherwise prevent a digest.
     """
-    walk = _Walk(installed)
+    walk = _DigestCollector(installed)
     try:
         chosen = " ".join(map(walk.told, parts))
         while walk.todo:
@@ -108,7 +108,7 @@ def identity(parts: tuple[object, ...], *, installed: bool = False) -> str | Non
     return hashlib.sha256("\0".join((chosen, *sorted(walk.found))).encode()).hexdigest()
 
 
-class _Walk:
+class _DigestCollector:
     """Collects a text for each module that the parts are made from."""
 
     def __init__(self, installed: bool) -> None:
@@ -135,12 +135,12 @@ class _Walk:
         """
         if type(value) in _PLAIN:
             return repr(value)
-        if isinstance(value, _Types):
+        if isinstance(value, _DeclaredTypes):
             return self.within(value.inside, trusted=True)
         if type(value) in _HOLDERS or self._trusted:
             return self.told(value)
         if isinstance(value, ModuleType) or leads_outside(value):
-            raise _Unsure
+            raise _UndigestableValue
         return self.told(value)
 
     def within(self, value: Any, *, trusted: bool) -> str:
@@ -184,7 +184,7 @@ class _Walk:
             home, line = item.__globals__.get("__name__"), f":{item.__code__.co_firstlineno}"
         name = f"{home}.{item.__qualname__}{line}"
         if home == "types" and not hasattr(types, item.__name__):  # made by `new_class`
-            raise _Unsure
+            raise _UndigestableValue
         if not self.needs(home):
             given = [getattr(item, part) for part in _WRAPPED if line and hasattr(item, part)]
             return f"{name}{self.value(given)}"
@@ -196,7 +196,7 @@ class _Walk:
         if "<" in name and line:  # lambdas and closures have no unique name
             return f"{name}{self.within([*_function(item)], trusted=trusted)}"
         if "<" in name:
-            raise _Unsure
+            raise _UndigestableValue
         self._defined[name] = item
         inside = _function(item) if line else _class(item)
         self.found.append(f"{name} {self.within([*inside], trusted=trusted)}")
@@ -208,14 +208,14 @@ class _Walk:
             return False
         known = sys.modules.get(name)
         if known is None or (module is not None and module is not known):
-            raise _Unsure
+            raise _UndigestableValue
         if is_pythons(known):
             return False
         if is_installed(known) and self._installed:
             self.found.append(f"{name} {installed_packages()}")
             return False
         if is_installed(known) or not str(known.__file__).endswith(".py"):
-            raise _Unsure
+            raise _UndigestableValue
         if name not in self._modules:
             self._modules.add(name)
             self.todo.append(known)
@@ -226,9 +226,9 @@ class _Walk:
         parts = _parts(value)
         text = "" if parts else repr(value)
         if " at 0x" in text:
-            raise _Unsure
+            raise _UndigestableValue
         declared = typing.get_origin(value) is not None or isinstance(value, _DECLARED)
-        inside = self.value(_Types(parts) if declared else parts)
+        inside = self.value(_DeclaredTypes(parts) if declared else parts)
         return f"{self.definition(type(value))}{text}{inside}"
 
 
@@ -238,21 +238,21 @@ def _parts(value: Any) -> list[Any]:
         fields = [getattr(value, field.name) for field in dataclasses.fields(value)]
         return [*fields, _attributes(value)]
     if isinstance(value, dataclasses.Field):
-        return [_Types(value.type), *(getattr(value, name) for name in _FIELD)]
+        return [_DeclaredTypes(value.type), *(getattr(value, name) for name in _FIELD)]
     if isinstance(value, SimpleNamespace):
         return [vars(value)]
     home = type(value).__module__
     if home in sys.modules and is_pythons(sys.modules[home]):
         parts = [getattr(value, name) for name in _PARTS if hasattr(value, name)]
         if not parts and home not in _SHOWN:
-            raise _Unsure
+            raise _UndigestableValue
         return parts
     if isinstance(value, tuple) and hasattr(value, "_fields"):
         return [*value, _attributes(value)]
     if not hasattr(value, "__dict__") or hasattr(type(value), "__slots__"):
-        raise _Unsure
+        raise _UndigestableValue
     if isinstance(value, (*_PLAIN[:6], *_GROUPS, *_DICTS)):  # has state outside __dict__
-        raise _Unsure
+        raise _UndigestableValue
     return [_attributes(value)]
 
 
@@ -269,7 +269,7 @@ def _function(function: FunctionType) -> Iterator[Any]:
     """
     home = sys.modules[function.__globals__["__name__"]]
     if written_in(function.__code__.co_filename) != home.__file__ or reads_outside(function):
-        raise _Unsure
+        raise _UndigestableValue
     yield from code_of(function)  # the loaded code may be older than the source
     yield _annotations(function.__annotations__, home)
     yield function.__defaults__
@@ -278,12 +278,12 @@ def _function(function: FunctionType) -> Iterator[Any]:
     yield [_content(cell) for cell in function.__closure__ or ()]
 
 
-def _annotations(found: dict[str, Any], module: ModuleType) -> _Types:
+def _annotations(found: dict[str, Any], module: ModuleType) -> _DeclaredTypes:
     if any(
         isinstance(one, str) and annotation_reads_outside(one, module) for one in found.values()
     ):
-        raise _Unsure
-    return _Types(found)
+        raise _UndigestableValue
+    return _DeclaredTypes(found)
 
 
 def _content(cell: CellType) -> Any:

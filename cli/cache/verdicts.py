@@ -31,10 +31,10 @@ from ...support.installation import ROOT, TOOL_PACKAGES
 from ...support.omissions import OmissionKind
 from ..catalog.manifest import InstanceEntry
 from ..catalog.registry import Model
-from ..catalog.settings import Settings, full
-from ..running.engines import Limits
-from ..running.opinions import budget
+from ..catalog.settings import CheckSettings, with_defaults
+from ..running.engines import CheckLimits
 from ..running.results import CheckReport, command_line, inputs_of, omissions_of
+from ..running.second_opinion import budget
 from .digests import identity
 
 T = TypeVar("T")
@@ -56,13 +56,13 @@ def engine_version() -> str:
 
 
 @dataclass(frozen=True)
-class Question:
+class VerdictCacheQuery:
     """An instance that is to be explored, with what is expected of it."""
 
     model: Model
-    settings: Settings
+    settings: CheckSettings
     entry: InstanceEntry
-    limits: Limits
+    limits: CheckLimits
 
     def key(self, meaning: SpecDigests) -> str:
         """The cache key of the verdict."""
@@ -76,12 +76,12 @@ class Question:
     def source_key(self, source: str) -> str:
         """The cache key of the spec's meaning."""
         settings = self.settings
-        parameters = sorted(full(self.model, settings.parameters).items())
+        parameters = sorted(with_defaults(self.model, settings.parameters).items())
         return _key("meaning", source, parameters, settings.flaws, settings.properties)
 
     def inputs(self) -> RunInputs:
         """The inputs of the check, as its summary has them."""
-        parameters = full(self.model, self.settings.parameters)
+        parameters = with_defaults(self.model, self.settings.parameters)
         command = command_line(self.model, self.settings, parameters, self.limits)
         inputs = inputs_of(self.model, self.settings, parameters, command)
         return replace(inputs, workers=self.limits.workers)
@@ -92,7 +92,7 @@ class Question:
 
 
 @dataclass(frozen=True)
-class Known:
+class CachedVerdict:
     """A check and its counterexample files; `earlier` is True if it was cached."""
 
     check: CheckSummary
@@ -110,7 +110,7 @@ class _CachedCheck:
     traces: Mapping[str, tuple[str, str]]
 
 
-def source_of(model: Model) -> str | None:
+def source_digest(model: Model) -> str | None:
     """Digest a model's current sources; None if that is not possible."""
     return identity((*model.flawed.__mro__, *sorted(model.outside.items())))
 
@@ -127,14 +127,16 @@ def code_key(model: Model, implementation: str, *asked: object) -> str | None:
     return None if source is None else _key("code", source, implementation, model.adapters, asked)
 
 
-def meaning_of_source(question: Question, source: str | None) -> SpecDigests | None:
+def cached_digests(question: VerdictCacheQuery, source: str | None) -> SpecDigests | None:
     """The cached meaning of these sources, if they were translated before."""
-    return None if source is None else kept(question.source_key(source), SpecDigests)
+    return None if source is None else read_entry(question.source_key(source), SpecDigests)
 
 
-def recall(question: Question, meaning: SpecDigests, trace_dir: Path) -> Known | None:
+def cached_verdict(
+    question: VerdictCacheQuery, meaning: SpecDigests, trace_dir: Path
+) -> CachedVerdict | None:
     """Return a cached verdict that is still valid, and restore its counterexample files."""
-    entry = kept(question.key(meaning), _CachedCheck)
+    entry = read_entry(question.key(meaning), _CachedCheck)
     if entry is None:
         return None
     result = entry.check.result
@@ -146,7 +148,7 @@ def recall(question: Question, meaning: SpecDigests, trace_dir: Path) -> Known |
     if shows_places and entry.meaning.places != meaning.places:
         return None
     if holds:
-        return Known(_for_present_model(question, result), {}, earlier=True)
+        return CachedVerdict(_for_present_model(question, result), {}, earlier=True)
     if entry.surroundings != question.surroundings():
         return None
     traces = {name: trace_dir / file for name, (file, _) in entry.traces.items()}
@@ -156,26 +158,26 @@ def recall(question: Question, meaning: SpecDigests, trace_dir: Path) -> Known |
             write_whole(traces[name], text)
     except OSError:
         return None  # the search says what is wrong with the folder
-    return Known(entry.check.saved_in(traces), traces, earlier=True)
+    return CachedVerdict(entry.check.saved_in(traces), traces, earlier=True)
 
 
-def keep(question: Question, meaning: SpecDigests, report: CheckReport) -> None:
+def store_verdict(question: VerdictCacheQuery, meaning: SpecDigests, report: CheckReport) -> None:
     """Cache an expected result."""
     traces = {n: (p.name, p.read_text(encoding="utf-8")) for n, p in report.saved.items()}
     entry = _CachedCheck(report.summary(), meaning, question.surroundings(), traces)
-    keep_answer(question.key(meaning), entry)
+    write_entry(question.key(meaning), entry)
 
 
-def keep_meaning(question: Question, meaning: SpecDigests, source: str | None) -> None:
+def store_digests(question: VerdictCacheQuery, meaning: SpecDigests, source: str | None) -> None:
     """Cache the meaning of a model's sources, unless they changed during translation.
 
     Locations are left out, since the sources may move to another folder.
     """
-    if source is not None and source == source_of(question.model):
-        keep_answer(question.source_key(source), replace(meaning, places=""))
+    if source is not None and source == source_digest(question.model):
+        write_entry(question.source_key(source), replace(meaning, places=""))
 
 
-def _for_present_model(question: Question, result: CheckResult) -> CheckSummary:
+def _for_present_model(question: VerdictCacheQuery, result: CheckResult) -> CheckSummary:
     """Summarise a cached `holds`, with the omissions of the model as it is now."""
     model, asked, unasked = (
         question.model,
@@ -202,14 +204,14 @@ def _path(key: str) -> Path:
     return cache_directory() / f"{key[:40]}.verdict"
 
 
-def kept(key: str, kind: type[T]) -> T | None:
+def read_entry(key: str, kind: type[T]) -> T | None:
     """Read a cache entry; None if it is missing or damaged."""
     head, _, body = (read(_path(key)) or b"").partition(b"\n")
     entry = pickle.loads(body) if head == _head(key, body) else None
     return entry if isinstance(entry, kind) else None
 
 
-def keep_answer(key: str, answer: object) -> None:
+def write_entry(key: str, answer: object) -> None:
     """Write an entry to the cache."""
     body = pickle.dumps(answer)
     write(_path(key), _head(key, body) + b"\n" + body)

@@ -10,7 +10,7 @@ from .registry import Model, extended
 
 
 @dataclass(frozen=True)
-class Bounds:
+class FlawBounds:
     """The instance that supplies the parameters. `model` is set if it belongs to another model."""
 
     entry: InstanceEntry
@@ -20,7 +20,9 @@ class Bounds:
         return f"{self.entry.name} of {self.model}" if self.model else self.entry.name
 
 
-def bounds_of(model: Model, flaws: tuple[str, ...], properties: tuple[str, ...]) -> Bounds | None:
+def bounds_of(
+    model: Model, flaws: tuple[str, ...], properties: tuple[str, ...]
+) -> FlawBounds | None:
     """Find the instance that shows exactly these flaws, in this model or one that it extends.
 
     Instances that violate one of `properties` are preferred, then fast ones. The fallbacks are, in
@@ -28,11 +30,13 @@ def bounds_of(model: Model, flaws: tuple[str, ...], properties: tuple[str, ...])
     subset.
     """
     wanted = set(flaws)
-    own = [Bounds(entry) for entry in model.instances]
+    own = [FlawBounds(entry) for entry in model.instances]
     bases = () if model.manifest and model.manifest.own_bounds else extended(model)
-    others = [Bounds(entry, m.name) for m in bases for entry in m.instances]
+    others = [FlawBounds(entry, m.name) for m in bases for entry in m.instances]
 
-    def first(found: list[Bounds], fits: Callable[[set[str]], bool], shows: bool) -> Bounds | None:
+    def first(
+        found: list[FlawBounds], fits: Callable[[set[str]], bool], shows: bool
+    ) -> FlawBounds | None:
         there = [
             one
             for one in found

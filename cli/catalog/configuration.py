@@ -18,7 +18,7 @@ _EXAMPLE = '[tool.quorate]\nmanifests = ["specs"]'
 
 
 @dataclass(frozen=True)
-class Configuration:
+class CiConfiguration:
     """Settings of `quorate ci`.
 
     `manifests` are files, folders or glob patterns, relative to the configuration file. `slow`
@@ -46,7 +46,7 @@ class Configuration:
             raise ManifestError("max_states = 0 (leave it out for no limit)")
 
 
-def read_configuration(file: Path | None) -> tuple[Configuration, Path]:
+def read_configuration(file: Path | None) -> tuple[CiConfiguration, Path]:
     """Return the configuration and the folder its paths are relative to. Raises ManifestError.
 
     `file` defaults to the nearest `pyproject.toml`. Other files may omit the `[tool.quorate]`
@@ -59,7 +59,7 @@ def read_configuration(file: Path | None) -> tuple[Configuration, Path]:
     return found, file.parent
 
 
-def configured(file: Path) -> Configuration | None:
+def configured(file: Path) -> CiConfiguration | None:
     """Read Quorate's settings from a file, if it has any. Raises ManifestError."""
     own = toml.read(file, ManifestError)
     if file.name == PROJECT or "tool" in own.value:
@@ -67,7 +67,7 @@ def configured(file: Path) -> Configuration | None:
             own = own.table().entry(key, None)
             if not isinstance(own.value, dict):
                 return None
-    return own.decoded(Configuration)
+    return own.decoded(CiConfiguration)
 
 
 def _nearest() -> Path:
@@ -80,7 +80,7 @@ def _nearest() -> Path:
 
 
 def manifests_of(
-    configuration: Configuration, folder: Path
+    configuration: CiConfiguration, folder: Path
 ) -> Iterator[tuple[Path, Manifest | ManifestError]]:
     """Yield each configured manifest once, or the error that makes it unusable.
 
@@ -124,7 +124,7 @@ def _ours(path: Path) -> bool:
         return True
 
 
-def changed(configuration: Configuration, **options: object) -> Configuration:
+def overridden(configuration: CiConfiguration, **options: object) -> CiConfiguration:
     """Override the configuration with the options that are not None."""
     given = {name: value for name, value in options.items() if value is not None}
     return dataclasses.replace(configuration, **given)  # type: ignore[arg-type]

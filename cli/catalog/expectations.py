@@ -11,7 +11,7 @@ if TYPE_CHECKING:
     from ...checkers.result import CheckResult
 
 
-def surprises(entry: InstanceEntry, result: CheckResult) -> list[str]:
+def unmet_expectations(entry: InstanceEntry, result: CheckResult) -> list[str]:
     """List the differences between a result and its manifest entry.
 
     Engines that do not count states may skip properties; a skipped property is not a difference.

@@ -30,7 +30,7 @@ def corpus_file(model: Model, entry: InstanceEntry) -> Path:
     return Path(model.name) / f"{entry.name}.itf.json"
 
 
-def named(told: str) -> tuple[str, str]:
+def split_identifier(told: str) -> tuple[str, str]:
     """Split a flaw's description into its optional identifier and the rest."""
     found = _IDENTIFIER.fullmatch(told)
     return (found[1], found[2]) if found else ("", told)

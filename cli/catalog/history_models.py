@@ -8,9 +8,9 @@ from ...checkers.code.histories.models import MODELS
 from ...checkers.code.histories.specs import SpecModel
 from ...support.errors import UsageError
 from ...support.suggestions import unknown
-from .layers import select
+from .layers import select_layer
 from .registry import find
-from .settings import values
+from .settings import typed_parameters
 
 
 def spec_model(
@@ -27,8 +27,8 @@ def spec_model(
         if any(sign in name for sign in ".:/"):
             raise
         raise unknown("model", name, MODELS, "or a spec: path/to/file.py:Class") from None
-    model, settings = select(named, instance, set_, flaws)
-    given = values(model, settings.parameters)
+    model, settings = select_layer(named, instance, set_, flaws)
+    given = typed_parameters(model, settings.parameters)
     if missing := [n for n, p in model.parameters.items() if p.default is None and n not in given]:
         options = " ".join(f"--set {one}=..." for one in missing)
         raise UsageError(f"{model.spec.__name__} needs values for its parameters: {options}")

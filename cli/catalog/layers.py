@@ -19,12 +19,19 @@ from ...language.schema.shape import shape_of
 from ...support.errors import UsageError
 from ...traces.trace import Setting
 from ..terminal.status import say
-from .bounds import Bounds, bounds_of
+from .bounds import FlawBounds, bounds_of
 from .built_in import is_built_in, manifests_in
 from .manifest import DEADLOCK, InstanceEntry, describes_a_model, load
 from .projects import project_of
 from .registry import Model, from_manifest, manifest_of
-from .settings import Settings, assignments, chosen, full, settle, values
+from .settings import (
+    CheckSettings,
+    assignments,
+    non_defaults,
+    resolve_settings,
+    typed_parameters,
+    with_defaults,
+)
 
 _AUXILIARY = re.compile(r"(^|_)(calibration|proof)\.")
 """Matches the manifest file of a spec that exists only for calibration or a proof."""
@@ -32,7 +39,7 @@ _ATTEMPTS = 2000
 """Maximum number of parameter sets to test against a layer's assumptions."""
 
 
-def select(
+def select_layer(
     model: Model,
     instance: str | None,
     set_: Sequence[str] | None,
@@ -41,7 +48,7 @@ def select(
     *,
     symmetry: bool | None = None,
     shown: bool = False,
-) -> tuple[Model, Settings]:
+) -> tuple[Model, CheckSettings]:
     """Settle the options on the model, or on its smallest layer that has all of them.
 
     A change of model is reported on stderr. Raises UsageError.
@@ -50,14 +57,14 @@ def select(
     names = dict.fromkeys([*(text.partition("=")[0].strip() for text in set_), *flaws])
     missing = [name for name in names if not _has(model, name)]
     family = [model, *layers_of(model)] if missing else [model]
-    # An unknown name is left to `settle`, which suggests the options of the best layer.
+    # An unknown name is left to `resolve_settings`, which suggests the options of the best layer.
     layer = _smallest(family, [n for n in missing if any(_has(one, n) for one in family)])
     named, narrowed = None, bool(properties)
     if layer is not model and any(one.name == instance for one in model.instances):
         named, instance = model.instance(str(instance)), None
         flaws = [*named.flaws, *flaws]
         properties = properties or _lasting(layer, named)
-    settings = settle(
+    settings = resolve_settings(
         layer,
         instance=instance,
         set_=set_,
@@ -80,7 +87,7 @@ def select(
     return layer, settings
 
 
-def counterpart(against: str, model: Model, layer: Model) -> str:
+def layer_implementation(against: str, model: Model, layer: Model) -> str:
     """Map the implementation named after a model to the one named after its layer, if needed."""
     name = re.split("[/@]", against)[0]
     old, new = (one.manifest.name if one.manifest else "" for one in (model, layer))
@@ -148,8 +155,8 @@ def _lacking(base: Model, layer: Model, entry: InstanceEntry | None) -> list[str
 
 
 def _bounded(
-    family: Sequence[Model], layer: Model, settings: Settings, named: InstanceEntry | None
-) -> tuple[Settings, dict[str, Setting]]:
+    family: Sequence[Model], layer: Model, settings: CheckSettings, named: InstanceEntry | None
+) -> tuple[CheckSettings, dict[str, Setting]]:
     """Choose the parameters that were not given; also return those that the user should know of.
 
     The layer's first instance is no basis, since it may have unrelated options on. The basis is a
@@ -157,14 +164,14 @@ def _bounded(
     instance, resized like a layer instance that exercises the given options.
     """
     base, given = family[0], settings.given.parameters
-    usual = settle(base).parameters
+    usual = resolve_settings(base).parameters
     options = {
         n: v
-        for n, v in chosen(layer, given).items()
+        for n, v in non_defaults(layer, given).items()
         if n in layer.parameters and n not in base.parameters
     }
     examples = _examples(family, layer, options)
-    fixed = [Bounds(named, base.name)] if named else _flaw_bounds(family, layer, settings)
+    fixed = [FlawBounds(named, base.name)] if named else _flaw_bounds(family, layer, settings)
     if settings.entry:
         start = usual = settings.parameters
     elif fixed:
@@ -172,9 +179,9 @@ def _bounded(
         start |= _largest(layer, fixed, start)
     else:
         start = {**usual, **_largest(layer, examples, base.parameters)}
-    defaults = full(layer, {})
+    defaults = with_defaults(layer, {})
     required = {n: v for n, v in settings.parameters.items() if defaults.get(n) is None}
-    parameters = full(layer, {**required, **start, **given})
+    parameters = with_defaults(layer, {**required, **start, **given})
     relevant = {n for name in options for n in _having(family, [name])[0].parameters} - set(given)
     singly = [one for n, v in options.items() for one in _examples(family, layer, {n: v})]
     offered = _largest(layer, examples, relevant)
@@ -183,26 +190,28 @@ def _bounded(
     if settings.entry:
         more = replace(settings.given, parameters={**given, **needed})
         return replace(settings, parameters={**start, **needed}, given=more), needed
-    before = full(layer, {**usual, **given})
+    before = with_defaults(layer, {**usual, **given})
     added = {
         name: value
         for name, value in parameters.items()
         if value != before.get(name) and (name not in base.parameters or type(value) is not int)
     }
     # The printed command names the layer, so it must override all that the layer would supply.
-    supplied = settle(layer, flaws=settings.flaws, shown=True).parameters
-    explicit = {*settings.parameters, *supplied, *chosen(layer, parameters)}
+    supplied = resolve_settings(layer, flaws=settings.flaws, shown=True).parameters
+    explicit = {*settings.parameters, *supplied, *non_defaults(layer, parameters)}
     parameters = {n: v for n, v in parameters.items() if n in explicit} | needed
     sources = fixed or examples
     bounds = sources[0] if len(sources) == 1 else None
     return replace(settings, parameters=parameters, bounds=bounds), added | needed
 
 
-def _largest(layer: Model, examples: Sequence[Bounds], names: Collection[str]) -> dict[str, int]:
+def _largest(
+    layer: Model, examples: Sequence[FlawBounds], names: Collection[str]
+) -> dict[str, int]:
     """The largest value that the examples have for each of these numeric parameters."""
     found: dict[str, int] = {}
     for example in examples:
-        for name, value in full(layer, example.entry.parameters).items():
+        for name, value in with_defaults(layer, example.entry.parameters).items():
             if name in names and type(value) is int:
                 found[name] = max(value, found.get(name, value))
     return found
@@ -210,19 +219,21 @@ def _largest(layer: Model, examples: Sequence[Bounds], names: Collection[str]) -
 
 def _examples(
     family: Sequence[Model], layer: Model, options: Mapping[str, Setting]
-) -> list[Bounds]:
+) -> list[FlawBounds]:
     """Pick instances that together have these options on, and as few others as possible.
 
     Instances with fewer nodes than the base model's first are the last resort.
     """
     base = family[0]
-    usual = full(layer, settle(base).parameters)
+    usual = with_defaults(layer, resolve_settings(base).parameters)
     rated = []
     for model in sorted(family[1:], key=_size, reverse=True):
         for entry in model.instances if issubclass(layer.spec, model.spec) else ():
             if entry.flaws or entry.violates:
                 continue
-            changed = {n: v for n, v in full(model, entry.parameters).items() if v != usual.get(n)}
+            changed = {
+                n: v for n, v in with_defaults(model, entry.parameters).items() if v != usual.get(n)
+            }
             switches = {n for n, v in changed.items() if type(v) is not int}
             on = {
                 n for n in options.keys() & changed if n not in switches or changed[n] == options[n]
@@ -235,7 +246,9 @@ def _examples(
                 for n, v in changed.items()
             )
             cost = not entry.fast, len(others)
-            rated.append((on, shrunk, cost, Bounds(entry, "" if model is layer else model.name)))
+            rated.append(
+                (on, shrunk, cost, FlawBounds(entry, "" if model is layer else model.name))
+            )
     found, left = [], set(options)
     while useful := [one for one in rated if one[0] & left]:
         on, *_, bounds = min(useful, key=lambda one: (one[1], len(left - one[0]), one[2]))
@@ -244,17 +257,21 @@ def _examples(
     return found
 
 
-def _flaw_bounds(family: Sequence[Model], layer: Model, settings: Settings) -> list[Bounds]:
+def _flaw_bounds(
+    family: Sequence[Model], layer: Model, settings: CheckSettings
+) -> list[FlawBounds]:
     """Pick instances that show the flaws, together if possible, from the smallest models."""
     below = [one for one in family if issubclass(layer.spec, one.spec)]
-    found: list[Bounds] = []
+    found: list[FlawBounds] = []
     for flaws in (settings.flaws, *((flaw,) for flaw in settings.flaws)):
         if set(flaws) - {flaw for one in found for flaw in one.entry.flaws}:
             model = _having(below, flaws)[0]
             bounds = bounds_of(model, flaws, settings.given.properties)
             if bounds and set(flaws) <= set(bounds.entry.flaws):
                 found.append(
-                    bounds if model is layer or bounds.model else Bounds(bounds.entry, model.name)
+                    bounds
+                    if model is layer or bounds.model
+                    else FlawBounds(bounds.entry, model.name)
                 )
     return found
 
@@ -276,7 +293,7 @@ def _needed(
         try:
             shape_of(
                 with_parameters(layer.spec, known),
-                values(layer, known | subset) | dict.fromkeys(flaws, True),
+                typed_parameters(layer, known | subset) | dict.fromkeys(flaws, True),
             )
         except (UsageError, DeclarationErrors):
             continue

@@ -19,7 +19,7 @@ from .registry import Model, find, from_manifest, manifest_of, spec_place
 
 
 @dataclass(frozen=True)
-class Named:
+class TraceModelReference:
     """A trace's model, located but not imported until `load` is called.
 
     `model` is its name on the command line. `places` are its files and packages, unless it is built
@@ -38,7 +38,7 @@ class Named:
         return all(any(place.is_relative_to(home) for home in homes) for place in full)
 
 
-def named(model: str, trace: Path) -> Named:
+def model_reference(model: str, trace: Path) -> TraceModelReference:
     """Resolve the model name in a trace. Raises TraceError for a missing file.
 
     Files are looked up from the current folder, then near the trace. Names are looked up in
@@ -52,25 +52,25 @@ def named(model: str, trace: Path) -> Named:
             where = "neither here nor beside the trace, nor one folder up from it"
             raise TraceError(f"{trace}: its spec {model} is {where}")
         text = f"{found}:{spec}" if colon else str(found)
-        return Named(text, (found,), partial(find, text))
+        return TraceModelReference(text, (found,), partial(find, text))
     if colon:
-        return Named(model, _modules(place), partial(find, model))
+        return TraceModelReference(model, _modules(place), partial(find, model))
     known = manifest_of(model)
     if known is not None:
-        return Named(model, (), partial(from_manifest, known))
+        return TraceModelReference(model, (), partial(from_manifest, known))
     theirs = project_of(trace.parent).manifests.get(model)
     if theirs is None or model in project_of(Path()).manifests:
-        return Named(model, (), partial(find, model))
+        return TraceModelReference(model, (), partial(find, model))
     place = spec_place(theirs)
-    places = (theirs.path, *named(place, trace).places)
-    return Named(place, places, partial(find, model, trace.parent))
+    places = (theirs.path, *model_reference(place, trace).places)
+    return TraceModelReference(place, places, partial(find, model, trace.parent))
 
 
 def replay_command(trace: Path, model: str, against: str | None = None) -> str:
     """The command that replays a trace which was written here; `model` is what the trace names."""
     words = ["quorate", "replay", str(trace)]
     words += ["--against", against] if against else []
-    words += [] if named(model, trace).is_own else ["--model", model]
+    words += [] if model_reference(model, trace).is_own else ["--model", model]
     return shlex.join(words)
 
 

@@ -15,7 +15,7 @@ from .manifest import Manifest, ManifestError, describes_a_model, load
 
 
 @dataclass
-class Project:
+class ProjectManifests:
     """Manifests by model name, and the errors of unusable ones."""
 
     manifests: dict[str, Manifest] = field(default_factory=dict)
@@ -31,9 +31,9 @@ class Project:
             self.problems.append(f"{path}: {first.path} has the same name, {found.name!r}")
 
 
-def project_of(folder: Path) -> Project:
+def project_of(folder: Path) -> ProjectManifests:
     """The project that a folder belongs to; without any manifests where it belongs to none."""
-    project = Project()
+    project = ProjectManifests()
     try:
         for path, found in _configured(folder):
             project.add(path, found)

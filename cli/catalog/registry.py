@@ -52,7 +52,7 @@ from .manifest import (
 )
 from .packages import installed
 from .projects import project_of
-from .remote import Remote
+from .remote import RemoteAdapter
 
 _WITNESSES = (PropertyKind.SOMETIMES.value, PropertyKind.SOMETIMES_STEP.value)
 
@@ -300,7 +300,7 @@ class Model:
 @functools.lru_cache(maxsize=2)
 def _of_version(model: str, implementation: str, package: str, version: str) -> Adapter:
     """Share one process among all replays on a version; it ends when evicted from the cache."""
-    return Remote(model, implementation, installed(package, version))
+    return RemoteAdapter(model, implementation, installed(package, version))
 
 
 def manifests(folder: Path = ROOT / "models") -> dict[str, Manifest]:

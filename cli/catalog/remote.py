@@ -28,11 +28,11 @@ GRACE = 2.0
 """Seconds that the other process has to end by itself."""
 
 
-class RemoteError(RemoteException):
+class RemoteAdapterError(RemoteException):
     """The remote adapter raised an exception, or its process ended."""
 
 
-class Remote:
+class RemoteAdapter:
     """A proxy for an adapter in a subprocess."""
 
     def __init__(self, model: str, name: str, folder: Path) -> None:
@@ -63,7 +63,7 @@ class Remote:
                 calls.flush()
                 answer, error = pickle.load(answers)
             except (OSError, EOFError):
-                raise RemoteError("EOFError: the process of the adapter has ended") from None
+                raise RemoteAdapterError("EOFError: the process of the adapter has ended") from None
         if error is not None:
             raise error
         return answer
@@ -81,7 +81,7 @@ def _end(process: SupervisedProcess) -> None:
 class RemoteSession:
     """A session of the other process."""
 
-    def __init__(self, remote: Remote, number: int, offered: tuple[str, ...]) -> None:
+    def __init__(self, remote: RemoteAdapter, number: int, offered: tuple[str, ...]) -> None:
         """`offered` lists the optional methods that the remote session has."""
         self._remote, self._number, self._offered = remote, number, offered
         for name in offered:

@@ -15,7 +15,7 @@ from ...support.errors import UsageError
 from ...support.suggestions import brief, has_it, unknown
 from ...traces.trace import Setting
 from ...traces.trace import stored as stored  # has always been found here, too
-from .bounds import Bounds, bounds_of
+from .bounds import FlawBounds, bounds_of
 from .manifest import DEADLOCK, InstanceEntry
 from .registry import Model, Parameter, owners
 
@@ -24,7 +24,7 @@ MOST = 15
 
 
 @dataclass(frozen=True)
-class Given:
+class ExplicitSettings:
     """The explicit values of `--set`, `--flaw`, `--property` and the reductions."""
 
     parameters: Mapping[str, Setting]
@@ -40,7 +40,7 @@ class Given:
 
 
 @dataclass(frozen=True)
-class Settings:
+class CheckSettings:
     """The resolved inputs of a check. `properties` is None for all of the model's.
 
     `parameters` has only the values from `--set` or an instance: node sets by size, enumerations by
@@ -53,8 +53,8 @@ class Settings:
     deadlock: bool
     symmetry: bool | None
     entry: InstanceEntry | None
-    given: Given
-    bounds: Bounds | None = None
+    given: ExplicitSettings
+    bounds: FlawBounds | None = None
     """The instance that supplied the bounds, if none was named."""
 
     @property
@@ -63,7 +63,7 @@ class Settings:
         given = self.given.partial_order
         return bool(self.entry and self.entry.partial_order) if given is None else given
 
-    def with_partial_order(self, given: bool | None) -> Settings:
+    def with_partial_order(self, given: bool | None) -> CheckSettings:
         """The settings with the value of `--partial-order`."""
         return replace(self, given=replace(self.given, partial_order=given))
 
@@ -81,7 +81,7 @@ class Settings:
         return self.entry is not None and not (self.given.changes or self.given.properties)
 
 
-def settle(
+def resolve_settings(
     model: Model,
     *,
     instance: str | None = None,
@@ -90,7 +90,7 @@ def settle(
     properties: Iterable[str] = (),
     symmetry: bool | None = None,
     shown: bool = False,
-) -> Settings:
+) -> CheckSettings:
     """Combine an instance with explicit options.
 
     1. Without `instance`, `--set` and `--flaw`, the manifest's first instance is used.
@@ -105,7 +105,9 @@ def settle(
 
     Without a manifest all properties are checked. Raises UsageError.
     """
-    given = Given(_parse_assignments(model, set_), _once(flaws), _once(properties), symmetry)
+    given = ExplicitSettings(
+        _parse_assignments(model, set_), _once(flaws), _once(properties), symmetry
+    )
     first = _first(model, given)
     entry = model.instance(instance) if instance is not None else None
     if instance is None and not given.changes:
@@ -120,7 +122,7 @@ def settle(
     for name in names or ():
         if name not in model.properties and name not in implied:
             raise unknown(f"property of {model.name}", name, [*model.properties, DEADLOCK])
-    return Settings(
+    return CheckSettings(
         parameters=_lent(model, entry or first, bounds) | dict(given.parameters),
         flaws=chosen,
         properties=None if names is None else _with_claims(model, names, implied),
@@ -139,7 +141,7 @@ def _with_claims(model: Model, names: Iterable[str], implied: set[str]) -> tuple
     return _once([*named, *claims])
 
 
-def _first(model: Model, given: Given) -> InstanceEntry | None:
+def _first(model: Model, given: ExplicitSettings) -> InstanceEntry | None:
     """The default instance. A base's is taken only if the spec cannot do without it."""
     needed = {name for name, one in model.parameters.items() if one.default is None}
     if model.nearest is None or (model.manifest is None and needed <= given.parameters.keys()):
@@ -147,7 +149,9 @@ def _first(model: Model, given: Given) -> InstanceEntry | None:
     return next(iter(model.nearest.instances), None)
 
 
-def _lent(model: Model, entry: InstanceEntry | None, bounds: Bounds | None) -> dict[str, Setting]:
+def _lent(
+    model: Model, entry: InstanceEntry | None, bounds: FlawBounds | None
+) -> dict[str, Setting]:
     """The parameters supplied by an instance, or by the bounds of a flaw.
 
     If the bounds belong to a base model, this model's own options keep their defaults. Parameters
@@ -160,7 +164,9 @@ def _lent(model: Model, entry: InstanceEntry | None, bounds: Bounds | None) -> d
     return {name: _given(model, name, value) for name, value in its.items()}
 
 
-def _symmetry(given: Given, entry: InstanceEntry | None, bounds: Bounds | None) -> bool | None:
+def _symmetry(
+    given: ExplicitSettings, entry: InstanceEntry | None, bounds: FlawBounds | None
+) -> bool | None:
     if given.symmetry is not None:
         return given.symmetry
     if entry is not None:
@@ -179,7 +185,7 @@ def _once(names: Iterable[str]) -> tuple[str, ...]:
 
 
 def _claimed(
-    model: Model, entry: InstanceEntry | None, given: Given, bounds: Bounds | None
+    model: Model, entry: InstanceEntry | None, given: ExplicitSettings, bounds: FlawBounds | None
 ) -> tuple[str, ...] | None:
     """The properties to check where none is named; None: all."""
     lender = bounds.entry if bounds else entry
@@ -198,7 +204,7 @@ def _claimed(
     return tuple(lasting) or names
 
 
-def values(model: Model, parameters: Mapping[str, Setting]) -> dict[str, Any]:
+def typed_parameters(model: Model, parameters: Mapping[str, Setting]) -> dict[str, Any]:
     """Parameters as the language takes them: enumerations as members. Raises UsageError."""
     found: dict[str, Any] = {}
     for name, setting in parameters.items():
@@ -209,15 +215,15 @@ def values(model: Model, parameters: Mapping[str, Setting]) -> dict[str, Any]:
     return found
 
 
-def full(model: Model, parameters: Mapping[str, Setting]) -> dict[str, Setting]:
+def with_defaults(model: Model, parameters: Mapping[str, Setting]) -> dict[str, Setting]:
     """All parameters as they are saved: those given, and else the defaults. Raises UsageError."""
     usual = stored({name: p.default for name, p in model.parameters.items()})
     return usual | {name: _given(model, name, value) for name, value in parameters.items()}
 
 
-def chosen(model: Model, parameters: Mapping[str, Setting]) -> dict[str, Setting]:
+def non_defaults(model: Model, parameters: Mapping[str, Setting]) -> dict[str, Setting]:
     """The parameters that differ from the spec's defaults."""
-    usual = full(model, {})
+    usual = with_defaults(model, {})
     return {name: value for name, value in parameters.items() if value != usual.get(name)}
 
 
@@ -225,7 +231,7 @@ class UnlistedInstance(InstanceEntry):
     """An instance that no manifest has, so that `--instance` cannot name it."""
 
 
-def instance_options(settings: Settings, parameters: Mapping[str, Setting]) -> list[str]:
+def instance_options(settings: CheckSettings, parameters: Mapping[str, Setting]) -> list[str]:
     """The options that select the same instance again."""
     entry = None if isinstance(settings.entry, UnlistedInstance) else settings.entry
     given = settings.given
@@ -244,7 +250,7 @@ def assignments(parameters: Mapping[str, Setting]) -> list[str]:
     return [f"{name}={str(value).lower()}" for name, value in parameters.items()]
 
 
-def numbers(model: Model) -> dict[str, tuple[int, int]]:
+def integer_ranges(model: Model) -> dict[str, tuple[int, int]]:
     """The range of each integer parameter. Most of them are bounds."""
     found = (one for one in model.parameters.values() if one.kind == "int")
     return {one.name: (one.at_least or 0, one.at_most or MOST) for one in found}

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 
 @dataclass(frozen=True)
-class Score:
+class MutationScore:
     """Mutants partitioned into detected, explained and unexplained.
 
     `stale` has the reasons whose mutants no longer exist or are now detected.
@@ -34,7 +34,7 @@ class Score:
 
 def score(
     judged: Iterable[MutantVerdict], reasons: Sequence[SurvivorEntry], *, whole: bool
-) -> Score:
+) -> MutationScore:
     """Partition the mutants. Stale reasons are reported only for a `whole` run."""
     noticed, explained, left = [], [], []
     for one in judged:
@@ -47,7 +47,7 @@ def score(
             left.append(one)
     used = [reason for _, reason in explained]
     stale = tuple(one for one in reasons if one not in used) if whole else ()
-    return Score(tuple(noticed), tuple(explained), tuple(left), stale)
+    return MutationScore(tuple(noticed), tuple(explained), tuple(left), stale)
 
 
 def _about(entry: SurvivorEntry, place: MutationSite, mistake: str) -> bool:
@@ -57,10 +57,10 @@ def _about(entry: SurvivorEntry, place: MutationSite, mistake: str) -> bool:
 
 def is_explained(model: Model, place: MutationSite, mistake: str) -> bool:
     """True if the model records why a mutant of its spec is harmless."""
-    return any(_about(entry, place, mistake) for entry in reasons(model, None))
+    return any(_about(entry, place, mistake) for entry in survivor_reasons(model, None))
 
 
-def reasons(model: Model, against: str | None) -> tuple[SurvivorEntry, ...]:
+def survivor_reasons(model: Model, against: str | None) -> tuple[SurvivorEntry, ...]:
     """The recorded reasons for survivors in the spec or in an implementation."""
     entries = model.manifest.explained_mutants() if model.manifest else ()
     return tuple(one for one in entries if one.implementation == (against or ""))

@@ -16,10 +16,10 @@ from ...support.suggestions import unknown
 from ...traces.formatting import step_text
 from ...traces.trace import Outcome
 from ..catalog.packages import versions
-from ..running.replay import Loaded, load, run
+from ..running.replay import LoadedTrace, load, run
 from ..terminal.options import JsonOption, TracedOption, path_argument, text_option
 from ..terminal.outputs import JsonOutput
-from ..terminal.progress import Progress
+from ..terminal.progress import ProgressDisplay
 from ..terminal.screen import show, verdict
 from ..terminal.status import guarded, say
 
@@ -135,7 +135,7 @@ def bisect(
     implementation = _implementation(loaded, package)
     known = versions(package)
 
-    progress = Progress(quiet=output.on_stdout)
+    progress = ProgressDisplay(quiet=output.on_stdout)
 
     def attempt(version: str) -> Tried:
         progress.say(f"trying {package} {version}")
@@ -236,7 +236,7 @@ def _range(search: Search, package: str, good: str | None, bad: str | None) -> t
     return (min(given), max(given)) if len(given) == 2 else (0, len(search.versions) - 1)
 
 
-def _implementation(loaded: Loaded, package: str) -> str:
+def _implementation(loaded: LoadedTrace, package: str) -> str:
     """The implementation of the trace's model that is a package of this name."""
     names = {called: name for name, called in loaded.model.packages.items()}
     if package not in names:
@@ -244,7 +244,7 @@ def _implementation(loaded: Loaded, package: str) -> str:
     return names[package]
 
 
-def _attempt(loaded: Loaded, against: str) -> Tried:
+def _attempt(loaded: LoadedTrace, against: str) -> Tried:
     """Replay on one version. The result is unknown if it cannot be installed or driven."""
     try:
         result = run(loaded, against)

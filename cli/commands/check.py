@@ -12,10 +12,10 @@ from ...checkers.result import INTERRUPTED
 from ...reports.json_objects import check_json
 from ...reports.summaries import CheckSummary, RunInputs
 from ...support.results import CommandResult
-from ..catalog.layers import counterpart, select
+from ..catalog.layers import layer_implementation, select_layer
 from ..catalog.registry import find
 from ..running.check import run
-from ..running.engines import Limits, require_options
+from ..running.engines import CheckLimits, require_options
 from ..running.present import check_details, check_result
 from ..running.results import CheckReport
 from ..running.saving import say_unsaved
@@ -122,10 +122,12 @@ def command(
 ) -> CommandResult[CheckReport]:
     """Check the properties of a model on a bounded instance."""
     named = find(model)
-    found, settings = select(named, instance, set_, flaw, property_, symmetry=symmetry, shown=True)
+    found, settings = select_layer(
+        named, instance, set_, flaw, property_, symmetry=symmetry, shown=True
+    )
     settings = settings.with_partial_order(partial_order)
-    against = against and counterpart(against, named, found)
-    limits = Limits(workers or 1, max_states, max_depth, time_limit, k, runs, seed, against)
+    against = against and layer_implementation(against, named, found)
+    limits = CheckLimits(workers or 1, max_states, max_depth, time_limit, k, runs, seed, against)
     limits = replace(limits, confirm=confirm, cluster=cluster, seeds=seeds, actors=actors)
     limits = replace(limits, memory_bytes=max_memory, all_cores=workers is None)
     limits = replace(

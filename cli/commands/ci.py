@@ -17,7 +17,7 @@ from ...reports.annotations import in_github, without_commands, workflow_command
 from ...reports.doubts import omissions_of
 from ...reports.findings import ReportedFinding, findings
 from ...reports.implementations import implementations, instances
-from ...reports.judged import Judged, Standing
+from ...reports.judged import CiVerdict, JobResult
 from ...reports.junit import junit
 from ...reports.markdown import headline, markdown
 from ...reports.sarif import sarif
@@ -26,11 +26,11 @@ from ...support.plurals import counted
 from ...support.results import CommandResult, Status, gravest
 from ...traces.display.diagram import sketch
 from ...traces.display.render import trace_lines
-from ..catalog.configuration import Configuration, changed, manifests_of, read_configuration
+from ..catalog.configuration import CiConfiguration, manifests_of, overridden, read_configuration
 from ..catalog.manifest import Manifest
-from ..judging.project import Part, judge_cases, judge_implementations
+from ..judging.project import CiShard, judge_cases, judge_implementations
 from ..judging.specs import cases_of, unreadable
-from ..running.spreading import pool_for_manifests, require_one_of
+from ..running.pools import pool_for_manifests, require_one_of
 from ..terminal.detail import is_verbose
 from ..terminal.options import (
     CacheOption,
@@ -42,23 +42,23 @@ from ..terminal.options import (
     output_option,
     text_option,
 )
-from ..terminal.outputs import JsonOutput, Output
+from ..terminal.outputs import JsonOutput, OutputTarget
 from ..terminal.screen import Part as Piece
 from ..terminal.screen import more, present, to_copy, window
-from ..terminal.status import guarded, say, unread
+from ..terminal.status import guarded, say, tolerating_closed_output
 
 _MODELS = 12
 """Models that are listed although nothing is wrong with them."""
 _COLOURS = {
-    Standing.EXPECTED: "green",
-    Standing.SURPRISING: "red",
-    Standing.INCONCLUSIVE: "yellow",
-    Standing.FAILED: "red",
+    CiVerdict.EXPECTED: "green",
+    CiVerdict.SURPRISING: "red",
+    CiVerdict.INCONCLUSIVE: "yellow",
+    CiVerdict.FAILED: "red",
 }
 
 
 @dataclass(frozen=True)
-class Outputs:
+class CiOutputTargets:
     """Output targets besides the terminal: a file, `-` for stdout, or None."""
 
     json: str | None = None
@@ -67,18 +67,18 @@ class Outputs:
     markdown: str | None = None
 
 
-class _Writers:
+class _CiOutputWriters:
     """The requested outputs, validated before the work starts.
 
     An unusable target only gets a warning, because a pipeline may depend on the others.
     """
 
-    def __init__(self, asked: Outputs) -> None:
+    def __init__(self, asked: CiOutputTargets) -> None:
         self._json = JsonOutput(asked.json, excused=UsageError)
         self._texts = [
-            (Output(asked.junit, "--junit", excused=UsageError), junit),
-            (Output(asked.sarif, "--sarif", excused=UsageError), sarif),
-            (Output(asked.markdown, "--markdown", excused=UsageError), markdown),
+            (OutputTarget(asked.junit, "--junit", excused=UsageError), junit),
+            (OutputTarget(asked.sarif, "--sarif", excused=UsageError), sarif),
+            (OutputTarget(asked.markdown, "--markdown", excused=UsageError), markdown),
         ]
         on_stdout = [o for o in (self._json, *(o for o, _ in self._texts)) if o.on_stdout]
         if len(on_stdout) > 1:
@@ -91,7 +91,7 @@ class _Writers:
             if files.count(file) > 1:
                 raise UsageError(f"two of the results cannot go to {file}: name a file for each")
 
-    def write(self, result: CommandResult[Sequence[Judged]]) -> None:
+    def write(self, result: CommandResult[Sequence[JobResult]]) -> None:
         """Write every output. An internal error in one is raised after the others are written."""
         faults = []
         for output, text in self._texts:
@@ -117,26 +117,28 @@ def command(
     sarif: Annotated[str | None, output_option("Write SARIF.")] = None,
     markdown: Annotated[str | None, output_option("Write a Markdown summary.")] = None,
     json: JsonOption = None,
-) -> CommandResult[Sequence[Judged]]:
+) -> CommandResult[Sequence[JobResult]]:
     """Check a project's instances and implementations against the expectations in its manifests."""
     require_one_of(cluster, workers_given=workers is not None)
     configuration, folder = read_configuration(config)
-    configuration = changed(configuration, slow=slow, workers=workers)
-    outputs = Outputs(json, junit, sarif, markdown)
-    return ci(configuration, folder, outputs, cache=cache, part=Part.named(part), cluster=cluster)
+    configuration = overridden(configuration, slow=slow, workers=workers)
+    outputs = CiOutputTargets(json, junit, sarif, markdown)
+    return ci(
+        configuration, folder, outputs, cache=cache, part=CiShard.named(part), cluster=cluster
+    )
 
 
 def ci(
-    configuration: Configuration,
+    configuration: CiConfiguration,
     folder: Path,
-    asked: Outputs,
+    asked: CiOutputTargets,
     *,
     cache: bool = True,
-    part: Part = Part(),
+    part: CiShard = CiShard(),
     cluster: str | None = None,
-) -> CommandResult[Sequence[Judged]]:
+) -> CommandResult[Sequence[JobResult]]:
     """Judge, print, write. Raises UsageError before anything is judged."""
-    writers = _Writers(asked)
+    writers = _CiOutputWriters(asked)
     known = list(manifests_of(configuration, folder))
     began = time.perf_counter()
     judged = [unreadable(path, str(error)) for path, error in known if isinstance(error, Exception)]
@@ -165,18 +167,18 @@ def ci(
         )
     result = _result(judged, time.perf_counter() - began)
     if not writers.on_stdout:
-        with unread(), without_commands(sys.stdout):
+        with tolerating_closed_output(), without_commands(sys.stdout):
             present(result, partial(_details, result.covered))
     _tell_github(judged, sys.stderr if writers.on_stdout else sys.stdout)
     writers.write(result)
     return result
 
 
-def _sorted_findings(judged: Sequence[Judged]) -> list[ReportedFinding]:
+def _sorted_findings(judged: Sequence[JobResult]) -> list[ReportedFinding]:
     return sorted(findings(judged), key=lambda one: (one.open, not one.judged.problem))
 
 
-def _result(judged: Sequence[Judged], seconds: float) -> CommandResult[Sequence[Judged]]:
+def _result(judged: Sequence[JobResult], seconds: float) -> CommandResult[Sequence[JobResult]]:
     """The result of the whole project. Its reason is the first finding, if there is one."""
     covered = f"{headline(judged)}, {seconds:.1f} s"
     word, reason = "passed", covered
@@ -186,11 +188,11 @@ def _result(judged: Sequence[Judged], seconds: float) -> CommandResult[Sequence[
         first = first.partition("\n")[0]
         where = found[0].title.removesuffix(f": {found[0].about}" * (found[0].about in first))
         word, reason = "inconclusive" if found[0].open else "failed", f"{where}: {first}{others}"
-    status = gravest([one.standing.status for one in judged])
+    status = gravest([one.ci_verdict.status for one in judged])
     return CommandResult(status, word, reason, judged, covered, omissions_of(judged))
 
 
-def _details(covered: str, judged: Sequence[Judged]) -> Iterator[Piece]:
+def _details(covered: str, judged: Sequence[JobResult]) -> Iterator[Piece]:
     """A line for each model, and the findings with one counterexample."""
     found = _sorted_findings(judged)
     yield from [covered] * bool(found)
@@ -212,30 +214,30 @@ def _details(covered: str, judged: Sequence[Judged]) -> Iterator[Piece]:
             yield Text(f"  trace:       {finding.path}", no_wrap=True)
 
 
-def _models(judged: Sequence[Judged]) -> Iterator[Text]:
+def _models(judged: Sequence[JobResult]) -> Iterator[Text]:
     """A line for each model; of many, only for those with a finding."""
     models = list(dict.fromkeys(one.model for one in judged))
-    wrong = {one.model for one in judged if one.standing is not Standing.EXPECTED}
+    wrong = {one.model for one in judged if one.ci_verdict is not CiVerdict.EXPECTED}
     shown = [one for one in models if is_verbose() or len(models) <= _MODELS or one in wrong]
     width = max(map(len, shown), default=0)
     code = implementations(judged)
     for model in shown:
         own = [one for one in instances(judged) if one.model == model]
-        good = sum(one.standing is Standing.EXPECTED for one in own)
+        good = sum(one.ci_verdict is CiVerdict.EXPECTED for one in own)
         line = Text(f"{model:<{width}}  ")
         told = f"{good} as expected" if good == len(own) else f"{good} of {len(own)} as expected"
         line.append(told, style="green" if good == len(own) else "red")
         for one in (one for one in code if one.model == model):
-            line.append(f", {one.name} {one.word}", style=_COLOURS[one.standing])
+            line.append(f", {one.name} {one.word}", style=_COLOURS[one.ci_verdict])
         yield line
     if len(shown) < len(models):
         yield from more(f"all {len(models)} models")
 
 
-def _tell_github(judged: Sequence[Judged], stream: IO[str]) -> None:
+def _tell_github(judged: Sequence[JobResult], stream: IO[str]) -> None:
     """Write annotations and the job summary when running in GitHub Actions."""
     if in_github():
-        with unread():
+        with tolerating_closed_output():
             stream.write(workflow_commands(judged))
     summary = os.environ.get("GITHUB_STEP_SUMMARY")
     if summary:
@@ -246,7 +248,7 @@ def _tell_github(judged: Sequence[Judged], stream: IO[str]) -> None:
             say(f"warning: no summary of the job: {summary}: {error.strerror}")
 
 
-def _document(judged: Sequence[Judged], status: Status) -> dict[str, Any]:
+def _document(judged: Sequence[JobResult], status: Status) -> dict[str, Any]:
     return {
         "status": int(status),
         "instances": [
@@ -254,7 +256,7 @@ def _document(judged: Sequence[Judged], status: Status) -> dict[str, Any]:
                 "model": one.model,
                 "instance": one.instance,
                 "engine": one.engine,
-                "standing": one.standing.value,
+                "standing": one.ci_verdict.value,
                 "expected": one.expected,
                 "violates": one.violates,
                 "surprises": list(one.surprises),
@@ -270,7 +272,7 @@ def _document(judged: Sequence[Judged], status: Status) -> dict[str, Any]:
                 "implementation": one.implementation,
                 "instance": one.instance,
                 "engine": one.engine,
-                "standing": one.standing.value,
+                "standing": one.ci_verdict.value,
                 "expected": one.expected,
                 "surprises": list(one.surprises),
                 "readings": [reading.text for reading in one.readings],

@@ -8,10 +8,10 @@ from typing import Annotated, Any
 import typer
 
 from ...support.results import CommandResult
-from ..catalog.layers import counterpart, select
+from ..catalog.layers import layer_implementation, select_layer
 from ..catalog.manifest import ImplementationEntry
 from ..catalog.registry import Model, find
-from ..running.conform import Asked, ConformanceReport, run
+from ..running.conform import ConformanceReport, ConformRequest, run
 from ..running.divergences import conformance_details, conformance_result
 from ..running.instances import CORRECT
 from ..running.saving import say_unsaved
@@ -39,7 +39,7 @@ _SCHEDULES_HELP = "Runs with overlapping steps, on the scheduled loop. Default: 
 
 
 def _on_interrupt(model: str, against: str | None, cover: str, **options: Any) -> None:
-    interrupted(model, Asked(against or "", cover), options["json"])
+    interrupted(model, ConformRequest(against or "", cover), options["json"])
 
 
 @guarded(interrupted=_on_interrupt, doing="running the code")
@@ -65,9 +65,9 @@ def command(
     by_itself = not (instance or set_)
     if by_itself and set(flaw or ()) <= set(named.flaws):  # a layer's flaw needs its option on
         instance = small_instance(named, against)
-    found, settings = select(named, instance, set_, flaw)
-    against = counterpart(against, named, found)
-    asked = Asked(
+    found, settings = select_layer(named, instance, set_, flaw)
+    against = layer_implementation(against, named, found)
+    asked = ConformRequest(
         against, cover, beyond, workers, max_states, time_limit, by_itself, schedules, seed
     )
     output = JsonOutput(json)
@@ -90,7 +90,7 @@ def small_instance(model: Model, against: str) -> str | None:
     return model.manifest.driven_on(replace(code, parameters={})).name
 
 
-def interrupted(model: str, asked: Asked, json: str | None) -> None:
+def interrupted(model: str, asked: ConformRequest, json: str | None) -> None:
     """Write the JSON object of a run that was interrupted before it drove anything."""
     about: dict[str, Any] = {"model": model, "instance": None, "parameters": {}, "flaws": []}
     about |= {"against": asked.against, "control": None, "cover": asked.cover}

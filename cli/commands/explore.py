@@ -11,7 +11,7 @@ import typer
 
 from ...support.errors import UsageError
 from ...support.results import Status
-from ..exploring.questions import Options, Question
+from ..explore_server.questions import ExploreOptions, PageRequest
 from ..terminal.options import (
     MODEL_HELP,
     FlawOption,
@@ -47,8 +47,8 @@ def command(
     browser: Annotated[bool, typer.Option("--open", help="Open the page in a browser.")] = False,
 ) -> Status:
     """Step through a model or a trace in a browser, until Ctrl-C."""
-    from ..exploring.server import Server
-    from ..exploring.worker import Worker
+    from ..explore_server.server import ExploreServer
+    from ..explore_server.worker import SpecProcess
 
     named: str | None = model
     if trace is None and model.endswith(".json"):
@@ -58,9 +58,11 @@ def command(
     if step and trace is None:
         raise UsageError("--step needs a trace")
     given = instance, tuple(set_ or ()), tuple(flaw or ())
-    options = Options(named, *given, trace, trace_dir or DEFAULT_TRACE_DIR, time_limit or SECONDS)
-    with contextlib.closing(Worker(options)) as worker, Server(worker, port) as server:
-        first = worker.ask(Question("view", at=step))
+    options = ExploreOptions(
+        named, *given, trace, trace_dir or DEFAULT_TRACE_DIR, time_limit or SECONDS
+    )
+    with contextlib.closing(SpecProcess(options)) as worker, ExploreServer(worker, port) as server:
+        first = worker.ask(PageRequest("view", at=step))
         if "error" in first:
             raise UsageError(first["error"])
         if first["at"] != step:

@@ -30,12 +30,12 @@ from ...traces.itf.files import is_untyped
 from ...traces.itf.untyped import as_trace
 from ...traces.trace import Trace
 from ..catalog.bounds import bounds_of
-from ..catalog.layers import select
+from ..catalog.layers import select_layer
 from ..catalog.registry import Model, find, manifest_of
-from ..catalog.settings import Settings, instance_options, stored
+from ..catalog.settings import CheckSettings, instance_options, stored
 from ..running.instances import build
-from ..running.opinions import require_same
 from ..running.replay import load
+from ..running.second_opinion import require_same
 from ..terminal.options import (
     FlawOption,
     InstanceOption,
@@ -45,8 +45,8 @@ from ..terminal.options import (
     path_option,
     text_option,
 )
-from ..terminal.outputs import Output, require_writable
-from ..terminal.status import guarded, say, unread
+from ..terminal.outputs import OutputTarget, require_writable
+from ..terminal.status import guarded, say, tolerating_closed_output
 
 TLA = "tla"
 OF_TRACES = ("mermaid", "shiviz", "tlc")
@@ -81,14 +81,14 @@ def command(
     require_form(to, chosen=bool(instance or set_ or flaw or property_), typed=bool(model))
     if to != TLA:
         return export_trace(parse_path(what), to, out, model)
-    found, settings = select(find(what), instance, set_, flaw, property_)
+    found, settings = select_layer(find(what), instance, set_, flaw, property_)
     status = export_model(found, settings, out or Path())
     if flaw and not (instance or set_):
         _note_bounds(found, settings)
     return status
 
 
-def _note_bounds(model: Model, settings: Settings) -> None:
+def _note_bounds(model: Model, settings: CheckSettings) -> None:
     """Warn if `check` would use other bounds for these flaws than the exported ones."""
     bounds = bounds_of(model, settings.flaws, settings.given.properties)
     if bounds and not bounds.entry.parameters.items() <= settings.parameters.items():
@@ -113,7 +113,7 @@ def require_form(to: str, *, chosen: bool, typed: bool) -> None:
         raise UsageError("--model is for traces: --to tla takes the model as its argument")
 
 
-def export_model(model: Model, settings: Settings, out: Path) -> Status:
+def export_model(model: Model, settings: CheckSettings, out: Path) -> Status:
     """Write the module of an instance and its configuration for TLC into a folder.
 
     Raises UsageError, also for what has no form in TLA+.
@@ -139,12 +139,12 @@ def export_model(model: Model, settings: Settings, out: Path) -> Status:
         say(f"left out: {name}, a possibility property, which TLA+ cannot express")
     for number in sorted({number for one in (*module.abstract, module) for number in one.beyond}):
         say(f"{number} is in the module, which TLC will refuse: its numbers end at {LARGEST}")
-    with unread():
+    with tolerating_closed_output():
         sys.stdout.write(plain("".join(f"{path}\n" for path in files)))
     return Status.HOLDS
 
 
-def module_of(model: Model, settings: Settings) -> TlaModule:
+def module_of(model: Model, settings: CheckSettings) -> TlaModule:
     """The module of an instance. Raises UsageError, SpecErrors."""
     instance = require_same(model, build(model, settings.parameters, settings.flaws))
     limits = list(_limits(instance, settings))
@@ -166,7 +166,7 @@ def module_of(model: Model, settings: Settings) -> TlaModule:
     return write_module(instance.ir, checked, title=title, notes=_notes(model))
 
 
-def _limits(instance: Instance, settings: Settings) -> Iterator[str]:
+def _limits(instance: Instance, settings: CheckSettings) -> Iterator[str]:
     """Notes on values without bounds. A short search gives collections the room that they need."""
     if names := [one.name for one in instance.ir.variables if INT in parts(one.type)]:
         yield f"TLC's ints have 32 bits, not 64; beyond that it stops: {', '.join(names)}"
@@ -203,7 +203,7 @@ def export_trace(path: Path, to: str, out: Path | None, model: str | None = None
 
     User code runs only if `model` names it. Otherwise the trace is decoded without its spec.
     """
-    output = Output("-" if out is None else str(out), "--out")
+    output = OutputTarget("-" if out is None else str(out), "--out")
     if not path.exists():
         raise UsageError(
             f"cannot read the trace {path}: there is no such file "

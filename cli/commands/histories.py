@@ -32,7 +32,7 @@ from ..terminal.options import (
     output_option,
     text_option,
 )
-from ..terminal.outputs import JsonOutput, Output, stdout_is_ours
+from ..terminal.outputs import JsonOutput, OutputTarget, stdout_is_ours
 from ..terminal.screen import more, show, verdict, window
 from ..terminal.status import guarded, say
 
@@ -88,7 +88,7 @@ def command(
     json: JsonOption = None,
 ) -> Status:
     """Check that the histories of a system's clients are linearizable."""
-    data, page = JsonOutput(json), Output(html, "--html")
+    data, page = JsonOutput(json), OutputTarget(html, "--html")
     _require_options(files, order, html, json)
     with stdout_is_ours():
         chosen = _model(model, _initial(initial), instance, set_, flaw, unlogged)

@@ -16,14 +16,14 @@ from ...traces.display.fitting import Line
 from ...traces.interchange.matching import broken_earlier, match_trace
 from ...traces.interchange.reading import read_foreign
 from ...traces.trace import OF_RUNS, TraceMeta
-from ..catalog.layers import select
+from ..catalog.layers import select_layer
 from ..catalog.named_code import replay_command
 from ..catalog.registry import Model, find
-from ..catalog.settings import Settings, instance_options, stored
+from ..catalog.settings import CheckSettings, instance_options, stored
 from ..running.instances import build
-from ..running.opinions import require_same
 from ..running.results import sign
 from ..running.saving import SUFFIX
+from ..running.second_opinion import require_same
 from ..terminal.options import (
     FlawOption,
     InstanceOption,
@@ -32,7 +32,7 @@ from ..terminal.options import (
     path_argument,
     path_option,
 )
-from ..terminal.outputs import DEFAULT_TRACE_DIR, Output, require_writable
+from ..terminal.outputs import DEFAULT_TRACE_DIR, OutputTarget, require_writable
 from ..terminal.screen import show, to_copy
 from ..terminal.status import guarded
 
@@ -47,16 +47,16 @@ def command(
     out: Annotated[Path | None, path_option("FILE", "Default: a file in quorate-traces.")] = None,
 ) -> Status:
     """Convert a trace from Apalache, Quint or TLC into a Quorate trace of the model."""
-    found, settings = select(find(model), instance, set_, flaw)
+    found, settings = select_layer(find(model), instance, set_, flaw)
     return import_trace(trace, found, settings, out)
 
 
-def import_trace(path: Path, model: Model, settings: Settings, out: Path | None) -> Status:
+def import_trace(path: Path, model: Model, settings: CheckSettings, out: Path | None) -> Status:
     """Match a foreign trace to a run of the instance and save it as a Quorate trace.
 
     Raises UsageError naming the first state or step that does not match.
     """
-    output = Output(None if out is None else str(out), "--out")
+    output = OutputTarget(None if out is None else str(out), "--out")
     target = out or DEFAULT_TRACE_DIR / (re.sub(r"(\.itf)?\.json$", "", path.name) + SUFFIX)
     if target.exists() and path.exists() and target.samefile(path):
         raise UsageError(f"{path} would be overwritten: name another file with --out")

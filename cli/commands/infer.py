@@ -13,15 +13,15 @@ from ...support.errors import UsageError
 from ...support.files import read_text, write_whole
 from ...support.results import CommandResult
 from ...traces.trace import Setting
-from ..catalog.layers import select
+from ..catalog.layers import select_layer
 from ..catalog.registry import Model, find
-from ..catalog.settings import Settings, instance_options
-from ..running.engines import Limits
+from ..catalog.settings import CheckSettings, instance_options
+from ..running.engines import CheckLimits
 from ..running.instances import build
-from ..running.opinions import require_same
 from ..running.present import check_details, check_result
 from ..running.results import CheckReport, finished
 from ..running.saving import say_unsaved
+from ..running.second_opinion import require_same
 from ..terminal.detail import is_quiet
 from ..terminal.options import (
     InstanceOption,
@@ -34,10 +34,10 @@ from ..terminal.options import (
     path_option,
     text_option,
 )
-from ..terminal.outputs import JsonOutput, require_trace_dir, require_writable, warned
-from ..terminal.progress import Progress
+from ..terminal.outputs import JsonOutput, as_warnings, require_trace_dir, require_writable
+from ..terminal.progress import ProgressDisplay
 from ..terminal.screen import Part, present
-from ..terminal.status import guarded, say, tell, unread
+from ..terminal.status import guarded, say, tell, tolerating_closed_output
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -70,7 +70,7 @@ def command(
     """Find auxiliary invariants that make a property inductive."""
     from ...checkers.specs.symbolic.infer.clauses import ClauseTemplate
 
-    found, settings = select(find(model), instance, set_, (), property_)
+    found, settings = select_layer(find(model), instance, set_, (), property_)
     return infer(
         found,
         settings,
@@ -84,7 +84,7 @@ def command(
 
 def infer(
     model: Model,
-    settings: Settings,
+    settings: CheckSettings,
     *,
     template: ClauseTemplate,
     time_limit: float | None,
@@ -97,7 +97,7 @@ def infer(
     if out is not None:
         if out.is_dir() or out.suffix != ".py":
             raise UsageError(f"--out {out}: is not the name of a Python file (*.py)")
-        with warned():  # then they are printed
+        with as_warnings():  # then they are printed
             require_writable(out.parent, f"--out {out}")
         if out.exists() and not _ours(out):
             raise UsageError(f"--out {out}: exists and was not generated: name another file")
@@ -106,7 +106,7 @@ def infer(
     report = finished(
         model,
         settings,
-        Limits(time_limit=time_limit),
+        CheckLimits(time_limit=time_limit),
         found.instance,
         found.result,
         engine=ENGINE,
@@ -123,7 +123,7 @@ def infer(
     if not output.on_stdout:
         present(result, lambda one: _parts(one, found, out))
         if found.found.names and out is None and not is_quiet():
-            with unread():  # source, which is neither wrapped nor shortened
+            with tolerating_closed_output():  # source, which is neither wrapped nor shortened
                 tell(f"\n{found.found.text}", nl=False)
     lemmas = {"learnt": found.learnt, "lemmas": list(found.found.names), "source": found.found.text}
     output.write({**report.document(), **lemmas}, result.omissions)
@@ -140,7 +140,7 @@ def _ours(file: Path) -> bool:
 
 def _asked(
     model: Model,
-    settings: Settings,
+    settings: CheckSettings,
     template: ClauseTemplate,
     time_limit: float | None,
     *,
@@ -155,7 +155,7 @@ def _asked(
         return build(more, {**settings.parameters, **sizes}, settings.flaws)
 
     instance = require_same(model, with_lemmas({}, {}))
-    with Progress(quiet=quiet) as progress:
+    with ProgressDisplay(quiet=quiet) as progress:
         return inferred(
             instance,
             with_lemmas,
@@ -167,7 +167,7 @@ def _asked(
         )
 
 
-def _invariants(instance: Instance, settings: Settings) -> Sequence[str]:
+def _invariants(instance: Instance, settings: CheckSettings) -> Sequence[str]:
     """The default goal: the only checked invariant. Raises UsageError for none or several."""
     found = [
         item.name
@@ -185,7 +185,7 @@ def _invariants(instance: Instance, settings: Settings) -> Sequence[str]:
     return found
 
 
-def _command(model: Model, settings: Settings, template: ClauseTemplate) -> str:
+def _command(model: Model, settings: CheckSettings, template: ClauseTemplate) -> str:
     """The command that repeats this run."""
     words = ["quorate", "infer", model.name, *instance_options(settings, settings.parameters)]
     for name in settings.given.properties:

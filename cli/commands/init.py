@@ -11,7 +11,7 @@ import typer
 from ...support.errors import UsageError
 from ...support.results import Status
 from ..catalog.schema import schema_text
-from ..starting.project import planned, write
+from ..scaffolding.project import plan_scaffold, write
 from ..terminal.options import path_argument
 from ..terminal.status import guarded, tell
 
@@ -43,7 +43,7 @@ def command(
             raise UsageError("--schema prints the schema, and takes no folder")
         tell(schema_text(), nl=False)
         return Status.HOLDS
-    plan = planned(folder or Path())
+    plan = plan_scaffold(folder or Path())
     write(plan)
     here = plan.folder.samefile(".")
     tell(f"Wrote an example{'' if here else f' into {plan.folder}'}:", bold=True)

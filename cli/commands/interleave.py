@@ -22,7 +22,7 @@ from ...support.results import Status
 from ...traces.display.fitting import Line
 from ..catalog.loading import load_module, member, split
 from ..catalog.packages import installed
-from ..terminal.interrupts import ours
+from ..terminal.interrupts import is_quorate_command
 from ..terminal.options import (
     JsonOption,
     TraceDirOption,
@@ -32,7 +32,7 @@ from ..terminal.options import (
     text_option,
 )
 from ..terminal.outputs import DEFAULT_TRACE_DIR, JsonOutput, require_trace_dir
-from ..terminal.progress import Progress
+from ..terminal.progress import ProgressDisplay
 from ..terminal.screen import show, to_copy, verdict, window
 from ..terminal.status import guarded, say
 
@@ -72,7 +72,7 @@ def command(
     _with_hash_seed(saved.hash_seed if saved else os.environ.get("PYTHONHASHSEED", ""), seed)
     sys.path[:0] = map(_release, with_ or ())
     function = _program(program)
-    with Progress(quiet=output.on_stdout) as progress:
+    with ProgressDisplay(quiet=output.on_stdout) as progress:
         found = interleave(
             function,
             time_limit=time_limit,
@@ -95,7 +95,7 @@ def command(
 def _with_hash_seed(wanted: str, seed: int) -> None:
     """Start again with a known PYTHONHASHSEED: the order of a set of strings is part of a run."""
     wanted = wanted if re.fullmatch(r"[0-9]{1,10}", wanted) and int(wanted) < 1 << 32 else str(seed)
-    if ours() and os.environ.get("PYTHONHASHSEED") != wanted:
+    if is_quorate_command() and os.environ.get("PYTHONHASHSEED") != wanted:
         os.execve(sys.executable, sys.orig_argv, {**os.environ, "PYTHONHASHSEED": wanted})
 
 

@@ -10,16 +10,16 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 from rich.text import Text
 
-from ...reports.measures import Measurement
+from ...reports.measures import MeasureReport
 from ...support.errors import UsageError
 from ...support.results import Status
 from ...traces.display.fitting import Line
-from ..catalog.layers import select
+from ..catalog.layers import select_layer
 from ..catalog.manifest import MeasureEntry
 from ..catalog.registry import find
-from ..catalog.settings import assignments, settle
+from ..catalog.settings import assignments, resolve_settings
 from ..running.measure import (
-    Limits,
+    MeasureLimits,
     document,
     of_dependencies,
     rates_of,
@@ -39,7 +39,7 @@ from ..terminal.options import (
     path_option,
     text_option,
 )
-from ..terminal.outputs import JsonOutput, Output
+from ..terminal.outputs import JsonOutput, OutputTarget
 from ..terminal.screen import heading, more, show, verdict
 from ..terminal.status import guarded
 
@@ -92,7 +92,7 @@ def command(
     if export and sweep:
         raise UsageError("--export writes one chain, so it cannot go with --sweep")
     exporter = _Exporter(export) if export else None
-    limits = Limits(symmetry, max_states, time_limit, seed, exporter)
+    limits = MeasureLimits(symmetry, max_states, time_limit, seed, exporter)
     if model is None:
         found = [_without_model(rates, asked)]
     else:
@@ -108,7 +108,7 @@ def command(
     return status
 
 
-def _lines(found: Sequence[Measurement], status: Status) -> Iterator[Line]:
+def _lines(found: Sequence[MeasureReport], status: Status) -> Iterator[Line]:
     """The first answer, or refusal; then each measurement, of several only in brief."""
     refusals = (text for one in found for point in one.points for text in point.found.refusals)
     if refusal := next(refusals, ""):
@@ -131,7 +131,7 @@ def _is_question(asked: MeasureEntry) -> bool:
     return bool(asked.share or asked.recovery or asked.reach or asked.by or asked.per)
 
 
-def _without_model(rates: Path | None, asked: MeasureEntry) -> Measurement:
+def _without_model(rates: Path | None, asked: MeasureEntry) -> MeasureReport:
     needs = read_rates(rates)[1] if rates and not _is_question(asked) else None
     if needs is None:
         raise UsageError("give a MODEL, or only --rates FILE with [dependencies]")
@@ -145,16 +145,16 @@ def _measurements(
     rates: Path | None,
     set_: list[str],
     flaws: list[str],
-    limits: Limits,
-) -> list[Measurement]:
-    model, settings = select(find(name), asked.instance or None, set_, flaws)
+    limits: MeasureLimits,
+) -> list[MeasureReport]:
+    model, settings = select_layer(find(name), asked.instance or None, set_, flaws)
     listed = model.manifest.measures if model.manifest else ()
     if _is_question(asked) or limits.export or not listed:
         return [run(model, settings, asked, rates or rates_of(model, asked), limits)]
     found = []
     for entry in listed:
         given = assignments({**entry.parameters, **settings.given.parameters})
-        own = settle(
+        own = resolve_settings(
             model, instance=asked.instance or entry.instance or None, set_=given, flaws=flaws
         )
         swept = entry.sweep.partition("=")[0].strip()
@@ -172,7 +172,7 @@ class _Exporter:
     """Writes a chain to the file of `--export`."""
 
     def __init__(self, path: Path) -> None:
-        self._output, self._drn = Output(str(path), "--export"), path.suffix == ".drn"
+        self._output, self._drn = OutputTarget(str(path), "--export"), path.suffix == ".drn"
         self.written = False
 
     def __call__(self, chain: MarkovChain, question: MeasureQuery) -> None:

@@ -16,14 +16,14 @@ from ...support.results import Status
 from ...traces.display.fitting import Line
 from ..catalog.manifest import InstanceEntry
 from ..catalog.registry import Model, find, inherited_files
-from ..catalog.settings import settle
-from ..catalog.survivors import Score, reasons, score
+from ..catalog.settings import resolve_settings
+from ..catalog.survivors import MutationScore, score, survivor_reasons
 from ..running.instances import build
-from ..running.opinions import require_same
+from ..running.second_opinion import require_same
 from ..terminal.detail import is_verbose
 from ..terminal.options import JobsOption, JsonOption, ModelArgument, int_option, text_option
 from ..terminal.outputs import JsonOutput
-from ..terminal.progress import Progress
+from ..terminal.progress import ProgressDisplay
 from ..terminal.screen import heading, more, show, verdict
 from ..terminal.status import guarded, say
 
@@ -85,7 +85,7 @@ def mutate(
     entries = _entries(model, instances)
     judged: list[MutantVerdict] = []
     stopped = False
-    with Progress(quiet=output.on_stdout) as progress:
+    with ProgressDisplay(quiet=output.on_stdout) as progress:
         try:
             if of_code is None:
                 judged.extend(_in_spec(model, entries, progress))
@@ -94,7 +94,7 @@ def mutate(
         except KeyboardInterrupt:
             stopped = True
     whole = not (stopped or instances or (of_code and of_code.most))
-    result = score(judged, reasons(model, against), whole=whole)
+    result = score(judged, survivor_reasons(model, against), whole=whole)
     if not output.on_stdout:
         show(_lines(against or model.name, entries, result, stopped=stopped))
     output.write(_document(model.name, against, entries, judged, result, interrupted=stopped))
@@ -115,7 +115,7 @@ def _document(
     against: str | None,
     entries: Sequence[InstanceEntry],
     judged: Sequence[MutantVerdict],
-    result: Score,
+    result: MutationScore,
     *,
     interrupted: bool,
 ) -> dict[str, Any]:
@@ -133,7 +133,7 @@ def _document(
 
 
 def _in_spec(
-    model: Model, entries: Sequence[InstanceEntry], progress: Progress
+    model: Model, entries: Sequence[InstanceEntry], progress: ProgressDisplay
 ) -> Iterator[MutantVerdict]:
     from ...checkers.specs.mutation.judging import judge_mutants
 
@@ -141,7 +141,7 @@ def _in_spec(
     return judge_mutants(expected, elsewhere=inherited_files(model), progress=progress.say)
 
 
-def _in_code(model: Model, of_code: OfCode, progress: Progress) -> Iterator[MutantVerdict]:
+def _in_code(model: Model, of_code: OfCode, progress: ProgressDisplay) -> Iterator[MutantVerdict]:
     """Mistakes in an implementation and its adapters."""
     from ...checkers.code.mutation.trials import judge_code_mutants
     from ..judging.code_mutation import code_of
@@ -178,7 +178,7 @@ def _expected(model: Model, entry: InstanceEntry) -> ExpectedResults:
     from ...checkers.specs.explorer import explore
     from ...checkers.specs.mutation.judging import ExpectedResults
 
-    settings = settle(model, instance=entry.name)
+    settings = resolve_settings(model, instance=entry.name)
     instance = require_same(model, build(model, settings.parameters, settings.flaws))
     chosen = settings.properties
     names = chosen if chosen is not None else tuple(model.properties)
@@ -210,7 +210,7 @@ def _expected(model: Model, entry: InstanceEntry) -> ExpectedResults:
 
 
 def _lines(
-    what: str, entries: Sequence[InstanceEntry], result: Score, *, stopped: bool
+    what: str, entries: Sequence[InstanceEntry], result: MutationScore, *, stopped: bool
 ) -> Iterator[Line]:
     made, seen = result.mistakes, len(result.noticed)
     noticed = f"{seen} of {counted(made, 'mistake is noticed', 'mistakes are noticed')}"
@@ -236,7 +236,7 @@ def _lines(
     yield from _noticed(result) if is_verbose() else more("what notices them, and the reasons")
 
 
-def _noticed(result: Score) -> Iterator[Line]:
+def _noticed(result: MutationScore) -> Iterator[Line]:
     by = Counter(name for one in result.noticed for name in one.noticed)
     if by:
         yield heading("noticed by")

@@ -19,8 +19,14 @@ from ...support.results import CommandResult, Status
 from ...traces.trace import Outcome
 from ..running.instances import CORRECT
 from ..running.replay import files_of, load, read, run, status_of
-from ..running.replayed import Replayed, TraceOutcome, outcome_of, replay_details, replay_result
-from ..terminal.detail import Detail, detailed
+from ..running.replayed import (
+    FinishedReplay,
+    TraceOutcome,
+    outcome_of,
+    replay_details,
+    replay_result,
+)
+from ..terminal.detail import Verbosity, detailed
 from ..terminal.options import AGAINST_HELP, JsonOption, TracedOption, path_argument, text_option
 from ..terminal.outputs import JsonOutput
 from ..terminal.screen import present
@@ -70,7 +76,7 @@ def replay_all(
 ) -> CommandResult[list[TraceOutcome]]:
     """Replay every trace, even if some are unusable, and print the result. Raises UsageError."""
     output = JsonOutput(json)
-    with detailed(Detail.QUIET) if output.on_stdout else nullcontext():
+    with detailed(Verbosity.QUIET) if output.on_stdout else nullcontext():
         outcomes = _outcomes(list(files_of(traces)), against, model, fixed)
     result = replay_result(outcomes, fixed=fixed)
     if not output.on_stdout and any(one.summary for one in result.evidence):
@@ -94,7 +100,7 @@ def _outcomes(
             told = read(loaded, result, code)
             status = _status_if_fixed(result, told) if fixed else status_of(result)
             all_good = all(one.status is Status.HOLDS for one in outcomes if one.summary)
-            replayed = Replayed(loaded, result, code, told, status)
+            replayed = FinishedReplay(loaded, result, code, told, status)
             first_wrong = all_good and status is not Status.HOLDS
             outcomes.append(outcome_of(replayed, alone=len(paths) == 1, first_wrong=first_wrong))
         except KeyboardInterrupt:

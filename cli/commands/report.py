@@ -19,23 +19,23 @@ from rich.text import Text
 
 from ...language.base.diagnostics import SpecErrors
 from ...reports.changes import Facts, changes, facts_of
-from ...reports.contents import Contents, Protocol
-from ...reports.judged import Judged
+from ...reports.contents import ProtocolReport, ReportContents
+from ...reports.judged import JobResult
 from ...reports.problems import KNOWN, assurance, problems
 from ...support import programs
 from ...support.errors import UsageError
 from ...support.processes import ProcessDied, apart
 from ...support.results import CommandResult, Status, gravest
 from ...support.version import VERSION
-from ..catalog.configuration import Configuration, changed, manifests_of, read_configuration
+from ..catalog.configuration import CiConfiguration, manifests_of, overridden, read_configuration
 from ..catalog.locations import relative
 from ..catalog.manifest import MANIFEST, Manifest, ManifestError, load
 from ..catalog.registry import find
-from ..judging.implied import implied
+from ..judging.implied import implied_manifest
 from ..judging.project import judge_cases, judge_implementations
-from ..judging.report_data import Effort, protocol_of, without_more
-from ..judging.revisions import Copy, Revision
-from ..judging.specs import Case, cases_of
+from ..judging.report_data import ReportLimits, protocol_of, without_more
+from ..judging.revisions import GitRevision, RevisionCheckout
+from ..judging.specs import SpecCheckJob, cases_of
 from ..running.engines import PROVE
 from ..terminal.options import (
     MODEL_HELP,
@@ -48,8 +48,8 @@ from ..terminal.options import (
     path_option,
     text_option,
 )
-from ..terminal.outputs import Output
-from ..terminal.progress import Progress
+from ..terminal.outputs import OutputTarget
+from ..terminal.progress import ProgressDisplay
 from ..terminal.screen import present
 from ..terminal.status import guarded, outcome, quit_with
 
@@ -70,51 +70,52 @@ def command(
     workers: JobsOption = None,
     cache: CacheOption = True,
     since: Annotated[
-        str | None, text_option("REVISION", "Also show what has changed since this commit of git.")
+        str | None,
+        text_option("REVISION", "Also show what has overridden since this commit of git."),
     ] = None,
-    trials: Annotated[int, int_option(_TRIALS, 0, metavar="SECONDS")] = int(Effort.trials),
-) -> CommandResult[Contents]:
+    trials: Annotated[int, int_option(_TRIALS, 0, metavar="SECONDS")] = int(ReportLimits.trials),
+) -> CommandResult[ReportContents]:
     """Write an HTML page with verdicts and step-by-step counterexamples, for a design review."""
     if models and config is None:
-        configuration, folder = Configuration(()), Path()
+        configuration, folder = CiConfiguration(()), Path()
     else:
         configuration, folder = read_configuration(config)
-    configuration = changed(configuration, slow=slow, workers=workers)
-    out, effort = out or DEFAULT_OUT, Effort(trials=trials, slow=configuration.slow)
+    configuration = overridden(configuration, slow=slow, workers=workers)
+    out, effort = out or DEFAULT_OUT, ReportLimits(trials=trials, slow=configuration.slow)
     about = models or (), configuration, folder, out
     return report(*about, cache=cache, since=since, effort=effort, set_=set_ or ())
 
 
 def report(
     models: Sequence[str],
-    configuration: Configuration,
+    configuration: CiConfiguration,
     folder: Path,
     out: Path,
     *,
     cache: bool = True,
     since: str | None = None,
-    effort: Effort | None = None,
+    effort: ReportLimits | None = None,
     set_: Sequence[str] = (),
-) -> CommandResult[Contents]:
+) -> CommandResult[ReportContents]:
     """Judge `models`, or else the configured manifests, and write the page.
 
     Configured paths are relative to `folder`. Raises UsageError, SpecErrors before anything is
     judged.
     """
-    output = Output(str(out), "--out")
+    output = OutputTarget(str(out), "--out")
     manifests = _named(models, set_) if models else _configured(configuration, folder)
     unlisted = [one.name for one in manifests if one.path.suffix == ".py"]
     if set_ and not unlisted:
         raise UsageError("--set is for a spec without a manifest; others have [[instances]]")
     if since and unlisted:
         raise UsageError(f"--since compares instances, but {unlisted[0]} has no {MANIFEST}")
-    revision = None if since is None else Revision.named(since)
+    revision = None if since is None else GitRevision.named(since)
     protocols = contents_of(manifests, configuration, effort=effort, cache=cache)
     from ...reports.html import render
 
     made = time.strftime("%Y-%m-%d %H:%M")
     command = shlex.join(["quorate", *sys.argv[1:]])
-    contents = Contents(made, VERSION, command, protocols)
+    contents = ReportContents(made, VERSION, command, protocols)
     if revision is not None:
         with revision.copied() as copy:
             paths = _manifests_then(copy, manifests if models else (), configuration, folder)
@@ -122,7 +123,7 @@ def report(
         found = changes(before, facts_of(protocols))
         contents = replace(contents, since=revision.title, changes=found)
     written = output.write_text(render(contents))
-    status = gravest([protocol.standing.status for protocol in protocols])
+    status = gravest([protocol.ci_verdict.status for protocol in protocols])
     told = [one.text for one in problems(protocols) if one.weight != KNOWN]
     covered = assurance(protocols)
     first, *others = told or [covered]
@@ -137,7 +138,7 @@ def report(
 
 
 def _manifests_then(
-    copy: Copy, named: Sequence[Manifest], configuration: Configuration, folder: Path
+    copy: RevisionCheckout, named: Sequence[Manifest], configuration: CiConfiguration, folder: Path
 ) -> list[Path]:
     """The earlier manifests of the named models, or else all that the configuration matches."""
     if named:
@@ -150,7 +151,9 @@ def _manifests_then(
     return list(dict.fromkeys(found))
 
 
-def _facts_then(copy: Copy, paths: list[Path], configuration: Configuration, cache: bool) -> Facts:
+def _facts_then(
+    copy: RevisionCheckout, paths: list[Path], configuration: CiConfiguration, cache: bool
+) -> Facts:
     """Judge earlier manifests in a new process, since this one has imported today's modules."""
     if not paths:
         return {}
@@ -175,7 +178,7 @@ def _tell_facts(exchange: Path) -> Status:
     """The other process of `_facts_then`."""
     paths, configuration, cache = pickle.loads(exchange.read_bytes())
     manifests = [load(Path(relative(str(path)))) for path in paths]
-    protocols = contents_of(manifests, configuration, effort=Effort(0, 0, 0), cache=cache)
+    protocols = contents_of(manifests, configuration, effort=ReportLimits(0, 0, 0), cache=cache)
     exchange.write_bytes(pickle.dumps(facts_of(protocols)))
     return Status.HOLDS
 
@@ -185,13 +188,13 @@ def _named(models: Sequence[str], set_: Sequence[str]) -> list[Manifest]:
     found: dict[tuple[Path, str], Manifest] = {}
     for name in models:
         model = find(name)
-        manifest = model.manifest or implied(model, set_)
+        manifest = model.manifest or implied_manifest(model, set_)
         place = Path(relative(str(manifest.path)))  # as commands are given from here
         found[place, manifest.spec] = replace(manifest, path=place)
     return list(found.values())
 
 
-def _configured(configuration: Configuration, folder: Path) -> list[Manifest]:
+def _configured(configuration: CiConfiguration, folder: Path) -> list[Manifest]:
     found = []
     for _, manifest in manifests_of(configuration, folder):
         if not isinstance(manifest, Manifest):
@@ -202,27 +205,27 @@ def _configured(configuration: Configuration, folder: Path) -> list[Manifest]:
 
 def contents_of(
     manifests: Sequence[Manifest],
-    configuration: Configuration,
+    configuration: CiConfiguration,
     *,
-    effort: Effort | None = None,
+    effort: ReportLimits | None = None,
     cache: bool = True,
-) -> tuple[Protocol, ...]:
+) -> tuple[ProtocolReport, ...]:
     """The protocols, with everything that a page shows of them. Raises UsageError."""
     cases = cases_of(manifests, slow=configuration.slow)
     if not cases:
         raise UsageError("there is no instance to judge: add [[instances]] or use --slow")
-    cases += [Case(one, one.instances[0], PROVE) for one in manifests if one.inductive]
+    cases += [SpecCheckJob(one, one.instances[0], PROVE) for one in manifests if one.inductive]
     began = time.perf_counter()
     judged = judge_cases(cases, configuration, cache=cache)
     code = judge_implementations(manifests, judged, configuration, cache=cache, began=began)
-    of_each: list[tuple[Manifest, list[Judged]]] = [(one, []) for one in manifests]
+    of_each: list[tuple[Manifest, list[JobResult]]] = [(one, []) for one in manifests]
     for case, answer in zip(cases, judged, strict=True):
         of_each[manifests.index(case.manifest)][1].append(answer)
     for manifest, answers in of_each:
         answers += [one for one in code if one.model == manifest.name]
-    work = functools.partial(_shown, effort=effort or Effort())
-    protocols: dict[int, Protocol] = {}
-    with Progress() as progress:
+    work = functools.partial(_shown, effort=effort or ReportLimits())
+    protocols: dict[int, ProtocolReport] = {}
+    with ProgressDisplay() as progress:
         for number, made in apart(work, of_each, configuration.workers or os.cpu_count() or 1):
             if isinstance(made, ProcessDied):
                 made = without_more(*of_each[number], str(made))
@@ -231,7 +234,7 @@ def contents_of(
     return tuple(protocols[number] for number in range(len(manifests)))
 
 
-def _shown(given: tuple[Manifest, Sequence[Judged]], effort: Effort) -> Protocol:
+def _shown(given: tuple[Manifest, Sequence[JobResult]], effort: ReportLimits) -> ProtocolReport:
     manifest, judged = given
     try:
         return protocol_of(manifest, judged, effort)

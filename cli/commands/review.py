@@ -11,7 +11,7 @@ from ...support.results import Status
 from ...traces.display.fitting import Line
 from ..catalog.registry import find
 from ..judging.reviewing import subject_of
-from ..running.opinions import require_same
+from ..running.second_opinion import require_same
 from ..terminal.detail import is_verbose
 from ..terminal.options import (
     JsonOption,
@@ -23,7 +23,7 @@ from ..terminal.options import (
     text_option,
 )
 from ..terminal.outputs import JsonOutput
-from ..terminal.progress import Progress
+from ..terminal.progress import ProgressDisplay
 from ..terminal.screen import heading, show, verdict
 from ..terminal.status import guarded, say
 
@@ -61,7 +61,7 @@ def command(
     first = subject.build(subject.cases[0].parameters, subject.cases[0].flaws)
     if first.compiled:
         require_same(found, first)
-    with Progress(quiet=output.on_stdout) as progress:
+    with ProgressDisplay(quiet=output.on_stdout) as progress:
         seconds = time_limit or SECONDS
         result = review(subject, time_limit=seconds, workers=workers, progress=progress.say)
     if not output.on_stdout:

@@ -39,7 +39,7 @@ from ..terminal.options import (
 from ..terminal.outputs import (
     DEFAULT_TRACE_DIR,
     JsonOutput,
-    Output,
+    OutputTarget,
     require_writable,
     stdout_is_ours,
 )
@@ -85,10 +85,10 @@ def command(
     """Run a system as real processes under faults, and judge what its clients saw."""
     limit = time_limit or 60.0
     faults = ",".join(fault) if fault else None
-    spent = time.perf_counter() - interrupts.began() if interrupts.ours() else 0.0
+    spent = time.perf_counter() - interrupts.began() if interrupts.is_quorate_command() else 0.0
     rest = 0.03 * limit + min(1, limit / 8)  # for the report, and for Python to start and end
     deadline = Deadline(limit - rest, spent)
-    data, report = JsonOutput(json), Output(html, "--html")
+    data, report = JsonOutput(json), OutputTarget(html, "--html")
     if html is not None and html == json:
         raise UsageError("--html and --json need different targets")
     with stdout_is_ours():
@@ -114,7 +114,9 @@ def command(
     html = html or str(folder / "report.html")
     where = {label: shlex.join(one) for label, one in again.items()} | {"report": html}
     title = " ".join([chosen.name, *(set_ or ()), *(f"+{x}" for x in flaw or ()), f"seed={seed}"])
-    (report if report.wanted else Output(html, "--html")).write_text(_page(found, chosen, title))
+    (report if report.wanted else OutputTarget(html, "--html")).write_text(
+        _page(found, chosen, title)
+    )
     if not (data.on_stdout or report.on_stdout):
         show(_lines(found, chosen, title, where), whole=True)  # no two runs are alike
     if data.wanted:

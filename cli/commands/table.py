@@ -16,10 +16,10 @@ from ...support.results import Status
 from ...support.version import VERSION
 from ..terminal.options import with_detail
 from ..terminal.status import outcome, prepare_process, quit_with, say
-from ..watching.option import with_watch
+from ..watch_mode.option import with_watch
 
 
-class Command(NamedTuple):
+class CommandEntry(NamedTuple):
     """A command. The function `command` of its module declares the options, but for those
     that many share: `--watch`, `-v` and `-q`.
     """
@@ -31,36 +31,36 @@ class Command(NamedTuple):
 
 _GROUPS = {
     "Start": {
-        "init": Command("init", "write a small project"),
-        "list": Command("listing", "list or describe models", True),
-        "explore": Command("explore", "take steps in a browser"),
+        "init": CommandEntry("init", "write a small project"),
+        "list": CommandEntry("listing", "list or describe models", True),
+        "explore": CommandEntry("explore", "take steps in a browser"),
     },
     "Check a spec": {
-        "check": Command("check", "check its properties", True),
-        "review": Command("review", "find empty claims", True),
-        "mutate": Command("mutate", "plant mistakes in it", True),
-        "infer": Command("infer", "find inductive invariants", True),
-        "measure": Command("measure", "compute times and costs", True),
+        "check": CommandEntry("check", "check its properties", True),
+        "review": CommandEntry("review", "find empty claims", True),
+        "mutate": CommandEntry("mutate", "plant mistakes in it", True),
+        "infer": CommandEntry("infer", "find inductive invariants", True),
+        "measure": CommandEntry("measure", "compute times and costs", True),
     },
     "Automate and share": {
-        "ci": Command("ci", "check a whole project", True),
-        "report": Command("report", "write an HTML report", True),
-        "export": Command("export", "write TLA+, or a trace", True),
-        "import": Command("importing", "read another tool's trace"),
+        "ci": CommandEntry("ci", "check a whole project", True),
+        "report": CommandEntry("report", "write an HTML report", True),
+        "export": CommandEntry("export", "write TLA+, or a trace", True),
+        "import": CommandEntry("importing", "read another tool's trace"),
     },
     "Check code": {
-        "conform": Command("conform", "test it against a spec", True),
-        "replay": Command("replay", "replay traces on it", True),
-        "interleave": Command("interleave", "find races in asyncio code", True),
-        "validate": Command("validate", "check its log against a spec", True),
-        "bisect": Command("bisect", "find the versions with a bug"),
+        "conform": CommandEntry("conform", "test it against a spec", True),
+        "replay": CommandEntry("replay", "replay traces on it", True),
+        "interleave": CommandEntry("interleave", "find races in asyncio code", True),
+        "validate": CommandEntry("validate", "check its log against a spec", True),
+        "bisect": CommandEntry("bisect", "find the versions with a bug"),
     },
     "Run a system": {
-        "serve": Command("serve", "run one node of a protocol"),
-        "cluster": Command("cluster", "run a local cluster"),
-        "stress": Command("stress", "run processes under faults"),
-        "histories": Command("histories", "check linearizability", True),
-        "resolve": Command("resolve", "finish transactions in doubt"),
+        "serve": CommandEntry("serve", "run one node of a protocol"),
+        "cluster": CommandEntry("cluster", "run a local cluster"),
+        "stress": CommandEntry("stress", "run processes under faults"),
+        "histories": CommandEntry("histories", "check linearizability", True),
+        "resolve": CommandEntry("resolve", "finish transactions in doubt"),
     },
 }
 COMMANDS = {name: command for group in _GROUPS.values() for name, command in group.items()}
@@ -116,7 +116,7 @@ def _column(groups: list[tuple[str, dict[str, str]]]) -> list[str]:
     return lines[1:]
 
 
-class _LazyGroup(TyperGroup):
+class _LazyCommandGroup(TyperGroup):
     """Lists all commands, but imports only the one that runs."""
 
     def __init__(self, **options: Any) -> None:
@@ -133,7 +133,7 @@ class _LazyGroup(TyperGroup):
 
 
 app = typer.Typer(
-    cls=_LazyGroup,
+    cls=_LazyCommandGroup,
     add_completion=False,
     no_args_is_help=True,
     pretty_exceptions_enable=False,
@@ -153,7 +153,7 @@ def _completion(shell: str | None) -> None:
         return
     if shell not in _SHELLS:
         raise typer.BadParameter(f"{shell!r} is not one of {', '.join(_SHELLS)}")
-    script = Path(__file__).parents[1] / "completing" / "scripts" / f"quorate.{shell}"
+    script = Path(__file__).parents[1] / "shell_completion" / "scripts" / f"quorate.{shell}"
     typer.echo(script.read_text(encoding="utf-8"), nl=False)
     raise typer.Exit
 

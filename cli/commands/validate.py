@@ -30,11 +30,11 @@ from ...support.suggestions import unknown
 from ...traces.claims.lassos import finite_runs_note
 from ...traces.display.fitting import Line
 from ...traces.trace import Setting
-from ..catalog.layers import select
+from ..catalog.layers import select_layer
 from ..catalog.registry import Model, find
-from ..catalog.settings import Settings, assignments, chosen, stored
+from ..catalog.settings import CheckSettings, assignments, non_defaults, stored
 from ..running.instances import build
-from ..running.opinions import require_same
+from ..running.second_opinion import require_same
 from ..terminal.detail import is_verbose
 from ..terminal.options import (
     FlawOption,
@@ -118,14 +118,14 @@ def command(
     json: JsonOption = None,
 ) -> Status:
     """Check that an implementation's log corresponds to a run of the spec."""
-    found, settings = select(find(model), instance, set_, flaw)
+    found, settings = select_layer(find(model), instance, set_, flaw)
     limits = Limits(max_states, max_unlogged, window=window, seconds=time_limit)
     options = Options(map_, tuple(unlogged or ()), order_named(order), limits)
     return validate_log(log, found, settings, options=options, json=json)
 
 
 def validate_log(
-    log: str, model: Model, settings: Settings, *, options: Options, json: str | None
+    log: str, model: Model, settings: CheckSettings, *, options: Options, json: str | None
 ) -> Status:
     """Validate a log, `-` for stdin; print or write the answer. Raises UsageError, SpecErrors."""
     output = JsonOutput(json)
@@ -233,7 +233,7 @@ def _lines(report: ValidationReport) -> Iterator[Line]:
         Verdict.INCONCLUSIVE: ("inconclusive", found.limit or ""),
     }[found.verdict]
     yield verdict(word, _STATUS[found.verdict], reason)
-    settings = assignments(chosen(report.model, report.parameters))
+    settings = assignments(non_defaults(report.model, report.parameters))
     yield " ".join([report.model.name, *settings, *(f"+{one}" for one in report.instance.flaws)])
     if found.unlogged:
         yield f"unlogged steps are inferred: {', '.join(found.unlogged)}"

@@ -11,7 +11,7 @@ from ...traces.display.events import infer_event
 from ...traces.trace import Trace
 from ..catalog.locations import relative
 from ..catalog.registry import Model
-from ..running.causes import Cause, cause_of
+from ..running.causes import DivergenceCause, cause_of
 
 if TYPE_CHECKING:
     from ...checkers.code.interleaving import Interleaving
@@ -36,7 +36,7 @@ def code_lines(
     return lines_in(cause_of(model, implementation, instance, trace, chosen))
 
 
-def lines_in(cause: Cause) -> tuple[tuple[SourceLine, ...], ...]:
+def lines_in(cause: DivergenceCause) -> tuple[tuple[SourceLine, ...], ...]:
     """The functions of each step, as places."""
     return tuple(tuple(SourceLine(x.file, x.line) for x in step[:_MOST]) for step in cause.steps)
 

@@ -17,7 +17,7 @@ from ..catalog.built_in import CODE_PACKAGES, CORPUS
 from ..catalog.flaws import corpus_file
 from ..catalog.manifest import InstanceEntry
 from ..catalog.registry import Model, from_manifest, manifests
-from ..catalog.settings import settle
+from ..catalog.settings import resolve_settings
 from ..running.instances import build
 from ..running.replay import load
 
@@ -78,7 +78,7 @@ def _parts(model: Model, name: str) -> Iterator[MutantCheck]:
     for entry in model.instances:
         told = f"{model.name} {entry.name}"
         if clean(entry):
-            settings = settle(model, instance=entry.name)
+            settings = resolve_settings(model, instance=entry.name)
             instance = build(model, settings.parameters, settings.flaws)
             yield ConformanceSample(told, adapter, instance)
         elif entry.implementation == name and (CORPUS / corpus_file(model, entry)).is_file():

@@ -17,7 +17,7 @@ from ...harness.replay import ReplayResult
 from ...language.base.diagnostics import SpecErrors
 from ...language.instance import Instance
 from ...language.ir.capacity import CapacityLimitReached
-from ...reports.judged import Judged, Standing
+from ...reports.judged import CiVerdict, JobResult
 from ...reports.summaries import ConformanceSummary, MistakeVerdict, ReplayPair
 from ...support.errors import UsageError
 from ...support.omissions import SourceLine, sentences
@@ -26,16 +26,16 @@ from ...support.results import Status
 from ...traces.display.glossary import roles_of
 from ...traces.itf.document import ItfDocument
 from ...traces.trace import Outcome, Trace
-from ..cache.verdicts import code_key, keep_answer, kept, source_of
+from ..cache.verdicts import code_key, read_entry, source_digest, write_entry
 from ..catalog.locations import actions, entry_in
 from ..catalog.manifest import ImplementationEntry, InstanceEntry, Manifest
 from ..catalog.named_code import replay_command
 from ..catalog.registry import Model, from_manifest
-from ..catalog.settings import assignments, settle
+from ..catalog.settings import assignments, resolve_settings
 from ..running import conform, replay
 from ..running.causes import cause_of
 from ..running.divergences import differs, summary
-from ..running.engines import EXPLORE, Limits
+from ..running.engines import EXPLORE, CheckLimits
 from ..running.instances import CORRECT
 from ..running.lifts import lift_of
 from ..running.saving import in_memory
@@ -45,7 +45,7 @@ REPLAY = "replay"
 
 
 @dataclass(frozen=True)
-class CodeCase:
+class ImplementationJob:
     """An implementation to drive through an instance's state graph, or to replay `trace` on."""
 
     manifest: Manifest
@@ -63,25 +63,25 @@ class CodeCase:
         """Display name: model, instance and implementation."""
         return f"{self.manifest.name}/{self.entry.name}: {self.code.name}"
 
-    def failed(self, problem: str, place: SourceLine | None = None) -> Judged:
+    def failed(self, problem: str, place: SourceLine | None = None) -> JobResult:
         """The result for a case that could not be run."""
         return _judged(self, problem=problem, place=place)
 
-    def unanswered(self, reason: str) -> Judged:
+    def unanswered(self, reason: str) -> JobResult:
         """The result for a case that hit a limit."""
         return _judged(self, verdict=Verdict.INCONCLUSIVE, reason=reason)
 
 
 def code_cases(
-    manifests: Iterable[Manifest], judged: Sequence[Judged], *, slow: bool = False
-) -> list[CodeCase]:
+    manifests: Iterable[Manifest], judged: Sequence[JobResult], *, slow: bool = False
+) -> list[ImplementationJob]:
     """List each implementation's conformance case, and a replay case per counterexample."""
     found = []
     for manifest in manifests:
         own = [one for one in judged if one.model == manifest.name and one.engine == EXPLORE]
         for code in manifest.implementations if manifest.instances else ():
             if code.fast or slow:
-                found.append(CodeCase(manifest, manifest.driven_on(code), code))
+                found.append(ImplementationJob(manifest, manifest.driven_on(code), code))
                 found += _tried(manifest, code, own)
         for lift in manifest.lifts:
             tried = _tried(manifest, ImplementationEntry(lift.name), own)
@@ -90,15 +90,15 @@ def code_cases(
 
 
 def _tried(
-    manifest: Manifest, code: ImplementationEntry, judged: Iterable[Judged]
-) -> Iterator[CodeCase]:
+    manifest: Manifest, code: ImplementationEntry, judged: Iterable[JobResult]
+) -> Iterator[ImplementationJob]:
     """Yield replay cases for instances that have flaws or an expectation for this code."""
     for one in judged:
         entry = manifest.instance(one.instance)
         trace = one.counterexamples.get(entry.violates or "")
         wanted = entry.flaws or _said(entry, code) or entry.name in code.mistakes
         if trace is not None and entry.expected == "violated" and wanted:
-            yield CodeCase(manifest, entry, code, trace)
+            yield ImplementationJob(manifest, entry, code, trace)
 
 
 def _said(entry: InstanceEntry, code: ImplementationEntry) -> str | None:
@@ -106,7 +106,9 @@ def _said(entry: InstanceEntry, code: ImplementationEntry) -> str | None:
     return entry.replay if entry.implementation == code.name else None
 
 
-def judge_code(case: CodeCase, limits: Limits, trace_dir: Path, *, cache: bool = False) -> Judged:
+def judge_code(
+    case: ImplementationJob, limits: CheckLimits, trace_dir: Path, *, cache: bool = False
+) -> JobResult:
     """Judge an implementation; errors are returned in `problem`.
 
     With `cache`, the result is stored for `recalled_code`.
@@ -130,7 +132,9 @@ def judge_code(case: CodeCase, limits: Limits, trace_dir: Path, *, cache: bool =
 # -- earlier runs ---------------------------------------------------------------------------------
 
 
-def recalled_code(cases: Sequence[CodeCase], limits: Limits) -> list[Judged | None]:
+def recalled_code(
+    cases: Sequence[ImplementationJob], limits: CheckLimits
+) -> list[JobResult | None]:
     """Return the cached results that are still valid for one manifest's implementations."""
     try:
         model = from_manifest(cases[0].manifest)
@@ -146,19 +150,21 @@ def _source(model: Model, name: str) -> str | None:
     lift = lift_of(model, name)
     if lift is None:
         return code_key(model, name)
-    abstract = source_of(model)
+    abstract = source_digest(model)
     return abstract and code_key(lift.target, lift.implementation, abstract, lift.entry)
 
 
-def _recalled(case: CodeCase, model: Model, limits: Limits, source: str | None) -> Judged | None:
-    entry = None if source is None else kept(_key(case, model, limits, source), Judged)
+def _recalled(
+    case: ImplementationJob, model: Model, limits: CheckLimits, source: str | None
+) -> JobResult | None:
+    entry = None if source is None else read_entry(_key(case, model, limits, source), JobResult)
     if entry is None:
         return None
     known = {name: getattr(entry, name) for name in ("evidence", "verdict", "reason", "readings")}
     return _judged(case, **known, cached=True)
 
 
-def _keep(key: str, judged: Judged) -> None:
+def _keep(key: str, judged: JobResult) -> None:
     """Cache an expected result of in-process code.
 
     External programs are not cached: the imported files do not determine their behaviour.
@@ -168,14 +174,14 @@ def _keep(key: str, judged: Judged) -> None:
         control = judged.evidence.result.control
     elif isinstance(judged.evidence, ReplayPair):
         control = judged.evidence.with_flaws.control
-    if judged.standing is Standing.EXPECTED and not judged.counterexamples and control in _HERE:
-        keep_answer(key, judged)
+    if judged.ci_verdict is CiVerdict.EXPECTED and not judged.counterexamples and control in _HERE:
+        write_entry(key, judged)
 
 
 _HERE = Control.IN_PROCESS, Control.SCHEDULED
 
 
-def _key(case: CodeCase, model: Model, limits: Limits, source: str) -> str:
+def _key(case: ImplementationJob, model: Model, limits: CheckLimits, source: str) -> str:
     """The cache key: code, instance or counterexample, expectations and limits."""
     entry, code = case.entry, case.code
     trace = case.trace.read_text(encoding="utf-8") if isinstance(case.trace, Path) else ""
@@ -189,10 +195,12 @@ def _key(case: CodeCase, model: Model, limits: Limits, source: str) -> str:
 # -- driven through a state graph -----------------------------------------------------------------
 
 
-def _driven(case: CodeCase, model: Model, limits: Limits, trace_dir: Path) -> Judged:
+def _driven(
+    case: ImplementationJob, model: Model, limits: CheckLimits, trace_dir: Path
+) -> JobResult:
     given = assignments(case.code.parameters)
-    settings = settle(model, instance=case.entry.name, set_=given)
-    asked = conform.Asked(
+    settings = resolve_settings(model, instance=case.entry.name, set_=given)
+    asked = conform.ConformRequest(
         case.code.name, max_states=limits.max_states, time_limit=limits.time_limit
     )
     report, unsaved = conform.run(model, settings, asked, trace_dir, quiet=True)
@@ -231,7 +239,7 @@ def _driven(case: CodeCase, model: Model, limits: Limits, trace_dir: Path) -> Ju
 # -- tried on the counterexamples of flaws --------------------------------------------------------
 
 
-def _replayed(case: CodeCase, model: Model, trace: Path | ItfDocument) -> Judged:
+def _replayed(case: ImplementationJob, model: Model, trace: Path | ItfDocument) -> JobResult:
     began = time.perf_counter()
     loaded = replay.load(trace, anywhere=True)  # the manifest names the code
     name, about = case.code.name, loaded.trace.meta
@@ -274,7 +282,10 @@ def _replayed(case: CodeCase, model: Model, trace: Path | ItfDocument) -> Judged
 
 
 def _surprises(
-    case: CodeCase, readings: Sequence[ReplayVerdict], flawed: ReplayResult, correct: ReplayResult
+    case: ImplementationJob,
+    readings: Sequence[ReplayVerdict],
+    flawed: ReplayResult,
+    correct: ReplayResult,
 ) -> Iterator[str]:
     """Yield the replay outcomes that the manifest does not expect."""
     said, known = _said(case.entry, case.code), case.code.mistakes.get(case.entry.name)
@@ -293,8 +304,8 @@ def _surprises(
 
 
 def _with_lines(
-    judged: Judged, model: Model, case: CodeCase, instance: Instance, trace: Trace
-) -> Judged:
+    judged: JobResult, model: Model, case: ImplementationJob, instance: Instance, trace: Trace
+) -> JobResult:
     """Attach the run's source lines, the one to look at first, and the claims that break."""
     cause = cause_of(model, case.code.name, instance, trace)
     line = cause.line
@@ -307,12 +318,12 @@ def _with_lines(
     )
 
 
-def _judged(case: CodeCase, **found: Any) -> Judged:
+def _judged(case: ImplementationJob, **found: Any) -> JobResult:
     manifest, code = case.manifest, case.code
     known: Mapping[str, Any] = {"claims": (), **found}
     wrong = case.entry.name in code.mistakes if case.trace else code.expected == "diverges"
     family = "lifts" if manifest.lift(code.name) else "implementations"
-    return Judged(
+    return JobResult(
         model=manifest.name,
         title=manifest.title,
         source=manifest.source,

@@ -8,16 +8,16 @@ from pathlib import Path
 
 from ..catalog.manifest import Manifest, PropertyEntry
 from ..catalog.registry import Model
-from ..catalog.settings import UnlistedInstance, assignments, settle
+from ..catalog.settings import UnlistedInstance, assignments, resolve_settings
 from ..running.instances import runnable
 
 
-def implied(model: Model, set_: Sequence[str]) -> Manifest:
+def implied_manifest(model: Model, set_: Sequence[str]) -> Manifest:
     """A manifest with one instance, in which all claims are to hold. Its path is the spec's file.
 
     Raises UsageError, SpecErrors, as a check with these parameters would.
     """
-    parameters = settle(model, set_=set_).parameters
+    parameters = resolve_settings(model, set_=set_).parameters
     runnable(model, parameters, ())
     file, name = Path(inspect.getfile(model.spec)), model.spec.__name__
     place = model.name.rpartition(":")[0]

@@ -15,7 +15,7 @@ from dataclasses import dataclass, replace
 from itertools import zip_longest
 from pathlib import Path
 
-from ...reports.judged import Judged
+from ...reports.judged import JobResult
 from ...support.errors import UsageError
 from ...support.limits import Deadline, Limit, LimitReached
 from ...support.memory import machine_memory
@@ -24,10 +24,10 @@ from ...support.processes import Finished, Pool, ProcessDied
 from ..cache.verdicts import engine_version
 from ..catalog.loading import is_file, split
 from ..catalog.registry import spec_place
-from ..running.engines import Limits
+from ..running.engines import CheckLimits
 from ..terminal.outputs import DEFAULT_TRACE_DIR
-from .implementations import CodeCase, judge_code, recalled_code
-from .specs import Case, judge, recalled
+from .implementations import ImplementationJob, judge_code, recalled_code
+from .specs import SpecCheckJob, judge, recalled
 from .transfer import Texts, read_all, saved_here, write_all
 
 _SHARE = 0.6
@@ -36,13 +36,13 @@ _PATIENCE = 30.0
 """Extra seconds for translating, compiling and confirming counterexamples."""
 
 
-AnyCase = Case | CodeCase
+AnyCase = SpecCheckJob | ImplementationJob
 _TRIED = 8
 """Replays per process; kept small so that a large model's are spread over workers."""
 
 
 @dataclass(frozen=True)
-class Budget:
+class CiLimits:
     """Limits for judging; None means no limit. Cases that exceed one are inconclusive.
 
     `total` is in seconds, for everything; `seconds`, `max_states` and `max_depth` are for the
@@ -58,19 +58,19 @@ class Budget:
 def judge_all(
     cases: Iterable[AnyCase],
     *,
-    budget: Budget | None = None,
+    budget: CiLimits | None = None,
     workers: int = 1,
     trace_dir: Path = DEFAULT_TRACE_DIR,
     cache: bool = True,
     cluster: Pool | None = None,
-) -> Iterator[Judged]:
+) -> Iterator[JobResult]:
     """Judge the cases, `workers` at a time or on a cluster, and yield each result when it is ready.
 
     With `cache`, cached verdicts come first. Errors are part of the results; only an interrupt is
     raised, and it stops all workers.
     """
     waiting = list(cases)
-    run = _Run(budget or Budget(), workers, _folders(waiting, trace_dir), cluster)
+    run = _JobScheduler(budget or CiLimits(), workers, _folders(waiting, trace_dir), cluster)
     if cache:
         groups, waiting = _by_manifest(waiting), []
         for group in run.all(_recalled, groups, _prepare_cache):
@@ -132,7 +132,7 @@ def _together(cases: Iterable[AnyCase]) -> Iterator[tuple[AnyCase, ...]]:
     """Give each case its own process, but batch replays: loading the code costs more than one."""
     tried: dict[tuple[Path, str], list[AnyCase]] = {}
     for case in cases:
-        if isinstance(case, CodeCase) and case.trace is not None:
+        if isinstance(case, ImplementationJob) and case.trace is not None:
             tried.setdefault((case.manifest.path, case.code.name), []).append(case)
         else:
             yield (case,)
@@ -141,30 +141,32 @@ def _together(cases: Iterable[AnyCase]) -> Iterator[tuple[AnyCase, ...]]:
 
 
 _Group = tuple[AnyCase, ...]
-_Answers = Sequence[Judged | None]
+_Answers = Sequence[JobResult | None]
 
 
-def _judged(cases: _Group, limits: Limits, trace_dir: Path, *, cache: bool) -> _Answers:
+def _judged(cases: _Group, limits: CheckLimits, trace_dir: Path, *, cache: bool) -> _Answers:
     return [
         judge_code(case, limits, trace_dir, cache=cache)
-        if isinstance(case, CodeCase)
+        if isinstance(case, ImplementationJob)
         else judge(case, limits, trace_dir, cache=cache)
         for case in cases
     ]
 
 
-def _recalled(cases: Sequence[AnyCase], limits: Limits, trace_dir: Path) -> list[Judged | None]:
-    specs = [case for case in cases if isinstance(case, Case)]
+def _recalled(
+    cases: Sequence[AnyCase], limits: CheckLimits, trace_dir: Path
+) -> list[JobResult | None]:
+    specs = [case for case in cases if isinstance(case, SpecCheckJob)]
     if specs:
         return recalled(specs, limits, trace_dir)
-    return recalled_code([case for case in cases if isinstance(case, CodeCase)], limits)
+    return recalled_code([case for case in cases if isinstance(case, ImplementationJob)], limits)
 
 
-_Work = Callable[[_Group, Limits, Path], _Answers]
+_Work = Callable[[_Group, CheckLimits, Path], _Answers]
 
 
 @dataclass(frozen=True)
-class _Parcel:
+class _JobBatch:
     """A group of cases with its trace folder, and the traces that a remote worker needs."""
 
     cases: _Group
@@ -172,7 +174,7 @@ class _Parcel:
     traces: Texts | None
 
 
-def _opened(work: _Work, limits: Limits, parcel: _Parcel) -> tuple[_Answers, Texts]:
+def _opened(work: _Work, limits: CheckLimits, parcel: _JobBatch) -> tuple[_Answers, Texts]:
     """Do the work in a worker. A remote one returns the traces that it has saved."""
     if parcel.traces is None:
         return work(parcel.cases, limits, parcel.trace_dir), {}
@@ -181,12 +183,12 @@ def _opened(work: _Work, limits: Limits, parcel: _Parcel) -> tuple[_Answers, Tex
     return answers, read_all(path for one in answers if one for path in one.traces.values())
 
 
-class _Run:
+class _JobScheduler:
     """Divides a budget among the workers."""
 
     def __init__(
         self,
-        budget: Budget,
+        budget: CiLimits,
         workers: int,
         folders: Mapping[Path, Path],
         cluster: Pool | None = None,
@@ -199,7 +201,7 @@ class _Run:
             time_limit=lambda parcel: each * len(parcel.cases),
             deadline=Deadline(budget.total),
         )
-        self._limits = Limits(
+        self._limits = CheckLimits(
             max_states=budget.max_states,
             max_depth=budget.max_depth,
             time_limit=budget.seconds,
@@ -218,13 +220,13 @@ class _Run:
                 kept = [judged and saved_here(judged, texts) for judged in answers]
                 yield Finished(one.number, one.task.cases, kept, one.error)
 
-    def _parcel(self, cases: _Group) -> _Parcel:
-        traces = (case.trace for case in cases if isinstance(case, CodeCase))
+    def _parcel(self, cases: _Group) -> _JobBatch:
+        traces = (case.trace for case in cases if isinstance(case, ImplementationJob))
         files = (trace for trace in traces if isinstance(trace, Path))
         texts = None if self._pool.shares_files else read_all(files)
-        return _Parcel(cases, self._folders[cases[0].manifest.path], texts)
+        return _JobBatch(cases, self._folders[cases[0].manifest.path], texts)
 
-    def without_answer(self, case: AnyCase, error: Exception | None) -> Judged:
+    def without_answer(self, case: AnyCase, error: Exception | None) -> JobResult:
         """Report a case whose worker failed."""
         total, seconds = self._budget.total, self._budget.seconds or 0
         match error:

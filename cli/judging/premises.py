@@ -24,15 +24,15 @@ from ...language.ir.nodes import Kind
 from ...language.progress import is_bound, without_assumption
 from ...language.schema.shape import shape_of
 from ...language.spec import Spec
-from ...reports.contents import Case, Premise, states
+from ...reports.contents import ModelAssumption, ReportedInstance, states
 from ...reports.counterexample import counterexample
 from ...support.errors import UsageError
 from ...support.limits import Deadline, LimitReached
 from ...traces.display.glossary import roles_of
 from ..catalog.registry import Model
-from ..catalog.settings import assignments, settle, values
+from ..catalog.settings import assignments, resolve_settings, typed_parameters
 from ..running.check import run
-from ..running.engines import Limits
+from ..running.engines import CheckLimits
 from ..running.instances import runnable
 
 MOST_STATES = 1_000_000
@@ -42,19 +42,19 @@ FAULT_SWITCHES = {"lossy": Kind.DROP, "duplicating": Kind.DUPLICATE}
 _FARTHEST, _MOST_CHANGES = 3, 3  # from a parameter's value; and searches for a condition
 _NOTHING_BREAKS = "nothing breaks."
 
-_Search = Callable[[Limits], tuple[Instance, CheckResult]]
+_Search = Callable[[CheckLimits], tuple[Instance, CheckResult]]
 
 
 def premises(
     model: Model,
-    cases: Sequence[Case],
+    cases: Sequence[ReportedInstance],
     meanings: Mapping[str, str],
     seconds: float,
     conditions: Sequence[Assumption] = (),
-) -> tuple[Premise, ...]:
+) -> tuple[ModelAssumption, ...]:
     """The assumptions under which claims hold. All searches together take about `seconds`."""
     holding = [one for one in cases if one.holds and not (one.flaws or one.is_proof)]
-    trials = _Trials(model, Deadline(seconds), seconds / 3)
+    trials = _AssumptionChecks(model, Deadline(seconds), seconds / 3)
     limits = list(_limits(cases, holding, meanings, trials))
     found = [
         *(premise for _, premise in limits),
@@ -63,7 +63,7 @@ def premises(
         *_of_settings(holding, {name for names, _ in limits for name in names}, meanings, trials),
         *(_of_condition(one, holding, trials) for one in conditions),
     ]
-    once: dict[str, Premise] = {}
+    once: dict[str, ModelAssumption] = {}
     for one in sorted(found, key=lambda one: not one.breaks):
         first = once.setdefault(one.text, one)
         if one is not first and one.breaks:
@@ -72,21 +72,24 @@ def premises(
     return tuple(once.values())
 
 
-def _parameters(case: Case) -> Mapping[str, Any]:
+def _parameters(case: ReportedInstance) -> Mapping[str, Any]:
     return case.judged.check.inputs.parameters
 
 
-def _settings(case: Case, names: Sequence[str]) -> str:
+def _settings(case: ReportedInstance, names: Sequence[str]) -> str:
     return ", ".join(assignments({name: _parameters(case).get(name, "") for name in names}))
 
 
-def _meant(names: Sequence[str], meanings: Mapping[str, str]) -> str:
+def _descriptions(names: Sequence[str], meanings: Mapping[str, str]) -> str:
     return "; ".join(f"{n} means: {meanings[n].removesuffix('.')}" for n in names if n in meanings)
 
 
 def _limits(
-    cases: Sequence[Case], holding: Sequence[Case], meanings: Mapping[str, str], trials: _Trials
-) -> Iterator[tuple[tuple[str, ...], Premise]]:
+    cases: Sequence[ReportedInstance],
+    holding: Sequence[ReportedInstance],
+    meanings: Mapping[str, str],
+    trials: _AssumptionChecks,
+) -> Iterator[tuple[tuple[str, ...], ModelAssumption]]:
     """The parameters that set each instance which breaks a claim apart from one that keeps it."""
     for case in cases:
         if case.flaws or case.shown is None or case.judged.expected == "holds":
@@ -102,25 +105,35 @@ def _limits(
         if any(one.breaks for one in alone):
             for key, one in zip(names, alone, strict=True):
                 if one.breaks or not one.told.endswith(_NOTHING_BREAKS):
-                    yield (key,), replace(one, meaning=_meant([key], meanings))
+                    yield (key,), replace(one, meaning=_descriptions([key], meanings))
         elif names:
             tried = f"With {_settings(case, names)}"
-            found = Premise(_settings(nearest, names), _meant(names, meanings), (name,), tried)
+            found = ModelAssumption(
+                _settings(nearest, names), _descriptions(names, meanings), (name,), tried
+            )
             yield names, replace(found, breaks=name, instance=case.judged.instance)
 
 
-def _alone(name: str, keeps: Case, breaks: Case, claim: str, trials: _Trials) -> Premise:
+def _alone(
+    name: str,
+    keeps: ReportedInstance,
+    breaks: ReportedInstance,
+    claim: str,
+    trials: _AssumptionChecks,
+) -> ModelAssumption:
     """Try a claim where it holds, with one parameter of the instance in which it fails."""
     other = _settings(breaks, [name])
     search = partial(
         _changed, trials.model, keeps.judged.instance, set_=[other], properties=[claim]
     )
     return trials.tried(
-        Premise(_settings(keeps, [name]), "", (claim,)), keeps, search, f" with {other}"
+        ModelAssumption(_settings(keeps, [name]), "", (claim,)), keeps, search, f" with {other}"
     )
 
 
-def _of_flaws(holding: Sequence[Case], trials: _Trials) -> Iterator[Premise]:
+def _of_flaws(
+    holding: Sequence[ReportedInstance], trials: _AssumptionChecks
+) -> Iterator[ModelAssumption]:
     """The spec's own flaws of which the manifest says nothing, tried on the first instance."""
     model = trials.model
     told = {flaw for one in model.instances for flaw in one.flaws}
@@ -128,15 +141,15 @@ def _of_flaws(holding: Sequence[Case], trials: _Trials) -> Iterator[Premise]:
     for flaw, text in model.flaws.items() if holding else ():
         if flaw not in told and flaw in inspect.get_annotations(model.spec):
             search = partial(_changed, model, holding[0].judged.instance, flaws=[flaw])
-            found = Premise(f"The mistake {flaw} is not made", text)
+            found = ModelAssumption(f"The mistake {flaw} is not made", text)
             yield trials.tried(found, holding[0], search, " with this mistake")
 
 
 def _of_progress(
-    cases: Sequence[Case], meanings: Mapping[str, str], trials: _Trials
-) -> Iterator[Premise]:
+    cases: Sequence[ReportedInstance], meanings: Mapping[str, str], trials: _AssumptionChecks
+) -> Iterator[ModelAssumption]:
     """Fairness and the like. Each is tried where its claims hold, until one breaks."""
-    uses: dict[str, list[tuple[Case, str, list[str]]]] = {}
+    uses: dict[str, list[tuple[ReportedInstance, str, list[str]]]] = {}
     for case in sorted(cases, key=lambda one: states(one) or 0):
         assumed = case.judged.result.assumed
         for text in dict.fromkeys(text for texts in assumed.values() for text in texts):
@@ -147,7 +160,7 @@ def _of_progress(
         text = max((text for _, text, _ in used), key=len)
         claims = list(dict.fromkeys(name for *_, names in used for name in names))
         words = meanings.get(title, "").removesuffix("."), text.removeprefix(title).strip()[1:-1]
-        found = Premise(title, "; ".join(filter(None, words)), tuple(claims))
+        found = ModelAssumption(title, "; ".join(filter(None, words)), tuple(claims))
         if is_bound(text):
             yield replace(found, claims=(), told="Nothing is known beyond this bound.")
             continue
@@ -170,11 +183,11 @@ def _of_progress(
 
 
 def _without(
-    model: Model, entry: str, text: str, claims: list[str], limits: Limits
+    model: Model, entry: str, text: str, claims: list[str], limits: CheckLimits
 ) -> tuple[Instance, CheckResult]:
     from ...checkers.specs.explorer import explore
 
-    settings = settle(model, instance=entry)
+    settings = resolve_settings(model, instance=entry)
     instance = runnable(model, settings.parameters, ())
     if not instance.compiled:
         raise UsageError("the spec is not compiled")
@@ -184,22 +197,27 @@ def _without(
 
 
 def _of_settings(
-    holding: Sequence[Case], shown: set[str], meanings: Mapping[str, str], trials: _Trials
-) -> Iterator[Premise]:
+    holding: Sequence[ReportedInstance],
+    shown: set[str],
+    meanings: Mapping[str, str],
+    trials: _AssumptionChecks,
+) -> Iterator[ModelAssumption]:
     """The switches, and the numbers that are 0, on which all instances that hold agree."""
     for name, value in _parameters(holding[0]).items() if holding else ():
         fixed = all(_parameters(one).get(name) == value for one in holding)
         assumes = value == 0 or (value is True and name not in FAULT_SWITCHES)
         if fixed and assumes and name not in shown:
             other = assignments({name: not value if isinstance(value, bool) else 1})
-            found = Premise(_settings(holding[0], [name]), _meant([name], meanings))
+            found = ModelAssumption(_settings(holding[0], [name]), _descriptions([name], meanings))
             search = partial(_changed, trials.model, holding[0].judged.instance, set_=other)
             yield trials.tried(found, holding[0], search, f" with {other[0]}")
 
 
-def _of_condition(condition: Assumption, holding: Sequence[Case], trials: _Trials) -> Premise:
+def _of_condition(
+    condition: Assumption, holding: Sequence[ReportedInstance], trials: _AssumptionChecks
+) -> ModelAssumption:
     """An `@assume`, tried with the smallest changes of one parameter that make it false."""
-    found = Premise(condition.text.removesuffix("."), "a condition on the parameters")
+    found = ModelAssumption(condition.text.removesuffix("."), "a condition on the parameters")
     if not holding or trials.deadline.is_over:
         return found
     model, told = trials.model, []
@@ -241,35 +259,37 @@ def _falsifying(model: Model, waived: Model, parameters: Mapping[str, Any]) -> I
 
 def _accepts(model: Model, parameters: Mapping[str, Any]) -> bool:
     try:
-        shape_of(with_parameters(model.spec, parameters), values(model, parameters))
+        shape_of(with_parameters(model.spec, parameters), typed_parameters(model, parameters))
     except (UsageError, DeclarationErrors):
         return False
     return True
 
 
 def _changed(
-    model: Model, entry: str, limits: Limits, **changes: Any
+    model: Model, entry: str, limits: CheckLimits, **changes: Any
 ) -> tuple[Instance, CheckResult]:
-    settings = settle(model, instance=entry, **changes)
+    settings = resolve_settings(model, instance=entry, **changes)
     with tempfile.TemporaryDirectory() as folder:
         report = run(model, settings, limits=limits, trace_dir=Path(folder), quiet=True)
     return report.instance, report.result
 
 
-class _Trials:
+class _AssumptionChecks:
     """Searches that end by `deadline`, and take at most `each` seconds."""
 
     def __init__(self, model: Model, deadline: Deadline, each: float) -> None:
         self.model, self.deadline, self._each = model, deadline, each
 
-    def tried(self, premise: Premise, case: Case, search: _Search, change: str = "") -> Premise:
+    def tried(
+        self, premise: ModelAssumption, case: ReportedInstance, search: _Search, change: str = ""
+    ) -> ModelAssumption:
         """The premise with the result of a search; unchanged if no time is left."""
         left = round(min(self.deadline.remaining, self._each), 1)
         if left <= 0:
             return premise
         where = f"In the instance {case.judged.instance}{change}"
         try:
-            instance, result = search(Limits(max_states=MOST_STATES, time_limit=left))
+            instance, result = search(CheckLimits(max_states=MOST_STATES, time_limit=left))
         except (UsageError, SpecErrors, SpecProblem, LimitReached) as error:
             return replace(premise, told=f"{where}, it cannot be tried: {error}")
         if result.verdict is Verdict.HOLDS:

@@ -11,34 +11,34 @@ from pathlib import Path
 
 from ...checkers.result import INTERRUPTED
 from ...reports.doubts import with_doubts_closed
-from ...reports.judged import Judged
+from ...reports.judged import JobResult
 from ...reports.summaries import MistakeVerdict
 from ...support.errors import UsageError
 from ...support.processes import Pool
 from ...support.suggestions import brief
-from ..catalog.configuration import Configuration
+from ..catalog.configuration import CiConfiguration
 from ..catalog.manifest import Manifest
 from ..running.saving import say_unsaved
-from ..terminal.outputs import DEFAULT_TRACE_DIR, require_writable, warned
-from ..terminal.progress import Progress
+from ..terminal.outputs import DEFAULT_TRACE_DIR, as_warnings, require_writable
+from ..terminal.progress import ProgressDisplay
 from ..terminal.status import say
-from .implementations import CodeCase, code_cases
-from .parallel import AnyCase, Budget, judge_all
-from .specs import Case
+from .implementations import ImplementationJob, code_cases
+from .parallel import AnyCase, CiLimits, judge_all
+from .specs import SpecCheckJob
 
 _MOST = 100_000
 """Default state limit for a conformance graph; larger ones take too long to drive."""
 
 
 @dataclass(frozen=True)
-class Part:
+class CiShard:
     """A shard of the instances: the `number`-th of `of`."""
 
     number: int = 1
     of: int = 1
 
     @classmethod
-    def named(cls, text: str) -> Part:
+    def named(cls, text: str) -> CiShard:
         """Parse `K/N`. Raises UsageError."""
         found = re.fullmatch(r"([0-9]{1,6})/([0-9]{1,6})", text)
         if found is None or not 1 <= int(found[1]) <= int(found[2]):
@@ -47,22 +47,22 @@ class Part:
 
 
 def judge_cases(
-    cases: Sequence[Case],
-    configuration: Configuration,
+    cases: Sequence[SpecCheckJob],
+    configuration: CiConfiguration,
     *,
     cache: bool = True,
     quiet: bool = False,
     cluster: Pool | None = None,
-) -> list[Judged]:
+) -> list[JobResult]:
     """Judge the cases and return them in order. An interrupt leaves the rest inconclusive.
 
     Raises UsageError if the configured trace folder cannot be a folder.
     """
     traces = Path(configuration.trace_dir)
     if traces != DEFAULT_TRACE_DIR:
-        with warned():
+        with as_warnings():
             require_writable(traces, f"[tool.quorate] trace_dir = {str(traces)!r}", create=True)
-    budget = Budget(
+    budget = CiLimits(
         total=configuration.total_time or None,
         seconds=configuration.time_limit or None,
         max_states=configuration.max_states,
@@ -73,15 +73,15 @@ def judge_cases(
 
 def judge_implementations(
     manifests: Sequence[Manifest],
-    judged: Sequence[Judged],
-    configuration: Configuration,
+    judged: Sequence[JobResult],
+    configuration: CiConfiguration,
     *,
     cache: bool = True,
     quiet: bool = False,
-    part: Part = Part(),
+    part: CiShard = CiShard(),
     began: float | None = None,
     cluster: Pool | None = None,
-) -> list[Judged]:
+) -> list[JobResult]:
     """Test each implementation for conformance and replay the counterexamples in `judged` on it.
 
     `began` is the start of the whole run, for `total_time`. A failure or divergence is reported
@@ -94,10 +94,10 @@ def judge_implementations(
     total: float | None = configuration.total_time or None
     if total is not None and began is not None:
         total = max(0.0, began + total - time.perf_counter())
-    budget = Budget(total, configuration.code_time or None, configuration.max_states or _MOST)
+    budget = CiLimits(total, configuration.code_time or None, configuration.max_states or _MOST)
     if any(one.reason == INTERRUPTED for one in judged):
         return [case.unanswered(INTERRUPTED) for case in cases]
-    found: dict[tuple[str, str, str], Judged] = {}
+    found: dict[tuple[str, str, str], JobResult] = {}
     answers = _judged(cases, configuration, budget, cache=cache, quiet=quiet, cluster=cluster)
     differ = {(a.model, a.implementation) for a in answers if a.diverges and not a.readings}
     for one in answers:
@@ -110,15 +110,15 @@ def judge_implementations(
 
 def _judged(
     cases: Sequence[AnyCase],
-    configuration: Configuration,
-    budget: Budget,
+    configuration: CiConfiguration,
+    budget: CiLimits,
     *,
     cache: bool,
     quiet: bool,
     cluster: Pool | None,
-) -> list[Judged]:
-    found: dict[tuple[str, ...], Judged] = {}
-    with Progress(quiet=quiet) as progress:
+) -> list[JobResult]:
+    found: dict[tuple[str, ...], JobResult] = {}
+    with ProgressDisplay(quiet=quiet) as progress:
         try:
             for one in judge_all(
                 cases,
@@ -138,5 +138,5 @@ def _judged(
 
 
 def _key(case: AnyCase) -> tuple[str, ...]:
-    code = case.code.name if isinstance(case, CodeCase) else ""
+    code = case.code.name if isinstance(case, ImplementationJob) else ""
     return case.manifest.name, case.entry.name, case.engine, code

@@ -21,22 +21,30 @@ from ...language import Spec
 from ...language.instance import Instance
 from ...language.ir.capacity import CapacityLimitReached
 from ...language.ir.nodes import Kind
-from ...reports.contents import Case, Conformed, Fault, Flaw, Glossary, OutOfReach, Protocol
-from ...reports.counterexample import STILL_RUNNING, Counterexample, counterexample
+from ...reports.contents import (
+    ConformanceRow,
+    FaultDescription,
+    FlawDescription,
+    ProtocolReport,
+    ReportedInstance,
+    SpecGlossary,
+    UnreachedFlaw,
+)
+from ...reports.counterexample import STILL_RUNNING, CounterexampleView, counterexample
 from ...reports.implementations import implementations, instances
-from ...reports.judged import Judged, Standing
-from ...reports.listing import Listing, listing
+from ...reports.judged import CiVerdict, JobResult
+from ...reports.listing import CoverageListing, listing
 from ...reports.summaries import ConformanceSummary
 from ...support.errors import UsageError
 from ...support.omissions import OmissionKind, sentences
 from ...support.plurals import counted
 from ...traces.display.glossary import attribute_meanings, step_kinds, step_meanings, summary
 from ...traces.itf.document import ItfDocument
-from ..catalog.flaws import named, source_of
+from ..catalog.flaws import source_of, split_identifier
 from ..catalog.locations import relative
 from ..catalog.manifest import Manifest
 from ..catalog.registry import Model, from_manifest, manifests
-from ..catalog.settings import settle
+from ..catalog.settings import resolve_settings
 from ..running import replay
 from ..running.conform import ENGINE
 from ..running.instances import CORRECT as WITHOUT_FLAWS
@@ -63,7 +71,7 @@ _LANGUAGE = "quorate.language"
 
 
 @dataclass(frozen=True)
-class Effort:
+class ReportLimits:
     """Limits for measuring line coverage, and the seconds of `trials` of each kind.
 
     These are the checks without assumptions, and the review.
@@ -76,17 +84,19 @@ class Effort:
     """True if a manifest's slow measures are taken too. Without `seconds`, none is."""
 
 
-def protocol_of(manifest: Manifest, judged: Sequence[Judged], effort: Effort) -> Protocol:
+def protocol_of(
+    manifest: Manifest, judged: Sequence[JobResult], effort: ReportLimits
+) -> ProtocolReport:
     """Everything about a model whose instances were judged. Raises UsageError, SpecErrors."""
     model = from_manifest(manifest)
     flaws = _flaws(model)
-    settings = settle(model)
+    settings = resolve_settings(model)
     instance = runnable(model, settings.parameters, settings.flaws)
     entry = settings.entry.name if settings.entry else ""
     cases = tuple(
         _case(model, one, flaws, _code_of(model, one.instance, judged)) for one in instances(judged)
     )
-    return Protocol(
+    return ProtocolReport(
         name=manifest.name,
         title=manifest.title,
         source=manifest.source,
@@ -97,7 +107,7 @@ def protocol_of(manifest: Manifest, judged: Sequence[Judged], effort: Effort) ->
         conformed=tuple(_conformed(one) for one in judged if one.engine == ENGINE),
         code=tuple(implementations(judged)),
         out_of_reach=tuple(
-            OutOfReach(one.name, one.about, one.source, one.reason, one.tried)
+            UnreachedFlaw(one.name, one.about, one.source, one.reason, one.tried)
             for one in manifest.out_of_reach
         ),
         listing=_listing(model, instance, entry, effort),
@@ -117,7 +127,7 @@ def protocol_of(manifest: Manifest, judged: Sequence[Judged], effort: Effort) ->
     )
 
 
-def _review(model: Model, cases: Iterable[Case], seconds: float) -> ReviewResult | None:
+def _review(model: Model, cases: Iterable[ReportedInstance], seconds: float) -> ReviewResult | None:
     """Review the instances that hold as they should, unless only CPython may run them."""
     held = (one for one in cases if one.holds and not one.flaws and not one.is_proof)
     names = [one.judged.instance for one in held if one.judged.result.engine != PYTHON]
@@ -129,7 +139,7 @@ def _review(model: Model, cases: Iterable[Case], seconds: float) -> ReviewResult
     return review(subject_of(model, instances=names), time_limit=seconds)
 
 
-def glossary_of(model: Model, instance: Instance) -> Glossary:
+def glossary_of(model: Model, instance: Instance) -> SpecGlossary:
     """The author's words on a model. An action that a flaw overrides keeps its own."""
     meanings = attribute_meanings(model.flawed)
     steps = step_meanings(model.flawed) | step_meanings(model.spec)
@@ -139,7 +149,9 @@ def glossary_of(model: Model, instance: Instance) -> Glossary:
         )
         meanings |= {process.variable(one): f"a local of {process.name}" for one in process.locals}
         meanings[process.variable()] = f"the point at which {process.name} waits"
-    return Glossary(steps, {one.name: meanings.get(one.name, "") for one in instance.ir.variables})
+    return SpecGlossary(
+        steps, {one.name: meanings.get(one.name, "") for one in instance.ir.variables}
+    )
 
 
 def _source(function: Callable[..., Any]) -> str:
@@ -173,14 +185,14 @@ def _helpers(model: Model) -> dict[str, str]:
     return found
 
 
-def without_more(manifest: Manifest, judged: Sequence[Judged], problem: str) -> Protocol:
+def without_more(manifest: Manifest, judged: Sequence[JobResult], problem: str) -> ProtocolReport:
     """A protocol with verdicts only, for a model that fails to load or kills its process."""
-    return Protocol(
+    return ProtocolReport(
         name=manifest.name,
         title=manifest.title,
         source=manifest.source,
         about=(f"Only verdicts are available: {problem}",),
-        cases=tuple(Case(one) for one in instances(judged)),
+        cases=tuple(ReportedInstance(one) for one in instances(judged)),
         code=tuple(implementations(judged)),
     )
 
@@ -193,25 +205,27 @@ def _about(spec: type[Spec]) -> tuple[str, ...]:
     return tuple(" ".join(part.split()) for part in text.split("\n\n") if part.strip())
 
 
-def _flaws(model: Model) -> dict[str, Flaw]:
+def _flaws(model: Model) -> dict[str, FlawDescription]:
     """The flaws of a model. Their sources are its own manifest's, or that of a spec it extends."""
     own = model.manifest.flaws if model.manifest else {}
     others = [] if own.keys() >= model.flaws.keys() else map(from_manifest, manifests().values())
     known = [model, *others]
     found = {}
     for switch, told in model.flaws.items():
-        identifier, text = named(told)
-        found[switch] = Flaw(identifier, switch, text, source_of(model, switch, known))
+        identifier, text = split_identifier(told)
+        found[switch] = FlawDescription(identifier, switch, text, source_of(model, switch, known))
     return found
 
 
-def _case(model: Model, judged: Judged, flaws: dict[str, Flaw], code: str | None) -> Case:
+def _case(
+    model: Model, judged: JobResult, flaws: dict[str, FlawDescription], code: str | None
+) -> ReportedInstance:
     entry = model.instance(judged.instance)
     found = judged.counterexamples
     unexpected = (trace for name, trace in found.items() if name != judged.violates)
     trace = next(unexpected, None) if judged.surprises else None
     trace = trace or found.get(judged.violates or "") or next(iter(found.values()), None)
-    return Case(
+    return ReportedInstance(
         judged=judged,
         flaws=tuple(flaws[name] for name in entry.flaws),
         control=entry.control,
@@ -219,16 +233,16 @@ def _case(model: Model, judged: Judged, flaws: dict[str, Flaw], code: str | None
     )
 
 
-def _code_of(model: Model, instance: str, judged: Iterable[Judged]) -> str | None:
+def _code_of(model: Model, instance: str, judged: Iterable[JobResult]) -> str | None:
     """Choose the implementation to show: one with the bug, else the instance's, else the first."""
     known = model.manifest.implementations if model.manifest else ()
     tried = [one for one in judged if one.engine == REPLAY and one.instance == instance]
-    wrong = [one.implementation for one in tried if one.standing is Standing.SURPRISING]
+    wrong = [one.implementation for one in tried if one.ci_verdict is CiVerdict.SURPRISING]
     names = [*wrong, model.instance(instance).implementation, *(one.name for one in known)]
     return next((name for name in names if name), None)
 
 
-def _shown(trace: Path | ItfDocument, implementation: str | None) -> Counterexample:
+def _shown(trace: Path | ItfDocument, implementation: str | None) -> CounterexampleView:
     """A counterexample, replayed on an implementation if there is one."""
     loaded = replay.load(trace, anywhere=True)  # its code was judged just now
     replays, readings = {}, {}
@@ -250,7 +264,7 @@ def _shown(trace: Path | ItfDocument, implementation: str | None) -> Counterexam
     return replace(shown, implementation=implementation or "")
 
 
-def _faults(model: Model, cases: Sequence[Case]) -> Iterator[Fault]:
+def _faults(model: Model, cases: Sequence[ReportedInstance]) -> Iterator[FaultDescription]:
     """The kinds of environment steps that were taken in instances without flaws."""
     taken = {
         action
@@ -265,15 +279,17 @@ def _faults(model: Model, cases: Sequence[Case]) -> Iterator[Fault]:
         actions = [name for name, own in step_kinds(model.spec).items() if own is kind]
         switches = [f"{name}=true" for name in switched if FAULT_SWITCHES.get(name) is kind]
         if found := [name for name in actions if name in taken] or switches:
-            yield Fault(kind.value, tuple(found))
+            yield FaultDescription(kind.value, tuple(found))
 
 
-def _conformed(judged: Judged) -> Conformed:
+def _conformed(judged: JobResult) -> ConformanceRow:
     """An implementation that was driven through a state graph, with the run to a difference."""
     name, test = judged.implementation, judged.evidence
     if not isinstance(test, ConformanceSummary):
         answer = judged.verdict.value if judged.verdict else "not compared"
-        return Conformed(name, judged.instance, answer, 0, 0, (judged.problem or judged.reason,))
+        return ConformanceRow(
+            name, judged.instance, answer, 0, 0, (judged.problem or judged.reason,)
+        )
     result, overlaps = test.result, test.result.overlaps
     notes = [
         f"in {counted(one.count, 'step')}, {one.reason.partition(STILL_RUNNING)[0]}"
@@ -286,7 +302,7 @@ def _conformed(judged: Judged) -> Conformed:
     if shown and (race := test.race) is not None and race.failure:
         course = *race.failure.told, *table_lines(race.failure.rows, _WIDE)
         shown = replace(shown, lanes=tuple(replace(one, notes=course) for one in shown.lanes))
-    return Conformed(
+    return ConformanceRow(
         implementation=name,
         instance=judged.instance,
         answer=test.verdict.value,
@@ -299,7 +315,9 @@ def _conformed(judged: Judged) -> Conformed:
     )
 
 
-def _listing(model: Model, instance: Instance, entry: str, effort: Effort) -> Listing | None:
+def _listing(
+    model: Model, instance: Instance, entry: str, effort: ReportLimits
+) -> CoverageListing | None:
     """Measure line coverage; None if the spec is not compiled, or a step fails."""
     from ...checkers.specs.line_coverage import line_coverage
 

@@ -24,7 +24,7 @@ from ...traces.trace import Setting
 from ..catalog.locations import place_of
 from ..catalog.manifest import DEADLOCK, InstanceEntry
 from ..catalog.registry import Model, extended, inherited_files
-from ..catalog.settings import Settings, full, settle, values
+from ..catalog.settings import CheckSettings, resolve_settings, typed_parameters, with_defaults
 from ..catalog.survivors import is_explained
 from ..running.instances import runnable
 
@@ -42,10 +42,13 @@ def subject_of(
         names = [one.name for one in clean if one.fast or slow]
         if clean and not names:
             raise UsageError(f"{model.name} has only slow instances: add --slow")
-    settled = [settle(model, instance=name, set_=set_) for name in names or [None]]
+    settled = [resolve_settings(model, instance=name, set_=set_) for name in names or [None]]
     cases = tuple(_case(model, one) for one in settled)
     unflawed = (one for one in model.instances if not one.flaws)
-    settings = [full(model, settle(model, instance=one.name).parameters) for one in unflawed]
+    settings = [
+        with_defaults(model, resolve_settings(model, instance=one.name).parameters)
+        for one in unflawed
+    ]
     environment = frozenset(map(str, (ROOT / "models" / "environment").glob("*.py")))
     inherited = inherited_files(model)
     bases = [one for manifest in extended(model) for one in manifest.instances]
@@ -72,19 +75,21 @@ def _place(model: Model, claim: str) -> tuple[str, int]:
 
 def _allows(model: Model, parameters: Parameters) -> bool:
     try:
-        shape_of(with_parameters(model.spec, parameters), values(model, parameters))
+        shape_of(with_parameters(model.spec, parameters), typed_parameters(model, parameters))
     except (UsageError, DeclarationError, DeclarationErrors):
         return False
     return True
 
 
-def _case(model: Model, settings: Settings) -> ReviewedInstance:
+def _case(model: Model, settings: CheckSettings) -> ReviewedInstance:
     entry = settings.entry
     if entry is not None and entry.expected != "holds":
         raise UsageError(f"{model.name} {entry.name} is expected to fail: review one that holds")
     listed = model.properties if settings.properties is None else settings.properties
     claims = [name for name in listed if not model.is_witness(name)]
-    parameters = {n: v for n, v in full(model, settings.parameters).items() if v is not None}
+    parameters = {
+        n: v for n, v in with_defaults(model, settings.parameters).items() if v is not None
+    }
     name, own = (entry.name, entry.parameters) if entry else ("", None)
     given = " ".join(f"{key}={value}".lower() for key, value in settings.given.parameters.items())
     accepted = {key: str(why) for key, why in entry.empty.items()} if entry else {}
@@ -124,7 +129,7 @@ def _options(
         )
 
     for name, one in model.parameters.items():
-        default = None if one.default is None else full(model, {})[name]
+        default = None if one.default is None else with_defaults(model, {})[name]
         choices: tuple[Setting, ...] = (False, True) if one.kind == "bool" else ()
         if isinstance(one.kind, tuple):
             choices = tuple(member.name for member in one.type)

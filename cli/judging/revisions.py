@@ -16,7 +16,7 @@ from ...support.installation import PACKAGES, ROOT, TOOL_PACKAGES
 
 
 @dataclass(frozen=True)
-class Revision:
+class GitRevision:
     """A commit of the repository at `root`. `title` is its short hash and its subject."""
 
     root: Path
@@ -24,7 +24,7 @@ class Revision:
     title: str
 
     @classmethod
-    def named(cls, name: str) -> Revision:
+    def named(cls, name: str) -> GitRevision:
         """The commit of that name in the current repository. Raises UsageError."""
         root = Path(_git(Path.cwd(), ["rev-parse", "--show-toplevel"])).resolve()
         wanted = ["rev-parse", "--verify", "--quiet", "--end-of-options", f"{name}^{{commit}}"]
@@ -32,11 +32,13 @@ class Revision:
         return cls(root, commit, _git(root, ["log", "-1", "--format=%h %s", commit]))
 
     @contextlib.contextmanager
-    def copied(self) -> Iterator[Copy]:
+    def copied(self) -> Iterator[RevisionCheckout]:
         """The files of the commit, in a temporary folder."""
         with tempfile.TemporaryDirectory(prefix="quorate-since-") as name:
             scratch = Path(name).resolve()
-            copy = Copy(self.root, scratch / ("quorate" if self.root == ROOT else "tree"))
+            copy = RevisionCheckout(
+                self.root, scratch / ("quorate" if self.root == ROOT else "tree")
+            )
             index = {"GIT_INDEX_FILE": str(scratch / "index")}
             _git(self.root, ["read-tree", "--no-sparse-checkout", self.commit], **index)
             _git(self.root, ["checkout-index", "--all", f"--prefix={copy.root}/"], **index)
@@ -51,7 +53,7 @@ class Revision:
 
 
 @dataclass(frozen=True)
-class Copy:
+class RevisionCheckout:
     """An earlier state, at `root`, of the repository at `original`."""
 
     original: Path

@@ -14,35 +14,35 @@ from ...checkers.specs.explorer.queries.structure import SpecDigests, spec_diges
 from ...checkers.specs.second_opinion.aliasing import may_differ
 from ...language.base.diagnostics import SpecErrors
 from ...language.instance import Instance
-from ...reports.judged import Claim, Judged
+from ...reports.judged import JobResult, PropertySource
 from ...reports.summaries import CheckSummary, RunInputs
 from ...support.errors import UsageError
 from ...support.omissions import SourceLine
 from ...traces.display.glossary import roles_of
 from ...traces.itf.document import ItfDocument
 from ..cache.verdicts import (
-    Known,
-    Question,
-    keep,
-    keep_meaning,
-    meaning_of_source,
-    recall,
-    source_of,
+    CachedVerdict,
+    VerdictCacheQuery,
+    cached_digests,
+    cached_verdict,
+    source_digest,
+    store_digests,
+    store_verdict,
 )
-from ..catalog.expectations import surprises
+from ..catalog.expectations import unmet_expectations
 from ..catalog.locations import actions, entry_in, place_of, relative
 from ..catalog.manifest import DEADLOCK, InstanceEntry, Manifest
 from ..catalog.registry import Model, from_manifest
-from ..catalog.settings import Settings, settle
+from ..catalog.settings import CheckSettings, resolve_settings
 from ..running.check import run
-from ..running.engines import EXPLORE, Limits
+from ..running.engines import EXPLORE, CheckLimits
 from ..running.instances import build, runnable
 from ..running.results import CheckReport
 from ..running.saving import in_memory
 
 
 @dataclass(frozen=True)
-class Case:
+class SpecCheckJob:
     """An instance and the engine to check it with."""
 
     manifest: Manifest
@@ -54,11 +54,11 @@ class Case:
         """Display name: model and instance."""
         return f"{self.manifest.name}/{self.entry.name}"
 
-    def failed(self, problem: str, place: SourceLine | None = None) -> Judged:
+    def failed(self, problem: str, place: SourceLine | None = None) -> JobResult:
         """The result for a case that could not be run."""
         return _judged(self, problem=problem, place=place)
 
-    def unanswered(self, reason: str) -> Judged:
+    def unanswered(self, reason: str) -> JobResult:
         """The result for a case that hit a limit."""
         entry = self.entry
         inputs = RunInputs(self.manifest.name, entry.name, entry.parameters, entry.flaws)
@@ -66,14 +66,16 @@ class Case:
         return _judged(self, evidence=check, verdict=Verdict.INCONCLUSIVE, reason=reason)
 
 
-def cases_of(manifests: Iterable[Manifest], *, slow: bool = False) -> list[Case]:
+def cases_of(manifests: Iterable[Manifest], *, slow: bool = False) -> list[SpecCheckJob]:
     """All instances of manifests; those that are not `fast` only with `slow`."""
-    return [Case(m, entry) for m in manifests for entry in m.instances if entry.fast or slow]
+    return [
+        SpecCheckJob(m, entry) for m in manifests for entry in m.instances if entry.fast or slow
+    ]
 
 
-def unreadable(path: Path, problem: str) -> Judged:
+def unreadable(path: Path, problem: str) -> JobResult:
     """The result that represents an unusable manifest."""
-    return Judged(
+    return JobResult(
         model=str(path),
         title="",
         source="",
@@ -87,7 +89,9 @@ def unreadable(path: Path, problem: str) -> Judged:
     )
 
 
-def judge(case: Case, limits: Limits, trace_dir: Path, *, cache: bool = True) -> Judged:
+def judge(
+    case: SpecCheckJob, limits: CheckLimits, trace_dir: Path, *, cache: bool = True
+) -> JobResult:
     """Check an instance as its manifest defines it; errors are returned in `problem`.
 
     With `cache`, an earlier verdict for an equivalent spec is reused.
@@ -95,13 +99,13 @@ def judge(case: Case, limits: Limits, trace_dir: Path, *, cache: bool = True) ->
     try:
         question = _question(case, limits)
         model, settings = question.model, question.settings
-        source = source_of(model) if cache else None
+        source = source_digest(model) if cache else None
         make = runnable if case.engine == EXPLORE else build
         instance = make(model, settings.parameters, settings.flaws)
         means = None
         if cache and case.engine == EXPLORE and (means := _meaning(instance, settings, source)):
-            keep_meaning(question, means, source)
-            known = recall(question, means, trace_dir)
+            store_digests(question, means, source)
+            known = cached_verdict(question, means, trace_dir)
             if known is not None:
                 return _told(case, question, known)
         report = run(
@@ -120,16 +124,16 @@ def judge(case: Case, limits: Limits, trace_dir: Path, *, cache: bool = True) ->
     except (UsageError, SpecProblem) as error:
         return case.failed(str(error))
     limited = report.result.verdict is Verdict.INCONCLUSIVE
-    found = () if limited else tuple(surprises(case.entry, report.result))
+    found = () if limited else tuple(unmet_expectations(case.entry, report.result))
     opinion = report.result.second_opinion  # A busy machine may be its obstacle.
     if means and not (limited or found or report.unsaved or (opinion and opinion.obstacle)):
-        keep(question, means, report)
-    told = _told(case, question, Known(report.summary(), report.saved), found)
+        store_verdict(question, means, report)
+    told = _told(case, question, CachedVerdict(report.summary(), report.saved), found)
     told = replace(told, unsaved=report.unsaved, in_memory=_not_saved(report))
     return replace(told, code=_code(case, model, report)) if found else told
 
 
-def _meaning(instance: Instance, settings: Settings, source: str | None) -> SpecDigests | None:
+def _meaning(instance: Instance, settings: CheckSettings, source: str | None) -> SpecDigests | None:
     """The key of a verdict. Where equal IR may hide a copy from Python, the source counts."""
     if not instance.compiled:
         return None
@@ -152,7 +156,7 @@ def _not_saved(report: CheckReport) -> dict[str, ItfDocument]:
 
 
 def _code(
-    case: Case, model: Model, report: CheckReport
+    case: SpecCheckJob, model: Model, report: CheckReport
 ) -> dict[str, tuple[tuple[SourceLine, ...], ...]]:
     """The lines of code that counterexamples run through, by property, if there is code."""
     names = [case.entry.implementation, *(one.name for one in case.manifest.implementations)]
@@ -165,27 +169,36 @@ def _code(
     return {p: code_lines(model, name, report.instance, trace) for p, trace in traces.items()}
 
 
-def recalled(cases: Sequence[Case], limits: Limits, trace_dir: Path) -> list[Judged | None]:
+def recalled(
+    cases: Sequence[SpecCheckJob], limits: CheckLimits, trace_dir: Path
+) -> list[JobResult | None]:
     """Return cached results for one manifest's instances if its sources are unchanged."""
     try:
         questions = [_question(case, limits) for case in cases]
-        source = source_of(questions[0].model)
+        source = source_digest(questions[0].model)
     except (UsageError, SpecErrors, SpecProblem):
         return [None] * len(cases)  # reported when the cases are judged
-    found: list[Judged | None] = []
+    found: list[JobResult | None] = []
     for case, question in zip(cases, questions, strict=True):
-        means = meaning_of_source(question, source) if case.engine == EXPLORE else None
-        known = None if means is None else recall(question, means, trace_dir)
+        means = cached_digests(question, source) if case.engine == EXPLORE else None
+        known = None if means is None else cached_verdict(question, means, trace_dir)
         found.append(None if known is None else _told(case, question, known))
     return found
 
 
-def _question(case: Case, limits: Limits) -> Question:
+def _question(case: SpecCheckJob, limits: CheckLimits) -> VerdictCacheQuery:
     model = from_manifest(case.manifest)
-    return Question(model, settle(model, instance=case.entry.name), case.entry, limits)
+    return VerdictCacheQuery(
+        model, resolve_settings(model, instance=case.entry.name), case.entry, limits
+    )
 
 
-def _told(case: Case, question: Question, known: Known, surprises: tuple[str, ...] = ()) -> Judged:
+def _told(
+    case: SpecCheckJob,
+    question: VerdictCacheQuery,
+    known: CachedVerdict,
+    surprises: tuple[str, ...] = (),
+) -> JobResult:
     return _judged(
         case,
         claims=claims(question.model, question.settings),
@@ -200,9 +213,9 @@ def _told(case: Case, question: Question, known: Known, surprises: tuple[str, ..
     )
 
 
-def _judged(case: Case, **found: Any) -> Judged:
+def _judged(case: SpecCheckJob, **found: Any) -> JobResult:
     manifest, entry = case.manifest, case.entry
-    return Judged(
+    return JobResult(
         model=manifest.name,
         title=manifest.title,
         source=manifest.source,
@@ -215,13 +228,13 @@ def _judged(case: Case, **found: Any) -> Judged:
     )
 
 
-def claims(model: Model, settings: Settings) -> tuple[Claim, ...]:
+def claims(model: Model, settings: CheckSettings) -> tuple[PropertySource, ...]:
     """The properties that a check is about, as their authors wrote them."""
     names = settings.properties if settings.properties is not None else tuple(model.properties)
     found = []
     for name in names:
         info, place = model.properties[name], place_of(model.definition(name).__code__)
-        found.append(Claim(name, info.kind, info.text, place.file, place.line))
+        found.append(PropertySource(name, info.kind, info.text, place.file, place.line))
     if settings.deadlock:
-        found.append(Claim(DEADLOCK, DEADLOCK, "Some step is always possible.", "", 0))
+        found.append(PropertySource(DEADLOCK, DEADLOCK, "Some step is always possible.", "", 0))
     return tuple(found)

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from pathlib import Path
 
-from ...reports.judged import Judged
+from ...reports.judged import JobResult
 from ...reports.summaries import CheckSummary
 from ...support.files import write_whole
 from ...traces.itf.document import document_of
@@ -32,7 +32,7 @@ def write_all(texts: Texts) -> None:
         write_whole(file, text)
 
 
-def saved_here(judged: Judged, texts: Texts) -> Judged:
+def saved_here(judged: JobResult, texts: Texts) -> JobResult:
     """Save the traces of a remote result. If that fails, the result keeps them in memory."""
     own = {name: file for name, file in judged.traces.items() if file in texts}
     try:

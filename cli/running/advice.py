@@ -17,7 +17,7 @@ from ...language.instance import Instance
 from ...support.memory import free_memory
 from ...traces.trace import stored
 from ..catalog.registry import Model, find
-from ..catalog.settings import Settings
+from ..catalog.settings import CheckSettings
 from .instances import build
 
 if TYPE_CHECKING:
@@ -32,10 +32,10 @@ _SPARE = 1 << 30  # bytes that must be free before it starts
 _WORTH = 1.2  # times fewer states, from which on a parameter is named
 
 
-class Advice:
+class SpeedupAdvisor:
     """Call it now and then during a long search, and `close` it in the end."""
 
-    def __init__(self, model: Model, instance: Instance, settings: Settings) -> None:
+    def __init__(self, model: Model, instance: Instance, settings: CheckSettings) -> None:
         self._model, self._instance, self._settings = model, instance, settings
         self._untried: list[tuple[str, int]] | None = None
         self._trial: Errand | None = None

@@ -62,7 +62,7 @@ class CodeLine:
 
 
 @dataclass(frozen=True)
-class Broken:
+class BrokenClaim:
     """A claim that is false of the code's state.
 
     `assumed` are the variables that it reads and the adapter hides, wholly or in part. What is
@@ -75,29 +75,29 @@ class Broken:
 
 
 @dataclass(frozen=True)
-class Cause:
+class DivergenceCause:
     """The `line` to look at first, the claims that break, and the functions that each step runs."""
 
     line: CodeLine | None = None
-    broken: tuple[Broken, ...] = ()
+    broken: tuple[BrokenClaim, ...] = ()
     steps: tuple[tuple[CodeLine, ...], ...] = ()
 
 
 def cause_of(
     model: Model, against: str, instance: Instance, trace: Trace, flaws: tuple[str, ...] = ()
-) -> Cause:
+) -> DivergenceCause:
     """Run a trace again, up to the step at which the code leaves it, and watch that step.
 
     `against` and `flaws` are as on the command line. Nothing is found for steps that overlapped,
     whose table has their lines, and no line for code that runs in another process.
     """
     if trace.meta.overlap is not None:
-        return Cause()
+        return DivergenceCause()
     try:
         adapter, flaws = implementation(model, against, flaws)
         module = model.adapter_module(against.removesuffix(CORRECT))
     except UsageError:
-        return Cause()
+        return DivergenceCause()
     files = {sys.modules[name].__file__ for name in implementation_modules(module)}
     with stdout_is_ours():
         seen = trace_code_lines(
@@ -109,7 +109,7 @@ def cause_of(
         correct = without_flaws(model, instance)
         at, wrong = with_capacity(correct, partial(_flawed_step, trace, correct)) or (at, wrong)
     line = _suspect(steps[at - 1], wrong) if 0 < at <= len(steps) else None
-    return Cause(
+    return DivergenceCause(
         line and _line(line), tuple(_broken(model, instance, seen)), tuple(map(_entered, steps))
     )
 
@@ -179,7 +179,7 @@ def _text(code: CodeType, line: int) -> str:
     return linecache.getline(code.co_filename, line).strip()
 
 
-def _broken(model: Model, instance: Instance, seen: LineTrace) -> Iterator[Broken]:
+def _broken(model: Model, instance: Instance, seen: LineTrace) -> Iterator[BrokenClaim]:
     """Yield the invariants and claims on steps that hold in the spec, but not in the code."""
     semantics, before = instance.evaluator(), tuple(seen.before.values())
     for item in instance.ir.properties:
@@ -198,7 +198,7 @@ def _broken(model: Model, instance: Instance, seen: LineTrace) -> Iterator[Broke
             if [semantics.holds(item.name, *one) for one in steps] == [True, False]:
                 hidden = (n for n, one in shown.items() if _is_partial(seen.expected[n], one))
                 text = summary(model.definition(item.name).__doc__ or "")
-                yield Broken(item.name, text, tuple(hidden))
+                yield BrokenClaim(item.name, text, tuple(hidden))
 
 
 def _has_form(value: Value, kind: Type, universe: Universe) -> bool:

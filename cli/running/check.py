@@ -8,19 +8,19 @@ from ...checkers.result import NO_START, PYTHON, CheckResult, Verdict
 from ...language.instance import Instance
 from ...support.errors import UsageError
 from ..catalog.registry import Model
-from ..catalog.settings import Settings, stored
-from .engines import EXPLORE, Limits
+from ..catalog.settings import CheckSettings, stored
+from .engines import EXPLORE, CheckLimits
 from .instances import build, runnable, under_python
-from .opinions import decided
 from .results import CheckReport, command_line, finished
+from .second_opinion import decided
 
 
 def run(
     model: Model,
-    settings: Settings,
+    settings: CheckSettings,
     *,
     engine: str = EXPLORE,
-    limits: Limits,
+    limits: CheckLimits,
     trace_dir: Path | None,
     quiet: bool,
     instance: Instance | None = None,

@@ -24,13 +24,13 @@ from ...traces.trace import Setting
 from ..catalog.locations import located
 from ..catalog.named_code import replay_command
 from ..catalog.registry import Model
-from ..catalog.settings import Settings, instance_options, numbers, stored
+from ..catalog.settings import CheckSettings, instance_options, integer_ranges, stored
 from ..terminal.outputs import DEFAULT_TRACE_DIR, stdout_is_ours
-from ..terminal.progress import Progress
+from ..terminal.progress import ProgressDisplay
 from .instances import build, implementation, under_python
-from .opinions import remarks_on, trusted
 from .results import inputs_of, sign
 from .saving import file_name, save
+from .second_opinion import confirmed_instance, remarks_on
 
 if TYPE_CHECKING:
     from ...checkers.code.conformance import Conformance, Group
@@ -47,7 +47,7 @@ _UNREACHED = OmissionKind.UNDRIVEN_ACTION, OmissionKind.UNREFUSED_ACTION
 
 
 @dataclass(frozen=True)
-class Asked:
+class ConformRequest:
     """The options of a conformance run."""
 
     against: str
@@ -73,8 +73,8 @@ class ConformanceReport:
     """A finished conformance run. `saved` has the path of each group's trace, or None."""
 
     model: Model
-    settings: Settings
-    asked: Asked
+    settings: CheckSettings
+    asked: ConformRequest
     parameters: Mapping[str, Setting]
     result: Conformance
     saved: tuple[Path | None, ...]
@@ -140,7 +140,12 @@ class ConformanceReport:
 
 
 def run(
-    model: Model, settings: Settings, asked: Asked, trace_dir: Path | None, *, quiet: bool
+    model: Model,
+    settings: CheckSettings,
+    asked: ConformRequest,
+    trace_dir: Path | None,
+    *,
+    quiet: bool,
 ) -> tuple[ConformanceReport, str]:
     """Drive an implementation. Return the report, and the reason if traces were not saved."""
     from ...checkers.code.conformance import Cover
@@ -149,17 +154,17 @@ def run(
     kinds = [one.value for one in Cover]
     if asked.cover not in kinds:
         raise unknown("kind of cover", asked.cover, kinds)
-    instance, opinion = trusted(model, settings)
+    instance, opinion = confirmed_instance(model, settings)
     adapter, flaws = implementation(model, asked.against, settings.flaws)
     max_states, time_limit = asked.limits
-    with Progress(quiet=quiet) as progress, stdout_is_ours():
+    with ProgressDisplay(quiet=quiet) as progress, stdout_is_ours():
         result = driven(
             instance,
             adapter,
             cover=Cover(asked.cover),
             flaws=flaws,
             beyond=asked.beyond,
-            roomy=_roomy(model, settings, instance) if asked.beyond else None,
+            roomy=_larger(model, settings, instance) if asked.beyond else None,
             workers=asked.workers,
             max_states=max_states,
             time_limit=time_limit,
@@ -186,7 +191,7 @@ def run(
     return ConformanceReport(*about, result, places, command, instance, opinion), problem
 
 
-def _roomy(model: Model, settings: Settings, instance: Instance) -> Instance | None:
+def _larger(model: Model, settings: CheckSettings, instance: Instance) -> Instance | None:
     """Build the instance with the largest bounds that are valid together.
 
     A bound is a parameter that a `within` reads, or that is called `max_...`. Other numbers, such
@@ -194,7 +199,11 @@ def _roomy(model: Model, settings: Settings, instance: Instance) -> Instance | N
     """
     make = build if instance.compiled else under_python
     named = set(re.findall(r"(\w+)=-?\d", " ".join(bounds(instance.ir))))
-    far = {n: high for n, (_, high) in numbers(model).items() if n in named or n.startswith("max_")}
+    far = {
+        n: high
+        for n, (_, high) in integer_ranges(model).items()
+        if n in named or n.startswith("max_")
+    }
     with suppress(UsageError):
         return make(model, {**settings.parameters, **far}, settings.flaws)
     found, chosen = None, dict(settings.parameters)
@@ -216,7 +225,7 @@ def _named(group: Group) -> str:
 
 
 def _command(
-    model: Model, settings: Settings, asked: Asked, parameters: Mapping[str, Setting]
+    model: Model, settings: CheckSettings, asked: ConformRequest, parameters: Mapping[str, Setting]
 ) -> str:
     """The command that repeats this run."""
     words = ["quorate", "conform", model.name, *instance_options(settings, parameters)]

@@ -23,10 +23,10 @@ from ...traces.formatting import step_text
 from ...traces.trace import Outcome
 from ..terminal.detail import is_verbose
 from ..terminal.screen import Part, heading, more, to_copy, window
-from .causes import Cause, cause_of
+from .causes import DivergenceCause, cause_of
 from .conform import ConformanceReport
-from .opinions import remarks_on
 from .present import title
+from .second_opinion import remarks_on
 
 if TYPE_CHECKING:
     from ...checkers.code.conformance import Conformance, Group
@@ -136,7 +136,7 @@ def difference_lines(reason: str, found: Sequence[FieldDiff], *, brief: bool) ->
         yield "some work was still running, which -v names" if brief else running
 
 
-def cause_lines(cause: Cause) -> Iterator[str]:
+def cause_lines(cause: DivergenceCause) -> Iterator[str]:
     """The claims that the code's state breaks, and the line of code."""
     for one in cause.broken:
         assumed = f" (with {', '.join(one.assumed)} as in the spec)" if one.assumed else ""
@@ -170,8 +170,8 @@ def _one_divergence(report: ConformanceReport, group: Group) -> Iterator[Part]:
     yield ""
     if again := report.replayed(result.groups.index(group)):
         yield to_copy("replay:", again)
-    ways = f"{counted(len(result.groups) - 1, 'more divergence')}, " * (len(result.groups) > 1)
-    yield from more(f"{ways}every state, and the figures")
+    others = f"{counted(len(result.groups) - 1, 'more divergence')}, " * (len(result.groups) > 1)
+    yield from more(f"{others}every state, and the figures")
 
 
 def _everything(report: ConformanceReport) -> Iterator[Line]:

@@ -16,25 +16,25 @@ from ...support.errors import UsageError
 from ...support.suggestions import unknown
 from ..catalog.manifest import DEADLOCK
 from ..catalog.registry import Model
-from ..catalog.settings import Settings
+from ..catalog.settings import CheckSettings
 from ..terminal.outputs import stdout_is_ours
-from ..terminal.progress import Progress
+from ..terminal.progress import ProgressDisplay
 from ..terminal.stages import doing
 from ..terminal.status import say
-from .advice import Advice
+from .advice import SpeedupAdvisor
 from .instances import build, implementation
 
 EXPLORE, PROVE = "explore", "prove"
 
 
 @dataclass(frozen=True)
-class Limits:
+class CheckLimits:
     """The budget of a check; None means no limit.
 
     `k` is for k-induction. `runs`, `seed`, `seeds` (their number) and `against` (an
     implementation) are for random runs.
     `memory_bytes` limits the explorer's data and defaults to a share of the machine's memory.
-    `confirm` has the seconds of the second opinion; see `opinions.budget`.
+    `confirm` has the seconds of the second opinion; see `second_opinion.budget`.
     `cluster` is the address of a Ray cluster; see `connection.joined`. With `all_cores` the
     explorer chooses its workers. The other fields are parameters of `explore`.
     """
@@ -63,7 +63,7 @@ class Limits:
         return {f"--{name.replace('_', '-')}": getattr(self, name) is not None for name in names}
 
 
-def require_options(engine: str, settings: Settings, limits: Limits) -> None:
+def require_options(engine: str, settings: CheckSettings, limits: CheckLimits) -> None:
     """Raise UsageError for an unknown engine, or an option that the engine does not accept."""
     if engine not in ENGINES:
         raise unknown("engine", engine, ENGINES)
@@ -100,25 +100,25 @@ def answer(
     engine: str,
     model: Model,
     instance: Instance,
-    settings: Settings,
-    limits: Limits,
+    settings: CheckSettings,
+    limits: CheckLimits,
     *,
     quiet: bool,
 ) -> CheckResult:
     """Run an engine. Raises UsageError, SpecErrors."""
-    with Progress(quiet=quiet) as progress:
-        return _ENGINES[engine].start(_Job(model, instance, settings, limits, progress))
+    with ProgressDisplay(quiet=quiet) as progress:
+        return _ENGINES[engine].start(_EngineInputs(model, instance, settings, limits, progress))
 
 
 @dataclass(frozen=True)
-class _Job:
+class _EngineInputs:
     """The inputs of an engine."""
 
     model: Model
     instance: Instance
-    settings: Settings
-    limits: Limits
-    progress: Progress
+    settings: CheckSettings
+    limits: CheckLimits
+    progress: ProgressDisplay
 
     @property
     def named(self) -> tuple[str, ...]:
@@ -126,10 +126,10 @@ class _Job:
         return tuple(n for n in self.settings.given.properties if n in self.model.properties)
 
 
-def _explore(job: _Job) -> CheckResult:
+def _explore(job: _EngineInputs) -> CheckResult:
     from ...checkers.specs.explorer import explore
 
-    advice = Advice(job.model, job.instance, job.settings)
+    advice = SpeedupAdvisor(job.model, job.instance, job.settings)
     stage = ("joining the cluster and " if job.limits.cluster else "") + "compiling the spec"
     with doing(stage), closing(advice):
         return explore(
@@ -152,7 +152,7 @@ def _explore(job: _Job) -> CheckResult:
         )
 
 
-def _python(job: _Job) -> CheckResult:
+def _python(job: _EngineInputs) -> CheckResult:
     from ...checkers.specs.cpython.search import Limits as Budget
     from ...checkers.specs.second_opinion.verdict import under_python
 
@@ -173,11 +173,11 @@ def _python(job: _Job) -> CheckResult:
     )
 
 
-def _stateful(job: _Job) -> CheckResult:
+def _stateful(job: _EngineInputs) -> CheckResult:
     return _for_each_seed(job, _guided)
 
 
-def _guided(job: _Job) -> CheckResult:
+def _guided(job: _EngineInputs) -> CheckResult:
     from ...checkers.specs.stateful.findings import ImplementationUnderTest
     from ...checkers.specs.stateful.search import RandomSearchLimits, search
 
@@ -199,19 +199,19 @@ def _guided(job: _Job) -> CheckResult:
         )
 
 
-def _simulate(job: _Job) -> CheckResult:
+def _simulate(job: _EngineInputs) -> CheckResult:
     """Simulate the implementation if one is named, otherwise the spec."""
     limits = job.limits
     if limits.against is None:
         return _for_each_seed(job, _walk)
-    from .simulate import Simulating
-    from .spreading import pool_for_check
+    from .pools import pool_for_check
+    from .simulate import SimulationRunner
 
     with (
         pool_for_check(job.model, limits.against, limits.cluster, limits.workers) as pool,
         stdout_is_ours(),
     ):
-        return Simulating(job.model, job.settings, job.instance, limits.against).check(
+        return SimulationRunner(job.model, job.settings, job.instance, limits.against).check(
             seed=limits.seed or 0,
             count=limits.seeds,
             events=limits.max_depth,
@@ -221,7 +221,7 @@ def _simulate(job: _Job) -> CheckResult:
         )
 
 
-def _walk(job: _Job) -> CheckResult:
+def _walk(job: _EngineInputs) -> CheckResult:
     from ...checkers.code.simulation import walk
 
     return walk(
@@ -233,7 +233,9 @@ def _walk(job: _Job) -> CheckResult:
     )
 
 
-def _for_each_seed(job: _Job, search: Callable[[_Job], CheckResult]) -> CheckResult:
+def _for_each_seed(
+    job: _EngineInputs, search: Callable[[_EngineInputs], CheckResult]
+) -> CheckResult:
     """Run a random search once for each seed. A search is sequential: its runs depend on others."""
     limits = job.limits
     if limits.seeds is None and limits.cluster is None:
@@ -242,13 +244,13 @@ def _for_each_seed(job: _Job, search: Callable[[_Job], CheckResult]) -> CheckRes
             raise UsageError(f"--workers: {simulation if search is _walk else 'give --seeds too'}")
         return search(job)
     from ...support.processes import Pool
-    from .searches import Searches
-    from .spreading import pool_for_check
+    from .pools import pool_for_check
+    from .searches import MultiSeedSearch
 
     if limits.seeds is None:
         say("note: one seed keeps one core of the cluster busy; --seeds N searches with N of them")
     first = limits.seed or 0
-    searches = Searches(
+    searches = MultiSeedSearch(
         range(first, first + (limits.seeds or 1)),
         partial(_with_seed, search, job.model, job.settings, limits),
         lambda seed, seconds: search(
@@ -261,18 +263,20 @@ def _for_each_seed(job: _Job, search: Callable[[_Job], CheckResult]) -> CheckRes
 
 
 def _with_seed(
-    search: Callable[[_Job], CheckResult],
+    search: Callable[[_EngineInputs], CheckResult],
     model: Model,
-    settings: Settings,
-    limits: Limits,
+    settings: CheckSettings,
+    limits: CheckLimits,
     seed: int,
 ) -> CheckResult:
     instance = build(model, settings.parameters, settings.flaws)
-    with Progress(quiet=True) as progress:
-        return search(_Job(model, instance, settings, replace(limits, seed=seed), progress))
+    with ProgressDisplay(quiet=True) as progress:
+        return search(
+            _EngineInputs(model, instance, settings, replace(limits, seed=seed), progress)
+        )
 
 
-def _bmc(job: _Job) -> CheckResult:
+def _bmc(job: _EngineInputs) -> CheckResult:
     from ...checkers.specs.symbolic.bmc import search
 
     return search(
@@ -285,7 +289,7 @@ def _bmc(job: _Job) -> CheckResult:
     )
 
 
-def _induction(job: _Job) -> CheckResult:
+def _induction(job: _EngineInputs) -> CheckResult:
     from ...checkers.specs.symbolic.induction import prove
 
     named = job.named
@@ -299,7 +303,7 @@ def _induction(job: _Job) -> CheckResult:
     )
 
 
-def _prove(job: _Job) -> CheckResult:
+def _prove(job: _EngineInputs) -> CheckResult:
     """The prover compares instances of several sizes to find the terms that depend on a size."""
     from ...checkers.specs.assertions import asserts
     from ...checkers.specs.symbolic.prove.engine import prove
@@ -322,10 +326,10 @@ def _prove(job: _Job) -> CheckResult:
     )
 
 
-class _Engine(NamedTuple):
+class _EngineEntry(NamedTuple):
     """An engine's entry point and the options that it accepts."""
 
-    start: Callable[[_Job], CheckResult]
+    start: Callable[[_EngineInputs], CheckResult]
     options: str
 
 
@@ -333,12 +337,12 @@ _SEEDS = "--seed --seeds --workers --cluster"
 _SEARCH = "--max-states --max-depth --time-limit --max-memory"
 _STORES = "--checkpoint --checkpoint-every --resume --cluster --actors"
 _ENGINES = {
-    EXPLORE: _Engine(_explore, f"--workers --symmetry --partial-order {_SEARCH} {_STORES}"),
-    PYTHON: _Engine(_python, _SEARCH),
-    "simulate": _Engine(_simulate, f"--against {_SEEDS} --max-depth --time-limit"),
-    "stateful": _Engine(_stateful, f"--runs --max-depth --time-limit {_SEEDS} --against"),
-    "bmc": _Engine(_bmc, "--max-depth --time-limit"),
-    "induction": _Engine(_induction, "--k --time-limit"),
-    PROVE: _Engine(_prove, "--time-limit"),
+    EXPLORE: _EngineEntry(_explore, f"--workers --symmetry --partial-order {_SEARCH} {_STORES}"),
+    PYTHON: _EngineEntry(_python, _SEARCH),
+    "simulate": _EngineEntry(_simulate, f"--against {_SEEDS} --max-depth --time-limit"),
+    "stateful": _EngineEntry(_stateful, f"--runs --max-depth --time-limit {_SEEDS} --against"),
+    "bmc": _EngineEntry(_bmc, "--max-depth --time-limit"),
+    "induction": _EngineEntry(_induction, "--k --time-limit"),
+    PROVE: _EngineEntry(_prove, "--time-limit"),
 }
 ENGINES = tuple(_ENGINES)

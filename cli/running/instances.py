@@ -12,7 +12,7 @@ from ...language.instance import Instance, instantiate
 from ...support.errors import UsageError
 from ...traces.trace import Setting, stored
 from ..catalog.registry import Model
-from ..catalog.settings import values
+from ..catalog.settings import typed_parameters
 from ..terminal.stages import doing
 
 CORRECT = "/correct"
@@ -62,7 +62,7 @@ def under_python(
 
 
 def _given(model: Model, parameters: Mapping[str, Setting]) -> dict[str, Any]:
-    given = values(model, parameters)
+    given = typed_parameters(model, parameters)
     missing = [n for n, p in model.parameters.items() if p.default is None and n not in given]
     if missing:
         what = "values for its parameters" if len(missing) > 1 else "a value for its parameter"

@@ -18,13 +18,13 @@ from ...traces.trace import Outcome, Setting, Trace, TraceMeta, stored
 from ..catalog.loading import is_file
 from ..catalog.manifest import LiftEntry, ManifestError
 from ..catalog.registry import Model, find
-from ..catalog.settings import values
+from ..catalog.settings import typed_parameters
 from ..terminal.stages import doing
 from .instances import CORRECT, build, without_flaws
 
 
 @dataclass(frozen=True)
-class Lift:
+class RefinementLift:
     """An entry of the model `abstract`, with the model and the implementation that it names."""
 
     entry: LiftEntry
@@ -79,7 +79,9 @@ class Lift:
         known = stored(instance.parameters)
         shared = {name: value for name, value in known.items() if name in self.target.parameters}
         named = {n: known.get(str(v), v) for n, v in self.entry.parameters.items()}
-        values(self.target, named)  # Report a misspelt name before the one that it leaves unset.
+        typed_parameters(
+            self.target, named
+        )  # Report a misspelt name before the one that it leaves unset.
         given = shared | named
         for name, parameter in self.target.parameters.items():
             if parameter.default is None and name not in given:
@@ -94,7 +96,7 @@ class Lift:
         return tuple(dict.fromkeys(name.strip() for names in lists for name in names))
 
 
-def lift_of(model: Model, against: str | None) -> Lift | None:
+def lift_of(model: Model, against: str | None) -> RefinementLift | None:
     """The lift that `--against` names, if it names one. Raises ManifestError."""
     manifest = model.manifest
     entry = manifest.lift((against or "").removesuffix(CORRECT)) if manifest else None
@@ -108,7 +110,7 @@ def lift_of(model: Model, against: str | None) -> Lift | None:
             raise UsageError(f"{entry.model} has no implementation: name the model that has one")
         if code not in target.adapters:
             raise unknown(f"implementation of {entry.model}", code, target.adapters)
-    return Lift(entry, model, target, code)
+    return RefinementLift(entry, model, target, code)
 
 
 @contextmanager

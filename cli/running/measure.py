@@ -28,17 +28,17 @@ from ...language.base.diagnostics import SpecErrors
 from ...language.base.kinds import Kind
 from ...language.declare.declarations import mark_of
 from ...language.spec import Spec
-from ...reports.measures import Measurement, Point
+from ...reports.measures import MeasureReport, SweepPoint
 from ...support.errors import FileError, UsageError
 from ...support.limits import LimitReached
 from ...support.suggestions import brief, unknown
 from ...support.toml import Entry, parse, text_of
 from ..catalog.manifest import RATE_TABLES, MeasureEntry
 from ..catalog.registry import Model, manifests
-from ..catalog.settings import Settings, assignments, settle
+from ..catalog.settings import CheckSettings, assignments, resolve_settings
 from ..terminal.outputs import stdout_is_ours
 from ..terminal.stages import doing
-from .opinions import remarks_on, trusted
+from .second_opinion import confirmed_instance, remarks_on
 
 if TYPE_CHECKING:  # it needs SciPy
     from ...checkers.specs.measure.chain import MarkovChain
@@ -47,7 +47,7 @@ _MOST_POINTS, _POINTS = 100, 7
 
 
 @dataclass(frozen=True)
-class Limits:
+class MeasureLimits:
     """The options of the engine. `export` is given the chain and the question."""
 
     symmetry: bool = True
@@ -167,8 +167,8 @@ def _sweep(text: str, model: Model) -> tuple[str, list[str], bool]:
 
 
 def _cases(
-    sweep: str, model: Model, settings: Settings, rates: RateTables
-) -> tuple[str, list[tuple[str, Settings, RateTables]]]:
+    sweep: str, model: Model, settings: CheckSettings, rates: RateTables
+) -> tuple[str, list[tuple[str, CheckSettings, RateTables]]]:
     """The name of what is swept, and each of its values with the settings and rates for it."""
     if not sweep:
         return "", [("", settings, rates)]
@@ -176,7 +176,7 @@ def _cases(
     cases = []
     for value in values:
         if is_parameter:
-            given = settle(model, set_=[f"{name}={value}"]).given.parameters
+            given = resolve_settings(model, set_=[f"{name}={value}"]).given.parameters
             cases.append(
                 (value, replace(settings, parameters={**settings.parameters, **given}), rates)
             )
@@ -187,7 +187,11 @@ def _cases(
 
 
 def _measured(
-    model: Model, settings: Settings, rates: RateTables, question: MeasureQuery, limits: Limits
+    model: Model,
+    settings: CheckSettings,
+    rates: RateTables,
+    question: MeasureQuery,
+    limits: MeasureLimits,
 ) -> MeasureResult:
     if importlib.util.find_spec("scipy") is None:
         raise UsageError("measuring needs SciPy: pip install 'quorate-protocol-checker[measure]'")
@@ -199,7 +203,7 @@ def _measured(
         limits.symmetry, limits.max_states, limits.time_limit, limits.seed, on_chain
     )
     with stdout_is_ours():
-        instance, opinion = trusted(_as_properties(model, question), settings)
+        instance, opinion = confirmed_instance(_as_properties(model, question), settings)
         with doing("building and solving the chain"):
             found = measure(instance, rates, question, options)
     found.notes += [*remarks_on(instance, opinion), *opinion.lines()[1:]]
@@ -207,8 +211,8 @@ def _measured(
 
 
 def run(
-    model: Model, settings: Settings, entry: MeasureEntry, path: Path, limits: Limits
-) -> Measurement:
+    model: Model, settings: CheckSettings, entry: MeasureEntry, path: Path, limits: MeasureLimits
+) -> MeasureReport:
     """Answer an entry's questions with the rates of a file. Raises UsageError, SpecErrors."""
     rates, needs = read_rates(path)
     question, rates = _question(model, entry, rates)
@@ -223,11 +227,13 @@ def run(
         advice = f"add some, or give --rates FILE (built-in models with rates: {layers})"
         raise UsageError(f"{rates.file} has no [rates]: {advice}")
     swept, cases = _cases(entry.sweep, model, settings, rates)
-    points = [Point(at, _measured(model, own, its, question, limits)) for at, own, its in cases]
+    points = [
+        SweepPoint(at, _measured(model, own, its, question, limits)) for at, own, its in cases
+    ]
     fixed = {name: value for name, value in settings.parameters.items() if name != swept}
     words = [model.name, *assignments(fixed), *(f"+{one}" for one in settings.flaws)]
     shown = [(one.entry.key, str(one.entry.value)) for one in rates.rates if one.entry.key != swept]
-    found = Measurement(entry.name, " ".join(words), tuple(points), swept, rates=tuple(shown))
+    found = MeasureReport(entry.name, " ".join(words), tuple(points), swept, rates=tuple(shown))
     if needs is None:
         return found
     is_measured = any(one.down is None for one in needs.parts.values())
@@ -248,21 +254,21 @@ def require_no_variation(entry: MeasureEntry) -> None:
 
 def of_dependencies(
     needs: DependencyGraph, file: str, measured: MetricValue | None = None
-) -> Measurement:
+) -> MeasureReport:
     """The answers about a graph of dependencies. Raises FileError."""
     order = tuple(map(tuple, needs.start_order()))
-    return Measurement("", file, wholes=tuple(needs.wholes(measured)), start_order=order)
+    return MeasureReport("", file, wholes=tuple(needs.wholes(measured)), start_order=order)
 
 
-def for_report(model: Model, entry: MeasureEntry) -> Measurement:
+def for_report(model: Model, entry: MeasureEntry) -> MeasureReport:
     """The measurement of a manifest's entry, or the reason why there is none."""
     try:
-        settings = settle(
+        settings = resolve_settings(
             model, instance=entry.instance or None, set_=assignments(entry.parameters)
         )
-        found = run(model, settings, entry, rates_of(model, entry), Limits())
+        found = run(model, settings, entry, rates_of(model, entry), MeasureLimits())
     except (UsageError, SpecErrors, SpecProblem, LimitReached) as error:
-        return Measurement(entry.name, model.name, problem=str(error))
+        return MeasureReport(entry.name, model.name, problem=str(error))
     return replace(found, name=entry.name)
 
 
@@ -288,7 +294,7 @@ def _answers(found: MeasureResult) -> dict[str, Any]:
     }
 
 
-def document(found: Measurement) -> dict[str, Any]:
+def document(found: MeasureReport) -> dict[str, Any]:
     """The JSON object of a measurement. Times are in seconds."""
     about: dict[str, Any] = {"name": found.name, "setting": found.setting}
     if found.swept:

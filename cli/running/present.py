@@ -28,10 +28,10 @@ from ...traces.display.fitting import Line
 from ...traces.display.printing import printed
 from ...traces.display.render import trace_lines
 from ...traces.trace import OF_RUNS, Setting, Trace
-from ..catalog.expectations import surprises
+from ..catalog.expectations import unmet_expectations
 from ..catalog.named_code import replay_command
 from ..catalog.registry import Model
-from ..catalog.settings import Settings, assignments, chosen
+from ..catalog.settings import CheckSettings, assignments, non_defaults
 from ..terminal.detail import is_verbose
 from ..terminal.progress import not_reduced
 from ..terminal.screen import Part, heading, more, to_copy, window
@@ -113,10 +113,10 @@ def _savings(result: CheckResult) -> Iterator[str]:
         yield f"partial order reduction {saving}"
 
 
-def title(model: Model, settings: Settings, parameters: Mapping[str, Setting]) -> Text:
+def title(model: Model, settings: CheckSettings, parameters: Mapping[str, Setting]) -> Text:
     """The heading of a result: model, non-default parameters, flaws and instance."""
     text = Text(model.name, style="bold")
-    for name, value in chosen(model, parameters).items():
+    for name, value in non_defaults(model, parameters).items():
         text.append(f" {name}={str(value).lower()}", style="not bold")
     for flaw in settings.flaws:
         text.append(f" +{flaw}", style="red")
@@ -159,7 +159,7 @@ def _surprises(report: CheckReport) -> list[str]:
         return []
     if settings.partial_order is not entry.partial_order:
         entry = replace(entry, distinct=None, generated=None, depth=None)
-    return surprises(entry, report.result)
+    return unmet_expectations(entry, report.result)
 
 
 def figures(result: CheckResult, *, brief: bool = False) -> str:

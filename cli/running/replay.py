@@ -27,11 +27,11 @@ from ...traces.formatting import step_text
 from ...traces.itf.document import ItfDocument, read_document
 from ...traces.trace import OF_RUNS, Outcome, Trace, TraceError, TraceMeta
 from ..catalog.locations import located
-from ..catalog.named_code import named
+from ..catalog.named_code import model_reference
 from ..catalog.registry import Model, find
 from ..terminal.outputs import stdout_is_ours
 from .instances import CORRECT, build, implementation, under_python, without_flaws
-from .lifts import Lift, lift_of
+from .lifts import RefinementLift, lift_of
 from .saving import SUFFIX
 
 _OF_STATES = ("always", "step", "sometimes", "sometimes_step", "refinement")
@@ -43,7 +43,7 @@ R = TypeVar("R")
 
 
 @dataclass(frozen=True)
-class Loaded:
+class LoadedTrace:
     """A trace with the model and the instance that it belongs to."""
 
     path: Path
@@ -56,7 +56,9 @@ class Loaded:
     """Searches by the name of their lift: one serves the code with and without the flaws."""
 
 
-def load(path: Path | ItfDocument, model: str | None = None, *, anywhere: bool = False) -> Loaded:
+def load(
+    path: Path | ItfDocument, model: str | None = None, *, anywhere: bool = False
+) -> LoadedTrace:
     """Read a trace and build its instance; `model` overrides the model that it names.
 
     Code named only by the trace must belong to this project or to Quorate, unless `anywhere` is
@@ -82,11 +84,11 @@ def load(path: Path | ItfDocument, model: str | None = None, *, anywhere: bool =
         raise TraceError(f"{path}: {error}") from None
     trace = _decode(document, instance)
     trace = replace(trace, meta=replace(trace.meta, roles=roles_of(known.spec)))
-    return Loaded(path, known, instance, trace)
+    return LoadedTrace(path, known, instance, trace)
 
 
 def _own(model: str, path: Path, anywhere: bool) -> Model:
-    code = named(model, path)
+    code = model_reference(model, path)
     if not (anywhere or code.is_own):
         raise TraceError(
             f"{path}: it names code outside this project, which runs only where the command "
@@ -95,14 +97,14 @@ def _own(model: str, path: Path, anywhere: bool) -> Model:
     return code.load()
 
 
-def run(loaded: Loaded, against: str | None) -> ReplayResult:
+def run(loaded: LoadedTrace, against: str | None) -> ReplayResult:
     """Replay on the spec and, where one is named, on an implementation. Raises UsageError."""
     if against is not None and (lift := lift_of(loaded.model, against)):
         return _lifted(loaded, lift, against.removeprefix(lift.entry.name))
     return with_capacity(loaded.instance, lambda: _run(loaded, against))
 
 
-def _lifted(loaded: Loaded, lift: Lift, suffix: str) -> ReplayResult:
+def _lifted(loaded: LoadedTrace, lift: RefinementLift, suffix: str) -> ReplayResult:
     """Replay a trace on its spec, and a run that follows it on the code of a refining spec."""
     ended = run(loaded, None)
     if ended.outcome is not Outcome.REPRODUCED:
@@ -113,18 +115,18 @@ def _lifted(loaded: Loaded, lift: Lift, suffix: str) -> ReplayResult:
     lifting, found = loaded.searched[lift.entry.name]
     if isinstance(found, str):
         return ReplayResult(Outcome.INCONCLUSIVE, IMPLEMENTATION, 0, None, found, ended.expected, 0)
-    concrete = Loaded(loaded.path, lift.target, lifting.chain.concrete, found.run)
+    concrete = LoadedTrace(loaded.path, lift.target, lifting.chain.concrete, found.run)
     result = lifting.judged(run(concrete, lift.implementation + suffix))
     return replace(result, expected=ended.expected, lifted=found)
 
 
-def _correct(loaded: Loaded, work: Callable[[Instance], R]) -> R:
+def _correct(loaded: LoadedTrace, work: Callable[[Instance], R]) -> R:
     """Do some work on the trace's instance without flaws."""
     correct = without_flaws(loaded.model, loaded.instance)
     return with_capacity(correct, lambda: work(correct))
 
 
-def _run(loaded: Loaded, against: str | None) -> ReplayResult:
+def _run(loaded: LoadedTrace, against: str | None) -> ReplayResult:
     adapter, flaws = None, loaded.trace.meta.flaws
     if against is not None:
         adapter, flaws = implementation(loaded.model, against, flaws)
@@ -162,7 +164,7 @@ def _run(loaded: Loaded, against: str | None) -> ReplayResult:
         return result
 
 
-def _overlapped(loaded: Loaded, adapter: Adapter, flaws: tuple[str, ...]) -> ReplayResult:
+def _overlapped(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) -> ReplayResult:
     """Run steps that overlapped under their saved schedule, if the spec still has the trace."""
     from ...checkers.code.conformance.overlap.running import OverlapTester
 
@@ -198,7 +200,7 @@ def _blind(trace: Trace, result: ReplayResult, correct: Instance) -> str:
     return unproven(trace, result.shown, semantics)
 
 
-def read(loaded: Loaded, result: ReplayResult, against: str | None) -> ReplayVerdict | None:
+def read(loaded: LoadedTrace, result: ReplayResult, against: str | None) -> ReplayVerdict | None:
     """Interpret a replay as a verdict on the code; None if the code was not reached.
 
     A second replay without flaws distinguishes a switched-on flaw from a real bug.
@@ -211,7 +213,7 @@ def read(loaded: Loaded, result: ReplayResult, against: str | None) -> ReplayVer
     return of_correct(about, result, accepted=accepted(loaded))
 
 
-def accepted(loaded: Loaded) -> bool:
+def accepted(loaded: LoadedTrace) -> bool:
     """Return True if the manifest expects this violation in the design without flaws."""
     about, manifest = loaded.trace.meta, loaded.model.manifest
     entries = manifest.instances if manifest else ()
@@ -219,22 +221,22 @@ def accepted(loaded: Loaded) -> bool:
     return bool(about.property) and not about.flaws and about.property in known
 
 
-def _allowed(loaded: Loaded, step: int) -> bool:
+def _allowed(loaded: LoadedTrace, step: int) -> bool:
     """Return True if the spec without flaws also allows the trace up to and including `step`."""
     trace = loaded.trace
     if step >= len(trace):  # the one that has no next state
         return False
-    way = Trace(
+    path = Trace(
         trace.variables, trace.states[: step + 1], trace.labels[:step], TraceMeta(trace.meta.model)
     )
     ended = _correct(
-        loaded, lambda one: replay(way, one.reference(), ir=one.ir, universe=one.universe)
+        loaded, lambda one: replay(path, one.reference(), ir=one.ir, universe=one.universe)
     )
     return ended.outcome is Outcome.REPRODUCED
 
 
 def _gone_on(
-    loaded: Loaded, adapter: Adapter, result: ReplayResult, flaws: tuple[str, ...] = ()
+    loaded: LoadedTrace, adapter: Adapter, result: ReplayResult, flaws: tuple[str, ...] = ()
 ) -> ReplayResult:
     """For a flaw that gets the design stuck, test if the code goes on as the correct design."""
     trace = loaded.trace
@@ -274,7 +276,7 @@ def status_of(result: ReplayResult) -> Status:
             return Status.VIOLATED
 
 
-def summarise(loaded: Loaded, result: ReplayResult, against: str | None) -> ReplaySummary:
+def summarise(loaded: LoadedTrace, result: ReplayResult, against: str | None) -> ReplaySummary:
     """One replay, without values of the spec."""
     meta = loaded.trace.meta
     return ReplaySummary(

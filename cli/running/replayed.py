@@ -22,12 +22,12 @@ from ...traces.display.fitting import Line, clipped
 from ...traces.display.printing import printed
 from ...traces.formatting import step_text
 from ...traces.trace import Outcome
-from ..catalog.settings import assignments, chosen
+from ..catalog.settings import assignments, non_defaults
 from ..terminal.detail import is_quiet, is_verbose
 from ..terminal.screen import Part, more, verdict, window
 from .causes import cause_of
 from .divergences import cause_lines, difference_lines
-from .replay import Loaded, summarise
+from .replay import LoadedTrace, summarise
 
 _COUNTED = {
     Status.VIOLATED: "did not",
@@ -37,10 +37,10 @@ _COUNTED = {
 
 
 @dataclass(frozen=True)
-class Replayed:
+class FinishedReplay:
     """A replay with its meaning for the code, if that was reached, and its exit status."""
 
-    loaded: Loaded
+    loaded: LoadedTrace
     result: ReplayResult
     against: str | None
     reading: ReplayVerdict | None
@@ -64,7 +64,7 @@ class TraceOutcome:
     details: tuple[Part, ...] = ()
 
 
-def outcome_of(one: Replayed, *, alone: bool, first_wrong: bool) -> TraceOutcome:
+def outcome_of(one: FinishedReplay, *, alone: bool, first_wrong: bool) -> TraceOutcome:
     """Describe a replay: in full if it is the only one, or the first that is wrong."""
     word, _, reason = (
         one.reading.text.partition(": ") if one.reading else (_ended(one), "", one.result.reason)
@@ -114,7 +114,7 @@ def replay_details(outcomes: list[TraceOutcome]) -> Iterator[Part]:
     yield from more("each in full") if outcomes[1:] else ()
 
 
-def _ended(replayed: Replayed) -> str:
+def _ended(replayed: FinishedReplay) -> str:
     """The outcome, with its side and its step."""
     result, word = replayed.result, replayed.result.outcome.words
     side = replayed.against if result.on == IMPLEMENTATION else "spec"
@@ -122,7 +122,7 @@ def _ended(replayed: Replayed) -> str:
     return f"{word} on {side} at {step}"
 
 
-def _one(replayed: Replayed) -> Iterator[Line]:
+def _one(replayed: FinishedReplay) -> Iterator[Line]:
     loaded, result, reading = replayed.loaded, replayed.result, replayed.reading
     meta, width = loaded.trace.meta, window().width - 2
     is_told = reading is None or result.reason in reading.text or result.reason == ALL_AGREE
@@ -137,7 +137,7 @@ def _one(replayed: Replayed) -> Iterator[Line]:
     yield from (f"  {line}" for line in details)
     for note in (one for one in result.notes if one not in sentences(result.omissions)):
         yield f"  {note}" if is_verbose() else Text("  ") + clipped(note, 2 * width - 10)
-    settings = assignments(chosen(loaded.model, meta.parameters))
+    settings = assignments(non_defaults(loaded.model, meta.parameters))
     about = " ".join([meta.model, *settings, *(f"+{flaw}" for flaw in meta.flaws)])
     claim = f": {meta.property} ({meta.property_kind})" if meta.property else ""
     yield f"{about}{claim}, {counted(len(loaded.trace.labels), 'step')}"
@@ -149,7 +149,7 @@ def _one(replayed: Replayed) -> Iterator[Line]:
         yield Text(f"no code has run; --against takes {names}", style="dim")
 
 
-def _cause(replayed: Replayed) -> Iterator[str]:
+def _cause(replayed: FinishedReplay) -> Iterator[str]:
     """The line at which the code leaves the trace, where that is a fault."""
     loaded, result, reading = replayed.loaded, replayed.result, replayed.reading
     parted = result.outcome in (*PARTED, Outcome.ADAPTER_ERROR) and result.lifted is None
@@ -158,7 +158,7 @@ def _cause(replayed: Replayed) -> Iterator[str]:
         yield from cause_lines(cause_of(*about, loaded.trace, loaded.trace.meta.flaws))
 
 
-def _steps(replayed: Replayed) -> Iterator[Part]:
+def _steps(replayed: FinishedReplay) -> Iterator[Part]:
     """The trace, with what the spec printed as far as it followed."""
     loaded, last = replayed.loaded, replayed.result.step + 1
     if loaded.trace.labels or loaded.trace.meta.trap:

@@ -22,9 +22,9 @@ from ...traces.display.glossary import roles_of
 from ...traces.trace import Setting, Trace
 from ..catalog.locations import located
 from ..catalog.registry import Model
-from ..catalog.settings import Settings, assignments, instance_options, stored
+from ..catalog.settings import CheckSettings, assignments, instance_options, stored
 from ..terminal.outputs import DEFAULT_TRACE_DIR
-from .engines import EXPLORE, Limits
+from .engines import EXPLORE, CheckLimits
 from .instances import build
 from .saving import file_name, save
 
@@ -34,8 +34,8 @@ class CheckReport:
     """A finished check, with what is needed to print it and to run it again."""
 
     model: Model
-    settings: Settings
-    limits: Limits
+    settings: CheckSettings
+    limits: CheckLimits
     parameters: Mapping[str, Setting]
     instance: Instance
     result: CheckResult
@@ -65,7 +65,7 @@ class CheckReport:
 
 
 def inputs_of(
-    model: Model, settings: Settings, parameters: Mapping[str, Setting], command: str
+    model: Model, settings: CheckSettings, parameters: Mapping[str, Setting], command: str
 ) -> RunInputs:
     """The inputs of a run, as its summary has them."""
     instance = settings.entry.name if settings.entry else None
@@ -74,8 +74,8 @@ def inputs_of(
 
 def finished(
     model: Model,
-    settings: Settings,
-    limits: Limits,
+    settings: CheckSettings,
+    limits: CheckLimits,
     instance: Instance,
     result: CheckResult,
     *,
@@ -131,7 +131,7 @@ def _lassos(result: CheckResult) -> list[Violation]:
 def sign(
     trace: Trace,
     model: Model,
-    settings: Settings,
+    settings: CheckSettings,
     parameters: Mapping[str, Setting],
     command: str,
 ) -> Trace:
@@ -156,9 +156,9 @@ def sign(
 
 def command_line(
     model: Model,
-    settings: Settings,
+    settings: CheckSettings,
     parameters: Mapping[str, Setting],
-    limits: Limits,
+    limits: CheckLimits,
     engine: str = EXPLORE,
 ) -> str:
     """The command that repeats this check."""
@@ -201,7 +201,7 @@ def left_out_by_refinements(model: Model, result: CheckResult) -> list[str]:
 
 
 def omissions_of(
-    model: Model, settings: Settings, parameters: Mapping[str, Setting], result: CheckResult
+    model: Model, settings: CheckSettings, parameters: Mapping[str, Setting], result: CheckResult
 ) -> tuple[Omission, ...]:
     """List everything the check does not cover, according to the engine and the settings."""
     found = [*result.omissions, *_limits(model, settings, parameters, result), *_doubts(result)]
@@ -211,7 +211,7 @@ def omissions_of(
 
 
 def _limits(
-    model: Model, settings: Settings, parameters: Mapping[str, Setting], result: CheckResult
+    model: Model, settings: CheckSettings, parameters: Mapping[str, Setting], result: CheckResult
 ) -> Iterator[Omission]:
     yield from OmissionKind.OUT_OF_SCOPE.each(left_out_by_refinements(model, result))
     if result.not_compiled:

@@ -14,7 +14,7 @@ from ...traces.itf.document import ItfDocument, document_of
 from ...traces.trace import Setting, Trace
 from ..catalog.manifest import InstanceEntry
 from ..catalog.registry import Model
-from ..catalog.settings import Settings, full
+from ..catalog.settings import CheckSettings, with_defaults
 from ..terminal.outputs import require_writable
 from ..terminal.status import say
 from .engines import EXPLORE
@@ -81,7 +81,7 @@ def say_unsaved(problem: str, chosen: Path | None, what: str = "counterexamples"
 
 def file_name(
     model: Model,
-    settings: Settings,
+    settings: CheckSettings,
     parameters: Mapping[str, Setting],
     property_name: str,
     engine: str = EXPLORE,
@@ -99,7 +99,7 @@ def file_name(
         entry = settings.entry or (model.instances[0] if model.instances else None)
     if entry is not None:
         parts.append(entry.name)
-    usual = full(model, entry.parameters if entry is not None else {})
+    usual = with_defaults(model, entry.parameters if entry is not None else {})
     parts += [f"{n}-{str(v).lower()}" for n, v in parameters.items() if v != usual.get(n)]
     parts += [flaw for flaw in settings.flaws if entry is None or flaw not in entry.flaws]
     if bool(settings.symmetry) is not bool(same is not None and same.symmetry):
@@ -111,7 +111,7 @@ def file_name(
 
 
 def _same(
-    model: Model, settings: Settings, parameters: Mapping[str, Setting]
+    model: Model, settings: CheckSettings, parameters: Mapping[str, Setting]
 ) -> InstanceEntry | None:
     """The instance that has these parameters and flaws: the one that was named, before others."""
     entries = list(model.instances)
@@ -119,7 +119,7 @@ def _same(
         entries.insert(0, settings.entry)
     for entry in entries:
         if set(entry.flaws) == set(settings.flaws):
-            its = full(model, entry.parameters)
+            its = with_defaults(model, entry.parameters)
             if all(value == its.get(name) for name, value in parameters.items()):
                 return entry
     return None
@@ -130,6 +130,6 @@ def _short(name: str) -> str:
     text = name.encode()
     if len(text) + len(SUFFIX) > MOST_BYTES:
         digest = "." + hashlib.sha256(text).hexdigest()[:10]
-        room = MOST_BYTES - len(SUFFIX) - len(digest)
-        name = text[:room].decode(errors="ignore") + digest
+        length = MOST_BYTES - len(SUFFIX) - len(digest)
+        name = text[:length].decode(errors="ignore") + digest
     return name + SUFFIX

@@ -30,7 +30,7 @@ _SLOWER = 20
 
 
 @dataclass(frozen=True)
-class Searches:
+class MultiSeedSearch:
     """One search for each seed. The lowest seed that decides the question gives the result."""
 
     seeds: range

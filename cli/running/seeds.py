@@ -17,12 +17,12 @@ from ...language.instance import Instance
 from ...support.errors import UsageError
 from ...support.processes import Pool, ProcessDied
 from ..catalog.registry import Model
-from ..catalog.settings import Settings
+from ..catalog.settings import CheckSettings
 from .instances import build
 
 
 @dataclass(frozen=True)
-class Tried:
+class SeedResult:
     """The summary of one seed's run, which can be repeated for details."""
 
     seed: int
@@ -34,7 +34,7 @@ class Tried:
 
 
 @dataclass(frozen=True)
-class Cluster:
+class SimulatedSystem:
     """An implementation with its judge, to be simulated again and again."""
 
     instance: Instance
@@ -46,7 +46,9 @@ class Cluster:
     """Judge what clients have seen. Off if a run is to find certain properties violated."""
 
     @classmethod
-    def of(cls, model: Model, settings: Settings, instance: Instance, against: str) -> Cluster:
+    def of(
+        cls, model: Model, settings: CheckSettings, instance: Instance, against: str
+    ) -> SimulatedSystem:
         """Raises UsageError where there is no such implementation."""
         judge = Judge(instance.ir, instance.universe, judged(settings, instance))
         settle = not (settings.flaws or settings.given.properties)
@@ -73,13 +75,13 @@ class Cluster:
                 self.judge.not_judged[LINEARIZABLE] = seen.reason
         return run
 
-    def tried(self, seed: int, events: int, time_limit: float | None) -> Tried:
+    def tried(self, seed: int, events: int, time_limit: float | None) -> SeedResult:
         """Simulate one seed and summarise the run."""
         run = self.run(seed, events, time_limit)
         known = dict(self.judge.not_judged)
         asked_for = len(run.steps) if run.fault_free_from is None else run.fault_free_from
         happened = run.happened + Counter({"events after faults": len(run.steps) - asked_for})
-        return Tried(seed, asked_for, run.violated, happened, known, frozenset(run.never))
+        return SeedResult(seed, asked_for, run.violated, happened, known, frozenset(run.never))
 
 
 def clients_saw(run: SimulationResult) -> Judgement | None:
@@ -89,28 +91,28 @@ def clients_saw(run: SimulationResult) -> Judgement | None:
     return check_history(run.clients.events, run.clients.model, max_memory=256 << 20)
 
 
-def judged(settings: Settings, instance: Instance) -> list[str]:
+def judged(settings: CheckSettings, instance: Instance) -> list[str]:
     """The properties that were asked for; those of refinements are judged by other engines."""
     known = [item.name for item in instance.ir.properties]
     wanted = settings.properties
     return known if wanted is None else [name for name in known if name in wanted]
 
 
-def in_processes(
+def simulate_in_parallel(
     model: Model,
-    settings: Settings,
+    settings: CheckSettings,
     against: str,
     seeds: Iterator[int],
     *,
     events: int,
     time_limit: float | None = None,
     pool: Pool,
-) -> Generator[Tried]:
+) -> Generator[SeedResult]:
     """Simulate seeds in parallel, and yield the results in the order of the seeds.
 
     Raises UsageError if a worker dies.
     """
-    work = _Simulator(model, settings, against, events, time_limit)
+    work = _SeedWorker(model, settings, against, events, time_limit)
     try:
         with closing(replace(pool, ordered=True, reuse=True).run(work, seeds)) as run:
             yield from (one.result() for one in run)
@@ -119,19 +121,19 @@ def in_processes(
 
 
 @dataclass(frozen=True)
-class _Simulator:
+class _SeedWorker:
     """A worker's job. It can be pickled, and builds the rest with its first seed."""
 
     model: Model
-    settings: Settings
+    settings: CheckSettings
     against: str
     events: int
     time_limit: float | None
 
     @cached_property
-    def _cluster(self) -> Cluster:
+    def _cluster(self) -> SimulatedSystem:
         instance = build(self.model, self.settings.parameters, self.settings.flaws)
-        return Cluster.of(self.model, self.settings, instance, self.against)
+        return SimulatedSystem.of(self.model, self.settings, instance, self.against)
 
-    def __call__(self, seed: int) -> Tried:
+    def __call__(self, seed: int) -> SeedResult:
         return self._cluster.tried(seed, self.events, self.time_limit)

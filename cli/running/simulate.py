@@ -39,9 +39,9 @@ from ...support.omissions import OmissionKind
 from ...support.plurals import counted
 from ...traces.trace import Trace, stored
 from ..catalog.registry import Model
-from ..catalog.settings import Settings, numbers
+from ..catalog.settings import CheckSettings, integer_ranges
 from .instances import build
-from .seeds import Cluster, Tried, clients_saw, in_processes, judged
+from .seeds import SeedResult, SimulatedSystem, clients_saw, judged, simulate_in_parallel
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Generator, Iterator
@@ -59,7 +59,7 @@ _UNASSERTED = "assertions in the spec's actions: only the implementation's steps
 
 
 @dataclass
-class Done:
+class SimulationTotals:
     """Totals over the seeds so far; `last` is the latest seed."""
 
     last: int
@@ -70,7 +70,7 @@ class Done:
     seconds: float = 0.0
     began: float = field(default_factory=time.perf_counter)
 
-    def add(self, one: Tried) -> None:
+    def add(self, one: SeedResult) -> None:
         """Add the result of a seed."""
         self.last, self.violated = one.seed, one.violated
         self.events += one.events
@@ -80,11 +80,11 @@ class Done:
 
 
 @dataclass(frozen=True)
-class Simulating:
+class SimulationRunner:
     """Simulates an implementation of a model, seed by seed."""
 
     model: Model
-    settings: Settings
+    settings: CheckSettings
     instance: Instance
     against: str
 
@@ -103,12 +103,12 @@ class Simulating:
         Without a pool, the seeds run in this process. Raises UsageError.
         """
         require_start(self.instance)
-        cluster = Cluster.of(self.model, self.settings, self.instance, self.against)
+        cluster = SimulatedSystem.of(self.model, self.settings, self.instance, self.against)
         length = events or EVENTS
         most = count or (None if time_limit else MOST_RUNS)
         seeds = itertools.islice(itertools.count(seed), most)
         enough = math.inf if count else RUNS * length
-        done, reason = Done(seed), ""
+        done, reason = SimulationTotals(seed), ""
         violations: tuple[Violation, ...] = ()
         try:
             with closing(self._tried(cluster, seeds, length, time_limit, pool)) as tries:
@@ -139,15 +139,15 @@ class Simulating:
 
     def _tried(
         self,
-        cluster: Cluster,
+        cluster: SimulatedSystem,
         seeds: Iterator[int],
         events: int,
         time_limit: float | None,
         pool: Pool | None,
-    ) -> Generator[Tried]:
+    ) -> Generator[SeedResult]:
         if pool is None:
             return (cluster.tried(seed, events, time_limit) for seed in seeds)
-        return in_processes(
+        return simulate_in_parallel(
             self.model,
             self.settings,
             self.against,
@@ -218,8 +218,8 @@ class Simulating:
         An implementation ignores the spec's bounds, so they are first raised, then tightened as far
         as the trace allows. Boolean parameters are switched on if the run needs their steps.
         """
-        bounds = numbers(self.model)
-        failure = self._roomy(
+        bounds = integer_ranges(self.model)
+        failure = self._with_larger_bounds(
             shrinking, failure, {name: high for name, (_, high) in bounds.items()}
         )
         start, observed = observe(failure, adapter)
@@ -241,7 +241,7 @@ class Simulating:
             lambda sizes: self._built({**chosen, **sizes}), near, failure.violated, labels
         )
 
-    def _roomy(
+    def _with_larger_bounds(
         self, shrinking: ScheduleShrinker, failure: FailingSchedule, far: Mapping[str, int]
     ) -> FailingSchedule:
         """Raise every bound that can be raised without losing the failure."""
@@ -258,8 +258,8 @@ class Simulating:
 
     def _result(
         self,
-        cluster: Cluster,
-        done: Done,
+        cluster: SimulatedSystem,
+        done: SimulationTotals,
         reason: str,
         violations: tuple[Violation, ...],
     ) -> CheckResult:
@@ -305,7 +305,7 @@ class Simulating:
         return f"a simulation does not judge {', '.join(left)}" if left else ""
 
 
-def _not_simulated(cluster: Cluster) -> Iterator[str]:
+def _not_simulated(cluster: SimulatedSystem) -> Iterator[str]:
     """The faults that the cores' contract excludes, and the checks that are skipped."""
     session = session_of(cluster.adapter)
     for need in session.vocabulary.needs:
@@ -318,7 +318,7 @@ def _not_simulated(cluster: Cluster) -> Iterator[str]:
         yield "progress once faults stop: judged without --flaw and --property only"
 
 
-def _unsettled(cluster: Cluster, run: SimulationResult) -> Violation:
+def _unsettled(cluster: SimulatedSystem, run: SimulationResult) -> Violation:
     """A run that does not settle, with its faults stopped as early as bisection finds."""
     seed, settled = run.seed, 0
     while run.fault_free_from and (middle := (settled + run.fault_free_from) // 2) > settled:

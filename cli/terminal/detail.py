@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from enum import Enum, auto
 
 
-class Detail(Enum):
+class Verbosity(Enum):
     """QUIET: the verdict alone. BRIEF: as much as fits the window. FULL: everything."""
 
     QUIET = auto()
@@ -15,21 +15,21 @@ class Detail(Enum):
     FULL = auto()
 
 
-_asked = [Detail.BRIEF]
+_asked = [Verbosity.BRIEF]
 
 
 def is_quiet() -> bool:
     """Return True under `-q`."""
-    return _asked[-1] is Detail.QUIET
+    return _asked[-1] is Verbosity.QUIET
 
 
 def is_verbose() -> bool:
     """Return True under `-v`."""
-    return _asked[-1] is Detail.FULL
+    return _asked[-1] is Verbosity.FULL
 
 
 @contextlib.contextmanager
-def detailed(detail: Detail) -> Iterator[None]:
+def detailed(detail: Verbosity) -> Iterator[None]:
     """Print results in this detail inside the block."""
     _asked.append(detail)
     try:

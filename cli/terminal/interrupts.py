@@ -25,7 +25,7 @@ def hold() -> None:
     _handle(lambda number, _: _noted.append(number))
 
 
-def ours() -> bool:
+def is_quorate_command() -> bool:
     """Return True if this process is the `quorate` command, not a program that calls it."""
     return _ours
 

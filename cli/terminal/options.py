@@ -13,7 +13,7 @@ from typing import Annotated, Any
 import typer
 
 from ...support.suggestions import brief
-from .detail import Detail, detailed
+from .detail import Verbosity, detailed
 
 
 def int_option(
@@ -128,7 +128,7 @@ def with_detail(command: Callable[..., None]) -> Callable[..., None]:
     def run(*, verbose: bool, quiet: bool, **given: Any) -> None:
         if verbose and quiet:
             raise typer.BadParameter("-q and -v exclude each other")
-        with detailed(Detail.FULL if verbose else Detail.QUIET if quiet else Detail.BRIEF):
+        with detailed(Verbosity.FULL if verbose else Verbosity.QUIET if quiet else Verbosity.BRIEF):
             command(**given)
 
     more = typer.Option("--verbose", "-v", help="Print everything, not only what fits the window.")

@@ -20,7 +20,7 @@ from ...support.files import write_whole
 from ...support.omissions import Omission, omission_keys
 from .interrupts import answered
 from .stages import erase
-from .status import result_is_in, say, unread
+from .status import result_is_in, say, tolerating_closed_output
 
 DEFAULT_TRACE_DIR = Path("quorate-traces")
 
@@ -43,11 +43,11 @@ def stdout_is_ours() -> Iterator[None]:
             os.close(handle)
 
 
-class Unwritable(UsageError):
+class UnwritablePath(UsageError):
     """A location that cannot be written. Fatal only if it is the command's sole output."""
 
 
-class Output:
+class OutputTarget:
     """The target of an option such as `--json`: None for none, `-` for stdout, else a file.
 
     Raises UsageError where it cannot be written, but only warns where that is `excused`.
@@ -65,7 +65,7 @@ class Output:
         self.on_stdout = target == "-"
         self._path = None if target is None or self.on_stdout else Path(target)
         if self._path is not None:
-            with warned(excused):
+            with as_warnings(excused):
                 _require_file(self._path, f"{option} {target}")
 
     def write_text(self, text: str) -> bool:
@@ -73,7 +73,7 @@ class Output:
         answered()
         if self.on_stdout:
             erase()
-            with unread():
+            with tolerating_closed_output():
                 sys.stdout.write(plain(text) if sys.stdout.isatty() else text)
         elif self._path is not None:
             try:
@@ -85,11 +85,11 @@ class Output:
         return True
 
 
-class JsonOutput(Output):
+class JsonOutput(OutputTarget):
     """The target of `--json`."""
 
     def __init__(
-        self, target: str | None, *, excused: type[UsageError] | tuple[()] = Unwritable
+        self, target: str | None, *, excused: type[UsageError] | tuple[()] = UnwritablePath
     ) -> None:
         super().__init__(target, "--json", excused=excused)
 
@@ -99,7 +99,7 @@ class JsonOutput(Output):
 
 
 @contextlib.contextmanager
-def warned(of: type[UsageError] | tuple[()] = Unwritable) -> Iterator[None]:
+def as_warnings(of: type[UsageError] | tuple[()] = UnwritablePath) -> Iterator[None]:
     """Turn errors of the given type into warnings."""
     try:
         yield
@@ -113,13 +113,13 @@ def _require_file(path: Path, what: str) -> None:
     if path.is_file() or not path.exists():  # else a device, or a pipe
         require_writable(path.parent, what)
     if path.exists() and not os.access(path, os.W_OK):
-        raise Unwritable(f"{what}: the file is not writable")
+        raise UnwritablePath(f"{what}: the file is not writable")
 
 
 def require_trace_dir(folder: Path | None) -> None:
     """Validate `--trace-dir` before the work starts. An unwritable folder only gets a warning."""
     if folder is not None:
-        with warned():
+        with as_warnings():
             require_writable(folder, f"--trace-dir {folder}", create=True)
 
 
@@ -138,4 +138,4 @@ def require_writable(folder: Path, what: str, *, create: bool = False) -> None:
         with tempfile.NamedTemporaryFile(dir=there, prefix=".quorate-"):
             pass
     except OSError as error:
-        raise Unwritable(f"{what}: cannot write in {there}: {error.strerror}") from None
+        raise UnwritablePath(f"{what}: cannot write in {there}: {error.strerror}") from None

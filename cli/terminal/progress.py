@@ -31,7 +31,7 @@ _RAREST = 600.0  # seconds between forecasts; until then, the time doubles from 
 _LOG = logging.getLogger("quorate")
 
 
-class Progress:
+class ProgressDisplay:
     """Shows figures on stderr; `quiet` shows none outside a terminal, and `-q` none at all."""
 
     def __init__(self, *, quiet: bool = False) -> None:

@@ -19,7 +19,7 @@ from ...traces.display.render import console_for, print_lines
 from .detail import is_quiet, is_verbose
 from .outputs import JsonOutput
 from .stages import end
-from .status import unread
+from .status import tolerating_closed_output
 
 Part = Line | Callable[[TextWindow], Iterable[Line]]
 """A piece of a result. A function gets the room that the other pieces leave."""
@@ -28,7 +28,7 @@ E = TypeVar("E")
 
 _USUAL = TextWindow(100, 40)  # of a file or a pipe
 _SMALLEST = TextWindow(40, 20)
-_LEAST_ROOM = 8  # lines
+_LEAST_LINES = 8  # lines
 _COLOURS = {Status.HOLDS: "green", Status.VIOLATED: "red", Status.INCONCLUSIVE: "yellow"}
 
 
@@ -66,7 +66,7 @@ def present(
     else:
         lines = _laid_out([first, *doubts], list(details(result.evidence)), file, whole=whole)
     end()
-    with unread():
+    with tolerating_closed_output():
         print_lines(lines, console_for(file))
 
 
@@ -84,21 +84,21 @@ def show(parts: Iterable[Part], file: IO[str] | None = None, *, whole: bool = Fa
     else:
         lines = _laid_out([], list(rest), file, whole=whole)
     end()
-    with unread():
+    with tolerating_closed_output():
         print_lines(lines, console_for(file))
 
 
 def _laid_out(head: list[Text], parts: list[Part], file: IO[str], *, whole: bool) -> list[Text]:
     width, height, strict = window(file)
     head = all_wrapped(head, width)
-    height = max(height - len(head) - 1, _LEAST_ROOM)  # the prompt takes a line
+    height = max(height - len(head) - 1, _LEAST_LINES)  # the prompt takes a line
     height = sys.maxsize if is_verbose() else height
     fixed = [all_wrapped([one], width) if isinstance(one, Line) else [] for one in parts]
-    room, lines = height - sum(map(len, fixed)), []
+    free, lines = height - sum(map(len, fixed)), []
     for part, found in zip(parts, fixed, strict=True):
         if not isinstance(part, Line):
-            found += all_wrapped(part(TextWindow(width, max(room, _LEAST_ROOM), strict)), width)
-            room -= len(found)
+            found += all_wrapped(part(TextWindow(width, max(free, _LEAST_LINES), strict)), width)
+            free -= len(found)
         lines += found
     return head + (shortened(lines, height) if strict and not whole else lines)
 

@@ -20,11 +20,11 @@ from ...support.escaping import plain
 
 _SILENCE = 1.0  # seconds before a new stage is reported
 _AGAIN = 10.0  # seconds before it is repeated
-_LOOK = 0.1
+_POLL_SECONDS = 0.1
 
 
 @dataclass
-class _Stage:
+class _ProgressStage:
     """A stage of the work. `read` is True once it has been displayed."""
 
     text: str
@@ -32,7 +32,7 @@ class _Stage:
     read: bool = False
 
 
-_stages: list[_Stage] = []  # nested, outermost first
+_stages: list[_ProgressStage] = []  # nested, outermost first
 _shown = _began = 0.0
 _speaks = _on_screen = False
 
@@ -44,7 +44,7 @@ def begin(stage: str, since: float | None = None) -> None:
     """
     global _speaks, _shown, _began
     _shown = _began = time.perf_counter() if since is None else since
-    _stages[:] = [_Stage(stage, _began)]
+    _stages[:] = [_ProgressStage(stage, _began)]
     _speaks = True
     # The watcher must not receive a signal that the main thread has blocked.
     before = signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals())
@@ -77,7 +77,7 @@ def erase() -> None:
 @contextlib.contextmanager
 def doing(stage: str) -> Iterator[None]:
     """Name the stage that runs inside the block."""
-    _stages.append(_Stage(stage, time.perf_counter()))
+    _stages.append(_ProgressStage(stage, time.perf_counter()))
     try:
         yield
     finally:
@@ -101,7 +101,7 @@ def seen() -> None:
 
 def _watch() -> None:
     while _speaks:
-        time.sleep(_LOOK)
+        time.sleep(_POLL_SECONDS)
         now = time.perf_counter()
         stage = _current(now)
         if _speaks and stage and now - _shown > (_AGAIN if stage.read else _SILENCE):
@@ -110,7 +110,7 @@ def _watch() -> None:
             _write(f"{plain(stage.text)} ({now - _began:.0f} s)")
 
 
-def _current(now: float) -> _Stage | None:
+def _current(now: float) -> _ProgressStage | None:
     """The innermost stage to report. After the first line, short stages are skipped."""
     first = _shown == _began
     stages = [stage for stage in _stages if first or now - stage.since > _SILENCE]

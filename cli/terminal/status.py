@@ -20,7 +20,7 @@ from ...support.limits import LimitReached
 from ...support.memory import is_out_of_memory
 from ...support.results import CommandResult, Status
 from .detail import is_quiet
-from .interrupts import answered, began, ours, release
+from .interrupts import answered, began, is_quorate_command, release
 from .stages import begin, end, erase, seen
 
 P = ParamSpec("P")
@@ -71,7 +71,7 @@ def result_is_in(file: str) -> None:
 
 
 @contextlib.contextmanager
-def unread() -> Iterator[None]:
+def tolerating_closed_output() -> Iterator[None]:
     """Drop output to a closed pipe (`| head`) silently, and to a full disk with a message."""
     try:
         yield
@@ -92,7 +92,7 @@ def _drop_stdout() -> None:
     os.close(null)
 
 
-class _Quit(SystemExit):
+class _ExitWithStatus(SystemExit):
     """Ends the process with a `Status`. Any other SystemExit would give a status no meaning."""
 
 
@@ -100,13 +100,13 @@ def quit_with(status: Status) -> NoReturn:
     """Exit. Success becomes a usage error if the command's only output was lost."""
     end()
     answered()
-    with unread():
+    with tolerating_closed_output():
         sys.stdout.flush()
     if _lost and not _files and status is Status.HOLDS:
         status = Status.USAGE
     _lost.clear()
     _files.clear()
-    raise _Quit(int(status))
+    raise _ExitWithStatus(int(status))
 
 
 def guarded(
@@ -124,7 +124,7 @@ def guarded(
         @functools.wraps(command)
         def run(*args: P.args, **kwargs: P.kwargs) -> None:
             wanted = sys.stderr.isatty() or "-" not in kwargs.values()
-            if doing and ours() and wanted and not is_quiet():
+            if doing and is_quorate_command() and wanted and not is_quiet():
                 begin(doing, began())
 
             def heard() -> Status:
@@ -167,7 +167,7 @@ def outcome(command: Callable[[], Status]) -> Status:
         return Status.INCONCLUSIVE
     except BrokenPipeError:
         return Status.HOLDS
-    except _Quit:
+    except _ExitWithStatus:
         raise
     except BaseException as error:  # noqa: BLE001 - the last resort: Python would exit with 1
         if debug:

@@ -39,7 +39,7 @@ def test_what_is_not_as_its_manifest_says_is_said(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr(demo, "HOLD", ("two-phase-commit",))
-    monkeypatch.setattr(demo, "surprises", lambda *_: ["two moons"])
+    monkeypatch.setattr(demo, "unmet_expectations", lambda *_: ["two moons"])
     assert demo.demo(tmp_path) is Status.VIOLATED
     shown = capsys.readouterr().out
     assert "NOT AS EXPECTED: two moons" in shown

@@ -9,7 +9,7 @@ from __future__ import annotations
 import pytest
 
 from quorate.cli.catalog.built_in import CORPUS
-from quorate.cli.running.replay import CORRECT, Loaded, load, run
+from quorate.cli.running.replay import CORRECT, LoadedTrace, load, run
 from quorate.harness.replay import ReplayResult
 from quorate.tests.depth import sample
 from quorate.tools.corpus import expected_traces
@@ -26,7 +26,7 @@ def test_the_corpus_is_what_the_manifests_expect() -> None:
     assert len(kept) > 10
 
 
-def parting(loaded: Loaded, name: str) -> str:
+def parting(loaded: LoadedTrace, name: str) -> str:
     """Describe where the correct implementation leaves a trace."""
     return described(run(loaded, f"{ON_CODE[name].implementation}{CORRECT}"), name)
 

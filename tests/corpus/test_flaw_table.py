@@ -17,14 +17,14 @@ import pytest
 from quorate.cli.catalog.flaws import corpus_file, source_of
 from quorate.cli.catalog.manifest import InstanceEntry, Manifest, load
 from quorate.cli.catalog.registry import Model, from_manifest, manifests
-from quorate.cli.catalog.settings import settle
+from quorate.cli.catalog.settings import resolve_settings
 from quorate.cli.running.check import run
-from quorate.cli.running.engines import Limits
+from quorate.cli.running.engines import CheckLimits
 from quorate.support.results import Status
 from quorate.tools import corpus, flaw_table
 from quorate.tools.flaw_table import (
     TABLE,
-    Replayed,
+    FlawReplayOutcomes,
     clean_instances,
     flawed_instances,
     render,
@@ -41,14 +41,14 @@ MODELS = [from_manifest(manifest) for manifest in MANIFESTS]
 AGAIN = "run `python -m quorate.tools.flaw_table` after the corpus and parting.txt are renewed"
 
 
-def told(entry: InstanceEntry, name: Path) -> Replayed:
+def told(entry: InstanceEntry, name: Path) -> FlawReplayOutcomes:
     """Read the outcome of a replay from the manifest and `parting.txt`."""
     line = rf"^{re.escape(name.as_posix())}: (\w+)(?: (\d+) (\w+))?(?::.*)?$"
     parting = corpus.CORPUS / name.with_name("parting.txt")
     found = re.search(line, parting.read_text(encoding="utf-8"), re.MULTILINE)
     assert found is not None, f"parting.txt has no line for {name}"
     correct, step, action = found.groups()
-    return Replayed(entry.replay or "", Outcome(correct), int(step or 0), action or "")
+    return FlawReplayOutcomes(entry.replay or "", Outcome(correct), int(step or 0), action or "")
 
 
 def table(described: Iterable[Manifest]) -> str:
@@ -158,9 +158,13 @@ def test_the_states_that_a_recording_notes_are_in_the_table(
     monkeypatch.setattr(flaw_table, "CORPUS", tmp_path)
     assert corpus.record(tmp_path) is Status.HOLDS
     header = read_document(tmp_path / only[0][2]).required_header()
-    limits = Limits()
+    limits = CheckLimits()
     report = run(
-        model, settle(model, instance=entry.name), limits=limits, trace_dir=tmp_path, quiet=True
+        model,
+        resolve_settings(model, instance=entry.name),
+        limits=limits,
+        trace_dir=tmp_path,
+        quiet=True,
     )
     assert entry.length is not None
     assert header.explored is not None

@@ -10,7 +10,7 @@ import pytest
 
 from quorate.checkers.code.histories.models import MODELS
 from quorate.cli.catalog import registry
-from quorate.cli.catalog.layers import select
+from quorate.cli.catalog.layers import select_layer
 from quorate.cli.commands.table import load_command
 from quorate.cli.running.engines import ENGINES
 from quorate.cli.running.instances import build
@@ -52,7 +52,7 @@ def test_a_command_names_what_is_there(command: str) -> None:
         options = ("instance", "set_", "flaw", "property_")
         instance, set_, flaws, properties = (given.get(option) for option in options)
         instance = instance if isinstance(instance, str) else None
-        model, settings = select(model, instance, set_, flaws, properties)
+        model, settings = select_layer(model, instance, set_, flaws, properties)
         if set_:  # instances are built where the manifests are tested
             assert build(model, settings.parameters, settings.flaws)
     if given.get("against"):

@@ -90,7 +90,7 @@ OWN_CLOCKS = (
 )
 CODE = ("implementations.", "integrations.")
 NOT_SHIPPED = {"tests", "benchmarks", "docs"}
-TEMPLATE = ("cli", "starting", "template")  # a user's project, not modules of ours
+TEMPLATE = ("cli", "scaffolding", "template")  # a user's project, not modules of ours
 
 # In pieces, so that this file does not contain what it looks for.
 MACHINE_PATH = re.compile(

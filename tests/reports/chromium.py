@@ -14,7 +14,7 @@ from playwright.sync_api import sync_playwright
 
 from quorate.checkers.specs.stepping.navigator import NamedPath
 from quorate.reports.exploring import address
-from quorate.tests.cli.exploring.serving import served
+from quorate.tests.cli.explore_server.serving import served
 
 CHROMIUM = next(filter(None, map(shutil.which, ("chromium", "chromium-browser", "chrome"))), None)
 _QUIET = [

@@ -8,14 +8,19 @@ from pathlib import Path
 from quorate.cli.catalog.built_in import CORPUS
 from quorate.cli.catalog.manifest import load
 from quorate.cli.judging.implementations import code_cases, judge_code
-from quorate.cli.judging.report_data import CORRECT, FLAWED, Effort, glossary_of, protocol_of
+from quorate.cli.judging.report_data import CORRECT, FLAWED, ReportLimits, glossary_of, protocol_of
 from quorate.cli.judging.specs import cases_of, judge
 from quorate.cli.running import replay
-from quorate.cli.running.engines import Limits
+from quorate.cli.running.engines import CheckLimits
 from quorate.harness.judgement import judge_replay, of_correct
-from quorate.reports.contents import Case, Contents, Flaw, Protocol
+from quorate.reports.contents import (
+    FlawDescription,
+    ProtocolReport,
+    ReportContents,
+    ReportedInstance,
+)
 from quorate.reports.counterexample import counterexample
-from quorate.reports.judged import Judged
+from quorate.reports.judged import JobResult
 from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST, write
 
 IMPLEMENTED = """
@@ -27,21 +32,23 @@ adapter = "adapter:Adapter"
 """
 
 
-def lock(folder: Path, spec: str = LOCK, manifest: str = MANIFEST, code: str = ADAPTER) -> Protocol:
+def lock(
+    folder: Path, spec: str = LOCK, manifest: str = MANIFEST, code: str = ADAPTER
+) -> ProtocolReport:
     """A lock of one's own and its code, with everything that a report shows of them."""
     write(folder, "lock.py", spec)
     write(folder, "adapter.py", code)
     described = load(write(folder, "manifest.toml", manifest + IMPLEMENTED))
     judged = [
-        judge(case, Limits(), folder / "traces", cache=False) for case in cases_of([described])
+        judge(case, CheckLimits(), folder / "traces", cache=False) for case in cases_of([described])
     ]
     judged += [
-        judge_code(one, Limits(), folder / "traces") for one in code_cases([described], judged)
+        judge_code(one, CheckLimits(), folder / "traces") for one in code_cases([described], judged)
     ]
-    return protocol_of(described, judged, Effort(trials=0))
+    return protocol_of(described, judged, ReportLimits(trials=0))
 
 
-def commit() -> Protocol:
+def commit() -> ProtocolReport:
     """Two-phase commit with a crash, messages, and code that parts from the flawed design."""
     loaded = replay.load(CORPUS / "two-phase-commit-system" / "C07-yes-not-forced.itf.json")
     against = "two-phase-commit"
@@ -58,17 +65,20 @@ def commit() -> Protocol:
         readings,
     )
     document = {"verdict": "violated", "properties": {"AC1": "violated"}, "distinct_states": 90}
-    judged = Judged(
+    judged = JobResult(
         "commit", "Commit", "", "C07", "explore", "violated", "AC1", (), document=document
     )
-    flaw = Flaw("C07", "yes_not_forced", "YES is sent too early", "")
-    case, glossary = Case(judged, (flaw,), shown=shown), glossary_of(loaded.model, instance)
-    return Protocol("commit", "Commit", "", (), (case,), glossary=glossary)
+    flaw = FlawDescription("C07", "yes_not_forced", "YES is sent too early", "")
+    case, glossary = (
+        ReportedInstance(judged, (flaw,), shown=shown),
+        glossary_of(loaded.model, instance),
+    )
+    return ProtocolReport("commit", "Commit", "", (), (case,), glossary=glossary)
 
 
-def contents(*protocols: Protocol) -> Contents:
+def contents(*protocols: ProtocolReport) -> ReportContents:
     """A report of them."""
-    return Contents("2026-01-01 00:00", "1", "quorate report", protocols)
+    return ReportContents("2026-01-01 00:00", "1", "quorate report", protocols)
 
 
 class Page(HTMLParser):

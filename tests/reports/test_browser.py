@@ -17,7 +17,7 @@ from quorate.checkers.code.histories import check_history
 from quorate.reports import histories, timeline
 from quorate.reports.html import render
 from quorate.tests.checkers.code.histories.generated import history
-from quorate.tests.cli.exploring.serving import served
+from quorate.tests.cli.explore_server.serving import served
 from quorate.tests.cli.specs import LOCK, edited, write
 from quorate.tests.depth import by_depth
 from quorate.tests.reports.chromium import CHROMIUM, launched

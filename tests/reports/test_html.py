@@ -8,20 +8,20 @@ from pathlib import Path
 
 import pytest
 
-from quorate.reports.contents import Protocol
+from quorate.reports.contents import ProtocolReport
 from quorate.reports.html import PACKAGE, render
 from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST, edited
 from quorate.tests.reports.pages import Page, commit, contents, lock
 
 
 @pytest.fixture(scope="module")
-def protocols(tmp_path_factory: pytest.TempPathFactory) -> tuple[Protocol, Protocol]:
+def protocols(tmp_path_factory: pytest.TempPathFactory) -> tuple[ProtocolReport, ProtocolReport]:
     """Two protocols, one judged for real."""
     return lock(tmp_path_factory.mktemp("lock")), commit()
 
 
 @pytest.fixture(scope="module")
-def page(protocols: tuple[Protocol, Protocol]) -> str:
+def page(protocols: tuple[ProtocolReport, ProtocolReport]) -> str:
     """Their page."""
     return render(contents(*protocols))
 
@@ -99,7 +99,7 @@ def test_a_broken_promise_comes_first_and_every_claim_has_a_verdict(tmp_path: Pa
     assert "✗ violated in three" in text_of(page)
 
 
-def test_no_share_is_of_no_lines(protocols: tuple[Protocol, Protocol]) -> None:
+def test_no_share_is_of_no_lines(protocols: tuple[ProtocolReport, ProtocolReport]) -> None:
     empty = dataclasses.replace(protocols[0].listing, lines=())
     text = text_of(render(contents(dataclasses.replace(protocols[0], listing=empty), protocols[1])))
     assert not re.search(r"\d ?%|0 of 0", text[: text.index("use strict")])
@@ -155,7 +155,7 @@ def test_what_specs_say_is_text(tmp_path: Path) -> None:
     assert "img" not in {tag for tag, _ in Page(text).elements}
 
 
-def test_lines_say_what_ran_of_them(protocols: tuple[Protocol, Protocol]) -> None:
+def test_lines_say_what_ran_of_them(protocols: tuple[ProtocolReport, ProtocolReport]) -> None:
     source = protocols[0].listing
     assert source is not None
     marks = {line.text.strip(): (line.mark, line.times) for line in source.lines}
@@ -167,7 +167,7 @@ def test_lines_say_what_ran_of_them(protocols: tuple[Protocol, Protocol]) -> Non
 
 
 def test_no_page_names_the_folders_of_the_machine_for_what_comes_with_quorate(
-    protocols: tuple[Protocol, Protocol],
+    protocols: tuple[ProtocolReport, ProtocolReport],
 ) -> None:
     first = protocols[0]
     claim = dataclasses.replace(first.cases[0].judged.claims[0], file=str(PACKAGE / "models/x.py"))

@@ -13,10 +13,10 @@ import pytest
 
 from quorate.cli.catalog.manifest import load
 from quorate.cli.judging.specs import cases_of, judge
-from quorate.cli.running.engines import Limits
+from quorate.cli.running.engines import CheckLimits
 from quorate.reports.annotations import workflow_commands
 from quorate.reports.findings import findings
-from quorate.reports.judged import Claim, Judged, Standing
+from quorate.reports.judged import CiVerdict, JobResult, PropertySource
 from quorate.reports.junit import junit
 from quorate.reports.markdown import markdown
 from quorate.reports.sarif import sarif
@@ -39,23 +39,23 @@ violates = "exclusive"
 
 
 @pytest.fixture(scope="module")
-def judged(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Judged]:
+def judged(tmp_path_factory: pytest.TempPathFactory) -> dict[str, JobResult]:
     """Instances of all standings: two as expected, a flaw too many, one too few, two without."""
     folder = tmp_path_factory.mktemp("judged")
     write(folder, "lock.py", LOCK)
     cases = {
         c.entry.name: c for c in cases_of([load(write(folder, "manifest.toml", MANIFEST + MORE))])
     }
-    found = {n: judge(c, Limits(), folder / "traces", cache=False) for n, c in cases.items()}
-    found["open"] = judge(cases["three"], Limits(max_states=1), folder / "traces", cache=False)
+    found = {n: judge(c, CheckLimits(), folder / "traces", cache=False) for n, c in cases.items()}
+    found["open"] = judge(cases["three"], CheckLimits(max_states=1), folder / "traces", cache=False)
     found["broken"] = cases["three"].failed(
         "no <module>, 100%:\n  at lock.py:3", SourceLine("lock.py", 3)
     )
     return found
 
 
-def test_the_instances_stand_as_they_should(judged: dict[str, Judged]) -> None:
-    assert {name: one.standing.value for name, one in judged.items()} == {
+def test_the_instances_stand_as_they_should(judged: dict[str, JobResult]) -> None:
+    assert {name: one.ci_verdict.value for name, one in judged.items()} == {
         "three": "expected",
         "stolen": "expected",
         "unexpected": "surprising",
@@ -65,7 +65,7 @@ def test_the_instances_stand_as_they_should(judged: dict[str, Judged]) -> None:
     }
 
 
-def test_a_finding_says_what_to_do(judged: dict[str, Judged]) -> None:
+def test_a_finding_says_what_to_do(judged: dict[str, JobResult]) -> None:
     assert not list(findings([judged["three"], judged["stolen"]]))
     (violated,) = findings([judged["unexpected"]])
     assert violated.title == "lock/unexpected: exclusive"
@@ -86,7 +86,7 @@ def test_a_finding_says_what_to_do(judged: dict[str, Judged]) -> None:
 # JUnit
 
 
-def test_junit_has_a_test_case_for_each_property(judged: dict[str, Judged]) -> None:
+def test_junit_has_a_test_case_for_each_property(judged: dict[str, JobResult]) -> None:
     root = ElementTree.fromstring(junit(list(judged.values())).partition("\n")[2])
     cases = [
         (case.get("classname"), case.get("name"), [child.tag for child in case])
@@ -106,7 +106,7 @@ def test_junit_has_a_test_case_for_each_property(judged: dict[str, Judged]) -> N
     ]
 
 
-def test_junit_is_as_its_readers_want_it(judged: dict[str, Judged]) -> None:
+def test_junit_is_as_its_readers_want_it(judged: dict[str, JobResult]) -> None:
     """The structure of the schema of Jenkins' xUnit plugin: what may stand where, with what."""
     text = junit([*judged.values(), judged["broken"]])
     root = ElementTree.fromstring(text.partition("\n")[2])
@@ -129,7 +129,7 @@ def test_junit_is_as_its_readers_want_it(judged: dict[str, Judged]) -> None:
             assert int(element.get(name, "")) == len(list(element.iter(tag)))
 
 
-def test_junit_takes_any_text(judged: dict[str, Judged]) -> None:
+def test_junit_takes_any_text(judged: dict[str, JobResult]) -> None:
     odd = dataclasses.replace(judged["broken"], problem="\x1b[31m<&]]>\0\ud800")
     (error,) = ElementTree.fromstring(junit([odd]).partition("\n")[2]).iter("error")
     assert error.get("message") == "cannot be judged: ?[31m<&]]>??"
@@ -191,7 +191,7 @@ def fits(value: Any, shape: Any, where: str = "") -> None:
         assert type(value) is shape, where
 
 
-def test_sarif_has_the_shape_of_its_schema(judged: dict[str, Judged]) -> None:
+def test_sarif_has_the_shape_of_its_schema(judged: dict[str, JobResult]) -> None:
     document = json.loads(sarif(list(judged.values())))
     fits(document, LOG)
     (run,) = document["runs"]
@@ -202,7 +202,7 @@ def test_sarif_has_the_shape_of_its_schema(judged: dict[str, Judged]) -> None:
     assert levels == ["warning", "error"]
 
 
-def test_sarif_runs_through_the_lines_of_a_counterexample(judged: dict[str, Judged]) -> None:
+def test_sarif_runs_through_the_lines_of_a_counterexample(judged: dict[str, JobResult]) -> None:
     one = judged["unexpected"]
     line = SourceLine("server.py", 7)
     one = dataclasses.replace(one, code={"exclusive": ((line,), ())})
@@ -220,7 +220,7 @@ def test_sarif_runs_through_the_lines_of_a_counterexample(judged: dict[str, Judg
     assert regions == {("lock.py", one.actions["take"].line), ("server.py", 7)}
 
 
-def test_sarif_has_a_location_for_what_has_no_line(judged: dict[str, Judged]) -> None:
+def test_sarif_has_a_location_for_what_has_no_line(judged: dict[str, JobResult]) -> None:
     """As a deadlock that is expected and not found: the manifest has it."""
     missed = dataclasses.replace(judged["not-found"], claims=(), violates="deadlock")
     (run,) = json.loads(sarif([missed]))["runs"]
@@ -234,25 +234,25 @@ def test_sarif_has_a_location_for_what_has_no_line(judged: dict[str, Judged]) ->
 
 
 def test_paths_are_from_the_root_of_the_repository(
-    judged: dict[str, Judged], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    judged: dict[str, JobResult], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The working folder does not matter; installed packages count as outside."""
     (tmp_path / ".git").mkdir()
     (tmp_path / "part" / "specs").mkdir(parents=True)
     monkeypatch.chdir(tmp_path / "part")
-    claims = (Claim("exclusive", "always", "", "specs/lock.py", 7),)
+    claims = (PropertySource("exclusive", "always", "", "specs/lock.py", 7),)
     one = dataclasses.replace(judged["unexpected"], claims=claims)
     assert "::error file=part/specs/lock.py,line=7," in workflow_commands([one])
     (run,) = json.loads(sarif([one]))["runs"]
     place = run["results"][0]["locations"][0]["physicalLocation"]["artifactLocation"]
     assert place == {"uri": "part/specs/lock.py", "uriBaseId": "%SRCROOT%"}
-    outside = (Claim("exclusive", "always", "", pytest.__file__, 7),)
+    outside = (PropertySource("exclusive", "always", "", pytest.__file__, 7),)
     described = SourceLine("specs/manifest.toml", 3)
     one = dataclasses.replace(one, claims=outside, described=described)
     assert "::error file=part/specs/manifest.toml,line=3," in workflow_commands([one])
 
 
-def test_a_counterexample_is_one_result(judged: dict[str, Judged]) -> None:
+def test_a_counterexample_is_one_result(judged: dict[str, JobResult]) -> None:
     one = judged["unexpected"]
     (run,) = json.loads(sarif([one, dataclasses.replace(one, instance="again")]))["runs"]
     (result,) = run["results"]
@@ -261,7 +261,7 @@ def test_a_counterexample_is_one_result(judged: dict[str, Judged]) -> None:
     assert prints["primaryLocationLineHash"] == prints["quorate/v1"]
 
 
-def test_a_finding_is_known_again_wherever_its_lines_are(judged: dict[str, Judged]) -> None:
+def test_a_finding_is_known_again_wherever_its_lines_are(judged: dict[str, JobResult]) -> None:
     one = judged["unexpected"]
     moved = dataclasses.replace(
         one,
@@ -280,7 +280,7 @@ def test_a_finding_is_known_again_wherever_its_lines_are(judged: dict[str, Judge
 # Markdown and annotations
 
 
-def test_markdown_draws_the_first_counterexample(judged: dict[str, Judged]) -> None:
+def test_markdown_draws_the_first_counterexample(judged: dict[str, JobResult]) -> None:
     text = markdown([*judged.values(), judged["unexpected"]])
     assert text.startswith("## Quorate: 2 of 7 instances are as expected, 1 could not be checked")
     assert text.count("```mermaid\nsequenceDiagram") == 1
@@ -288,14 +288,14 @@ def test_markdown_draws_the_first_counterexample(judged: dict[str, Judged]) -> N
     assert "| lock | 7 | 2 |" in text
 
 
-def test_markdown_cannot_be_broken_by_what_it_shows(judged: dict[str, Judged]) -> None:
+def test_markdown_cannot_be_broken_by_what_it_shows(judged: dict[str, JobResult]) -> None:
     odd = dataclasses.replace(judged["broken"], model="a|b<c>", problem="```\n# no heading\n```")
     text = markdown([odd])
     assert "a\\|b\\<c\\>" in text
     assert "````\ncannot be judged: ```\n# no heading\n```\n````" in text
 
 
-def test_annotations_stand_at_the_lines(judged: dict[str, Judged]) -> None:
+def test_annotations_stand_at_the_lines(judged: dict[str, JobResult]) -> None:
     lines = workflow_commands(judged.values()).splitlines()
     assert len(lines) == 4
     assert lines[0].startswith("::error file=")
@@ -305,4 +305,4 @@ def test_annotations_stand_at_the_lines(judged: dict[str, Judged]) -> None:
         "::error file=lock.py,line=3,title=lock/three"
         "::cannot be judged: no <module>, 100%25:%0A  at lock.py:3"
     )
-    assert judged["broken"].standing is Standing.FAILED
+    assert judged["broken"].ci_verdict is CiVerdict.FAILED

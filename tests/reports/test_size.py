@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from quorate.cli.catalog.configuration import Configuration
+from quorate.cli.catalog.configuration import CiConfiguration
 from quorate.cli.catalog.registry import manifests
 from quorate.cli.commands.report import contents_of
-from quorate.cli.judging.report_data import Effort
+from quorate.cli.judging.report_data import ReportLimits
 from quorate.reports.html import render
 from quorate.tests.depth import by_depth
 from quorate.tests.reports.pages import contents
@@ -21,9 +21,10 @@ ATTACHMENT = 7_000_000
 def test_the_page_is_small_enough_to_be_mailed(tmp_path: Path) -> None:
     every = manifests()
     names, traces = by_depth((("transaction-commit", "ring-leader-election"), 3), (every, 100))
-    configuration = Configuration((), trace_dir=str(tmp_path))
-    effort = Effort(
-        max_states=by_depth(500, Effort.max_states), trials=15 if len(names) == len(every) else 0
+    configuration = CiConfiguration((), trace_dir=str(tmp_path))
+    effort = ReportLimits(
+        max_states=by_depth(500, ReportLimits.max_states),
+        trials=15 if len(names) == len(every) else 0,
     )
     page = render(
         contents(*contents_of([every[name] for name in names], configuration, effort=effort))

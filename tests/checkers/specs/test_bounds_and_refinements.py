@@ -11,7 +11,7 @@ from quorate.checkers.result import PropertyVerdict, Verdict
 from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.symbolic import bmc
 from quorate.cli.catalog.registry import find
-from quorate.cli.catalog.settings import settle
+from quorate.cli.catalog.settings import resolve_settings
 from quorate.language import (
     Node,
     Nodes,
@@ -199,7 +199,9 @@ def test_a_refinement_checks_the_abstract_claims_under_its_own_fairness(spec, na
 
 
 def test_asking_for_a_refinement_asks_for_its_claims():
-    settings = settle(find(f"{__name__}:Idle"), set_=["clients=2"], properties=["service"])
+    settings = resolve_settings(
+        find(f"{__name__}:Idle"), set_=["clients=2"], properties=["service"]
+    )
     assert settings.properties == ("service", "service.answered")
 
 

@@ -19,11 +19,11 @@ import pytest
 from quorate.checkers.specs.explorer.compiled import restricted_to
 from quorate.checkers.specs.explorer.queries.structure import SpecDigests, spec_digests
 from quorate.cli.cache import verdicts
-from quorate.cli.cache.verdicts import Question
+from quorate.cli.cache.verdicts import VerdictCacheQuery
 from quorate.cli.catalog.manifest import load
 from quorate.cli.catalog.registry import from_manifest
-from quorate.cli.catalog.settings import settle
-from quorate.cli.running.engines import Limits
+from quorate.cli.catalog.settings import resolve_settings
+from quorate.cli.running.engines import CheckLimits
 from quorate.cli.running.instances import build
 from quorate.tests.cli.specs import write
 
@@ -487,13 +487,15 @@ def looked_up(folder: Path) -> tuple[bool, str]:
     manifest = load(folder / "manifest.toml")
     model = from_manifest(manifest)
     entry = manifest.instance("plain")
-    question = Question(model, settle(model, instance="plain"), entry, Limits())
-    source = verdicts.source_of(model)
-    remembered = verdicts.meaning_of_source(question, source)
+    question = VerdictCacheQuery(
+        model, resolve_settings(model, instance="plain"), entry, CheckLimits()
+    )
+    source = verdicts.source_digest(model)
+    remembered = verdicts.cached_digests(question, source)
     instance = build(model, question.settings.parameters, question.settings.flaws)
     now = spec_digests(restricted_to(instance.ir, question.settings.properties))
     assert remembered in (None, replace(now, places="")), "remembered is what it does not mean"
-    verdicts.keep_meaning(question, now, source)
+    verdicts.store_digests(question, now, source)
     return remembered is not None, question.key(now)
 
 
@@ -553,15 +555,17 @@ def test_the_question_belongs_to_the_key(tmp_path: Path) -> None:
     write(tmp_path, "one.py", "from quorate.language import Spec\n\nclass Counter(Spec): ...\n")
     text = '[model]\nname = "c"\nspec = "one:Counter"\ntitle = ""\n[[instances]]\nname = "plain"\n'
     model = from_manifest(load(write(tmp_path, "manifest.toml", text + "parameters = {}\n")))
-    settings = settle(model)
+    settings = resolve_settings(model)
     assert settings.entry is not None
-    first = Question(model, settings, settings.entry, Limits())
+    first = VerdictCacheQuery(model, settings, settings.entry, CheckLimits())
     expected = ({"expected": "violated"}, {"violates": "a"}, {"length": 3}, {"witnesses": ("a",)})
     counts = ({"distinct": 1}, {"generated": 1}, {"depth": 1})
     others = [replace(first, entry=replace(first.entry, **one)) for one in (*expected, *counts)]
     others += [replace(first, settings=replace(settings, symmetry=True))]
     others += [replace(first, settings=replace(settings, deadlock=True))]
-    others += [replace(first, limits=few) for few in (Limits(max_states=9), Limits(max_depth=9))]
+    others += [
+        replace(first, limits=few) for few in (CheckLimits(max_states=9), CheckLimits(max_depth=9))
+    ]
     keys = {one.key(PLAIN) for one in (first, *others)}
     keys.add(first.key(replace(PLAIN, structure="another")))
     assert len(keys) == len(others) + 2

@@ -11,9 +11,9 @@ import pytest
 from quorate.checkers.specs.explorer.jit import kernel_code
 from quorate.cli.cache import verdicts
 from quorate.cli.catalog.manifest import load
-from quorate.cli.judging.specs import Case, cases_of, judge, recalled
-from quorate.cli.running.engines import Limits
-from quorate.reports.judged import Judged, Standing
+from quorate.cli.judging.specs import SpecCheckJob, cases_of, judge, recalled
+from quorate.cli.running.engines import CheckLimits
+from quorate.reports.judged import CiVerdict, JobResult
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import LOCK, MANIFEST, edited, write
 
@@ -28,7 +28,7 @@ def own_cache(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path / "cache"
 
 
-def cases(folder: Path, spec: str = LOCK, manifest: str = MANIFEST) -> dict[str, Case]:
+def cases(folder: Path, spec: str = LOCK, manifest: str = MANIFEST) -> dict[str, SpecCheckJob]:
     """The instances of a model as it is now, for a process that has not seen it before."""
     sys.modules.pop("lock", None)
     write(folder, "lock.py", spec)
@@ -37,16 +37,16 @@ def cases(folder: Path, spec: str = LOCK, manifest: str = MANIFEST) -> dict[str,
     return {case.entry.name: case for case in cases_of([known])}
 
 
-def judged(folder: Path, spec: str = LOCK, manifest: str = MANIFEST) -> dict[str, Judged]:
+def judged(folder: Path, spec: str = LOCK, manifest: str = MANIFEST) -> dict[str, JobResult]:
     """Each instance."""
     given = cases(folder, spec, manifest)
-    return {name: judge(case, Limits(), folder / "traces") for name, case in given.items()}
+    return {name: judge(case, CheckLimits(), folder / "traces") for name, case in given.items()}
 
 
 def at_once(folder: Path, spec: str = LOCK, manifest: str = MANIFEST) -> set[str]:
     """The instances whose verdict is there before the spec is translated."""
     given = cases(folder, spec, manifest)
-    found = recalled([*given.values()], Limits(), folder / "traces")
+    found = recalled([*given.values()], CheckLimits(), folder / "traces")
     return {name for name, one in zip(given, found, strict=True) if one}
 
 
@@ -112,7 +112,7 @@ def test_a_verdict_that_names_a_line_stands_while_the_line_does(tmp_path: Path) 
     moved = edited(COUNTED, ("class Lock(", "# moved\nclass Lock("))
     for spec, cached in ((COUNTED, False), (COUNTED, True), (moved, False)):
         one = judged(tmp_path, spec, LEAVES)["counted"]
-        assert (one.standing, one.cached) == (Standing.EXPECTED, cached)
+        assert (one.ci_verdict, one.cached) == (CiVerdict.EXPECTED, cached)
 
 
 LAST = """
@@ -185,7 +185,7 @@ def test_a_changed_expectation_is_tried(tmp_path: Path) -> None:
     judged(tmp_path)
     wrong = judged(tmp_path, manifest=edited(MANIFEST, ("length = 3", "length = 4")))
     assert [wrong[name].cached for name in ("three", "stolen")] == [True, False]
-    assert wrong["stolen"].standing is Standing.SURPRISING
+    assert wrong["stolen"].ci_verdict is CiVerdict.SURPRISING
     again = judged(tmp_path, manifest=edited(MANIFEST, ("length = 3", "length = 4")))
     assert not again["stolen"].cached
 
@@ -193,8 +193,8 @@ def test_a_changed_expectation_is_tried(tmp_path: Path) -> None:
 def test_a_limit_is_no_verdict_to_keep(tmp_path: Path) -> None:
     case = cases(tmp_path)["three"]
     for _ in range(2):
-        found = judge(case, Limits(max_states=1), tmp_path / "traces")
-        assert (found.standing, found.cached) == (Standing.INCONCLUSIVE, False)
+        found = judge(case, CheckLimits(max_states=1), tmp_path / "traces")
+        assert (found.ci_verdict, found.cached) == (CiVerdict.INCONCLUSIVE, False)
 
 
 def test_another_engine_answers_for_itself(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -218,7 +218,9 @@ def test_a_damaged_entry_is_none(tmp_path: Path, own_cache: Path) -> None:
             path.write_bytes(damage(content))
         after = judged(tmp_path)
         assert not any(one.cached for one in after.values())
-        assert [one.standing for one in after.values()] == [one.standing for one in before.values()]
+        assert [one.ci_verdict for one in after.values()] == [
+            one.ci_verdict for one in before.values()
+        ]
 
 
 CLASSES = """

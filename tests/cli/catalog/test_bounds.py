@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from quorate.cli.catalog import registry
-from quorate.cli.catalog.bounds import Bounds
-from quorate.cli.catalog.settings import Settings, full, settle
+from quorate.cli.catalog.bounds import FlawBounds
+from quorate.cli.catalog.settings import CheckSettings, resolve_settings, with_defaults
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import MANIFEST, write
 
@@ -23,8 +23,8 @@ TOGETHER = {"pysyncobj"}
 """The flaws of a library, which has all of them."""
 
 
-def settled(model: registry.Model, *flaws: str, **options: object) -> Settings:
-    return settle(model, flaws=flaws, shown=True, **options)  # type: ignore[arg-type]
+def settled(model: registry.Model, *flaws: str, **options: object) -> CheckSettings:
+    return resolve_settings(model, flaws=flaws, shown=True, **options)  # type: ignore[arg-type]
 
 
 @pytest.mark.parametrize("name", MODELS)
@@ -37,9 +37,9 @@ def test_every_flaw_is_looked_for_where_it_shows(name: str) -> None:
             left.add(flaw)
             continue
         owner = MODELS[bounds.model] if bounds.model else model
-        shown = settle(owner, instance=bounds.entry.name)
-        its = full(owner, shown.parameters)
-        assert its.items() <= full(model, found.parameters).items()
+        shown = resolve_settings(owner, instance=bounds.entry.name)
+        its = with_defaults(owner, shown.parameters)
+        assert its.items() <= with_defaults(model, found.parameters).items()
         assert (found.flaws, bool(found.symmetry)) == (shown.flaws, bool(shown.symmetry))
         assert (bounds.entry.violates == "deadlock") is found.deadlock
         assert found.deadlock or bounds.entry.violates in (found.properties or ())
@@ -105,7 +105,7 @@ def test_what_is_given_beside_it_goes_before(lock: str, tmp_path: Path) -> None:
     )
     model = registry.find(lock)
     alone = settled(model, "steal")
-    assert alone.bounds == Bounds(model.instance("stolen"))
+    assert alone.bounds == FlawBounds(model.instance("stolen"))
     assert (alone.entry, alone.properties, alone.symmetry) == (None, ("exclusive",), None)
     assert alone.parameters == {"clients": 2, "limit": 1, "mode": "GREEDY"}
     wider = settled(model, "steal", set_=["clients=3"])
@@ -117,7 +117,7 @@ def test_what_is_given_beside_it_goes_before(lock: str, tmp_path: Path) -> None:
     named = settled(model, "steal", instance="three")
     assert (named.bounds, named.parameters) == (None, {"clients": 3})
     # Other commands are about a run or a file that is there already.
-    assert settle(model, flaws=["steal"]).parameters == {"clients": 3}
+    assert resolve_settings(model, flaws=["steal"]).parameters == {"clients": 3}
 
 
 def test_several_flaws(tmp_path: Path) -> None:

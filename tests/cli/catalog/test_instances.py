@@ -10,13 +10,13 @@ import pytest
 from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict, Violation
 from quorate.checkers.specs.explorer import jit_tiers
 from quorate.cli.catalog import registry
-from quorate.cli.catalog.expectations import surprises
+from quorate.cli.catalog.expectations import unmet_expectations
 from quorate.cli.catalog.manifest import InstanceEntry, Manifest
 from quorate.cli.catalog.registry import Model
-from quorate.cli.catalog.settings import settle, values
+from quorate.cli.catalog.settings import resolve_settings, typed_parameters
 from quorate.cli.commands import check, listing
-from quorate.cli.running.engines import Limits
-from quorate.cli.terminal.detail import Detail, detailed
+from quorate.cli.running.engines import CheckLimits
+from quorate.cli.terminal.detail import Verbosity, detailed
 from quorate.support.results import Status
 from quorate.tests.depth import by_depth
 from quorate.traces import Trace, TraceMeta
@@ -24,7 +24,7 @@ from quorate.traces import Trace, TraceMeta
 MANIFESTS = list(registry.manifests().values())
 MODELS = [registry.from_manifest(manifest) for manifest in MANIFESTS]
 FAST = [(model, entry) for model in MODELS for entry in model.instances if entry.fast]
-LIMITS = Limits(time_limit=120)
+LIMITS = CheckLimits(time_limit=120)
 
 
 def test_the_models_of_atomic_commitment_are_registered() -> None:
@@ -38,10 +38,10 @@ def test_what_a_manifest_names_is_there(manifest: Manifest) -> None:
     assert manifest.instances
     assert manifest.title
     for entry in manifest.instances:
-        settled = settle(model, instance=entry.name)
+        settled = resolve_settings(model, instance=entry.name)
         if not entry.fast:  # the fast ones are built where they are checked, below
             assert model.spec(
-                **values(model, settled.parameters), **dict.fromkeys(settled.flaws, True)
+                **typed_parameters(model, settled.parameters), **dict.fromkeys(settled.flaws, True)
             )
         assert set(entry.witnesses) <= set(model.properties)
     for implementation in manifest.implementations:
@@ -52,7 +52,7 @@ def test_what_a_manifest_names_is_there(manifest: Manifest) -> None:
 def test_nothing_asked_for_is_a_fast_instance_that_is_as_expected(manifest: Manifest) -> None:
     model = registry.from_manifest(manifest)
     first = manifest.instances[0]
-    assert settle(model) == settle(model, instance=first.name)
+    assert resolve_settings(model) == resolve_settings(model, instance=first.name)
     assert (first.fast, first.expected, first.flaws) == (True, "holds", ())
 
 
@@ -93,9 +93,9 @@ def test_a_fast_instance_is_as_expected(
     # The cache is empty: fast code would be made in the last second of many a search, and waited
     # for. The longest have it made still, and test_jit_tiers.py is about nothing else.
     monkeypatch.setattr(jit_tiers, "PATIENCE", 5.0)
-    settled = settle(model, instance=entry.name)
+    settled = resolve_settings(model, instance=entry.name)
     report = check.run(model, settled, limits=LIMITS, trace_dir=tmp_path, quiet=True)
-    assert surprises(entry, report.result) == []
+    assert unmet_expectations(entry, report.result) == []
     assert set(report.saved) == {v.property for v in report.result.violations if v.trace}
 
 
@@ -133,16 +133,19 @@ EXPECTED = InstanceEntry(
 
 
 def test_no_surprise() -> None:
-    assert surprises(EXPECTED, result(3)) == []
-    assert surprises(dataclasses.replace(EXPECTED, length=None, distinct=None), result(4)) == []
+    assert unmet_expectations(EXPECTED, result(3)) == []
+    assert (
+        unmet_expectations(dataclasses.replace(EXPECTED, length=None, distinct=None), result(4))
+        == []
+    )
 
 
 def test_random_runs_need_not_find_a_shortest_one() -> None:
     def drawn(length: int) -> CheckResult:
         return dataclasses.replace(result(length), distinct_states=None, events=100)
 
-    assert surprises(EXPECTED, drawn(4)) == []
-    assert surprises(EXPECTED, drawn(2)) == ["p: expected 2 steps (length = 3), got 1"]
+    assert unmet_expectations(EXPECTED, drawn(4)) == []
+    assert unmet_expectations(EXPECTED, drawn(2)) == ["p: expected 2 steps (length = 3), got 1"]
 
 
 @pytest.mark.parametrize(
@@ -160,7 +163,7 @@ def test_random_runs_need_not_find_a_shortest_one() -> None:
 )
 def test_a_surprise(change: dict[str, object], surprise: str) -> None:
     entry = dataclasses.replace(EXPECTED, **change)  # type: ignore[arg-type]
-    (found,) = surprises(entry, result(3))
+    (found,) = unmet_expectations(entry, result(3))
     assert surprise in found
 
 
@@ -169,7 +172,7 @@ def test_the_symmetry_of_instances_is_shown(
     manifest: Manifest, capsys: pytest.CaptureFixture[str], monkeypatch
 ) -> None:
     monkeypatch.setenv("COLUMNS", "1000")
-    with detailed(Detail.FULL):
+    with detailed(Verbosity.FULL):
         assert listing.list_model(manifest.name) is Status.HOLDS
     _, _, shown = capsys.readouterr().out.partition("\ninstances\n")
     lines = {line.split()[0]: line for line in shown.splitlines() if line}

@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cli.catalog.layers import select
+from quorate.cli.catalog.layers import select_layer
 from quorate.cli.catalog.registry import find
-from quorate.cli.catalog.settings import chosen, values
+from quorate.cli.catalog.settings import non_defaults, typed_parameters
 from quorate.cli.testing import checked
 from quorate.language.schema.shape import shape_of
 from quorate.tests.cli.conftest import Quorate
@@ -76,12 +76,14 @@ def folder(quorate: Quorate) -> None:
 )
 def test_raft_gets_the_given_options_and_no_others(options: str, name: str, also: str) -> None:
     raft = find("raft")
-    model, settings = select(raft, None, options.split())
+    model, settings = select_layer(raft, None, options.split())
     assert model.name == name
-    on = chosen(model, settings.parameters).keys() - settings.given.parameters.keys()
+    on = non_defaults(model, settings.parameters).keys() - settings.given.parameters.keys()
     assert on - raft.parameters.keys() == set(also.split())
     assert not on & {"check_quorum", "crash_stop", "lossy"}
-    shape_of(model.spec, values(model, settings.parameters))  # raises if an assumption fails
+    shape_of(
+        model.spec, typed_parameters(model, settings.parameters)
+    )  # raises if an assumption fails
 
 
 @pytest.mark.parametrize(
@@ -99,7 +101,7 @@ def test_the_printed_command_checks_the_same(
 ) -> None:
     ran = quorate("check", "lock", *words.split(), "--json", "-")
     assert "note: using timed, the smallest layer of lock with " in ran.err
-    assert chosen(find("timed"), ran.json["parameters"]) == {"timed": True, **changed}
+    assert non_defaults(find("timed"), ran.json["parameters"]) == {"timed": True, **changed}
     again = quorate(*shlex.split(ran.json["command"])[1:], "--json", "-")
     assert (ran.json["model"], again.err) == ("timed", "")
     for key in ("model", "parameters", "properties", "distinct_states"):
@@ -119,8 +121,10 @@ def test_the_trace_of_a_flaw_names_the_layer(quorate: Quorate) -> None:
 
 
 def test_flaws_of_two_layers_get_room_for_both() -> None:
-    model, settings = select(find("raft"), None, (), ["leader_grants_prevote", "no_client_dedup"])
-    shape = shape_of(model.spec, values(model, settings.parameters))
+    model, settings = select_layer(
+        find("raft"), None, (), ["leader_grants_prevote", "no_client_dedup"]
+    )
+    shape = shape_of(model.spec, typed_parameters(model, settings.parameters))
     assert [shape.parameters[n] for n in ("pre_vote", "max_executions", "max_compacted")] == [
         1,
         2,
@@ -129,7 +133,7 @@ def test_flaws_of_two_layers_get_room_for_both() -> None:
 
 
 def test_properties_that_the_layer_lacks_are_named(capsys: pytest.CaptureFixture[str]) -> None:
-    select(find("raft"), None, ["max_executions=1"])
+    select_layer(find("raft"), None, ["max_executions=1"])
     lacking = capsys.readouterr().err.partition("not checked, as raft-sessions lacks them:")[2]
     assert "OneVotePerTerm" in lacking
     assert "ElectionSafety" not in lacking
@@ -163,7 +167,7 @@ def test_the_implementation_follows_the_model(quorate: Quorate) -> None:
 @pytest.mark.parametrize("name", ["lock_proof", "calibration"])
 def test_auxiliary_specs_are_not_layers(name: str) -> None:
     layer(name, "    timed: bool = parameter(False)\n")
-    assert select(find("lock"), None, ["timed=true"])[0].name == "timed"
+    assert select_layer(find("lock"), None, ["timed=true"])[0].name == "timed"
 
 
 @pytest.mark.parametrize(

@@ -15,8 +15,8 @@ import pytest
 from quorate.checkers.code.conformance import conform
 from quorate.cli.catalog import registry, remote
 from quorate.cli.catalog.built_in import CORPUS
-from quorate.cli.catalog.remote import Remote, RemoteError
-from quorate.cli.catalog.serving import serve
+from quorate.cli.catalog.remote import RemoteAdapter, RemoteAdapterError
+from quorate.cli.catalog.remote_server import serve
 from quorate.cli.running.instances import build
 from quorate.cli.running.replay import load
 from quorate.harness import Control
@@ -38,12 +38,12 @@ def test_calls_are_answered_in_their_order_and_what_is_raised_is_an_answer() -> 
     start = ("start", ({"servers": 2, "values": 1}, ()))
     found = answers(("control", ()), start, ("copy", (1,)), ("close", (1,)), ("project", (1,)))
     assert [answer for answer, _ in found] == [Control.IN_PROCESS, (1, ("tears",)), 2, None, None]
-    assert [type(error) for _, error in found] == [type(None)] * 4 + [RemoteError]
+    assert [type(error) for _, error in found] == [type(None)] * 4 + [RemoteAdapterError]
 
 
 def test_a_trace_is_reproduced_there_as_it_is_here(tmp_path: Path) -> None:
     loaded = load(CORPUS / "raft" / "R01-vote-not-persisted.itf.json")
-    remote = Remote("raft", "raft", tmp_path)
+    remote = RemoteAdapter("raft", "raft", tmp_path)
     for flaws, outcome in ((None, Outcome.REPRODUCED), ((), Outcome.STATE_MISMATCH)):
         here = follow(
             loaded.trace, loaded.model.adapter("raft"), ir=loaded.instance.ir, flaws=flaws
@@ -56,7 +56,7 @@ def test_a_trace_is_reproduced_there_as_it_is_here(tmp_path: Path) -> None:
 def test_sessions_are_copied_there(tmp_path: Path) -> None:
     model, parameters = registry.find("raft"), {"servers": 2, "values": 1, "max_log": 0}
     instance = build(model, {**parameters, "max_term": 1, "max_crashes": 0}, ())
-    found = conform(instance, Remote("raft", "raft", tmp_path), beyond=True)
+    found = conform(instance, RemoteAdapter("raft", "raft", tmp_path), beyond=True)
     assert found.driven == found.edges > 20
     assert found.attempts > 0
 
@@ -64,14 +64,14 @@ def test_sessions_are_copied_there(tmp_path: Path) -> None:
 def test_modules_in_the_folder_come_first(tmp_path: Path) -> None:
     (tmp_path / "pysyncobj.py").write_text("raise ImportError('this one')", encoding="utf-8")
     with pytest.raises(UsageError, match="this one"):
-        Remote("pysyncobj", "pysyncobj", tmp_path)
+        RemoteAdapter("pysyncobj", "pysyncobj", tmp_path)
 
 
 def test_a_process_that_has_ended_is_an_error(tmp_path: Path) -> None:
-    remote = Remote("raft", "raft", tmp_path)
+    remote = RemoteAdapter("raft", "raft", tmp_path)
     session = remote.start({"servers": 2, "values": 1}, ()).fork()
     remote._process.stop()
-    with pytest.raises(RemoteError, match="has ended"):
+    with pytest.raises(RemoteAdapterError, match="has ended"):
         session.project()
 
 
@@ -88,7 +88,7 @@ def test_torn_and_half_refused_steps_are_judged_there_as_here(tmp_path):
     instance = build(model, {"participants": 1, "max_crashes": 1}, ())
     here, there = (
         conform(instance, adapter, beyond=True, max_states=30)
-        for adapter in (model.adapter(name), Remote(model.name, name, tmp_path))
+        for adapter in (model.adapter(name), RemoteAdapter(model.name, name, tmp_path))
     )
     assert here.halfway
     assert (there.halfway, there.tears) == (here.halfway, here.tears)

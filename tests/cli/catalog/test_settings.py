@@ -16,11 +16,11 @@ from quorate.tests.cli.specs import MANIFEST, write
 def test_values_as_typed(lock: str) -> None:
     model = registry.find(lock)
     given = ["clients=4", "limit = 2", "mode=Greedy", "reentrant=yes"]
-    settled = settings.settle(model, set_=given, flaws=["steal"], properties=["deadlock"])
+    settled = settings.resolve_settings(model, set_=given, flaws=["steal"], properties=["deadlock"])
     assert settled.parameters == {"clients": 4, "limit": 2, "mode": "GREEDY", "reentrant": True}
     assert settled.flaws == ("steal",)
     assert (settled.properties, settled.deadlock) == ((), True)
-    members = settings.values(model, settled.parameters)
+    members = settings.typed_parameters(model, settled.parameters)
     assert members["mode"] is model.parameters["mode"].type.GREEDY
     assert settings.stored(members) == settled.parameters
 
@@ -29,12 +29,12 @@ def test_nothing_asked_for_is_the_first_instance(lock: str, tmp_path: Path) -> N
     described = MANIFEST.replace('name = "three"', 'name = "three"\nproperties = ["exclusive"]')
     write(tmp_path, "manifest.toml", described)
     model = registry.find(lock)
-    assert settings.settle(model) == settings.settle(model, instance="three")
-    assert settings.settle(model).properties == ("exclusive",)
-    assert settings.settle(model).unchanged
-    symmetric = settings.settle(model, symmetry=True)
+    assert settings.resolve_settings(model) == settings.resolve_settings(model, instance="three")
+    assert settings.resolve_settings(model).properties == ("exclusive",)
+    assert settings.resolve_settings(model).unchanged
+    symmetric = settings.resolve_settings(model, symmetry=True)
     assert (symmetric.entry, symmetric.symmetry) == (model.instances[0], True)
-    one = settings.settle(model, properties=["held"])
+    one = settings.resolve_settings(model, properties=["held"])
     assert (one.entry, one.properties, one.symmetry) == (model.instances[0], ("held",), False)
     assert not one.unchanged
 
@@ -44,12 +44,12 @@ def test_another_system_than_the_first_instance_has_its_parameters_only(
     lock: str, tmp_path: Path, options: dict[str, Any]
 ) -> None:
     write(tmp_path, "manifest.toml", MANIFEST.replace('name = "three"', 'name = "three"\n' + SOME))
-    settled = settings.settle(registry.find(lock), **options)
+    settled = settings.resolve_settings(registry.find(lock), **options)
     assert settled.parameters == {"clients": 3} | ({"limit": 1} if "set_" in options else {})
     assert (settled.entry, settled.symmetry) == (None, None)
     # The witness `held` is said of instances: it is checked when it is named.
     assert settled.properties == ("exclusive",)
-    named = settings.settle(registry.find(lock), **options, properties=["held"])
+    named = settings.resolve_settings(registry.find(lock), **options, properties=["held"])
     assert named.properties == ("held",)
 
 
@@ -66,12 +66,12 @@ def test_a_witness_may_be_a_step() -> None:
 def test_without_instances_everything_is_checked(lock: str, tmp_path: Path) -> None:
     every: list[dict[str, Any]] = [{}, {"set_": ["limit=1"]}, {"flaws": ["steal"]}]
     for options in every:
-        assert settings.settle(registry.find(lock), **options).properties is None
+        assert settings.resolve_settings(registry.find(lock), **options).properties is None
     about, _, _ = MANIFEST.partition("[[instances]]")
     write(tmp_path, "manifest.toml", about)
     model = registry.find(lock)
     for options in every:
-        settled = settings.settle(model, **options)
+        settled = settings.resolve_settings(model, **options)
         assert (settled.entry, settled.properties) == (None, ("exclusive", "held"))
 
 
@@ -92,23 +92,23 @@ def test_witnesses_of_an_instance_that_is_changed(
     model = registry.find(lock)
     changes: list[dict[str, Any]] = [{"set_": ["limit=1"]}, {"flaws": ["steal"]}]
     for options in changes:
-        settled = settings.settle(model, instance="two", **options)
+        settled = settings.resolve_settings(model, instance="two", **options)
         assert settled.properties == (left or ("held", "exclusive"))
-    as_it_is = settings.settle(model, instance="two").properties
+    as_it_is = settings.resolve_settings(model, instance="two").properties
     assert as_it_is == (model.instance("two").properties or ("exclusive", "held"))
-    named = settings.settle(model, instance="two", flaws=["steal"], properties=["held"])
+    named = settings.resolve_settings(model, instance="two", flaws=["steal"], properties=["held"])
     assert named.properties == ("held",)
 
 
 def test_an_instance_and_what_is_added_to_it(lock: str, tmp_path: Path) -> None:
     write(tmp_path, "manifest.toml", MANIFEST)
     model = registry.find(lock)
-    settled = settings.settle(model, instance="stolen", set_=["clients=4"])
+    settled = settings.resolve_settings(model, instance="stolen", set_=["clients=4"])
     assert settled.parameters == {"clients": 4, "mode": "GREEDY"}
     assert (settled.flaws, settled.properties) == (("steal",), ("exclusive",))
-    three = settings.settle(model, instance="three", flaws=["steal"], symmetry=True)
+    three = settings.resolve_settings(model, instance="three", flaws=["steal"], symmetry=True)
     assert (three.flaws, three.symmetry) == (("steal",), True)
-    assert settings.settle(model, instance="three").symmetry is False
+    assert settings.resolve_settings(model, instance="three").symmetry is False
 
 
 @pytest.mark.parametrize(
@@ -129,20 +129,20 @@ def test_an_instance_and_what_is_added_to_it(lock: str, tmp_path: Path) -> None:
 )
 def test_what_is_not_known_is_refused(lock: str, options: dict[str, Any], complaint: str) -> None:
     with pytest.raises(UsageError) as refused:
-        settings.settle(registry.find(lock), **options)
+        settings.resolve_settings(registry.find(lock), **options)
     assert complaint in str(refused.value)
 
 
 def test_an_unknown_instance_is_refused(lock: str, tmp_path: Path) -> None:
     write(tmp_path, "manifest.toml", MANIFEST)
     with pytest.raises(UsageError, match="did you mean 'three'"):
-        settings.settle(registry.find(lock), instance="thre")
+        settings.resolve_settings(registry.find(lock), instance="thre")
 
 
 def test_who_else_has_what_is_not_known_is_said() -> None:
     raft = registry.find("raft")
     with pytest.raises(UsageError) as refused:
-        settings.settle(raft, set_=["pre_vote=true"])
+        settings.resolve_settings(raft, set_=["pre_vote=true"])
     told = str(refused.value).splitlines()[-1].strip()
     models = [registry.from_manifest(manifest) for manifest in registry.manifests().values()]
     having = {model.name for model in models if "pre_vote" in model.parameters}
@@ -152,9 +152,9 @@ def test_who_else_has_what_is_not_known_is_said() -> None:
     paxos = registry.find("paxos")
     flaw = next(flaw for flaw in raft.flaws if flaw not in paxos.flaws)
     with pytest.raises(UsageError, match=r"raft.* ha(s|ve) it$"):
-        settings.settle(paxos, flaws=[flaw])
+        settings.resolve_settings(paxos, flaws=[flaw])
     with pytest.raises(UsageError) as nobody:
-        settings.settle(raft, set_=["no_such_parameter=1"])
+        settings.resolve_settings(raft, set_=["no_such_parameter=1"])
     assert "have it" not in str(nobody.value)
 
 
@@ -168,7 +168,7 @@ def test_of_many_that_have_it_some_are_named() -> None:
 
 def test_setting_an_inherited_variable_advises_a_parameter():
     with pytest.raises(UsageError, match="current_term cannot be set: it is a variable"):
-        settings.settle(registry.find("raft-prevote"), set_=["current_term=1"])
+        settings.resolve_settings(registry.find("raft-prevote"), set_=["current_term=1"])
 
 
 def test_a_subclass_has_the_instances_and_code_of_its_base(tmp_path: Path) -> None:
@@ -183,12 +183,12 @@ class Mine(Raft):
 """
     (tmp_path / "mine.py").write_text(text)
     model, base = registry.find(str(tmp_path / "mine.py")), registry.find("raft")
-    settled = settings.settle(model, instance="crash")
-    assert settled.parameters == settings.settle(base, instance="crash").parameters
+    settled = settings.resolve_settings(model, instance="crash")
+    assert settled.parameters == settings.resolve_settings(base, instance="crash").parameters
     assert {"mine", "CommittedOnMajority"} <= set(settled.properties or ())
     assert model.instance("crash").distinct is None
     assert model.adapter_module("raft") is base.adapter_module("raft")
     assert model.log_map("raft") == base.log_map("raft")
-    assert settings.settle(model).parameters == settings.settle(base).parameters
-    required = settings.settle(model, set_=["servers=2", "values=1"])
+    assert settings.resolve_settings(model).parameters == settings.resolve_settings(base).parameters
+    required = settings.resolve_settings(model, set_=["servers=2", "values=1"])
     assert required.parameters == {"servers": 2, "values": 1}

@@ -11,8 +11,8 @@ import pytest
 
 from quorate.cli.catalog import registry
 from quorate.cli.catalog.registry import Model
-from quorate.cli.catalog.settings import Settings, settle, stored
-from quorate.cli.running.engines import Limits
+from quorate.cli.catalog.settings import CheckSettings, resolve_settings, stored
+from quorate.cli.running.engines import CheckLimits
 from quorate.cli.running.instances import build
 from quorate.cli.running.results import command_line
 from quorate.tests.cli.conftest import Quorate
@@ -139,7 +139,7 @@ def test_the_command_shown_does_the_same_as_its_manifest_has_it(
     write(tmp_path, "manifest.toml", text)
     model = registry.find(lock)
     first = settled(model, words.split())
-    shown = command_line(model, first, parameters_of(model, first), Limits())
+    shown = command_line(model, first, parameters_of(model, first), CheckLimits())
     again = settled(model, shlex.split(shown)[3:])
     assert parameters_of(model, again) == parameters_of(model, first)
     for name in ("flaws", "properties", "deadlock", "entry", "unchanged"):
@@ -153,12 +153,12 @@ def test_the_command_shown_names_the_parameters_of_the_first_instance(
     # So that it does the same again where the instances have changed places.
     write(tmp_path, "manifest.toml", MANIFEST)
     model = registry.find(lock)
-    stolen = settle(model, flaws=["steal"])
-    shown = command_line(model, stolen, parameters_of(model, stolen), Limits())
+    stolen = resolve_settings(model, flaws=["steal"])
+    shown = command_line(model, stolen, parameters_of(model, stolen), CheckLimits())
     assert shown == f"quorate check {lock} --set clients=3 --flaw steal"
 
 
-def settled(model: Model, words: list[str]) -> Settings:
+def settled(model: Model, words: list[str]) -> CheckSettings:
     """The settings that a command line resolves to."""
     options = dict[str, list[str]]()
     symmetry = None
@@ -168,7 +168,7 @@ def settled(model: Model, words: list[str]) -> Settings:
             symmetry = option == "--symmetry"
         else:
             options.setdefault(option, []).append(words.pop(0))
-    return settle(
+    return resolve_settings(
         model,
         instance=next(iter(options.get("--instance", [])), None),
         set_=options.get("--set", ()),
@@ -178,7 +178,7 @@ def settled(model: Model, words: list[str]) -> Settings:
     )
 
 
-def parameters_of(model: Model, settings: Settings) -> dict[str, Setting]:
+def parameters_of(model: Model, settings: CheckSettings) -> dict[str, Setting]:
     """All parameters, as the report has them."""
     return stored(build(model, settings.parameters, settings.flaws).parameters)
 

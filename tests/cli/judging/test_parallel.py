@@ -9,26 +9,26 @@ import pytest
 
 from quorate.cli.catalog.manifest import load
 from quorate.cli.judging import parallel
-from quorate.cli.judging.parallel import Budget, judge_all
-from quorate.cli.judging.specs import Case, cases_of
-from quorate.reports.judged import Judged, Standing
+from quorate.cli.judging.parallel import CiLimits, judge_all
+from quorate.cli.judging.specs import SpecCheckJob, cases_of
+from quorate.reports.judged import CiVerdict, JobResult
 from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST, write
 
 
-def cases(folder: Path, spec: str = LOCK, manifest: str = MANIFEST) -> list[Case]:
+def cases(folder: Path, spec: str = LOCK, manifest: str = MANIFEST) -> list[SpecCheckJob]:
     """The instances of a manifest of one's own, beside its spec."""
     write(folder, "lock.py", spec)
     return cases_of([load(write(folder, "manifest.toml", manifest))])
 
 
 def judged(
-    given: Sequence[Case],
+    given: Sequence[SpecCheckJob],
     folder: Path,
-    budget: Budget | None = None,
+    budget: CiLimits | None = None,
     *,
     workers: int = 1,
     cache: bool = False,
-) -> dict[str, Judged]:
+) -> dict[str, JobResult]:
     """The results by instance."""
     traces = folder / "traces"
     found = list(judge_all(given, budget=budget, workers=workers, trace_dir=traces, cache=cache))
@@ -39,8 +39,8 @@ def judged(
 def test_instances_are_judged_against_their_manifest(tmp_path: Path) -> None:
     found = judged(cases(tmp_path), tmp_path, workers=2)
     three, stolen = found["three"], found["stolen"]
-    assert (three.standing, three.document["distinct_states"]) == (Standing.EXPECTED, 4)
-    assert (stolen.standing, stolen.document["verdict"]) == (Standing.EXPECTED, "violated")
+    assert (three.ci_verdict, three.document["distinct_states"]) == (CiVerdict.EXPECTED, 4)
+    assert (stolen.ci_verdict, stolen.document["verdict"]) == (CiVerdict.EXPECTED, "violated")
     assert stolen.traces["exclusive"].is_file()
     (claim,) = stolen.claims
     lines = (tmp_path / "lock.py").read_text().splitlines()
@@ -58,7 +58,7 @@ def test_slow_instances_are_judged_when_asked_for(tmp_path: Path) -> None:
 def test_another_verdict_than_expected_is_a_surprise(tmp_path: Path) -> None:
     wrong = MANIFEST.replace("length = 3", "length = 4").replace("distinct = 4", "distinct = 5")
     found = judged(cases(tmp_path, manifest=wrong), tmp_path)
-    assert {one.standing for one in found.values()} == {Standing.SURPRISING}
+    assert {one.ci_verdict for one in found.values()} == {CiVerdict.SURPRISING}
     assert found["stolen"].surprises == ("exclusive: expected 3 steps (length = 4), got 2",)
 
 
@@ -90,24 +90,24 @@ def test_what_cannot_be_judged_says_why(
     tmp_path: Path, spec: str, manifest: str, problem: str
 ) -> None:
     one, *_ = judged(cases(tmp_path, spec, manifest), tmp_path).values()
-    assert one.standing is Standing.FAILED
+    assert one.ci_verdict is CiVerdict.FAILED
     assert problem in one.problem
 
 
 def test_what_the_budget_does_not_suffice_for_is_inconclusive(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    one = judged(cases(tmp_path), tmp_path, Budget(max_states=1))["three"]
-    assert (one.standing, one.surprises) == (Standing.INCONCLUSIVE, ())
+    one = judged(cases(tmp_path), tmp_path, CiLimits(max_states=1))["three"]
+    assert (one.ci_verdict, one.surprises) == (CiVerdict.INCONCLUSIVE, ())
     assert one.document["reason"] == "the limit of 1 state was reached"
 
     sleeps = cases(tmp_path / "sleeps", "import time\ntime.sleep(60)\n")
-    found = judged(sleeps, tmp_path, Budget(total=0.1))
-    assert {one.standing for one in found.values()} == {Standing.INCONCLUSIVE}
+    found = judged(sleeps, tmp_path, CiLimits(total=0.1))
+    assert {one.ci_verdict for one in found.values()} == {CiVerdict.INCONCLUSIVE}
     assert "0.1 seconds of the whole run" in found["stolen"].document["reason"]
 
     monkeypatch.setattr(parallel, "_PATIENCE", 0.0)
-    (one,) = judged(sleeps[:1], tmp_path, Budget(seconds=0.05)).values()
+    (one,) = judged(sleeps[:1], tmp_path, CiLimits(seconds=0.05)).values()
     assert one.document["reason"] == "no answer within 0.05 seconds"
 
 
@@ -118,5 +118,5 @@ def test_a_process_has_the_time_of_all_its_cases(
 
     monkeypatch.setattr(parallel, "_PATIENCE", 0.0)
     (one, _) = cases(tmp_path)
-    run = parallel._Run(Budget(seconds=0.25), 2, {one.manifest.path: tmp_path})
+    run = parallel._JobScheduler(CiLimits(seconds=0.25), 2, {one.manifest.path: tmp_path})
     assert [run._pool.time_limit(run._parcel((one,) * n)) for n in (1, 12)] == [0.5, 6.0]

@@ -12,7 +12,7 @@ from quorate.checkers.specs.explorer.bfs import search
 from quorate.checkers.specs.explorer.forecast import ForecastRange, SearchForecast
 from quorate.checkers.specs.explorer.jit.background import Errand
 from quorate.cli.catalog.registry import find
-from quorate.cli.catalog.settings import settle
+from quorate.cli.catalog.settings import resolve_settings
 from quorate.cli.running import advice
 from quorate.cli.running.instances import build
 from quorate.cli.terminal import progress
@@ -50,13 +50,13 @@ def advised(seconds: float, monkeypatch: pytest.MonkeyPatch) -> tuple[list[str],
     """The advice for the lamps after some seconds, and the number of its trials."""
     Path("lamps.py").write_text(SPEC, encoding="utf-8")
     model = find("lamps.py")
-    settings = settle(model)
+    settings = resolve_settings(model)
     instance = build(model, settings.parameters, ())
     figures = Progress(16, 0, 5, 0, 0.0, 0, seconds, levels=explore(instance).levels)
     trials: list[Errand] = []
     monkeypatch.setattr(Errand, "done", lambda one: not trials.append(one))  # `answer` waits
     monkeypatch.setattr(advice, "free_memory", lambda: 1 << 40)
-    adviser = advice.Advice(model, instance, settings)
+    adviser = advice.SpeedupAdvisor(model, instance, settings)
     return [text for _ in range(6) for text in adviser(figures)], len(trials)
 
 
@@ -88,7 +88,7 @@ def test_a_log_has_the_forecast_and_the_result_has_not(quorate: Quorate) -> None
 
 def test_forecasts_become_rarer(capsys: pytest.CaptureFixture[str]) -> None:
     said = []
-    with progress.Progress() as display:
+    with progress.ProgressDisplay() as display:
         for seconds in range(2000):
             display.show(Progress(1000 + seconds, 0, 1, 0, 0.0, 0, seconds))
             said += [seconds] * ("forecast" in capsys.readouterr().err)
@@ -96,7 +96,7 @@ def test_forecasts_become_rarer(capsys: pytest.CaptureFixture[str]) -> None:
 
 
 def test_a_forecast_waits_for_states(capsys: pytest.CaptureFixture[str]) -> None:
-    with progress.Progress() as display:
+    with progress.ProgressDisplay() as display:
         display.show(Progress(1, 1, 1, 1, 0.0, 0, 30.0))
         assert "forecast" not in capsys.readouterr().err
         display.show(Progress(1000, 1000, 5, 1, 0.0, 0, 31.0))

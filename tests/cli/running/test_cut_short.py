@@ -9,7 +9,7 @@ import pytest
 
 from quorate.checkers.specs.cpython import search as plain_search
 from quorate.checkers.specs.explorer.bfs import search
-from quorate.cli.terminal.progress import Progress
+from quorate.cli.terminal.progress import ProgressDisplay
 from quorate.tests.cli.conftest import Quorate, Ran
 
 SPEC = """
@@ -95,8 +95,8 @@ def test_an_interrupt(quorate: Quorate, engine: str, monkeypatch: pytest.MonkeyP
     def interrupt(*_: object) -> None:
         raise KeyboardInterrupt
 
-    monkeypatch.setattr(Progress, "show", interrupt)
-    monkeypatch.setattr(Progress, "say", interrupt)
+    monkeypatch.setattr(ProgressDisplay, "show", interrupt)
+    monkeypatch.setattr(ProgressDisplay, "say", interrupt)
     require_named(checked(quorate, engine), "interrupted")
 
 

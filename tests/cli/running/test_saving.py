@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from quorate.cli.catalog import registry
-from quorate.cli.catalog.settings import full, settle
+from quorate.cli.catalog.settings import resolve_settings, with_defaults
 from quorate.cli.running.saving import MOST_BYTES, file_name
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import MANIFEST, write
@@ -20,8 +20,8 @@ FULL = pytest.mark.skipif(not Path("/dev/full").exists(), reason="this machine h
 
 def named(model: registry.Model, property_name: str = "exclusive", **options: Any) -> str:
     """The name of the file of a check."""
-    settings = settle(model, **options)
-    return file_name(model, settings, full(model, settings.parameters), property_name)
+    settings = resolve_settings(model, **options)
+    return file_name(model, settings, with_defaults(model, settings.parameters), property_name)
 
 
 @pytest.mark.parametrize(

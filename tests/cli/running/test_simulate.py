@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cli.running.seeds import Cluster, Tried
+from quorate.cli.running.seeds import SeedResult, SimulatedSystem
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.depth import when_deep
 
@@ -181,12 +181,14 @@ def test_the_time_limit_ends_a_long_run(quorate: Quorate, against: tuple[str, ..
 def test_an_interrupt_leaves_what_was_judged_by_then(
     quorate: Quorate, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    def tried(self: Cluster, seed: int, events: int, time_limit: float | None) -> Tried:
+    def tried(
+        self: SimulatedSystem, seed: int, events: int, time_limit: float | None
+    ) -> SeedResult:
         if seed == 2:
             raise KeyboardInterrupt
-        return Tried(seed, events, None, Counter(), {})
+        return SeedResult(seed, events, None, Counter(), {})
 
-    monkeypatch.setattr(Cluster, "tried", tried)
+    monkeypatch.setattr(SimulatedSystem, "tried", tried)
     ran = quorate(*AGAINST, "--max-depth", "20", "--json", "-")
     assert (ran.status, ran.json["verdict"], ran.json["reason"]) == (
         3,

@@ -8,7 +8,7 @@ import pytest
 
 from quorate.checkers.result import EVERY_STATE
 from quorate.cli.testing import checked
-from quorate.reports.judged import Judged
+from quorate.reports.judged import JobResult
 from quorate.reports.markdown import headline
 from quorate.tests.cli.conftest import Quorate
 
@@ -145,7 +145,7 @@ def test_reports_say_what_an_answer_rests_on(
     properties: dict[str, str], covered: str, shown: str, told: bool
 ) -> None:
     document = {"verdict": "holds", "properties": properties, "covered": covered}
-    judged = Judged("lock", "", "", "one", "explore", "holds", None, (), document=document)
+    judged = JobResult("lock", "", "", "one", "explore", "holds", None, (), document=document)
     assert judged.covered == shown
     assert ("1 without a property that was judged" in headline([judged])) is told
 

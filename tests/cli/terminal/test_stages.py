@@ -16,7 +16,7 @@ import pytest
 
 from quorate.checkers.specs.explorer.bfs.search import Progress as Figures
 from quorate.cli.terminal import stages
-from quorate.cli.terminal.progress import Progress
+from quorate.cli.terminal.progress import ProgressDisplay
 from quorate.tests.cli.specs import write
 
 PROGRAM = Path(sys.executable).parent / "quorate"
@@ -44,7 +44,7 @@ def said(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[str]]:
     lines: list[str] = []
     monkeypatch.setattr(stages, "_write", lambda text: lines.append(re.sub(r" \(.*", "", text)))
     monkeypatch.setattr(stages, "_SILENCE", 0.02)
-    monkeypatch.setattr(stages, "_LOOK", 0.01)
+    monkeypatch.setattr(stages, "_POLL_SECONDS", 0.01)
     yield lines
     stages.end()
 
@@ -97,7 +97,7 @@ def test_a_log_has_the_figures_of_a_search(
 ) -> None:
     monkeypatch.setattr(sys, "stderr", io.StringIO())
     stages.begin("checking")
-    with Progress() as progress:
+    with ProgressDisplay() as progress:
         progress.say("7 states")
         until(lambda: said == ["7 states"])
 
@@ -119,7 +119,7 @@ def test_symmetry_that_is_not_used_is_said_once_and_early(
 ) -> None:
     log = io.StringIO()
     monkeypatch.setattr(sys, "stderr", log)
-    with Progress() as progress:
+    with ProgressDisplay() as progress:
         for states in (7, 8):
             progress.show(Figures(states, 9, 1, 1, 1.0, 1, 0.2, ("elect.py:17: why",)))
     assert log.getvalue() == "symmetry not used: elect.py:17: why\n"
@@ -130,7 +130,7 @@ def test_a_warning_is_not_written_behind_the_figures(monkeypatch: pytest.MonkeyP
     monkeypatch.setattr(screen, "isatty", lambda: True)
     monkeypatch.setattr(sys, "stderr", screen)
     monkeypatch.setattr(log, "handlers", [logging.StreamHandler(screen)])
-    with Progress() as progress:
+    with ProgressDisplay() as progress:
         progress.say("12 states")
         log.warning("full")
     assert screen.getvalue() == "\r12 states\r         \rfull\n"

@@ -6,7 +6,7 @@ import pytest
 
 from quorate.checkers.code.histories import check_history
 from quorate.checkers.result import Verdict
-from quorate.cli.catalog.layers import select
+from quorate.cli.catalog.layers import select_layer
 from quorate.cli.catalog.registry import find
 from quorate.cli.running.instances import build
 from quorate.harness.sessions import NodeUnderTest
@@ -45,7 +45,7 @@ adapter = sessions.InProcess(Session)
 
 @pytest.mark.parametrize("name", ["raft", "multi-paxos", "sharded-store"])
 def test_correct_cores_show_their_clients_a_linearizable_history(name: str) -> None:
-    model, settings = select(find(name), None, None)
+    model, settings = select_layer(find(name), None, None)
     instance, answers = build(model, settings.parameters, ()), 0
     for seed in range(by_depth(2, 40)):
         clients = simulate(instance, model.adapter(name), seed=seed, events=500).clients

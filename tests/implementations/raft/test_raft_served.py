@@ -10,7 +10,7 @@ from random import Random
 
 import pytest
 
-from quorate.cli.catalog.layers import select
+from quorate.cli.catalog.layers import select_layer
 from quorate.cli.catalog.registry import find
 from quorate.cli.commands.validate import Options, validate_log
 from quorate.runtime.node.cluster import LocalCluster
@@ -24,7 +24,7 @@ OK = 200, {"ok": True}
 
 def validated(folder, lines):
     (log := folder / "all.ndjson").write_text("".join(f"{json.dumps(one)}\n" for one in lines))
-    model, settings = select(find("raft"), None, None, None)
+    model, settings = select_layer(find("raft"), None, None, None)
     return validate_log(str(log), model, settings, options=Options("served"), json=None)
 
 

@@ -20,7 +20,7 @@ from tree_sitter import Language, Node, Parser
 
 from quorate.benchmarks import tlc
 from quorate.cli.catalog.registry import find
-from quorate.cli.catalog.settings import settle
+from quorate.cli.catalog.settings import resolve_settings
 from quorate.cli.commands.export import module_of
 from quorate.cli.running.instances import build
 from quorate.language import (
@@ -331,7 +331,7 @@ def syntax_errors(text: str) -> list[str]:
 
 def exported(name: str) -> TlaModule:
     model = find(name)
-    settings = settle(model)
+    settings = resolve_settings(model)
     ir = build(model, settings.parameters, settings.flaws).ir
     return write_module(ir, TlcChecks(()))
 

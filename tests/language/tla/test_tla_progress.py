@@ -10,7 +10,7 @@ from quorate.benchmarks import tlc
 from quorate.benchmarks.agreement import compare_with_tlc
 from quorate.checkers.errors import InternalDisagreement
 from quorate.cli.catalog.registry import find
-from quorate.cli.catalog.settings import settle
+from quorate.cli.catalog.settings import resolve_settings
 from quorate.cli.commands.export import export_model
 from quorate.language.tla import enabled_values
 from quorate.language.tla.module import TlaModule, TlcChecks, write_module
@@ -92,7 +92,7 @@ def test_progress_is_never_checked_with_symmetry() -> None:
 def test_each_claim_is_configured_with_its_own_fairness(tmp_path: Path) -> None:
     (tmp_path / "post.py").write_text(POST.replace("Nodes", "Nodes = parameter(2)"))
     model = find(str(tmp_path / "post.py"))
-    export_model(model, settle(model), tmp_path)
+    export_model(model, resolve_settings(model), tmp_path)
     found = {path.stem: " ".join(path.read_text().split()) for path in tmp_path.glob("*.cfg")}
     for stem, specification, claims in [
         ("Generated", "FairSpec", "served begins"),

@@ -26,11 +26,11 @@ def states_of_one_term(servers: int) -> int:
     who stands. Nobody hears of a term in which nobody stands.
     """
     total = 1
-    for standing in range(1, servers + 1):
-        for done in itertools.product(range(-2, standing), repeat=servers - standing):
-            votes = Counter(range(standing)) + Counter(c for c in done if c >= 0)
+    for ci_verdict in range(1, servers + 1):
+        for done in itertools.product(range(-2, ci_verdict), repeat=servers - ci_verdict):
+            votes = Counter(range(ci_verdict)) + Counter(c for c in done if c >= 0)
             won = any(2 * count > servers for count in votes.values())
-            total += len(list(itertools.combinations(range(servers), standing))) * (1 + won)
+            total += len(list(itertools.combinations(range(servers), ci_verdict))) * (1 + won)
     return total
 
 

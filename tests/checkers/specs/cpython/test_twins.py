@@ -10,7 +10,7 @@ from quorate.checkers.specs.second_opinion.aliasing import may_differ
 from quorate.checkers.specs.second_opinion.comparison import CompilerCrossCheck
 from quorate.checkers.specs.second_opinion.verdict import under_python
 from quorate.cli.catalog.registry import find, manifests
-from quorate.cli.catalog.settings import settle
+from quorate.cli.catalog.settings import resolve_settings
 from quorate.cli.running import instances
 from quorate.language import SpecErrors, instantiate
 from quorate.language.cpython_fallback import under_cpython
@@ -70,7 +70,7 @@ def test_the_comparison_finds_the_stores_that_copies_get_wrong():
 @pytest.mark.parametrize("name", sample(manifests(), 10))
 def test_every_model_takes_the_steps_that_cpython_takes(name):
     model = find(name)
-    settings = settle(model)
+    settings = resolve_settings(model)
     given = model, settings.parameters, settings.flaws
     machine, steps = instances.under_python(*given).ir.semantics.machine, by_depth(4, 40)
     opinion = CompilerCrossCheck(instances.build(*given), machine, settings.properties).walked(
@@ -108,7 +108,7 @@ def test_claims_of_progress_fare_as_their_definitions_say(seed):
 )
 def test_the_result_is_that_of_the_explorer(name, flaws):
     model = find(name)
-    given = model, settle(model).parameters, flaws
+    given = model, resolve_settings(model).parameters, flaws
     ours = under_python(instances.under_python(*given), deadlock=True)
     theirs = explore(instances.build(*given), deadlock=True, once=True)
     assert (outcome(ours), ours.properties) == (outcome(theirs), theirs.properties)

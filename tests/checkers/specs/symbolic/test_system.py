@@ -21,7 +21,7 @@ from quorate.checkers.specs.symbolic.system import (
     holds,
 )
 from quorate.cli.catalog.registry import from_manifest, manifests
-from quorate.cli.catalog.settings import settle
+from quorate.cli.catalog.settings import resolve_settings
 from quorate.cli.running.instances import build, under_python
 from quorate.language import Instance, Set, Spec, action, at_most, between, empty, instantiate
 from quorate.language.ir.nodes import Property
@@ -224,7 +224,7 @@ MODELS = by_depth([name for name in manifests() if name not in LARGE][::6], [*ma
 @pytest.mark.parametrize("name", MODELS)
 def test_every_model_has_the_successors_that_cpython_computes(name: str) -> None:
     model = from_manifest(manifests()[name])
-    settings = settle(model, instance=model.instances[0].name)
+    settings = resolve_settings(model, instance=model.instances[0].name)
     given = model, settings.parameters, settings.flaws
     instance, python = build(*given), under_python(*given)
     assert not python.compiled
@@ -263,7 +263,7 @@ def test_collections_keep_optional_mixed_and_unbounded_elements(
 
 def test_a_type_too_large_for_a_formula_is_refused() -> None:
     model = from_manifest(manifests()["paxos"])
-    settings = settle(model, set_=["acceptors=6", "ballots=8", "values=8"])
+    settings = resolve_settings(model, set_=["acceptors=6", "ballots=8", "values=8"])
     with pytest.raises(UsageError, match="too large for a formula"):
         SmtTransitionSystem.of(build(model, settings.parameters, ())).snapshot("state")
 

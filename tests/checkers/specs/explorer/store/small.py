@@ -16,7 +16,7 @@ from quorate.checkers.specs.explorer.store import (
     tree,
 )
 from quorate.cli.catalog import registry
-from quorate.cli.catalog.settings import settle
+from quorate.cli.catalog.settings import resolve_settings
 from quorate.cli.running.instances import build
 from quorate.language.instance import Instance
 from quorate.language.ir.text.parser import parse_ir
@@ -81,7 +81,7 @@ def fast_instances(count):
 def checker(name):
     """`explore` for an instance of `fast_instances`, with its settings."""
     model, entry = name.split("/")
-    settings = settle(registry.find(model), instance=entry)
+    settings = resolve_settings(registry.find(model), instance=entry)
     instance = build(registry.find(model), settings.parameters, settings.flaws)
     return functools.partial(
         explore,

@@ -15,7 +15,7 @@ import pytest
 from ruamel.yaml import YAML
 
 from quorate.cli.commands.table import load_command
-from quorate.cli.starting import project, requirement
+from quorate.cli.scaffolding import project, requirement
 from quorate.support.installation import ROOT
 from quorate.tests.cli.specs import write
 from quorate.tests.depth import when_deep

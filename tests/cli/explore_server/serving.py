@@ -7,15 +7,15 @@ import threading
 from collections.abc import Iterator
 from pathlib import Path
 
-from quorate.cli.exploring.questions import Options
-from quorate.cli.exploring.server import Server
-from quorate.cli.exploring.worker import Worker
+from quorate.cli.explore_server.questions import ExploreOptions
+from quorate.cli.explore_server.server import ExploreServer
+from quorate.cli.explore_server.worker import SpecProcess
 
 
 @contextlib.contextmanager
-def served(model: str, traces: Path, *settings: str) -> Iterator[Server]:
-    options = Options(model, None, settings, (), None, traces, 120)
-    with contextlib.closing(Worker(options)) as worker, Server(worker, 0) as server:
+def served(model: str, traces: Path, *settings: str) -> Iterator[ExploreServer]:
+    options = ExploreOptions(model, None, settings, (), None, traces, 120)
+    with contextlib.closing(SpecProcess(options)) as worker, ExploreServer(worker, 0) as server:
         thread = threading.Thread(target=server.serve_forever, args=(0.02,))
         thread.start()
         try:

@@ -12,13 +12,13 @@ from ...harness.adapter import Adapter, NondeterministicStep, StepRefused
 from ...harness.user_errors import error_line
 from ...support.errors import UsageError
 from .registry import find
-from .remote import RemoteError
+from .remote import RemoteAdapterError
 
 _OFFERED = ("begin", "effects", "violates", "hidden", "quiet", "tears")
 """Optional methods of a session."""
 
 
-class _Served:
+class _AdapterServer:
     """An adapter and its sessions, which have numbers."""
 
     def __init__(self, adapter: Adapter) -> None:
@@ -47,7 +47,7 @@ class _Served:
 
 def serve(model: str, name: str, calls: BinaryIO, answers: BinaryIO) -> None:
     """Answer calls, each (what, arguments), with (answer, error) until there are no more."""
-    served: _Served | None = None
+    served: _AdapterServer | None = None
     while True:
         try:
             what, arguments = pickle.load(calls)
@@ -56,14 +56,14 @@ def serve(model: str, name: str, calls: BinaryIO, answers: BinaryIO) -> None:
         answer: Any = None
         error: Exception | None = None
         try:
-            served = served or _Served(find(model).adapter(name))
+            served = served or _AdapterServer(find(model).adapter(name))
             answer = served.answer(what, arguments)
         except (StepRefused, NondeterministicStep, UsageError) as raised:
             error = type(raised)(str(raised))
             if isinstance(error, StepRefused):
                 error.partly = getattr(raised, "partly", False)
         except Exception as raised:  # noqa: BLE001 - the adapter's code raises anything
-            error = RemoteError(error_line(raised))
+            error = RemoteAdapterError(error_line(raised))
         pickle.dump((answer, error), answers)
         answers.flush()
 

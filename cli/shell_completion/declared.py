@@ -8,7 +8,7 @@ from ..catalog import registry
 from ..catalog.layers import layers_of
 from ..commands.table import COMMANDS, app, load_command
 from ..running.engines import ENGINES
-from .names import Names, Words
+from .names import ModelCompletions, Words
 
 
 def commands() -> Words:
@@ -17,7 +17,7 @@ def commands() -> Words:
 
 
 def parameters(name: str) -> list[tuple[list[str], str, str, list[str]]]:
-    """The fields of `known.Parameter` for each parameter of a command, or of the program."""
+    """The fields of a `CompletableParameter` for each parameter of a command or the program."""
     command = load_command(name) if name else typer.main.get_command(app)
     found = [(["--help"], "", "Show the options.", list[str]())]
     for one in command.params:
@@ -48,10 +48,10 @@ def models() -> Words:
     return {name: manifest.title for name, manifest in registry.manifests().items()}
 
 
-def names(name: str) -> Names:
+def names(name: str) -> ModelCompletions:
     """The names of a built-in model. The flaws and parameters of its layers select those."""
     model = registry.find(name)
-    found = Names.of(model.manifest)
+    found = ModelCompletions.of(model.manifest)
     found.properties.update({one.name: one.text for one in model.properties.values()})
     for layer in (*layers_of(model), model):
         found.flaws.update(layer.flaws)

@@ -15,17 +15,25 @@ from ...language.base.diagnostics import SpecErrors
 from ...support.errors import UsageError
 from ...support.limits import LimitReached
 from ...support.programs import SupervisedProcess
-from ..watching.files import SOURCES, Stamp, Use, drop_bytecode, record, saved, stamp
-from .questions import Options, Question
+from ..watch_mode.files import (
+    SOURCES,
+    FileAccess,
+    Stamp,
+    changed_files,
+    drop_bytecode,
+    file_stamp,
+    record_accesses,
+)
+from .questions import ExploreOptions, PageRequest
 
 _PATIENCE = 120.0
 """Seconds beyond the time limit after which a process is taken to hang."""
 
 
-class Worker:
+class SpecProcess:
     """The process of a spec. Questions may come from any thread."""
 
-    def __init__(self, options: Options) -> None:
+    def __init__(self, options: ExploreOptions) -> None:
         self._options = options
         self._lock = threading.Lock()
         self._running: tuple[SupervisedProcess, Connection] | None = None
@@ -36,21 +44,24 @@ class Worker:
     def version(self) -> int:
         """A number that grows when a file is saved."""
         number, stamps = self._loaded
-        return number + bool(saved(stamps))
+        return number + bool(changed_files(stamps))
 
-    def ask(self, question: Question) -> dict[str, Any]:
+    def ask(self, question: PageRequest) -> dict[str, Any]:
         """The answer of the spec as it is on disk, with its `version`; it may be an `error`."""
         with self._lock:
             number, stamps = self._loaded
-            if changed := saved(stamps):
+            if changed := changed_files(stamps):
                 self.close()
-                number, stamps = self._loaded = number + 1, {path: stamp(path) for path in stamps}
+                number, stamps = self._loaded = (
+                    number + 1,
+                    {path: file_stamp(path) for path in stamps},
+                )
                 drop_bytecode(changed)
             answer, files = self._exchange(question)
             self._loaded = number, files | stamps
             return answer | {"version": number}
 
-    def _exchange(self, question: Question) -> tuple[dict[str, Any], dict[str, Stamp]]:
+    def _exchange(self, question: PageRequest) -> tuple[dict[str, Any], dict[str, Stamp]]:
         pipe = (self._running or self._start())[1]
         with contextlib.suppress(EOFError, OSError):
             pipe.send((self._options, question))
@@ -82,15 +93,15 @@ class Worker:
 
 def _serve(pipe: Connection) -> None:
     """Answer questions until the server is gone."""
-    from .session import Session
+    from .session import ExploreSession
 
-    uses: list[Use] = []
-    record(uses.append)
+    uses: list[FileAccess] = []
+    record_accesses(uses.append)
     session = None
     while True:
         options, question = pipe.recv()
         try:
-            session = session or Session(options)
+            session = session or ExploreSession(options)
             answer = session.answer(question)
         except (UsageError, SpecErrors, SpecProblem, LimitReached) as error:
             answer = {"error": str(error)}

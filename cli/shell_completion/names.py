@@ -12,7 +12,7 @@ Words = dict[str, str]
 """Completions, each with a description or ""."""
 
 
-class Names(NamedTuple):
+class ModelCompletions(NamedTuple):
     """Words for the options of a command. `settings` has `NAME=`, and perhaps `NAME=VALUE`."""
 
     instances: Words
@@ -23,7 +23,7 @@ class Names(NamedTuple):
     logs: Words
 
     @classmethod
-    def of(cls, manifest: Manifest | None) -> Names:
+    def of(cls, manifest: Manifest | None) -> ModelCompletions:
         """The names that a manifest mentions."""
         names = cls({}, {}, {"deadlock": ""}, {}, {}, {})
         if manifest is None:

@@ -12,10 +12,10 @@ import pytest
 
 from quorate.checkers.specs.stepping import navigator
 from quorate.cli.catalog.built_in import CORPUS
-from quorate.cli.exploring import session as sessions
-from quorate.cli.exploring.questions import Options, Question
+from quorate.cli.explore_server import session as sessions
+from quorate.cli.explore_server.questions import ExploreOptions, PageRequest
 from quorate.support.errors import UsageError
-from quorate.tests.cli.exploring.serving import served
+from quorate.tests.cli.explore_server.serving import served
 from quorate.tests.cli.specs import LOCK, edited, write
 
 UNCOMPILED = edited(LOCK, ("self.holds[client] = True", "self.holds[client] = bool(vars())"))
@@ -28,9 +28,11 @@ def explore(quorate):
 
     def opened(spec=LOCK, flaws=(), trace=None):
         model = None if trace else f"{write(Path(), 'lock.py', spec)}:Lock"
-        session = sessions.Session(Options(model, None, (), flaws, trace, Path("traces"), 120))
+        session = sessions.ExploreSession(
+            ExploreOptions(model, None, (), flaws, trace, Path("traces"), 120)
+        )
         assert session._opened[""].instance.compiled is (spec != UNCOMPILED)
-        return lambda kind, query="": session.answer(Question.of(kind, query.removeprefix("#")))
+        return lambda kind, query="": session.answer(PageRequest.of(kind, query.removeprefix("#")))
 
     return opened
 

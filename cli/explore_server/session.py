@@ -15,7 +15,7 @@ from ...checkers.specs.stepping import conditions
 from ...checkers.specs.stepping.navigator import DEADLOCK, SOUGHT, NamedPath, StateNavigator
 from ...language.instance import Instance
 from ...language.retries import with_capacity
-from ...reports.contents import Glossary
+from ...reports.contents import SpecGlossary
 from ...reports.exploring import address, next_part, run_part
 from ...support.errors import UsageError
 from ...support.limits import Limit, LimitReached
@@ -24,43 +24,43 @@ from ...traces import itf
 from ...traces.display.glossary import roles_of
 from ...traces.itf.document import document_of, read_document
 from ...traces.trace import Trace, TraceError, TraceMeta, stored
-from ..catalog.layers import select
+from ..catalog.layers import select_layer
 from ..catalog.registry import Model, find
 from ..catalog.settings import assignments
 from ..judging.report_data import glossary_of
 from ..running import replay
 from ..running.instances import runnable, under_python
-from ..running.opinions import trusted
 from ..running.saving import SUFFIX
-from .questions import Options, Question
+from ..running.second_opinion import confirmed_instance
+from .questions import ExploreOptions, PageRequest
 
 _QUICK = 1.0
 """Seconds of a search in Python, after which it is worth compiling the spec."""
 
 
-class Session:
+class ExploreSession:
     """The model of the command line, and the saved traces of it that the page has opened."""
 
-    def __init__(self, options: Options) -> None:
+    def __init__(self, options: ExploreOptions) -> None:
         self._options = options
         if options.trace is not None:
-            first = _Opened.of(replay.load(options.trace, options.model))
+            first = _OpenedInstance.of(replay.load(options.trace, options.model))
         else:
             given = options.instance, options.set_, options.flaws
-            model, settings = select(find(options.model or ""), *given, shown=True)
-            first = _Opened(model, trusted(model, settings)[0])
+            model, settings = select_layer(find(options.model or ""), *given, shown=True)
+            first = _OpenedInstance(model, confirmed_instance(model, settings)[0])
         self.model, self._opened = first.model, {"": first}
         self._models: dict[Path, str] = {}
 
-    def answer(self, question: Question) -> dict[str, Any]:
+    def answer(self, question: PageRequest) -> dict[str, Any]:
         """The answer, as JSON data. Raises UsageError, SpecErrors."""
         if question.trace not in self._opened:
             if question.trace not in self._traces():
                 raise UsageError(f"{self._options.trace_dir} has no such trace of this model")
             path = self._options.trace_dir / question.trace
-            self._opened[question.trace] = _Opened.of(replay.load(path, self.model.name))
+            self._opened[question.trace] = _OpenedInstance.of(replay.load(path, self.model.name))
         opened = self._opened[question.trace]
-        work: Callable[[_Opened, Question], dict[str, Any]]
+        work: Callable[[_OpenedInstance, PageRequest], dict[str, Any]]
         work = {"view": self._view, "search": self._search, "save": self._save}[question.kind]
         return with_capacity(opened.instance, lambda: work(opened, question))
 
@@ -74,7 +74,7 @@ class Session:
             if self._models[path] in (self.model.name, self._opened[""].written_as):
                 yield path.name
 
-    def _view(self, opened: _Opened, question: Question) -> dict[str, Any]:
+    def _view(self, opened: _OpenedInstance, question: PageRequest) -> dict[str, Any]:
         path, trace, note = opened.walked(question)
         at = min(question.at, len(trace.labels) + (trace.meta.trap is not None))
         navigator, glossary = opened.navigator, opened.glossary
@@ -96,7 +96,7 @@ class Session:
             "traces": [(name, address(name, None, 0)) for name in self._traces()],
         }
 
-    def _search(self, opened: _Opened, question: Question) -> dict[str, Any]:
+    def _search(self, opened: _OpenedInstance, question: PageRequest) -> dict[str, Any]:
         path, trace, _ = opened.walked(question)
         here = path.first(min(question.at, len(trace.labels)))
         goal, seconds = question.text.strip(), self._options.seconds
@@ -122,7 +122,7 @@ class Session:
         link = address(question.trace, found, len(found.steps))
         return {"told": f"The shortest way there takes {steps}.", "link": link}
 
-    def _save(self, opened: _Opened, question: Question) -> dict[str, Any]:
+    def _save(self, opened: _OpenedInstance, question: PageRequest) -> dict[str, Any]:
         name = question.text.strip().removesuffix(SUFFIX)
         if not re.fullmatch(r"\w[\w.=-]{0,99}", name, re.ASCII):
             raise UsageError("a trace's name has up to 100 letters, digits, dots and hyphens")
@@ -134,7 +134,7 @@ class Session:
 
 
 @dataclass
-class _Opened:
+class _OpenedInstance:
     """An instance, and the trace that it was built for, if any."""
 
     model: Model
@@ -143,7 +143,7 @@ class _Opened:
     _walker: StateNavigator | None = None
 
     @classmethod
-    def of(cls, loaded: replay.Loaded) -> _Opened:
+    def of(cls, loaded: replay.LoadedTrace) -> _OpenedInstance:
         return cls(loaded.model, loaded.instance, loaded.trace)
 
     @property
@@ -159,7 +159,7 @@ class _Opened:
         return self._walker
 
     @cached_property
-    def glossary(self) -> Glossary:
+    def glossary(self) -> SpecGlossary:
         return glossary_of(self.model, self.instance)
 
     @cached_property
@@ -172,7 +172,7 @@ class _Opened:
             roles=roles_of(self.model.spec),
         )
 
-    def walked(self, question: Question) -> tuple[NamedPath, Trace, str]:
+    def walked(self, question: PageRequest) -> tuple[NamedPath, Trace, str]:
         """The path of a question, its run, and a note if the spec does not take all its steps."""
         path = NamedPath(question.start or 0, question.steps)
         if self.recorded is not None:
@@ -186,16 +186,16 @@ class _Opened:
             return path, trace, ""
         return path, trace, f"Step {taken + 1} of this path is not possible: {path.steps[taken]}."
 
-    def with_condition(self, text: str) -> _Opened:
+    def with_condition(self, text: str) -> _OpenedInstance:
         """The same, with a typed condition among the properties."""
         function = conditions.condition(text, self.instance, self.model.spec)
         model = replace(self.model, outside={**self.model.outside, conditions.NAME: function})
         make = runnable if self.instance.compiled else under_python
         instance = make(model, self.meta.parameters, self.instance.flaws)
         if self.recorded is None:
-            return _Opened(model, instance)
+            return _OpenedInstance(model, instance)
         document = itf.encode(self.recorded, self.instance.ir, self.instance.universe)
-        return _Opened(model, instance, _decoded(document, instance))
+        return _OpenedInstance(model, instance, _decoded(document, instance))
 
     def shortest(self, here: NamedPath | None, goal: str, seconds: float) -> NamedPath | None:
         """A shortest path on from `here` or any initial state. See `StateNavigator.shortest`."""

@@ -14,7 +14,7 @@ from pathlib import Path
 import psutil
 import pytest
 
-from quorate.cli.watching.files import _Recorder, saved, stamp
+from quorate.cli.watch_mode.files import _FileAccessRecorder, changed_files, file_stamp
 from quorate.tests.cli.specs import LOCK, write
 from quorate.tests.depth import when_deep
 
@@ -129,14 +129,14 @@ def test_an_input_that_is_saved_during_the_run_starts_another(quorate):
 def test_a_module_is_followed_whose_bytecode_lies_elsewhere(monkeypatch, tmp_path):
     monkeypatch.setattr(sys, "pycache_prefix", str(tmp_path / "bytecode"))
     source, uses = str(tmp_path / "helper.py"), []
-    _Recorder(uses.append, ()).hear("open", (cache_from_source(source), "r", os.O_RDONLY))
+    _FileAccessRecorder(uses.append, ()).hear("open", (cache_from_source(source), "r", os.O_RDONLY))
     assert [one.path for one in uses] == [source]
 
 
 def test_a_folder_changes_only_by_names_that_a_command_may_read(tmp_path):
-    stamps = {str(tmp_path): stamp(str(tmp_path))}
+    stamps = {str(tmp_path): file_stamp(str(tmp_path))}
     for name in (".#a.py", "a.py~", "4913", "quorate-report.html"):
         write(tmp_path, name, "")
-    assert not saved(stamps)
+    assert not changed_files(stamps)
     write(tmp_path, "a.manifest.toml", "")
-    assert saved(stamps)
+    assert changed_files(stamps)

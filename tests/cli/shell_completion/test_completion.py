@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cli.completing import known
-from quorate.cli.completing.answer import FILES, answer, completions
+from quorate.cli.shell_completion import known
+from quorate.cli.shell_completion.answer import FILES, answer, completions
 from quorate.tests.cli.specs import LOCK, write
 from quorate.tests.meta.test_imports import imported
 
@@ -99,8 +99,8 @@ def test_a_tab_imports_no_command(monkeypatch):
     completions(line)
     monkeypatch.setenv("_QUORATE_COMPLETE", "bash")
     found = imported("-m", "quorate.cli.main", line)
-    assert "quorate.cli.completing.answer" in found
-    assert found.isdisjoint({"typer", "quorate.language", "quorate.cli.completing.declared"})
+    assert "quorate.cli.shell_completion.answer" in found
+    assert found.isdisjoint({"typer", "quorate.language", "quorate.cli.shell_completion.declared"})
 
 
 LINE = "quorate check election --set lossy=t"

@@ -13,7 +13,7 @@ KINDS = ("view", "search", "save")
 
 
 @dataclass(frozen=True)
-class Options:
+class ExploreOptions:
     """A model with its settings, or a trace. `seconds` limits each search."""
 
     model: str | None
@@ -26,7 +26,7 @@ class Options:
 
 
 @dataclass(frozen=True)
-class Question:
+class PageRequest:
     """A request about step `at` of a path, which is the recorded one if it has no `start`.
 
     `trace` names a saved trace whose instance is meant. A view is `whole` if the path is new.
@@ -43,7 +43,7 @@ class Question:
     anew: bool = False
 
     @classmethod
-    def of(cls, kind: str, query: str) -> Question:
+    def of(cls, kind: str, query: str) -> PageRequest:
         """Read a question from the page's address and its further fields. Raises UsageError."""
         fields = parse_qs(query)
         given: dict[str, Any] = {

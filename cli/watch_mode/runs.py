@@ -17,12 +17,20 @@ from ...support.files import from_here
 from ...support.programs import SupervisedProcess
 from ...support.results import Status
 from ..terminal.status import say
-from .files import SOURCES, Stamp, Use, drop_bytecode, record, saved, stamp
+from .files import (
+    SOURCES,
+    FileAccess,
+    Stamp,
+    changed_files,
+    drop_bytecode,
+    file_stamp,
+    record_accesses,
+)
 
 _FOLDER = "_QUORATE_WATCHED"
 """Marks a run's process, and names its temporary folder."""
 _USES = "uses.jsonl"
-_LOOK = 0.1  # seconds between two looks at the files
+_POLL_SECONDS = 0.1  # seconds between two looks at the files
 _GRACE = 3.0  # seconds in which a run can stop what it has started
 
 
@@ -32,10 +40,10 @@ def joined() -> bool:
     if folder is not None:
         log = os.open(Path(folder, _USES), os.O_WRONLY | os.O_APPEND)
 
-        def report(use: Use) -> None:
+        def report(use: FileAccess) -> None:
             os.write(log, f"{json.dumps(use)}\n".encode())
 
-        record(report, folder)
+        record_accesses(report, folder)
     return folder is not None
 
 
@@ -61,16 +69,16 @@ def watch(words: list[str]) -> Status:
 
 def _next_save(stamps: dict[str, Stamp]) -> list[str]:
     """Wait for a change, and then for quiet: an editor may save in steps, or several files."""
-    while not (changed := saved(stamps)):
-        time.sleep(_LOOK)
+    while not (changed := changed_files(stamps)):
+        time.sleep(_POLL_SECONDS)
     while True:
-        seen = {path: stamp(path) for path in stamps}
-        time.sleep(_LOOK)
-        if not saved(seen):
-            return saved(stamps) or changed
+        seen = {path: file_stamp(path) for path in stamps}
+        time.sleep(_POLL_SECONDS)
+        if not changed_files(seen):
+            return changed_files(stamps) or changed
 
 
-class _Run:
+class _WatchedProcess:
     """A process of the command, and the stamps of the files that it, or an earlier one, has read.
 
     Earlier ones count, since a run that fails at a syntax error or a missing file reads few.
@@ -90,15 +98,15 @@ class _Run:
         named = {os.path.abspath(one) for word in words for one in (word, word.partition("=")[2])}
         while True:
             with contextlib.suppress(subprocess.TimeoutExpired):
-                self._process.wait(_LOOK)
+                self._process.wait(_POLL_SECONDS)
             self._hear()
             sources = {path: one for path, one in self.stamps.items() if path.endswith(SOURCES)}
-            if saved(sources):
+            if changed_files(sources):
                 return None
             if (code := self._process.returncode) is not None:
                 inputs = {path for path in named if os.path.isfile(path)}
                 others = self.stamps.keys() - sources.keys() - inputs
-                self.stamps |= {path: stamp(path) for path in others}
+                self.stamps |= {path: file_stamp(path) for path in others}
                 if code not in list(Status):
                     say(f"the run was killed, or ended by itself with status {code}")
                     return Status.INCONCLUSIVE
@@ -109,7 +117,7 @@ class _Run:
             log.seek(self._position)
             lines = [line for line in log if line.endswith(b"\n")]
         self._position += sum(map(len, lines))
-        for use in (Use(*json.loads(line)) for line in lines):
+        for use in (FileAccess(*json.loads(line)) for line in lines):
             if use.written:
                 self._written.add(use.path)
                 self.stamps.pop(use.path, None)
@@ -118,9 +126,9 @@ class _Run:
 
 
 @contextlib.contextmanager
-def _started(words: list[str], known: list[str]) -> Iterator[_Run]:
+def _started(words: list[str], known: list[str]) -> Iterator[_WatchedProcess]:
     """Start a run. Afterwards its processes and temporary files are gone."""
-    stamps = {path: stamp(path) for path in known}
+    stamps = {path: file_stamp(path) for path in known}
     with tempfile.TemporaryDirectory(prefix="quorate-", ignore_cleanup_errors=True) as folder:
         log = Path(folder, _USES)
         log.touch()
@@ -130,7 +138,7 @@ def _started(words: list[str], known: list[str]) -> Iterator[_Run]:
             stdin=subprocess.DEVNULL,
         )
         try:
-            yield _Run(process, log, stamps)
+            yield _WatchedProcess(process, log, stamps)
         finally:
             with lifeline.blocked(lifeline.INTERRUPTS), process:
                 process.terminate()

@@ -32,7 +32,7 @@ _REQUIREMENTS = "specs/requirements.txt"
 
 
 @dataclass(frozen=True)
-class File:
+class PlannedFile:
     """A new file, or text that is `appended` to one that exists."""
 
     name: str
@@ -42,25 +42,25 @@ class File:
 
 
 @dataclass
-class Plan:
+class ProjectScaffold:
     """The files for a folder, and notes on what is left to the user."""
 
     folder: Path
-    files: list[File] = field(default_factory=list)
+    files: list[PlannedFile] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
 
 
-def planned(folder: Path) -> Plan:
+def plan_scaffold(folder: Path) -> ProjectScaffold:
     """Decide what to write. Raises UsageError if one of the example's names is taken."""
     if Path(os.path.realpath(folder)).is_relative_to(ROOT):  # All code there counts as ours.
         raise UsageError(
             f"nothing was written: {folder} is inside Quorate's own folder\n"
             f"  choose one outside it: quorate init {os.path.relpath(ROOT.parent / 'election')}"
         )
-    plan = Plan(folder)
+    plan = ProjectScaffold(folder)
     for name, (template, about) in _COPIED.items():
-        plan.files.append(File(name, _template(template), about))
-    plan.files.append(File("specs/manifest.schema.json", schema_text(), "for your editor"))
+        plan.files.append(PlannedFile(name, _template(template), about))
+    plan.files.append(PlannedFile("specs/manifest.schema.json", schema_text(), "for your editor"))
     _require_quorate(plan)
     if taken := [one.name for one in plan.files if os.path.lexists(folder / one.name)]:
         raise UsageError(
@@ -69,7 +69,7 @@ def planned(folder: Path) -> Plan:
         )
     _configure(plan)
     if not os.path.lexists(folder / ".gitignore"):
-        plan.files.append(File(".gitignore", _template("gitignore"), "leaves out results"))
+        plan.files.append(PlannedFile(".gitignore", _template("gitignore"), "leaves out results"))
     else:
         plan.notes.append("counterexamples go to quorate-traces/, which .gitignore can leave out")
     return plan
@@ -79,26 +79,26 @@ def _template(name: str) -> str:
     return (TEMPLATE / name).read_text(encoding="utf-8")
 
 
-def _require_quorate(plan: Plan) -> None:
+def _require_quorate(plan: ProjectScaffold) -> None:
     url = requirement.address()
     text = "# Quorate is not in the package index: the `quorate` there is another program.\n"
     if not requirement.is_remote(url):
         text += f"# For GitHub, write the address of a repository: {requirement.UNKNOWN}\n"
         plan.notes.append(f"for the workflow, put Quorate's repository into {_REQUIREMENTS}")
     text += f"{requirement.DISTRIBUTION}[pytest] @ {url}\n"
-    plan.files.append(File(_REQUIREMENTS, text, "what the workflow installs"))
+    plan.files.append(PlannedFile(_REQUIREMENTS, text, "what the workflow installs"))
 
 
-def _configure(plan: Plan) -> None:
+def _configure(plan: ProjectScaffold) -> None:
     """Plan `[tool.quorate]`. A project's own settings stay as they are."""
     file = plan.folder / PROJECT
     if not os.path.lexists(file):
-        plan.files.append(File(PROJECT, _CONFIGURATION, "says where the manifests are"))
+        plan.files.append(PlannedFile(PROJECT, _CONFIGURATION, "says where the manifests are"))
     elif (own := configured(file)) is not None:
         if not {Path("specs"), Path()} & {Path(one) for one in own.manifests}:
             plan.notes.append(f'first add "specs" to `manifests` in {PROJECT}')
     elif _takes_configuration(file):
-        plan.files.append(File(PROJECT, f"\n{_CONFIGURATION}", "added [tool.quorate]", True))
+        plan.files.append(PlannedFile(PROJECT, f"\n{_CONFIGURATION}", "added [tool.quorate]", True))
     else:
         plan.notes.append(f'first set tool.quorate.manifests = ["specs"] in {PROJECT}')
 
@@ -112,7 +112,7 @@ def _takes_configuration(file: Path) -> bool:
     return table != read_table(file) and isinstance(table["tool"], dict)
 
 
-def write(plan: Plan) -> None:
+def write(plan: ProjectScaffold) -> None:
     """Write the files. After a failure or an interrupt, all is as before. Raises UsageError."""
     with contextlib.ExitStack() as undo:
         for one in plan.files:
@@ -133,7 +133,7 @@ def _make_folder(folder: Path, undo: contextlib.ExitStack) -> None:
             undo.callback(one.rmdir)
 
 
-def _write(file: File, path: Path, undo: contextlib.ExitStack) -> None:
+def _write(file: PlannedFile, path: Path, undo: contextlib.ExitStack) -> None:
     text = file.text
     if file.appended and b"\r\n" in path.read_bytes():
         text = text.replace("\n", "\r\n")

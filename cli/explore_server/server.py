@@ -11,15 +11,15 @@ from typing import Any
 
 from ...reports.exploring import frame
 from ...support.errors import UsageError
-from .questions import KINDS, Question
-from .worker import Worker
+from .questions import KINDS, PageRequest
+from .worker import SpecProcess
 
 HOST = "127.0.0.1"
 MOST_BYTES = 4_000_000
 """The length of a question, which holds a path."""
 
 
-class Server(socketserver.ThreadingTCPServer):
+class ExploreServer(socketserver.ThreadingTCPServer):
     """Listens on `port`, or on a free one if that is 0. Raises UsageError.
 
     It is no `HTTPServer`, which would ask a name server for its own name.
@@ -27,9 +27,9 @@ class Server(socketserver.ThreadingTCPServer):
 
     allow_reuse_address = daemon_threads = True
 
-    def __init__(self, worker: Worker, port: int) -> None:
+    def __init__(self, worker: SpecProcess, port: int) -> None:
         try:
-            super().__init__((HOST, port), _Handler)
+            super().__init__((HOST, port), _ExploreRequestHandler)
         except OSError as error:
             raise UsageError(f"--port {port}: {error.strerror}") from None
         self.worker = worker
@@ -39,8 +39,8 @@ class Server(socketserver.ThreadingTCPServer):
         self.hosts = [f"{name}:{port}".removesuffix(":80") for name in (HOST, "localhost")]
 
 
-class _Handler(BaseHTTPRequestHandler):
-    server: Server
+class _ExploreRequestHandler(BaseHTTPRequestHandler):
+    server: ExploreServer
     timeout = 30
 
     def handle(self) -> None:
@@ -86,7 +86,7 @@ class _Handler(BaseHTTPRequestHandler):
         if kind == "version":
             return {"version": worker.version}
         try:
-            return worker.ask(Question.of(kind, query))
+            return worker.ask(PageRequest.of(kind, query))
         except UsageError as error:
             return {"error": str(error), "version": worker.version}
 

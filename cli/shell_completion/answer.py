@@ -10,7 +10,7 @@ import sys
 from collections.abc import Iterator
 
 from . import known
-from .known import Parameter, Words
+from .known import CompletableParameter, Words
 
 FILES = ":files"
 """Tells the shell to offer files."""
@@ -22,7 +22,7 @@ _NAMED = {
     "--against": "implementations",
     "--map": "logs",
 }
-"""Options that take a name of the model on the line, with the field of `Names` that has those."""
+"""Options that take a name of the model on the line, and the field of `ModelCompletions` for it."""
 _PATH = re.compile("FILE|DIR|PATH|TRACE|LOG|FOLDER|TARGET|PROTOCOL|COMMAND")
 _PLAIN = re.compile(r"[\w.@/=+-]+")
 """A word that needs no quotes in any shell. A manifest may have others, which are not offered."""
@@ -63,7 +63,7 @@ def _split(line: str) -> list[str]:
     return ["", ""]
 
 
-def _options(last: str, parameters: list[Parameter]) -> Words:
+def _options(last: str, parameters: list[CompletableParameter]) -> Words:
     wanted = parameters if last.startswith("-") else []
     return {name: one.about for one in wanted for name in one.names}
 
@@ -72,7 +72,7 @@ def _matching(last: str, words: Words) -> Words:
     return {one: words[one] for one in words if one.startswith(last) and _PLAIN.fullmatch(one)}
 
 
-def _value(parameters: list[Parameter], given: list[str], last: str) -> Words:
+def _value(parameters: list[CompletableParameter], given: list[str], last: str) -> Words:
     *filled, (current, _) = _assigned(parameters, given)
     if current is None or (not current.names and last.startswith("-")):
         return _matching(last, _options(last or "-", parameters))
@@ -90,8 +90,8 @@ def _value(parameters: list[Parameter], given: list[str], last: str) -> Words:
 
 
 def _assigned(
-    parameters: list[Parameter], given: list[str]
-) -> Iterator[tuple[Parameter | None, str]]:
+    parameters: list[CompletableParameter], given: list[str]
+) -> Iterator[tuple[CompletableParameter | None, str]]:
     """Yield each value with its parameter, and last the parameter of the next word."""
     options = {name: one for one in parameters if one.metavar for name in one.names}
     arguments = [one for one in parameters if not one.names]

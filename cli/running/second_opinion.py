@@ -25,11 +25,11 @@ from ...language.instance import Instance
 from ...support.errors import UsageError
 from ...traces.trace import stored
 from ..catalog.registry import Model
-from ..catalog.settings import Settings
+from ..catalog.settings import CheckSettings
 from ..terminal.options import parse_confirm
 from ..terminal.stages import doing
 from ..terminal.status import say
-from .engines import EXPLORE, PROVE, Limits, answer
+from .engines import EXPLORE, PROVE, CheckLimits, answer
 from .instances import runnable, under_python
 
 _BEYOND = 5
@@ -54,8 +54,8 @@ def decided(
     engine: str,
     model: Model,
     instance: Instance,
-    settings: Settings,
-    limits: Limits,
+    settings: CheckSettings,
+    limits: CheckLimits,
     *,
     quiet: bool,
 ) -> tuple[Instance, CheckResult]:
@@ -130,7 +130,7 @@ def require_same(model: Model, instance: Instance) -> Instance:
     return instance
 
 
-def trusted(model: Model, settings: Settings) -> tuple[Instance, SecondOpinion]:
+def confirmed_instance(model: Model, settings: CheckSettings) -> tuple[Instance, SecondOpinion]:
     """An instance to compare code with: compiled, unless it cannot be or CPython differs."""
     instance = runnable(model, settings.parameters, settings.flaws)
     if not instance.compiled:
@@ -142,7 +142,7 @@ def trusted(model: Model, settings: Settings) -> tuple[Instance, SecondOpinion]:
 
 
 def remarks_on(instance: Instance, opinion: SecondOpinion) -> list[str]:
-    """The lines that say why an instance from `trusted` is not compiled."""
+    """The lines that say why an instance from `confirmed_instance` is not compiled."""
     return (
         [opinion.summary]
         if opinion.difference

@@ -30,7 +30,7 @@ _TOOLS = ("checkers", "cli", "language", "reports", "support", "moved.txt")
 _EVENTS = frozenset({"open", "os.rename", "os.listdir", "os.scandir", "subprocess.Popen"})
 
 
-class Use(NamedTuple):
+class FileAccess(NamedTuple):
     """A file or folder that was `written`, or else read when it had that stamp."""
 
     path: str
@@ -38,7 +38,7 @@ class Use(NamedTuple):
     written: bool
 
 
-def stamp(path: str) -> Stamp:
+def file_stamp(path: str) -> Stamp:
     """The present stamp. That of a folder leaves out editors' temporary files."""
     try:
         if os.path.isdir(path):
@@ -49,9 +49,9 @@ def stamp(path: str) -> Stamp:
     return [status.st_mtime_ns, status.st_size, status.st_ino] if os.path.isfile(path) else None
 
 
-def saved(stamps: dict[str, Stamp]) -> list[str]:
+def changed_files(stamps: dict[str, Stamp]) -> list[str]:
     """The paths that no longer have these stamps."""
-    return [path for path, before in stamps.items() if stamp(path) != before]
+    return [path for path, before in stamps.items() if file_stamp(path) != before]
 
 
 def drop_bytecode(paths: list[str]) -> None:
@@ -62,16 +62,16 @@ def drop_bytecode(paths: list[str]) -> None:
                 os.unlink(cache_from_source(path))
 
 
-def record(report: Callable[[Use], None], *ignored: str) -> None:
+def record_accesses(report: Callable[[FileAccess], None], *ignored: str) -> None:
     """From now on, report each of the user's files at its first use, also in forked processes.
 
     Files of Python, of installed packages, of Quorate's tools and below `ignored` are left out.
     """
-    sys.addaudithook(_Recorder(report, ignored).hear)
+    sys.addaudithook(_FileAccessRecorder(report, ignored).hear)
 
 
-class _Recorder:
-    def __init__(self, report: Callable[[Use], None], ignored: tuple[str, ...]) -> None:
+class _FileAccessRecorder:
+    def __init__(self, report: Callable[[FileAccess], None], ignored: tuple[str, ...]) -> None:
         libraries = [sysconfig.get_path(kind) for kind in ("stdlib", "purelib", "platlib")]
         tools = [ROOT / folder for folder in _TOOLS]
         others = [*ignored, *libraries, *tools, cache_directory(), "/dev", "/proc", "/sys"]
@@ -105,7 +105,7 @@ class _Recorder:
         self._seen.add((path, written))
         # The search for manifests also lists the folders above a project, which are busy places.
         if os.path.join(path, "").startswith(self._project) or not os.path.isdir(path):
-            self._report(Use(path, stamp(path), written))
+            self._report(FileAccess(path, file_stamp(path), written))
 
 
 def _named(event: str, arguments: tuple[Any, ...]) -> Iterator[tuple[object, bool]]:

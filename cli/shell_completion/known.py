@@ -11,11 +11,11 @@ from typing import Any, NamedTuple
 
 from ...checkers.specs.explorer.jit import cache
 from ...support.installation import ROOT
-from .names import Names
+from .names import ModelCompletions
 from .names import Words as Words
 
 
-class Parameter(NamedTuple):
+class CompletableParameter(NamedTuple):
     """An option, or without `names` an argument. A switch has no `metavar`."""
 
     names: list[str]
@@ -30,10 +30,10 @@ def commands() -> Words:
     return found
 
 
-def parameters(command: str) -> list[Parameter]:
+def parameters(command: str) -> list[CompletableParameter]:
     """The parameters of a command; for "", those of the program."""
     rows = _cached(f"command {command}", ["cli"], lambda: _declared().parameters(command))
-    return [Parameter(*row) for row in rows]
+    return [CompletableParameter(*row) for row in rows]
 
 
 def models() -> Words:
@@ -43,11 +43,13 @@ def models() -> Words:
     return project.models() | _built_in()
 
 
-def names(model: str) -> Names:
+def names(model: str) -> ModelCompletions:
     """The names that belong to a model."""
     if model in _built_in():
-        folders = ["models", "invariants", "cli/catalog", "cli/completing"]
-        return Names(*_cached(f"model {model}", folders, lambda: _declared().names(model)))
+        folders = ["models", "invariants", "cli/catalog", "cli/shell_completion"]
+        return ModelCompletions(
+            *_cached(f"model {model}", folders, lambda: _declared().names(model))
+        )
     from . import project
 
     return project.names(model)

@@ -11,7 +11,7 @@ from ...support.errors import UsageError
 from ...support.files import read_python
 from ..catalog.manifest import Manifest, load
 from ..catalog.projects import project_of
-from .names import Names, Words
+from .names import ModelCompletions, Words
 
 _CLAIMS = ("invariant", "witness", "step_", "always_", "eventually", "leads_to", "refines")
 """The beginnings of the decorators of properties."""
@@ -22,12 +22,12 @@ def models() -> Words:
     return {name: one.title for name, one in project_of(Path()).manifests.items()}
 
 
-def names(model: str) -> Names:
+def names(model: str) -> ModelCompletions:
     """The names of a model of the project, or of `file.py` or `file.py:Class`."""
     place, _, spec = model.partition(":")
     files = [Path(place).expanduser()] if place.endswith(".py") else []
     manifest = _beside(files[0], spec) if files else project_of(Path()).manifests.get(model)
-    found = Names.of(manifest)
+    found = ModelCompletions.of(manifest)
     if manifest is not None:
         modules = (one.partition(":")[0] for one in (manifest.spec, manifest.flawed) if one)
         files += [manifest.path.parent / f"{one.replace('.', '/')}.py" for one in modules]
@@ -47,7 +47,7 @@ def _beside(file: Path, spec: str) -> Manifest | None:
     return None
 
 
-def _add_declared(tree: ast.Module, found: Names) -> None:
+def _add_declared(tree: ast.Module, found: ModelCompletions) -> None:
     for node in ast.walk(tree):
         match node:
             case ast.AnnAssign(ast.Name(name), _, ast.Call(ast.Name("flaw"), arguments)):
