@@ -96,7 +96,7 @@ def a_run():
     (first,) = evaluator.initial_states()
     step = next(iter(evaluator.successors(first)))
     trace = Trace(("items", "saved"), (first, step.target), (step.label,), TraceMeta("shelf.py"))
-    itf.write(trace, instance.ir, instance.universe, Path("run.itf.json"))
+    itf.write(trace, "run.itf.json", instance.ir, instance.universe)
 
 
 # command: its words, the kinds and subjects of its doubts, and a function that writes its inputs
