@@ -1,6 +1,5 @@
 """The review of generated specs against a plain search of each mutant, one at a time."""
 
-import math
 import random
 from dataclasses import replace
 
@@ -18,6 +17,7 @@ from quorate.cli.judging.reviewing import subject_of
 from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.ir.nodes import PropertyKind
 from quorate.language.values.labels import Trap
+from quorate.support.limits import Deadline
 from quorate.tests.depth import by_depth
 from quorate.tests.imports import forgetting
 
@@ -119,7 +119,7 @@ def twins(request, tmp_path):
 def test_the_schema_the_solver_and_the_verdicts_agree_with_plain_searches(twins):
     subject, expected = twins
     (case,) = subject.cases
-    bench, effort = InstanceReviewer(subject, case), CheckBudget(10_000, math.inf)
+    bench, effort = InstanceReviewer(subject, case), CheckBudget(10_000, Deadline())
     assert len(bench.baseline(effort).cheap) > len(expected) * 0.8
     for mutant, broken in expected.items():
         catch = bench.hunt(mutant, case.claims, effort)
@@ -162,7 +162,7 @@ def test_the_schema_judges_progress_and_deadlock_as_a_check_of_each_mutant(seed,
         claims = ("rises", "moves", "returns", "deadlock")
         case = replace(subject.cases[0], claims=claims, symmetry=bool(seed % 2))
         instance, bench = subject.build(case.parameters, ()), InstanceReviewer(subject, case)
-        bench.baseline(CheckBudget(10_000, math.inf))
+        bench.baseline(CheckBudget(10_000, Deadline()))
         seen = set()
         possible = [one for one in mutations(instance.ir) if one.made_in(instance.ir)]
         for one in possible[:: by_depth(4, 1)]:
@@ -174,7 +174,7 @@ def test_the_schema_judges_progress_and_deadlock_as_a_check_of_each_mutant(seed,
             verdicts = results[0].properties | results[1].properties
             broken = {name for name in claims if verdicts[name] is PropertyVerdict.VIOLATED}
             catch = bench.hunt(
-                MutantName(one.kind, one.span), claims, CheckBudget(10_000, math.inf)
+                MutantName(one.kind, one.span), claims, CheckBudget(10_000, Deadline())
             )
             assert (catch.violated, catch.kept) == (broken, set(claims) - broken), one
             seen.add(frozenset(broken))
