@@ -23,10 +23,11 @@ from ....language.values.labels import Label, Trap, Trapped
 from ....support.limits import Limit, LimitReached
 from ...errors import AsymmetricSpec, InternalDisagreement, SpecProblem
 from ..explorer.bfs.expansion import BatchExpander, Rows, states_found_by
-from ..explorer.bfs.search import BreadthFirstSearch, SearchEnd, SearchGoals, SearchLimits
+from ..explorer.bfs.search import SearchEnd
 from ..explorer.compiled import CompiledCheck
 from ..explorer.queries.graph import no_next_state
 from ..explorer.queries.labelled import LabelledStepper
+from ..explorer.queries.visited import plain_search
 from .rates import RateTables
 from .solving.elimination import Flags, Ints
 
@@ -221,18 +222,10 @@ class NativeBatchStepper(BatchStepper):
 
     def every_state(self, most: int, seconds: float | None) -> Rows | None:
         """See `BatchStepper`."""
-        search = BreadthFirstSearch(
-            self._compiled.functions(), SearchGoals(), SearchLimits(most, None, seconds)
-        )
-        try:
-            reason = search.run()
-            if reason is SearchEnd.INTERRUPTED:
-                raise KeyboardInterrupt
+        with plain_search(self._compiled, most, seconds) as (search, reason):
             if reason in (SearchEnd.MAX_STATES, SearchEnd.MEMORY, SearchEnd.ENDLESS):
                 raise LimitReached("the graph is too large to store", Limit.STATES)
             return states_found_by(search) if reason is SearchEnd.COMPLETE else None
-        finally:
-            search.close()
 
     def judged(self, rows: Rows) -> tuple[Flags, Flags]:
         """See `BatchStepper`."""

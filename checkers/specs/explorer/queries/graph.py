@@ -26,14 +26,12 @@ from ..bfs.search import (
     BreadthFirstSearch,
     HitKind,
     SearchEnd,
-    SearchGoals,
-    SearchLimits,
     initial_states,
 )
 from ..compiled import CompiledCheck
 from ..jit.native import NativeSpec
-from ..jit_tiers import JitTierUpgrade
 from .labelled import LabelledStepper
+from .visited import plain_search
 
 _PART = 1 << 12  # states that are expanded before their successors are looked up
 
@@ -111,13 +109,7 @@ def graph_of(
     Raises UsageError, SpecErrors, KeyboardInterrupt; SpecProblem where a step has no next state.
     """
     compiled = CompiledCheck.of(instance, (), False)
-    upgrade = JitTierUpgrade(compiled)
-    limits = SearchLimits(max_states, None, time_limit)
-    search = BreadthFirstSearch(compiled.functions(), SearchGoals(), limits, faster=upgrade)
-    try:
-        reason = search.run()
-        if reason is SearchEnd.INTERRUPTED:
-            raise KeyboardInterrupt
+    with plain_search(compiled, max_states, time_limit, upgrades=True) as (search, reason):
         if reason is SearchEnd.FOUND:
             _require_capacity(compiled, search)
             raise no_next_state(instance, compiled.native.traps[search.findings[0].number - 1])
@@ -125,9 +117,6 @@ def graph_of(
         return _expanded(
             instance, _EdgeEnumerator(compiled, LabelledStepper.of(instance)), rows, reason
         )
-    finally:
-        upgrade.close()
-        search.close()
 
 
 def _require_capacity(compiled: CompiledCheck, search: BreadthFirstSearch) -> None:

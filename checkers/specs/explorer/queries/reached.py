@@ -12,10 +12,10 @@ from .....language.instance import Instance
 from .....language.values.core import State
 from ...confirmation import ReferenceRun, TraceConfirmer
 from ..bfs.paths import path_to
-from ..bfs.search import BreadthFirstSearch, SearchEnd, SearchGoals, SearchLimits
+from ..bfs.search import BreadthFirstSearch, SearchEnd
 from ..compiled import CompiledCheck
-from ..jit_tiers import JitTierUpgrade
 from ..threads.workers import Words
+from .visited import plain_search
 
 
 @dataclass(frozen=True)
@@ -38,17 +38,7 @@ def find_reachable(
     Runs are those of the reference. No property is checked on the way.
     """
     compiled = CompiledCheck.of(instance, (), False)
-    upgrade = JitTierUpgrade(compiled)
-    search = BreadthFirstSearch(
-        compiled.functions(),
-        SearchGoals(),
-        SearchLimits(max_states, None, time_limit),
-        faster=upgrade,
-    )
-    try:
-        reason = search.run()
-        if reason is SearchEnd.INTERRUPTED:
-            raise KeyboardInterrupt
+    with plain_search(compiled, max_states, time_limit, upgrades=True) as (search, reason):
         complete = reason is SearchEnd.COMPLETE
         confirmed = TraceConfirmer(instance, "explore", ())
         answers = []
@@ -61,9 +51,6 @@ def find_reachable(
             run = confirmed.run([compiled.unpack(w) for w in path_to(search.space, words, level)])
             answers.append(ReachabilityAnswer(run, False))
         return answers
-    finally:
-        upgrade.close()
-        search.close()
 
 
 def _level(search: BreadthFirstSearch, words: Words) -> int | None:

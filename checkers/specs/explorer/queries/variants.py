@@ -16,10 +16,11 @@ from itertools import repeat
 from .....language.instance import Instance
 from .....language.ir.nodes import Action, SpecIR
 from ..bfs.expansion import BatchExpander, Rows, states_found_by
-from ..bfs.search import BreadthFirstSearch, SearchEnd, SearchGoals, initial_states
+from ..bfs.search import initial_states
 from ..compiled import CompiledCheck
 from ..symmetry_checks import require_symmetry_held
 from ..symmetry_reduction import SymmetryUnsound
+from .visited import plain_search
 
 _PART = 1 << 12  # states that are expanded at once
 
@@ -41,16 +42,12 @@ class ReachableStates:
     def of(cls, instance: Instance, symmetry: bool = False) -> ReachableStates:
         """Search for the states. Raises UsageError, SpecErrors, KeyboardInterrupt."""
         compiled = CompiledCheck.of(instance, (), symmetry)
-        search = BreadthFirstSearch(compiled.functions(), SearchGoals())
         try:
-            if search.run() is SearchEnd.INTERRUPTED:
-                raise KeyboardInterrupt
-            require_symmetry_held(compiled, search)
-            return cls(instance, states_found_by(search))
+            with plain_search(compiled) as (search, _):
+                require_symmetry_held(compiled, search)
+                return cls(instance, states_found_by(search))
         except SymmetryUnsound:
             return cls.of(instance)
-        finally:
-            search.close()
 
     def alike(self, other: SpecIR) -> bool:
         """True if a spec with the same variables has the same start and the same steps."""

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
 from dataclasses import dataclass
 
 from .....language.instance import Instance
 from .....language.values.core import State
 from ..bfs.search import BreadthFirstSearch, SearchEnd, SearchGoals, SearchLimits
 from ..compiled import CompiledCheck
+from ..jit_tiers import JitTierUpgrade
 from ..threads.workers import unpacked
 
 
@@ -23,6 +26,28 @@ class VisitedStates:
     complete: bool
 
 
+@contextmanager
+def plain_search(
+    compiled: CompiledCheck,
+    max_states: int | None = None,
+    time_limit: float | None = None,
+    *,
+    upgrades: bool = False,
+) -> Iterator[tuple[BreadthFirstSearch, SearchEnd]]:
+    """A finished search that checks no property, and why it ended. Raises KeyboardInterrupt.
+
+    With `upgrades`, a long search switches to faster code.
+    """
+    limits = SearchLimits(max_states, None, time_limit)
+    upgrade = JitTierUpgrade(compiled)
+    faster = upgrade if upgrades else lambda: None
+    search = BreadthFirstSearch(compiled.functions(), SearchGoals(), limits, faster=faster)
+    with closing(search), closing(upgrade):
+        if (reason := search.run()) is SearchEnd.INTERRUPTED:
+            raise KeyboardInterrupt
+        yield search, reason
+
+
 def visited_states(
     instance: Instance,
     *,
@@ -36,17 +61,9 @@ def visited_states(
     UsageError, SpecErrors, KeyboardInterrupt.
     """
     compiled = CompiledCheck.of(instance, (), False)
-    search = BreadthFirstSearch(
-        compiled.functions(), SearchGoals(), SearchLimits(max_states, None, time_limit)
-    )
-    try:
-        reason = search.run()
-        if reason is SearchEnd.INTERRUPTED:
-            raise KeyboardInterrupt
+    with plain_search(compiled, max_states, time_limit) as (search, reason):
         number = search.figures.distinct
         stride = 1 if most is None else max(1, -(-number // most))
         words = unpacked(search.space.states(range(0, number, stride)), compiled.native.words)
         states = tuple(compiled.unpack(one) for one in words)
         return VisitedStates(states, number, reason is SearchEnd.COMPLETE)
-    finally:
-        search.close()
