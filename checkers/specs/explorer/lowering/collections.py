@@ -103,8 +103,7 @@ def copies_of(fn: LlvmFunction, bag: LlvmValue, element: LlvmValue) -> Word:
         return fn.select(inside, item_of(fn, bag, ordinal(fn, item)).raw, 0)
     address = _address(fn, bag)
     found = _search(fn, address, item, layout)
-    result = fn.slot()
-    fn.store(result, 0)
+    result = fn.variable(0)
 
     def count() -> None:
         entry = item_place(fn, MemoryLocation(layout, address), fn.right(found, 1))
@@ -234,8 +233,7 @@ def _iterate_word(
     base: Word,
     body: Callable[[LlvmValue, str], None],
 ) -> None:
-    left = fn.slot()
-    fn.store(left, word)
+    left = fn.variable(word)
 
     def inside(after: str) -> None:
         mask = fn.load(left)
@@ -284,8 +282,7 @@ def size(fn: LlvmFunction, collection: LlvmValue) -> Word:
                 total = fn.add(total, fn.ones(word))
             return total
         case ArrayLayout(kind=BagType()):
-            sum_slot = fn.slot()
-            fn.store(sum_slot, 0)
+            sum_slot = fn.variable(0)
 
             def tally(_element: LlvmValue, count: Word, _after: str) -> None:
                 fn.store(sum_slot, fn.add(fn.load(sum_slot), count))
@@ -302,8 +299,7 @@ def distinct(fn: LlvmFunction, collection: LlvmValue) -> Word:
         return size(fn, collection)
     if layout.header is not None:
         return length_of(fn, collection)
-    total = fn.slot()
-    fn.store(total, 0)
+    total = fn.variable(0)
     iterate(fn, collection, lambda _e, _a: fn.store(total, fn.add(fn.load(total), 1)))
     return fn.load(total)
 
@@ -359,8 +355,7 @@ def add_copies(
     kind = layout.kind
     if layout.header is not None:
         name = "add" if copies == 1 else "add_many"
-        slot = fn.slot()
-        fn.store(slot, copies)
+        slot = fn.variable(copies)
         status = _change(
             fn, name, place, element, lambda h: _fill_add(h, layout, copies == 1), extra=slot
         )
@@ -566,8 +561,7 @@ def subset(fn: LlvmFunction, a: LlvmValue, b: LlvmValue) -> Bit:
             right = fn.load(fn.offset(b.address, index))
             extra = fn.either(extra, fn.without(left, right))
         return fn.compare("eq", extra, 0)
-    result = fn.slot()
-    fn.store(result, 1)
+    result = fn.variable(1)
 
     def check(element: LlvmValue, after: str) -> None:
         def fail() -> None:

@@ -150,14 +150,7 @@ def _jumped(cx: LoweringContext, expr: Expr) -> Bit:
     """The truth of an expression that is best lowered to jumps."""
     fn = cx.fn
     slot = fn.bit_slot()
-    yes, no, after = fn.block(), fn.block(), fn.block()
-    jump_if(cx, expr, yes, no)
-    fn.at(yes)
-    fn.store_bit(slot, True)
-    fn.jump(after)
-    fn.at(no)
-    fn.store_bit(slot, False)
-    fn.begin(after)
+    branches(cx, expr, lambda: fn.store_bit(slot, True), lambda: fn.store_bit(slot, False))
     return fn.load_bit(slot)
 
 
@@ -603,11 +596,9 @@ def _sum(cx: LoweringContext, expr: Comprehension) -> LlvmValue:
     counted = _selection(cx, expr) if expr.body == Const(expr.body.type, 1) else None
     if counted is not None:
         return LlvmValue(layout_of(expr.type), collections.size(fn, counted))
-    total = fn.slot()
-    fn.store(total, 0)
+    total = fn.variable(0)
     if may_overflow(expr):
-        high = fn.slot()
-        fn.store(high, 0)
+        high = fn.variable(0)
         over(cx, expr.binders, lambda: numbers.add_to(cx, total, high, word_of(cx, expr.body)))
         return numbers.fitted(cx, expr, fn.load(total), fn.load(high))
 

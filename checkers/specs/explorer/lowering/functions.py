@@ -253,8 +253,7 @@ class SpecFunctionEmitter:
         fn = self.module.function(f"some_{name}", _SOME, "i64", internal=False)
         reads = [state_read(item.predicate) for item in properties]
         changes = {one: self._change(fn, one) for one in sorted(frozenset().union(*reads))}
-        result = fn.slot()
-        fn.store(result, "%known")
+        result = fn.variable("%known")
         for number, item in enumerate(properties):
             self._predicate(f"{name}.{number}", parameters, item.predicate)
 
@@ -285,8 +284,7 @@ class SpecFunctionEmitter:
 
         if part.layout.small:
             return fn.masked(difference(part.word), signed(part.bits))
-        total = fn.slot()
-        fn.store(total, 0)
+        total = fn.variable(0)
         fn.count(
             part.word,
             part.word + part.layout.words,

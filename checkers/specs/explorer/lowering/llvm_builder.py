@@ -303,10 +303,19 @@ class LlvmFunction:
 
     def slot(self, words: int = 1) -> Pointer:
         """Stack space of the function, not initialised."""
+        kind = "i64" if words == 1 else f"[{words} x i64]"
+        return self._allocate(f"{kind}, align 8")
+
+    def variable(self, initial: Word) -> Pointer:
+        """Stack space for a word, with its first value."""
+        pointer = self.slot()
+        self.store(pointer, initial)
+        return pointer
+
+    def _allocate(self, kind: str) -> Pointer:
         self._count += 1
         name = f"%s{self._count}"
-        kind = "i64" if words == 1 else f"[{words} x i64]"
-        self._slots.append(f"  {name} = alloca {kind}, align 8")
+        self._slots.append(f"  {name} = alloca {kind}")
         return name
 
     def load(self, pointer: Pointer) -> Word:
@@ -323,10 +332,7 @@ class LlvmFunction:
 
     def bit_slot(self) -> Pointer:
         """Stack space for a truth value, not initialised."""
-        self._count += 1
-        name = f"%s{self._count}"
-        self._slots.append(f"  {name} = alloca i1")
-        return name
+        return self._allocate("i1")
 
     def load_bit(self, pointer: Pointer) -> Bit:
         return self._named(f"load i1, ptr {pointer}")
@@ -338,10 +344,7 @@ class LlvmFunction:
 
     def pointer_slot(self) -> Pointer:
         """Stack space for an address, not initialised."""
-        self._count += 1
-        name = f"%s{self._count}"
-        self._slots.append(f"  {name} = alloca ptr")
-        return name
+        return self._allocate("ptr")
 
     def offset(self, pointer: Pointer, words: Word) -> Pointer:
         """The address so many words on."""
@@ -427,8 +430,7 @@ class LlvmFunction:
                 body(start, after)
             self.begin(after)
             return
-        counter = self.slot()
-        self.store(counter, start)
+        counter = self.variable(start)
 
         def inside(after: str) -> None:
             at = self.load(counter)

@@ -74,8 +74,7 @@ def mark_of(
 
 def note_step(fn: LlvmFunction, mark: Pointer, before: Pointer, after: Pointer, words: int) -> Word:
     """Record a step in its mark. Gives 1 if it is to be left out."""
-    moves = fn.slot()
-    fn.store(moves, 0)
+    moves = fn.variable(0)
     fn.store(fn.offset(mark, ENABLED), 1)
 
     def moved() -> None:

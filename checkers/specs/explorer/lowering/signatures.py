@@ -207,8 +207,7 @@ class SymmetricHashEmitter:
         return self._sequence(fn, value)
 
     def _alternative(self, fn: LlvmFunction, value: LlvmValue) -> Word:
-        result = fn.slot()
-        fn.store(result, 1)
+        result = fn.variable(1)
 
         def hashed(number: int, inner: LlvmValue) -> None:
             fn.store(result, mixed(fn, fn.add(self._hash(fn, inner), number)))
@@ -228,8 +227,7 @@ class SymmetricHashEmitter:
 
     def _summed(self, fn: LlvmFunction, walk: Callable[[Callable[[Word], None]], None]) -> Word:
         """The sum of what the walk hands over: the order does not count."""
-        total = fn.slot()
-        fn.store(total, 0)
+        total = fn.variable(0)
         walk(lambda word: fn.store(total, fn.add(fn.load(total), mixed(fn, word))))
         return fn.load(total)
 
@@ -259,8 +257,7 @@ class SymmetricHashEmitter:
         return self._summed(fn, walk)
 
     def _sequence(self, fn: LlvmFunction, value: LlvmValue) -> Word:
-        total = fn.slot()
-        fn.store(total, 0)
+        total = fn.variable(0)
 
         def entry(index: Word, _after: str) -> None:
             hashed = self._hash(fn, item_of(fn, value, index))

@@ -303,8 +303,7 @@ class StatementEmitter:
         layout = layout_of(binder.type)
         items = [fn.slot(layout.size) for _ in range(most)]
         table = fn.slot(max(1, most) * layout.size)
-        count = fn.slot()
-        fn.store(count, 0)
+        count = fn.variable(0)
 
         def collect(value: LlvmValue) -> None:
             at = fn.load(count)

@@ -150,10 +150,12 @@ class SymmetryEmitter:
         start = self.starts[sort.name]
         return start, start + sort.size
 
+    def _sorting(self) -> str:
+        parameters = "ptr %keys, ptr %items, i64 %lo, i64 %hi"
+        return self.module.helper(("sort",), parameters, "i64", _fill_sort)
+
     def _sort_all(self, fn: LlvmFunction, keys: Pointer, order: Pointer) -> None:
-        name = self.module.helper(
-            ("sort",), "ptr %keys, ptr %items, i64 %lo, i64 %hi", "i64", _fill_sort
-        )
+        name = self._sorting()
         for number in range(len(self.sorts)):
             lo, hi = self._range(number)
             if hi - lo > 1:
@@ -307,10 +309,7 @@ class SymmetryEmitter:
 
     def _order_by_label(self, fn: LlvmFunction) -> None:
         """Labels are positions in their tie, so ordering by label keeps ties where they are."""
-        name = self.module.helper(
-            ("sort",), "ptr %keys, ptr %items, i64 %lo, i64 %hi", "i64", _fill_sort
-        )
-        fn.call(name, "ptr %labels, ptr %order, i64 %lo, i64 %hi")
+        fn.call(self._sorting(), "ptr %labels, ptr %order, i64 %lo, i64 %hi")
 
 
 def _answer(fn: LlvmFunction, name: str) -> None:
@@ -323,8 +322,7 @@ def _fill_sort(fn: LlvmFunction) -> None:
     def place(position: Word, _after: str) -> None:
         key = fn.load(fn.offset("%keys", position))
         item = fn.load(fn.offset("%items", position))
-        hole = fn.slot()
-        fn.store(hole, position)
+        hole = fn.variable(position)
 
         def shift(after: str) -> None:
             at = fn.load(hole)
@@ -367,14 +365,12 @@ def _fill_advance(fn: LlvmFunction) -> None:
     name = fn.module.helper(
         ("permutation",), "ptr %labels, ptr %order, i64 %lo, i64 %hi", "i64", _fill_permutation
     )
-    start = fn.slot()
-    fn.store(start, "%lo")
+    start = fn.variable("%lo")
 
     def tie(_after: str) -> None:
         first = fn.load(start)
         key = fn.load(fn.offset("%keys", first))
-        end = fn.slot()
-        fn.store(end, fn.add(first, 1))
+        end = fn.variable(fn.add(first, 1))
 
         def same() -> Bit:
             at = fn.load(end)
@@ -419,8 +415,7 @@ def _fill_permutation(fn: LlvmFunction) -> None:
 
         fn.repeat(lambda: fn.compare("slt", fn.load(low), fn.load(high)), exchange)
 
-    pivot = fn.slot()
-    fn.store(pivot, fn.sub("%hi", 1))
+    pivot = fn.variable(fn.sub("%hi", 1))
 
     def find(_after: str) -> None:
         right = fn.load(pivot)
@@ -428,8 +423,7 @@ def _fill_permutation(fn: LlvmFunction) -> None:
         fn.store(pivot, left)
 
         def rises() -> None:
-            other = fn.slot()
-            fn.store(other, fn.sub("%hi", 1))
+            other = fn.variable(fn.sub("%hi", 1))
 
             def too_small() -> Bit:
                 return fn.compare("sle", label(fn.load(other)), label(left))
