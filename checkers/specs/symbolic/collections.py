@@ -29,6 +29,8 @@ from .types import TypeEncoder
 Item = tuple[Bit, Symbolic]
 """Something that may be there: whether it is, and what it is."""
 
+SetOrBag = DenseSet | SparseSet | DenseBag | SparseBag
+
 
 def items(collection: Collection) -> list[Item]:
     """The possible elements of a collection in iteration order, without certainly absent ones.
@@ -93,9 +95,7 @@ def distinct(collection: Collection) -> SmtInt:
     return numbers.total([numbers.of_bit(there) for there, _ in items(collection)])
 
 
-def empty(
-    kind: SetType | BagType, types: TypeEncoder
-) -> DenseSet | SparseSet | DenseBag | SparseBag:
+def empty(kind: SetType | BagType, types: TypeEncoder) -> SetOrBag:
     """No elements, in the form of the type."""
     if isinstance(kind, SetType):
         if not is_dense(kind):
@@ -108,9 +108,7 @@ def empty(
     return DenseBag(domain, (numbers.known(0),) * len(domain.values))
 
 
-def of_items(
-    kind: SetType | BagType, elements: Iterable[Item], types: TypeEncoder
-) -> DenseSet | SparseSet | DenseBag | SparseBag:
+def of_items(kind: SetType | BagType, elements: Iterable[Item], types: TypeEncoder) -> SetOrBag:
     """The set or bag of what is there, in the form of the type."""
     found = empty(kind, types)
     for there, element in elements:
@@ -118,9 +116,7 @@ def of_items(
     return found
 
 
-def in_form(
-    collection: Collection, kind: SetType | BagType, types: TypeEncoder
-) -> DenseSet | SparseSet | DenseBag | SparseBag:
+def in_form(collection: Collection, kind: SetType | BagType, types: TypeEncoder) -> SetOrBag:
     """A set or bag in the form of a type with the same elements; a set is given by anything."""
     match collection:
         case DenseSet() | DenseBag() if is_dense(kind):
@@ -139,9 +135,7 @@ def in_form(
     return of_items(kind, items(collection), types)
 
 
-def with_copies(
-    bag: Symbolic, element: Symbolic, there: Bit, number: SmtInt
-) -> DenseSet | SparseSet | DenseBag | SparseBag:
+def with_copies(bag: Symbolic, element: Symbolic, there: Bit, number: SmtInt) -> SetOrBag:
     """A bag with so many copies of an element that it does not have yet, where `there`."""
     match bag:
         case DenseBag(domain, copies):
@@ -156,9 +150,7 @@ def with_copies(
     raise AssertionError(f"not a bag: {bag!r}")
 
 
-def added(
-    collection: Symbolic, element: Symbolic, there: Bit = True
-) -> DenseSet | SparseSet | DenseBag | SparseBag:
+def added(collection: Symbolic, element: Symbolic, there: Bit = True) -> SetOrBag:
     """With one more element, where `there`; of a bag, with one more copy."""
     match collection:
         case DenseSet(domain, members):
@@ -215,7 +207,7 @@ def _inserted(slots: tuple[SetSlot, ...], new: SetSlot) -> tuple[SetSlot, ...]:
     return tuple(slot for slot in found if slot.present is not False)
 
 
-def removed(collection: Symbolic, element: Symbolic) -> DenseSet | SparseSet | DenseBag | SparseBag:
+def removed(collection: Symbolic, element: Symbolic) -> SetOrBag:
     """Without an element; of a bag, with one copy less; unchanged where it is absent."""
     match collection:
         case DenseSet(domain, members):
@@ -271,7 +263,7 @@ def _appended(slots: tuple[SetSlot, ...], last: SetSlot) -> tuple[SetSlot, ...]:
     return (*found, end) if end.present is not False else tuple(found)
 
 
-def united(first: Symbolic, second: Collection) -> DenseSet | SparseSet | DenseBag | SparseBag:
+def united(first: Symbolic, second: Collection) -> SetOrBag:
     """A set with the elements of another added."""
     if isinstance(first, DenseSet) and isinstance(second, DenseSet):
         pairs = zip(first.members, second.members, strict=True)

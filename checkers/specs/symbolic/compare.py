@@ -164,7 +164,7 @@ def _less_slots(first: tuple[SetSlot, ...], second: tuple[SetSlot, ...]) -> Bit:
                 (
                     slot.present,
                     more,
-                    *(_alike_above(first, slot, one, second) for one in first),
+                    *(_alike_above(slot, one, second) for one in first),
                     *(
                         bits.implies(one.present, _as_many(first, one))
                         for one in second[place + 1 :]
@@ -175,9 +175,7 @@ def _less_slots(first: tuple[SetSlot, ...], second: tuple[SetSlot, ...]) -> Bit:
     return bits.some(found)
 
 
-def _alike_above(
-    first: tuple[SetSlot, ...], slot: SetSlot, one: SetSlot, second: tuple[SetSlot, ...]
-) -> Bit:
+def _alike_above(slot: SetSlot, one: SetSlot, second: tuple[SetSlot, ...]) -> Bit:
     """An element of the first that is above the slot's is in the second as often."""
     above = bits.both(one.present, less(slot.element, one.element))
     return bits.implies(above, _as_many(second, one))
