@@ -17,7 +17,7 @@ from typing import Any
 
 from ..checkers.code.histories import check_history, native
 from ..checkers.code.histories.history import History
-from ..checkers.code.histories.limits import Budget
+from ..checkers.code.histories.limits import HistoryBudget
 from ..checkers.code.histories.reading import read_history
 from ..support import lifeline
 from ..support.memory import peak_memory, without_collector
@@ -63,7 +63,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
                 lifeline.start(_write, name, path).join()
             with without_collector():
                 begin, history = time.process_time(), History(name)
-                read_history(path, history, Budget())
+                read_history(path, history, HistoryBudget())
                 middle = time.process_time()
                 found = check_history(history, CASES[name][0], time_limit=60)
                 end = time.process_time()

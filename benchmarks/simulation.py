@@ -30,7 +30,7 @@ from ..cli.running.seeds import simulate_in_parallel
 from ..harness.adapter import Adapter
 from ..harness.simulation import NO_FAULTS, Faults, simulate
 from ..language.instance import Instance
-from ..support.processes import Pool
+from ..support.processes import ProcessPool
 
 CLUSTERS: Sequence[tuple[str, str, dict[str, int], int]] = (
     ("raft", "raft", {"servers": 5, "values": 2, "batch": 15}, 1000),
@@ -80,7 +80,9 @@ def by_the_clock(workers: int, events: int, length: int) -> float:
     model = find(name)
     settings = resolve_settings(model, set_=[f"{key}={value}" for key, value in parameters.items()])
     seeds = itertools.count()
-    runs = simulate_in_parallel(model, settings, against, seeds, events=length, pool=Pool(workers))
+    runs = simulate_in_parallel(
+        model, settings, against, seeds, events=length, pool=ProcessPool(workers)
+    )
     with closing(runs):
         for _ in itertools.islice(runs, 4 * workers):  # warm up
             pass

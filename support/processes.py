@@ -42,7 +42,7 @@ class ProcessDied(Exception):
 
 
 @dataclass(frozen=True)
-class Finished(Generic[Task, Result]):
+class FinishedTask(Generic[Task, Result]):
     """A task with its result, or with an error: ProcessDied, LimitReached or the one it raised."""
 
     number: int
@@ -62,8 +62,8 @@ def _nothing() -> None:
 
 
 @dataclass(frozen=True)
-class Pool:
-    """Settings for running tasks, `workers` at a time. `cluster/pool.py` has one for Ray."""
+class ProcessPool:
+    """Settings for running tasks, `workers` at a time. `ray/pool.py` has one for Ray."""
 
     workers: int = 1
     ordered: bool = False
@@ -89,11 +89,11 @@ class Pool:
 
     def run(
         self, work: Callable[[Task], Result], tasks: Iterable[Task]
-    ) -> Generator[Finished[Task, Result]]:
+    ) -> Generator[FinishedTask[Task, Result]]:
         """Apply `work` to each task; there may be infinitely many. A failure affects one task."""
         waiting = enumerate(tasks)
-        workers: list[_Worker] = []
-        done: dict[int, Finished[Task, Result]] = {}
+        workers: list[_WorkerProcess] = []
+        done: dict[int, FinishedTask[Task, Result]] = {}
         yielded = 0
         try:
             while True:
@@ -102,7 +102,7 @@ class Pool:
                     if not self.deadline.is_over:
                         self._assign(workers, work, number, task)
                     else:
-                        done[number] = Finished(number, task, error=LimitReached())
+                        done[number] = FinishedTask(number, task, error=LimitReached())
                 due = yielded if self.ordered else next(iter(done), -1)
                 if due in done:
                     yield done.pop(due)
@@ -116,21 +116,21 @@ class Pool:
                 worker.kill()
 
     def _assign(
-        self, workers: list[_Worker], work: Callable[[Any], Any], number: int, task: Any
+        self, workers: list[_WorkerProcess], work: Callable[[Any], Any], number: int, task: Any
     ) -> None:
         worker = next((one for one in workers if not one.busy), None)
         if worker is None:
             self.prepare()
             # An interrupt must wait until the worker has its handlers and is on the list.
             with lifeline.blocked(lifeline.INTERRUPTS):
-                workers.append(worker := _Worker(self, work, task))
+                workers.append(worker := _WorkerProcess(self, work, task))
         else:
             with contextlib.suppress(ConnectionError):  # `poll` reports its death
                 worker.pipe.send(task)
         worker.busy, worker.number, worker.task = True, number, task
         worker.deadline = self.deadline.within(self.time_limit(task))
 
-    def _collect(self, workers: list[_Worker]) -> Iterator[Finished[Any, Any]]:
+    def _collect(self, workers: list[_WorkerProcess]) -> Iterator[FinishedTask[Any, Any]]:
         """Wait briefly, and yield the tasks that have ended."""
         busy = [worker for worker in workers if worker.busy]
         try:
@@ -147,17 +147,17 @@ class Pool:
                 if error is not None or not self.reuse:
                     worker.kill()
                     workers.remove(worker)
-                yield Finished(worker.number, worker.task, value, error)
+                yield FinishedTask(worker.number, worker.task, value, error)
 
 
-class Assistant:
+class ForkedWorker:
     """A pool's worker for a caller that learns its tasks one by one, and waits for each."""
 
-    def __init__(self, pool: Pool, work: Callable[[Any], Any]) -> None:
+    def __init__(self, pool: ProcessPool, work: Callable[[Any], Any]) -> None:
         self._pool, self._work = pool, work
-        self._workers: list[_Worker] = []
+        self._workers: list[_WorkerProcess] = []
 
-    def do(self, task: Any, seconds: float) -> Finished[Any, Any]:
+    def do(self, task: Any, seconds: float) -> FinishedTask[Any, Any]:
         """Run a task within a time limit."""
         pool = replace(self._pool, time_limit=lambda _: seconds)
         try:
@@ -175,7 +175,7 @@ class Assistant:
             self._workers.pop().kill()
 
 
-class Aside(Generic[Result]):
+class BackgroundTask(Generic[Result]):
     """One task that starts at once in a process of its own, with its output hidden.
 
     A process with several threads cannot fork safely. There the task runs when it is waited for.
@@ -183,10 +183,10 @@ class Aside(Generic[Result]):
 
     def __init__(self, work: Callable[[], Result]) -> None:
         self._work = work
-        self._worker: _Worker | None = None
+        self._worker: _WorkerProcess | None = None
         if threading.active_count() == 1 and not multiprocessing.current_process().daemon:
             with lifeline.blocked(lifeline.INTERRUPTS), contextlib.suppress(OSError):
-                self._worker = _Worker(Pool(capture=True), lambda _: work(), None)
+                self._worker = _WorkerProcess(ProcessPool(capture=True), lambda _: work(), None)
 
     def result(self, seconds: float) -> Result:
         """Wait for the result. Raises LimitReached, ProcessDied, or the error of the task."""
@@ -195,7 +195,7 @@ class Aside(Generic[Result]):
         self._worker.deadline = Deadline(seconds)
         while (answer := self._worker.poll()) is None:
             wait([self._worker.pipe], _POLL)
-        return Finished[None, Result](0, None, *answer).result()
+        return FinishedTask[None, Result](0, None, *answer).result()
 
     def close(self) -> None:
         """End the process."""
@@ -204,7 +204,7 @@ class Aside(Generic[Result]):
             self._worker = None
 
 
-class _Worker:
+class _WorkerProcess:
     """A forked process and its current task."""
 
     busy: bool
@@ -212,7 +212,7 @@ class _Worker:
     task: Any
     deadline: Deadline
 
-    def __init__(self, pool: Pool, work: Callable[[Any], Any], task: Any) -> None:
+    def __init__(self, pool: ProcessPool, work: Callable[[Any], Any], task: Any) -> None:
         self.pipe, theirs = multiprocessing.Pipe()
         self._output = _scratch_file() if pool.capture else None
         with theirs:
@@ -249,7 +249,7 @@ class _Worker:
         return died
 
     def _serve(
-        self, pool: Pool, pipe: Connection[Any, Any], work: Callable[[Any], Any], task: Any
+        self, pool: ProcessPool, pipe: Connection[Any, Any], work: Callable[[Any], Any], task: Any
     ) -> None:
         """Run tasks in the child until it is killed."""
         leave_interrupts()
@@ -302,7 +302,7 @@ def shared(work: Callable[[int], Result], number: int, workers: int) -> Iterator
         yield from map(work, range(number))
         return
     with contextlib.closing(
-        Pool(workers, ordered=True, reuse=True).run(work, range(number))
+        ProcessPool(workers, ordered=True, reuse=True).run(work, range(number))
     ) as run:
         yield from (one.result() for one in run)
 
@@ -311,6 +311,6 @@ def apart(
     work: Callable[[Task], Result], given: Sequence[Task], workers: int
 ) -> Iterator[tuple[int, Result | ProcessDied]]:
     """Run each task in its own process; yield its index with its result or its failure."""
-    for one in Pool(workers).run(work, given):
+    for one in ProcessPool(workers).run(work, given):
         failure = None if one.error is None else ProcessDied(f"its process ended ({one.error})")
         yield one.number, failure or one.result()

@@ -40,7 +40,7 @@ _NAMES = {
 
 
 @dataclass(slots=True)
-class Entry:
+class TomlEntry:
     """A value, and its place in the `text` of a file. Its errors are of the class `raises`."""
 
     value: Any
@@ -75,18 +75,18 @@ class Entry:
         except UsageError as error:
             raise self.error(error) from None
 
-    def child(self, key: str | int, value: Any) -> Entry:
+    def child(self, key: str | int, value: Any) -> TomlEntry:
         """A value in this table or array."""
-        return Entry(value, self.file, (*self.keys, key), self.text, self.raises)
+        return TomlEntry(value, self.file, (*self.keys, key), self.text, self.raises)
 
-    def table(self, allowed: Collection[str] | None = None) -> Table:
+    def table(self, allowed: Collection[str] | None = None) -> TomlTable:
         """The entries of a table. Raises FileError for another value, or another key."""
         if not isinstance(self.value, dict):
             raise self._wrong("a table")
-        found = Table(self, {key: self.child(key, value) for key, value in self.value.items()})
+        found = TomlTable(self, {key: self.child(key, value) for key, value in self.value.items()})
         return found if allowed is None else found.only(allowed)
 
-    def rows(self) -> list[Entry]:
+    def rows(self) -> list[TomlEntry]:
         """The entries of an array. Raises FileError for another value."""
         if not isinstance(self.value, list):
             raise self._wrong("a list")
@@ -116,24 +116,24 @@ class Entry:
         return self.error(f"must be {wanted}, not {abridged(repr(self.value), 100)}")
 
 
-class Table(dict[str, Entry]):
+class TomlTable(dict[str, TomlEntry]):
     """The entries of a table by their keys. Looking up a missing one raises FileError."""
 
-    def __init__(self, whole: Entry, entries: Mapping[str, Entry]) -> None:
+    def __init__(self, whole: TomlEntry, entries: Mapping[str, TomlEntry]) -> None:
         super().__init__(entries)
         self.whole = whole
 
-    def __missing__(self, key: str) -> Entry:
+    def __missing__(self, key: str) -> TomlEntry:
         raise self.whole.error(f"{key!r} is missing")
 
-    def only(self, allowed: Collection[str]) -> Table:
+    def only(self, allowed: Collection[str]) -> TomlTable:
         """Return the table. Raises FileError if it has another key."""
         for key, entry in self.items():
             if key not in allowed:
                 raise entry.raises(f"{entry.place}: {unknown('key', key, allowed)}")
         return self
 
-    def entry(self, key: str, default: Any) -> Entry:
+    def entry(self, key: str, default: Any) -> TomlEntry:
         """The entry of a key, or one with the default."""
         return self.get(key) or self.whole.child(key, default)
 
@@ -142,7 +142,7 @@ class Table(dict[str, Entry]):
         return self[key].typed(hint) if key in self or default is MISSING else default
 
 
-def read(path: Path, raises: type[FileError] = FileError) -> Entry:
+def read(path: Path, raises: type[FileError] = FileError) -> TomlEntry:
     """The whole of a file."""
     return parse(path, text_of(path, raises), raises)
 
@@ -157,11 +157,11 @@ def text_of(path: Path, raises: type[FileError] = FileError) -> str:
         raise raises(f"{path}: not TOML: {error}; save it as UTF-8") from None
 
 
-def parse(path: Path, text: str, raises: type[FileError] = FileError) -> Entry:
+def parse(path: Path, text: str, raises: type[FileError] = FileError) -> TomlEntry:
     """The whole of a file's text. The value is shared: do not change it."""
     file = from_here(str(path))
     try:
-        return Entry(_parsed(text), file, (), text, raises)
+        return TomlEntry(_parsed(text), file, (), text, raises)
     except RecursionError:
         raise raises(_TOO_DEEP.format(file)) from None
     except ValueError as error:  # also a number beyond all measure

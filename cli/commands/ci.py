@@ -43,8 +43,7 @@ from ..terminal.options import (
     text_option,
 )
 from ..terminal.outputs import JsonOutput, OutputTarget
-from ..terminal.screen import Part as Piece
-from ..terminal.screen import more, present, to_copy, window
+from ..terminal.screen import ScreenSection, more, present, to_copy, window
 from ..terminal.status import guarded, say, tolerating_closed_output
 
 _MODELS = 12
@@ -192,7 +191,7 @@ def _result(judged: Sequence[JobResult], seconds: float) -> CommandResult[Sequen
     return CommandResult(status, word, reason, judged, covered, omissions_of(judged))
 
 
-def _details(covered: str, judged: Sequence[JobResult]) -> Iterator[Piece]:
+def _details(covered: str, judged: Sequence[JobResult]) -> Iterator[ScreenSection]:
     """A line for each model, and the findings with one counterexample."""
     found = _sorted_findings(judged)
     yield from [covered] * bool(found)

@@ -13,7 +13,7 @@ import typer
 from ...checkers.code.histories import Judgement
 from ...checkers.code.histories.check import judge_history, model_of
 from ...checkers.code.histories.history import ORDERS
-from ...checkers.code.histories.limits import Budget
+from ...checkers.code.histories.limits import HistoryBudget
 from ...checkers.code.histories.models import MODELS, SequentialModel
 from ...checkers.result import Verdict
 from ...support.errors import UsageError
@@ -100,7 +100,7 @@ def command(
             found = judge_history(
                 file,
                 chosen,
-                Budget(time_limit, max_memory, in_all=True),
+                HistoryBudget(time_limit, max_memory, in_all=True),
                 sequential=sequential,
                 independent=independent,
                 order=order,

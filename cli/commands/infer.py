@@ -36,7 +36,7 @@ from ..terminal.options import (
 )
 from ..terminal.outputs import JsonOutput, as_warnings, require_trace_dir, require_writable
 from ..terminal.progress import ProgressDisplay
-from ..terminal.screen import Part, present
+from ..terminal.screen import ScreenSection, present
 from ..terminal.status import guarded, say, tell, tolerating_closed_output
 
 if TYPE_CHECKING:
@@ -197,7 +197,9 @@ def _command(model: Model, settings: CheckSettings, template: ClauseTemplate) ->
     return shlex.join(words)
 
 
-def _parts(report: CheckReport, found: InferenceResult, out: Path | None) -> Iterator[Part]:
+def _parts(
+    report: CheckReport, found: InferenceResult, out: Path | None
+) -> Iterator[ScreenSection]:
     yield from check_details(report)
     if found.learnt:
         yield f"\nlearnt from {found.learnt}"

@@ -20,7 +20,7 @@ from ...support.errors import UsageError
 from ...support.limits import Deadline, Limit, LimitReached
 from ...support.memory import machine_memory
 from ...support.plurals import counted
-from ...support.processes import Finished, Pool, ProcessDied
+from ...support.processes import FinishedTask, ProcessDied, ProcessPool
 from ..cache.verdicts import engine_version
 from ..catalog.loading import is_file, split
 from ..catalog.registry import spec_place
@@ -62,7 +62,7 @@ def judge_all(
     workers: int = 1,
     trace_dir: Path = DEFAULT_TRACE_DIR,
     cache: bool = True,
-    cluster: Pool | None = None,
+    cluster: ProcessPool | None = None,
 ) -> Iterator[JobResult]:
     """Judge the cases, `workers` at a time or on a cluster, and yield each result when it is ready.
 
@@ -191,12 +191,12 @@ class _JobScheduler:
         budget: CiLimits,
         workers: int,
         folders: Mapping[Path, Path],
-        cluster: Pool | None = None,
+        cluster: ProcessPool | None = None,
     ) -> None:
         self._budget, self._folders = budget, folders
         each = math.inf if budget.seconds is None else 2 * budget.seconds + _PATIENCE
         self._pool = replace(
-            cluster or Pool(workers),
+            cluster or ProcessPool(workers),
             capture=True,
             time_limit=lambda parcel: each * len(parcel.cases),
             deadline=Deadline(budget.total),
@@ -210,7 +210,7 @@ class _JobScheduler:
 
     def all(
         self, work: _Work, groups: Iterable[_Group], prepare: Callable[[], None] = _prepare_cache
-    ) -> Iterator[Finished[_Group, _Answers]]:
+    ) -> Iterator[FinishedTask[_Group, _Answers]]:
         """Apply `work` to each group in its own process."""
         opened = functools.partial(_opened, work, self._limits)
         run = replace(self._pool, prepare=prepare).run(opened, map(self._parcel, groups))
@@ -218,7 +218,7 @@ class _JobScheduler:
             for one in run:
                 answers, texts = one.value or ((), {})
                 kept = [judged and saved_here(judged, texts) for judged in answers]
-                yield Finished(one.number, one.task.cases, kept, one.error)
+                yield FinishedTask(one.number, one.task.cases, kept, one.error)
 
     def _parcel(self, cases: _Group) -> _JobBatch:
         traces = (case.trace for case in cases if isinstance(case, ImplementationJob))

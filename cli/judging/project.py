@@ -14,7 +14,7 @@ from ...reports.doubts import with_doubts_closed
 from ...reports.judged import JobResult
 from ...reports.summaries import MistakeVerdict
 from ...support.errors import UsageError
-from ...support.processes import Pool
+from ...support.processes import ProcessPool
 from ...support.suggestions import brief
 from ..catalog.configuration import CiConfiguration
 from ..catalog.manifest import Manifest
@@ -52,7 +52,7 @@ def judge_cases(
     *,
     cache: bool = True,
     quiet: bool = False,
-    cluster: Pool | None = None,
+    cluster: ProcessPool | None = None,
 ) -> list[JobResult]:
     """Judge the cases and return them in order. An interrupt leaves the rest inconclusive.
 
@@ -80,7 +80,7 @@ def judge_implementations(
     quiet: bool = False,
     part: CiShard = CiShard(),
     began: float | None = None,
-    cluster: Pool | None = None,
+    cluster: ProcessPool | None = None,
 ) -> list[JobResult]:
     """Test each implementation for conformance and replay the counterexamples in `judged` on it.
 
@@ -115,7 +115,7 @@ def _judged(
     *,
     cache: bool,
     quiet: bool,
-    cluster: Pool | None,
+    cluster: ProcessPool | None,
 ) -> list[JobResult]:
     found: dict[tuple[str, ...], JobResult] = {}
     with ProgressDisplay(quiet=quiet) as progress:

@@ -22,7 +22,7 @@ from .instances import build
 
 if TYPE_CHECKING:
     from ...checkers.specs.explorer.bfs.search import Progress
-    from ...checkers.specs.explorer.jit.background import Errand
+    from ...checkers.specs.explorer.jit.background import SubprocessCall
 
 _SHARE = 0.04  # of the seconds of the search, for all trials
 _USUAL = 0.8  # seconds that a trial is expected to take
@@ -38,7 +38,7 @@ class SpeedupAdvisor:
     def __init__(self, model: Model, instance: Instance, settings: CheckSettings) -> None:
         self._model, self._instance, self._settings = model, instance, settings
         self._untried: list[tuple[str, int]] | None = None
-        self._trial: Errand | None = None
+        self._trial: SubprocessCall | None = None
         self._lowered = ""
         self._began = self._spent = 0.0
 
@@ -79,7 +79,7 @@ class SpeedupAdvisor:
                 yield name, value - 1
 
     def _start(self, name: str, value: int) -> None:
-        from ...checkers.specs.explorer.jit.background import Errand
+        from ...checkers.specs.explorer.jit.background import SubprocessCall
 
         settings = self._settings
         reduced = settings.symmetry or settings.partial_order
@@ -92,7 +92,7 @@ class SpeedupAdvisor:
         parameters = stored(self._instance.parameters) | {name: value}
         question = json.dumps([self._model.name, parameters, settings.flaws, options])
         self._lowered, self._began = f"--set {name}={value}", time.perf_counter()
-        self._trial = Errand(f"{__name__}:trial", question.encode())
+        self._trial = SubprocessCall(f"{__name__}:trial", question.encode())
 
 
 def trial(question: bytes) -> bytes:

@@ -22,7 +22,7 @@ from ...traces.display.render import trace_lines
 from ...traces.formatting import step_text
 from ...traces.trace import Outcome
 from ..terminal.detail import is_verbose
-from ..terminal.screen import Part, heading, more, to_copy, window
+from ..terminal.screen import ScreenSection, heading, more, to_copy, window
 from .causes import DivergenceCause, cause_of
 from .conform import ConformanceReport
 from .present import title
@@ -42,7 +42,7 @@ def conformance_result(report: ConformanceReport) -> CommandResult[ConformanceRe
     return CommandResult(verdict.status, verdict.value, reason, report, covered, report.omissions)
 
 
-def conformance_details(report: ConformanceReport) -> Iterator[Part]:
+def conformance_details(report: ConformanceReport) -> Iterator[ScreenSection]:
     """The lines below the verdict."""
     result = report.result
     first = decisive(result)
@@ -157,7 +157,7 @@ def differs(report: ConformanceReport) -> Iterator[str]:
     yield from dict.fromkeys(f"it also {_does(one)}" for one in others)
 
 
-def _one_divergence(report: ConformanceReport, group: Group) -> Iterator[Part]:
+def _one_divergence(report: ConformanceReport, group: Group) -> Iterator[ScreenSection]:
     result = report.result
     trace = group.trace
     if group.race is not None:  # its table has the steps that overlap

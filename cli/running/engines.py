@@ -243,7 +243,7 @@ def _for_each_seed(
             simulation = "parallel simulation needs --against or --seeds"
             raise UsageError(f"--workers: {simulation if search is _walk else 'give --seeds too'}")
         return search(job)
-    from ...support.processes import Pool
+    from ...support.processes import ProcessPool
     from .pools import pool_for_check
     from .searches import MultiSeedSearch
 
@@ -259,7 +259,7 @@ def _for_each_seed(
         wanted=None if limits.against else job.settings.properties or job.model.properties,
     )
     with pool_for_check(job.model, limits.against, limits.cluster, limits.workers) as pool:
-        return searches.run(pool or Pool(), job.progress.say)
+        return searches.run(pool or ProcessPool(), job.progress.say)
 
 
 def _with_seed(

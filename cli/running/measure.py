@@ -32,7 +32,7 @@ from ...reports.measures import MeasureReport, SweepPoint
 from ...support.errors import FileError, UsageError
 from ...support.limits import LimitReached
 from ...support.suggestions import brief, unknown
-from ...support.toml import Entry, parse, text_of
+from ...support.toml import TomlEntry, parse, text_of
 from ..catalog.manifest import RATE_TABLES, MeasureEntry
 from ..catalog.registry import Model, manifests
 from ..catalog.settings import CheckSettings, assignments, resolve_settings
@@ -129,15 +129,15 @@ def _question(
         return replace(question, per_condition=True), rates
     subject = per.partition("(")[0]
     if mark_of(getattr(model.spec, subject, None)) or subject in (one.value for one in Kind):
-        counter = (RateRule.of(Entry(1, "--per", (per,)), 1.0),)
+        counter = (RateRule.of(TomlEntry(1, "--per", (per,)), 1.0),)
         return question, replace(rates, counters={**rates.counters, per: counter})
     with _option("--per").blamed():
         advice = f"give a counter ({', '.join(rates.counters)}), an action, a method or a duration"
         return replace(question, per=units.duration(per, advice)), rates
 
 
-def _option(name: str) -> Entry:
-    return Entry(None, name)
+def _option(name: str) -> TomlEntry:
+    return TomlEntry(None, name)
 
 
 def _sweep(text: str, model: Model) -> tuple[str, list[str], bool]:
@@ -181,7 +181,7 @@ def _cases(
                 (value, replace(settings, parameters={**settings.parameters, **given}), rates)
             )
         else:
-            rule = rate_rule(Entry(value, "--sweep", (name,)))
+            rule = rate_rule(TomlEntry(value, "--sweep", (name,)))
             cases.append((value, settings, rates.with_rate(rule)))
     return name, cases
 

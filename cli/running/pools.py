@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 
 from ...support.errors import UsageError
-from ...support.processes import Pool
+from ...support.processes import ProcessPool
 from ...support.ray.connection import connect
 from ...support.ray.file_transfer import is_quorate_file
 from ...support.ray.pool import pool_on
@@ -29,10 +29,10 @@ def require_one_of(cluster: str | None, *, workers_given: bool) -> None:
 @contextlib.contextmanager
 def pool_for_check(
     model: Model, against: str | None, cluster: str | None, workers: int
-) -> Iterator[Pool | None]:
+) -> Iterator[ProcessPool | None]:
     """The pool for a model's seeds; None if they run in this process. Raises UsageError."""
     if cluster is None:
-        yield Pool(workers) if workers > 1 else None
+        yield ProcessPool(workers) if workers > 1 else None
         return
     require_one_of(cluster, workers_given=workers > 1)
     modules = [sys.modules.get(one.__module__) for one in model.spec.__mro__]
@@ -45,7 +45,9 @@ def pool_for_check(
 
 
 @contextlib.contextmanager
-def pool_for_manifests(manifests: Sequence[Manifest], cluster: str | None) -> Iterator[Pool | None]:
+def pool_for_manifests(
+    manifests: Sequence[Manifest], cluster: str | None
+) -> Iterator[ProcessPool | None]:
     """The pool for the instances of manifests; None without a cluster. Raises UsageError."""
     if cluster is None:
         yield None
@@ -57,7 +59,7 @@ def pool_for_manifests(manifests: Sequence[Manifest], cluster: str | None) -> It
 
 
 @contextlib.contextmanager
-def _pool(address: str, files: Iterable[Path]) -> Iterator[Pool]:
+def _pool(address: str, files: Iterable[Path]) -> Iterator[ProcessPool]:
     with contextlib.ExitStack() as stack:
         with doing("joining the cluster"):
             cluster = stack.enter_context(connect(address))

@@ -34,7 +34,7 @@ from ..catalog.registry import Model
 from ..catalog.settings import CheckSettings, assignments, non_defaults
 from ..terminal.detail import is_verbose
 from ..terminal.progress import not_reduced
-from ..terminal.screen import Part, heading, more, to_copy, window
+from ..terminal.screen import ScreenSection, heading, more, to_copy, window
 from .results import CheckReport, left_out_by_refinements
 
 _BOUNDS_PAY = 100_000  # states
@@ -60,7 +60,7 @@ def check_result(report: CheckReport) -> CommandResult[CheckReport]:
     return CommandResult(status, word, reason, report, result.covered, report.omissions)
 
 
-def check_details(report: CheckReport) -> Iterator[Part]:
+def check_details(report: CheckReport) -> Iterator[ScreenSection]:
     """The lines below the verdict."""
     result = report.result
     failures = *result.violations, *result.unproved
@@ -215,7 +215,7 @@ def _claimed(report: CheckReport, violation: Violation, *, named: bool) -> Itera
         yield Text(f"  {violation.message}", style="red")
 
 
-def _first_failure(report: CheckReport, failures: tuple[Violation, ...]) -> Iterator[Part]:
+def _first_failure(report: CheckReport, failures: tuple[Violation, ...]) -> Iterator[ScreenSection]:
     """The first counterexample, and the commands that replay all."""
     result = report.result
     first = next((one for one in failures if one.trace is not None), None)
@@ -236,7 +236,7 @@ def _first_failure(report: CheckReport, failures: tuple[Violation, ...]) -> Iter
     yield from more(f"{changes}the figures, and what was not checked")
 
 
-def _brief_verdicts(report: CheckReport) -> Iterator[Part]:
+def _brief_verdicts(report: CheckReport) -> Iterator[ScreenSection]:
     """The properties by verdict, with assumptions and limits."""
     result = report.result
     rows = {

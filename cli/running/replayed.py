@@ -24,7 +24,7 @@ from ...traces.formatting import step_text
 from ...traces.trace import Outcome
 from ..catalog.settings import assignments, non_defaults
 from ..terminal.detail import is_quiet, is_verbose
-from ..terminal.screen import Part, more, verdict, window
+from ..terminal.screen import ScreenSection, more, verdict, window
 from .causes import cause_of
 from .divergences import cause_lines, difference_lines
 from .replay import LoadedTrace, summarise
@@ -61,7 +61,7 @@ class TraceOutcome:
     word: str = ""
     summary: ReplaySummary | None = None
     reading: ReplayVerdict | None = None
-    details: tuple[Part, ...] = ()
+    details: tuple[ScreenSection, ...] = ()
 
 
 def outcome_of(one: FinishedReplay, *, alone: bool, first_wrong: bool) -> TraceOutcome:
@@ -71,7 +71,7 @@ def outcome_of(one: FinishedReplay, *, alone: bool, first_wrong: bool) -> TraceO
     )
     head = verdict(word, one.reading.mark.status if one.reading else one.status, reason)
     path = Text(str(one.loaded.path), no_wrap=True)
-    parts: list[Part]
+    parts: list[ScreenSection]
     if is_quiet():  # the details would run the code again
         parts = []
     elif alone:
@@ -107,7 +107,7 @@ def replay_result(
     return CommandResult(status, ", ".join(told), "", outcomes, covered, omissions)
 
 
-def replay_details(outcomes: list[TraceOutcome]) -> Iterator[Part]:
+def replay_details(outcomes: list[TraceOutcome]) -> Iterator[ScreenSection]:
     """The lines below the verdict: the replays, the wrong ones first."""
     for one in sorted(outcomes, key=lambda one: one.status is Status.HOLDS):
         yield from one.details
@@ -158,7 +158,7 @@ def _cause(replayed: FinishedReplay) -> Iterator[str]:
         yield from cause_lines(cause_of(*about, loaded.trace, loaded.trace.meta.flaws))
 
 
-def _steps(replayed: FinishedReplay) -> Iterator[Part]:
+def _steps(replayed: FinishedReplay) -> Iterator[ScreenSection]:
     """The trace, with what the spec printed as far as it followed."""
     loaded, last = replayed.loaded, replayed.result.step + 1
     if loaded.trace.labels or loaded.trace.meta.trap:

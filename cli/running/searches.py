@@ -23,7 +23,7 @@ from ...checkers.specs.stateful.coverage import never_taken
 from ...support.errors import UsageError
 from ...support.omissions import OmissionKind
 from ...support.plurals import counted
-from ...support.processes import Pool, ProcessDied
+from ...support.processes import ProcessDied, ProcessPool
 
 _SLOWER = 20
 """Times the worker's seconds that this machine gets to find a violation again."""
@@ -41,7 +41,7 @@ class MultiSeedSearch:
     wanted: Collection[str] | None
     """The properties that were asked for; None if reaching all of them would not decide."""
 
-    def run(self, pool: Pool, progress: Callable[[str], None]) -> CheckResult:
+    def run(self, pool: ProcessPool, progress: Callable[[str], None]) -> CheckResult:
         """Raises UsageError, SpecErrors."""
         began = time.perf_counter()
         results: dict[int, CheckResult] = {}

@@ -15,7 +15,7 @@ from ...harness.adapter import Adapter
 from ...harness.simulation import LINEARIZABLE, SimulationResult, simulate
 from ...language.instance import Instance
 from ...support.errors import UsageError
-from ...support.processes import Pool, ProcessDied
+from ...support.processes import ProcessDied, ProcessPool
 from ..catalog.registry import Model
 from ..catalog.settings import CheckSettings
 from .instances import build
@@ -106,7 +106,7 @@ def simulate_in_parallel(
     *,
     events: int,
     time_limit: float | None = None,
-    pool: Pool,
+    pool: ProcessPool,
 ) -> Generator[SeedResult]:
     """Simulate seeds in parallel, and yield the results in the order of the seeds.
 

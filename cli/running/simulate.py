@@ -47,7 +47,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Generator, Iterator
 
     from ...harness.adapter import Adapter
-    from ...support.processes import Pool
+    from ...support.processes import ProcessPool
 
 EVENTS, RUNS = 1000, 100
 """Default events per run, and default number of runs."""
@@ -95,7 +95,7 @@ class SimulationRunner:
         count: int | None,
         events: int | None,
         time_limit: float | None,
-        pool: Pool | None,
+        pool: ProcessPool | None,
         progress: Callable[[str], None],
     ) -> CheckResult:
         """Simulate until a run fails, the time is up or `count` seeds are done.
@@ -143,7 +143,7 @@ class SimulationRunner:
         seeds: Iterator[int],
         events: int,
         time_limit: float | None,
-        pool: Pool | None,
+        pool: ProcessPool | None,
     ) -> Generator[SeedResult]:
         if pool is None:
             return (cluster.tried(seed, events, time_limit) for seed in seeds)

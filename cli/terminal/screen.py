@@ -21,7 +21,7 @@ from .outputs import JsonOutput
 from .stages import end
 from .status import tolerating_closed_output
 
-Part = Line | Callable[[TextWindow], Iterable[Line]]
+ScreenSection = Line | Callable[[TextWindow], Iterable[Line]]
 """A piece of a result. A function gets the room that the other pieces leave."""
 
 E = TypeVar("E")
@@ -35,7 +35,7 @@ _COLOURS = {Status.HOLDS: "green", Status.VIOLATED: "red", Status.INCONCLUSIVE: 
 def publish(
     result: CommandResult[E],
     output: JsonOutput,
-    details: Callable[[E], Iterable[Part]],
+    details: Callable[[E], Iterable[ScreenSection]],
     document: Callable[[E], dict[str, Any]],
 ) -> CommandResult[E]:
     """Render a result for the terminal and for `--json`, and return it."""
@@ -47,7 +47,7 @@ def publish(
 
 def present(
     result: CommandResult[E],
-    details: Callable[[E], Iterable[Part]],
+    details: Callable[[E], Iterable[ScreenSection]],
     file: IO[str] | None = None,
     *,
     whole: bool = False,
@@ -70,7 +70,9 @@ def present(
         print_lines(lines, console_for(file))
 
 
-def show(parts: Iterable[Part], file: IO[str] | None = None, *, whole: bool = False) -> None:
+def show(
+    parts: Iterable[ScreenSection], file: IO[str] | None = None, *, whole: bool = False
+) -> None:
     """Print a result whose first part is its verdict. Under `-q` the others are not computed.
 
     Lines are wrapped. A result that would scroll is shortened, except under `-v` or with `whole`.
@@ -88,7 +90,9 @@ def show(parts: Iterable[Part], file: IO[str] | None = None, *, whole: bool = Fa
         print_lines(lines, console_for(file))
 
 
-def _laid_out(head: list[Text], parts: list[Part], file: IO[str], *, whole: bool) -> list[Text]:
+def _laid_out(
+    head: list[Text], parts: list[ScreenSection], file: IO[str], *, whole: bool
+) -> list[Text]:
     width, height, strict = window(file)
     head = all_wrapped(head, width)
     height = max(height - len(head) - 1, _LEAST_LINES)  # the prompt takes a line

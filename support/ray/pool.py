@@ -1,4 +1,4 @@
-"""A `Pool` whose tasks Ray schedules on a cluster, one for each core.
+"""A `ProcessPool` whose tasks Ray schedules on a cluster, one for each core.
 
 A Ray worker forks a process for the work, as a local pool does. So time limits, crashes and the
 isolation of users' modules are the same, and Ray's workers never load a user's code.
@@ -20,7 +20,7 @@ from typing import Any
 from .. import lifeline
 from ..errors import UsageError
 from ..limits import LimitReached
-from ..processes import Assistant, Finished, Pool, ProcessDied, Result, Task
+from ..processes import FinishedTask, ForkedWorker, ProcessDied, ProcessPool, Result, Task
 from . import local
 from .connection import RayConnection, gist
 from .file_transfer import DriverFolders, WorkerFolders, packed, received, sent
@@ -36,7 +36,7 @@ _OWN_SETTINGS = ("QUORATE_CACHE", local.HOME)
 
 
 @contextlib.contextmanager
-def pool_on(cluster: RayConnection, folders: Sequence[Path]) -> Iterator[Pool]:
+def pool_on(cluster: RayConnection, folders: Sequence[Path]) -> Iterator[ProcessPool]:
     """Give a pool whose workers have the sources in these folders, and in PYTHONPATH.
 
     Work, tasks and results must be picklable. Raises UsageError.
@@ -100,7 +100,7 @@ class _SharedTaskInput:
 
     site: _DriverEnvironment
     work: bytes
-    pool: Pool
+    pool: ProcessPool
     name: str = field(default_factory=lambda: uuid.uuid4().hex)
 
 
@@ -109,7 +109,7 @@ class _SharedTaskInput:
 
 @dataclass
 class _SubmittedTask:
-    """A task that Ray has. It takes the place of a worker in `Pool.run`."""
+    """A task that Ray has. It takes the place of a worker in `ProcessPool.run`."""
 
     reference: Any
     number: int
@@ -123,15 +123,15 @@ class _SubmittedTask:
 
 
 @dataclass(frozen=True)
-class _RayPool(Pool):
+class _RayPool(ProcessPool):
     """`workers` counts the submitted tasks. `on_interrupt` is not supported."""
 
     site: _DriverEnvironment = field(kw_only=True)
 
     def run(
         self, work: Callable[[Task], Result], tasks: Iterable[Task]
-    ) -> Generator[Finished[Task, Result]]:
-        there = Pool(reuse=self.reuse, capture=True, prepare=self.prepare)
+    ) -> Generator[FinishedTask[Task, Result]]:
+        there = ProcessPool(reuse=self.reuse, capture=True, prepare=self.prepare)
         job = _SharedTaskInput(self.site, sent(work), there)
         attempt = _remote(
             _attempt, num_cpus=1, max_retries=RETRIES, retry_exceptions=(_WorkerKilled,)
@@ -146,7 +146,7 @@ class _RayPool(Pool):
         with lifeline.blocked(lifeline.INTERRUPTS):
             workers.append(_SubmittedTask(work(task), number, task))
 
-    def _collect(self, workers: list[Any]) -> Iterator[Finished[Any, Any]]:
+    def _collect(self, workers: list[Any]) -> Iterator[FinishedTask[Any, Any]]:
         import ray
 
         self.on_wait()
@@ -158,14 +158,14 @@ class _RayPool(Pool):
             workers.remove(one)
             if one.reference not in ready:
                 one.kill()
-                yield Finished(one.number, one.task, error=LimitReached())
+                yield FinishedTask(one.number, one.task, error=LimitReached())
                 continue
             try:
                 answer, mirror = ray.get(one.reference)
                 value, error = mirror.outward(answer) if mirror else received(answer)
             except ray.exceptions.RayError as lost:
                 value, error = None, ProcessDied(f"on the cluster: {gist(lost)}")
-            yield Finished(one.number, one.task, value, error)
+            yield FinishedTask(one.number, one.task, value, error)
 
 
 @functools.cache
@@ -182,7 +182,7 @@ class _WorkerKilled(Exception):
     """Something outside ended the work, as happens when a machine shuts down. Ray retries it."""
 
 
-_assistant: dict[str, Assistant] = {}
+_assistant: dict[str, ForkedWorker] = {}
 """The process that works on the latest job, by the job's name."""
 
 
@@ -197,7 +197,7 @@ def _attempt(
         _dismiss()
         if mirror is not None:
             mirror.unpack(lambda: ray.get(job.site.files))
-        _assistant[job.name] = Assistant(job.pool, _ForkedTask(job, mirror))
+        _assistant[job.name] = ForkedWorker(job.pool, _ForkedTask(job, mirror))
     ended = _assistant[job.name].do(task, seconds)
     if isinstance(ended.error, ProcessDied) and str(ended.error) in _KILLED:
         raise _WorkerKilled(str(ended.error))

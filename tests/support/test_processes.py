@@ -16,7 +16,7 @@ from pathlib import Path
 import pytest
 
 from quorate.support.limits import Deadline, LimitReached
-from quorate.support.processes import Pool, ProcessDied, apart, shared
+from quorate.support.processes import ProcessDied, ProcessPool, apart, shared
 
 BUSY = """
 import fcntl, os, time
@@ -30,16 +30,16 @@ def busy(*_):
 """
 
 WAYS = {
-    "workers": "list(Pool(2).run(busy, [1, 2]))",
-    "nested workers": "list(Pool().run(lambda _: list(Pool(2).run(busy, [1, 2])), [1]))",
+    "workers": "list(ProcessPool(2).run(busy, [1, 2]))",
+    "nested workers": "list(ProcessPool().run(lambda _: [*ProcessPool(2).run(busy, [1, 2])], [1]))",
     "a program": """
 import sys
 from quorate.support import programs
 programs.run([sys.executable, "-m", "busy"])
 """,
     "an errand": """
-from quorate.checkers.specs.explorer.jit.background import Errand
-Errand("busy:busy", b"").answer()
+from quorate.checkers.specs.explorer.jit.background import SubprocessCall
+SubprocessCall("busy:busy", b"").answer()
 """,
 }
 
@@ -68,7 +68,7 @@ def ended(file: Path) -> bool:
 @pytest.mark.parametrize("way", WAYS)
 def test_no_child_outlives_its_parent(tmp_path: Path, way: str, ctrl_c: bool) -> None:
     (tmp_path / "busy.py").write_text(BUSY + "\nif __name__ == '__main__':\n    busy()\n")
-    code = f"from busy import busy\nfrom quorate.support.processes import Pool\n{WAYS[way]}"
+    code = f"from busy import busy\nfrom quorate.support.processes import ProcessPool\n{WAYS[way]}"
     words = [sys.executable, "-c", code]
     expected = 2 if "workers" in way else 1
     with subprocess.Popen(words, cwd=tmp_path, start_new_session=True) as parent:
@@ -89,7 +89,7 @@ def test_ordered_results_of_endless_tasks(tmp_path: Path, reuse: bool, processes
         assert number or until((tmp_path / "3").exists)  # the first task is overtaken
         return os.getpid()
 
-    run = Pool(2, ordered=True, reuse=reuse).run(work, itertools.count())
+    run = ProcessPool(2, ordered=True, reuse=reuse).run(work, itertools.count())
     pids = {one.task: one.result() for one in itertools.islice(run, 6)}
     run.close()
     assert list(pids) == list(range(6))
@@ -108,7 +108,9 @@ def test_a_failure_affects_one_task(reuse: bool, capfd: pytest.CaptureFixture[st
         "signal.pause()": "LimitReached('the time limit was reached')",
         "6 * 7": "None",
     }
-    pool = Pool(2, True, reuse, capture=True, time_limit=lambda task: 0 if "pause" in task else 60)
+    pool = ProcessPool(
+        2, True, reuse, capture=True, time_limit=lambda task: 0 if "pause" in task else 60
+    )
     found = list(pool.run(lambda task: eval(task, globals()), tasks))
     assert {one.task: repr(one.error) for one in found} == tasks
     assert isinstance(found[0].error, ProcessDied)
@@ -122,25 +124,27 @@ def test_a_death_is_noticed_though_a_grandchild_holds_the_pipe(tmp_path: Path) -
             until((tmp_path / "noticed").exists)
         os._exit(3)
 
-    (one,) = Pool(time_limit=lambda _: 50).run(work, [0])
+    (one,) = ProcessPool(time_limit=lambda _: 50).run(work, [0])
     (tmp_path / "noticed").touch()
     assert isinstance(one.error, ProcessDied)
 
 
 def test_the_deadline_ends_running_and_waiting_tasks() -> None:
-    found = Pool(deadline=Deadline(0.05)).run(time.sleep, [60, 0, 0])
+    found = ProcessPool(deadline=Deadline(0.05)).run(time.sleep, [60, 0, 0])
     assert [type(one.error) for one in found] == [LimitReached] * 3
 
 
 def test_workers_can_finish_after_an_interrupt(tmp_path: Path) -> None:
     stop = tmp_path / "stop"
-    pool = Pool(2, on_wait=lambda: signal.raise_signal(signal.SIGINT), on_interrupt=stop.touch)
+    pool = ProcessPool(
+        2, on_wait=lambda: signal.raise_signal(signal.SIGINT), on_interrupt=stop.touch
+    )
     assert [one.result() for one in pool.run(until, [stop.exists] * 2)] == [True, True]
 
 
 def test_programs_started_by_a_worker_react_to_ctrl_c() -> None:
     words = [sys.executable, "-c", "import signal; signal.raise_signal(signal.SIGINT)"]
-    (one,) = Pool().run(subprocess.call, [words])
+    (one,) = ProcessPool().run(subprocess.call, [words])
     assert one.result() == -signal.SIGINT
 
 

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import Any, TypeVar
 
 from ....support.errors import UsageError
-from ....support.processes import Finished, Pool, ProcessDied
+from ....support.processes import FinishedTask, ProcessDied, ProcessPool
 
 T = TypeVar("T")
 
@@ -40,9 +40,9 @@ def together(
     def stop() -> None:
         stopped.value = 1
 
-    pool = Pool(workers, on_wait=lambda: tick(sum(progress)), on_interrupt=stop)
+    pool = ProcessPool(workers, on_wait=lambda: tick(sum(progress)), on_interrupt=stop)
     wires = [WorkerChannel(number, stopped, progress) for number in range(workers)]
-    results: dict[int, Finished[WorkerChannel, T]] = {}
+    results: dict[int, FinishedTask[WorkerChannel, T]] = {}
     for one in pool.run(job, wires):
         results[one.number] = one
         if one.error is not None:

@@ -17,7 +17,7 @@ from ...result import Verdict
 from .deciding import FailingPrefixSearch, Linearizer, NoLinearization
 from .explaining import ViolationExplainer
 from .history import NEVER, History, Operation, before
-from .limits import Budget
+from .limits import HistoryBudget
 from .models import MODELS, BadOperation, SequentialModel
 from .reading import read_history
 from .recorder import Recorder
@@ -53,7 +53,7 @@ def check_history(
     """
     chosen = model_of(model, initial)
     source = history.events if isinstance(history, Recorder) else history
-    budget = Budget(time_limit, max_memory)
+    budget = HistoryBudget(time_limit, max_memory)
     return judge_history(
         source,
         chosen,
@@ -83,7 +83,7 @@ def model_of(model: str | type | SequentialModel, initial: Any = None) -> Sequen
 def judge_history(
     source: History | str | PathLike[str] | Iterable[Mapping[str, Any]],
     model: SequentialModel,
-    budget: Budget,
+    budget: HistoryBudget,
     *,
     sequential: bool = False,
     independent: bool = False,
@@ -114,7 +114,7 @@ def judge_history(
 class _HistoryCheck:
     """One check. `found` is true at any time, and improves."""
 
-    def __init__(self, found: Judgement, model: SequentialModel, budget: Budget) -> None:
+    def __init__(self, found: Judgement, model: SequentialModel, budget: HistoryBudget) -> None:
         self.found, self._model, self._budget = found, model, budget
         self._operations: Part = found.history.operations
 

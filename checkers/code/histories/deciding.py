@@ -8,10 +8,10 @@ from dataclasses import dataclass
 
 from ....support.limits import Limit, LimitReached
 from .history import NEVER, Operation, before
-from .limits import Budget
+from .limits import HistoryBudget
 from .models import SequentialModel
 from .search import LinearizationSearch
-from .unique_writes import OrderConflict, unwritten
+from .unique_writes import ConflictingOps, unwritten
 
 
 @dataclass(frozen=True)
@@ -19,7 +19,7 @@ class NoLinearization:
     """Operations without an order, none of them failed, and what has shown it."""
 
     operations: Sequence[Operation]
-    conflict: OrderConflict | None = None
+    conflict: ConflictingOps | None = None
     search: LinearizationSearch | None = None
 
 
@@ -28,7 +28,7 @@ class Linearizer:
     """A model with the limits, and the kind of order that is asked for."""
 
     model: SequentialModel
-    budget: Budget
+    budget: HistoryBudget
     sequential: bool = False
 
     def refute(self, operations: Sequence[Operation]) -> NoLinearization | None:

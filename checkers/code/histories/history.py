@@ -13,7 +13,7 @@ from operator import attrgetter, le
 from typing import Any
 
 from ....support.errors import UsageError
-from .limits import Budget
+from .limits import HistoryBudget
 from .values import SCALARS, frozen, named, shown
 
 NEVER = 1 << 60
@@ -76,7 +76,9 @@ class History:
         """The error for a wrong line."""
         return UsageError(f"{self.name}:{line}: {message}")
 
-    def fill(self, events: Iterable[Event], budget: Budget, order: str | None = None) -> None:
+    def fill(
+        self, events: Iterable[Event], budget: HistoryBudget, order: str | None = None
+    ) -> None:
         """Pair the events of an empty history. Raises UsageError, LimitReached.
 
         Without an `order`, it is that of the times, if all events have one and some go backwards.
@@ -93,7 +95,7 @@ class History:
         if order == "time" or not all(map(le, own, islice(own, 1, None))):
             self._sort(times, budget)
 
-    def _pair(self, events: Iterable[Event], budget: Budget) -> list[Any]:
+    def _pair(self, events: Iterable[Event], budget: HistoryBudget) -> list[Any]:
         """Add the operations and faults, and return the time of each event."""
         waiting: dict[Any, Operation] = {}
         names: dict[str, str] = {}
@@ -158,7 +160,7 @@ class History:
             problem = f"the time {shown(given)} is no number or ISO 8601 date"
             raise self.error(self.lines[at], f"{problem}; --order lines ignores times") from None
 
-    def _sort(self, times: Sequence[float], budget: Budget) -> None:
+    def _sort(self, times: Sequence[float], budget: HistoryBudget) -> None:
         """Order the events by time. Among equal times calls come first: such operations overlap."""
         last: dict[Any, int] = {}
         for one in budget.each(self.operations):
@@ -196,7 +198,9 @@ def _malformed(event: Any, error: Exception) -> str:
     return "a value is nested too deeply" if isinstance(error, RecursionError) else str(error)
 
 
-def before(operations: Sequence[Operation], position: int, budget: Budget) -> list[Operation]:
+def before(
+    operations: Sequence[Operation], position: int, budget: HistoryBudget
+) -> list[Operation]:
     """The operations that may have happened, as they were known before a position."""
     return [
         one

@@ -20,7 +20,7 @@ USUAL_MEMORY = 4 << 30
 _PIECE = 10_000
 
 
-class Budget:
+class HistoryBudget:
     """Seconds from now, and bytes beyond those that the process has now."""
 
     def __init__(

@@ -13,9 +13,9 @@ from ....support.memory import without_collector
 from . import queues, unique_writes
 from .history import NEVER, Operation
 from .kernel import ADD, ANY, APPEND, IS, IS_NOT, KEEP, SET
-from .limits import Budget
+from .limits import HistoryBudget
 from .unique_writes import Cell as Cell
-from .unique_writes import OrderConflict
+from .unique_writes import ConflictingOps
 from .values import FALSE, TRUE, frozen, named, shown, truth
 
 Outcome = tuple[Any, Any]
@@ -54,7 +54,7 @@ class SequentialModel:
     copies = False
     """True if every value that is observed is the argument of some operation."""
 
-    def running(self, budget: Budget) -> AbstractContextManager[object]:
+    def running(self, budget: HistoryBudget) -> AbstractContextManager[object]:
         """The context in which the other methods work."""
         return without_collector()
 
@@ -107,13 +107,13 @@ class SequentialModel:
         """The model of all keys together."""
         return _MultiKeyModel(self)
 
-    def cells(self, operations: Sequence[Operation], budget: Budget) -> list[Cell] | None:
+    def cells(self, operations: Sequence[Operation], budget: HistoryBudget) -> list[Cell] | None:
         """The operations as the kernel can take them by itself, from `cell_initial`; or None."""
         return None
 
     def quickly(
-        self, operations: Sequence[Operation], cells: Sequence[Cell] | None, budget: Budget
-    ) -> OrderConflict | None:
+        self, operations: Sequence[Operation], cells: Sequence[Cell] | None, budget: HistoryBudget
+    ) -> ConflictingOps | None:
         """The verdict of an algorithm for this model alone; None if there is none."""
         return None
 
@@ -185,7 +185,7 @@ class RegisterModel(SequentialModel):
             return (one.result is FALSE) == (result is FALSE)
         return result is NOTHING or self._is(result, one.result)
 
-    def cells(self, operations: Sequence[Operation], budget: Budget) -> list[Cell] | None:
+    def cells(self, operations: Sequence[Operation], budget: HistoryBudget) -> list[Cell] | None:
         """A cell for every operation."""
         return [
             ((IS, one.result, KEEP, None) if one.answered != NEVER else _IDLE)
@@ -199,8 +199,8 @@ class RegisterModel(SequentialModel):
         ]
 
     def quickly(
-        self, operations: Sequence[Operation], cells: Sequence[Cell] | None, budget: Budget
-    ) -> OrderConflict | None:
+        self, operations: Sequence[Operation], cells: Sequence[Cell] | None, budget: HistoryBudget
+    ) -> ConflictingOps | None:
         """The verdict, if the written values are distinct."""
         return (
             None
@@ -247,7 +247,7 @@ class KeyValueModel(RegisterModel):
         """By key, unless there are transactions."""
         return None if any(one.f == "txn" for one in operations) else super().parts(operations)
 
-    def cells(self, operations: Sequence[Operation], budget: Budget) -> list[Cell] | None:
+    def cells(self, operations: Sequence[Operation], budget: HistoryBudget) -> list[Cell] | None:
         """Cells, unless they would confuse null with an empty value, or append to lists."""
         found = super().cells(operations, budget) or []
         kinds, appends = {type(self.initial)}, False
@@ -362,7 +362,7 @@ class SetModel(SequentialModel):
             found.setdefault((one.key, None if one.key in whole else one.value), []).append(one)
         return found
 
-    def cells(self, operations: Sequence[Operation], budget: Budget) -> list[Cell] | None:
+    def cells(self, operations: Sequence[Operation], budget: HistoryBudget) -> list[Cell] | None:
         """Cells for the presence of a single element."""
         found: list[Cell] = []
         for one in budget.each(operations):
@@ -381,8 +381,8 @@ class SetModel(SequentialModel):
         return found
 
     def quickly(
-        self, operations: Sequence[Operation], cells: Sequence[Cell] | None, budget: Budget
-    ) -> OrderConflict | None:
+        self, operations: Sequence[Operation], cells: Sequence[Cell] | None, budget: HistoryBudget
+    ) -> ConflictingOps | None:
         """The verdict, if distinct elements are only added and read."""
         plain = all(one.f in ("add", "read") and not self._tells(one) for one in operations)
         return unique_writes.growing_set(operations, budget) if plain else None
@@ -412,8 +412,8 @@ class QueueModel(SequentialModel):
         return one.f == "dequeue" and one.answered != NEVER and one.result is None
 
     def quickly(
-        self, operations: Sequence[Operation], cells: Sequence[Cell] | None, budget: Budget
-    ) -> OrderConflict | None:
+        self, operations: Sequence[Operation], cells: Sequence[Cell] | None, budget: HistoryBudget
+    ) -> ConflictingOps | None:
         """Always a verdict, though it takes a search of its own if items repeat."""
         if (conflict := unique_writes.queue(operations, budget)) is not None:
             return conflict
@@ -422,7 +422,9 @@ class QueueModel(SequentialModel):
             for one in budget.each(operations)
         ]
         conflict = unique_writes.unwritten(operations, items, None, budget)
-        return conflict or OrderConflict(() if queues.has_order(operations, budget) else operations)
+        return conflict or ConflictingOps(
+            () if queues.has_order(operations, budget) else operations
+        )
 
 
 class CounterModel(SequentialModel):
@@ -461,7 +463,7 @@ class CounterModel(SequentialModel):
         after = state + self._amount(one)
         return [(NOTHING if one.f == "add" else state if one.f == "get-and-add" else after, after)]
 
-    def cells(self, operations: Sequence[Operation], budget: Budget) -> list[Cell] | None:
+    def cells(self, operations: Sequence[Operation], budget: HistoryBudget) -> list[Cell] | None:
         """Cells, if no count can exceed a machine word."""
         found: list[Cell] = []
         total = abs(self.initial)
@@ -503,7 +505,7 @@ class LockModel(SequentialModel):
         """Free or held."""
         return str(state)
 
-    def cells(self, operations: Sequence[Operation], budget: Budget) -> list[Cell] | None:
+    def cells(self, operations: Sequence[Operation], budget: HistoryBudget) -> list[Cell] | None:
         """A cell for every operation."""
         return [
             (IS, "held", SET, "free")

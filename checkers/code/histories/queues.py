@@ -15,7 +15,7 @@ from typing import Any, NamedTuple
 
 from ....support.limits import LimitReached
 from .history import NEVER, Operation
-from .limits import Budget
+from .limits import HistoryBudget
 
 _COST = 100
 """The time of a configuration, in steps of the kernel."""
@@ -41,7 +41,7 @@ class _PendingOps(NamedTuple):
         return _PendingOps(tuple(sorted(ready, key=_URGENCY)), later)
 
 
-def has_order(operations: Sequence[Operation], budget: Budget) -> bool:
+def has_order(operations: Sequence[Operation], budget: HistoryBudget) -> bool:
     """True if some operations, none of them failed, are linearizable. Raises LimitReached."""
     puts = [one for one in budget.each(operations) if one.f == "enqueue"]
     takes = [one for one in budget.each(operations) if one.f != "enqueue"]

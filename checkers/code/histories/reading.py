@@ -17,7 +17,7 @@ from ....support.files import decoded
 from . import edn
 from .edn import BadLineError
 from .history import Event, History
-from .limits import Budget
+from .limits import HistoryBudget
 
 _BLOCK = 1 << 18
 _LONGEST = 200_000_000
@@ -36,7 +36,7 @@ _NO_EVENT = f"not an event (allowed: {_FORMS})"
 def read_history(
     file: str | PathLike[str],
     history: History,
-    budget: Budget,
+    budget: HistoryBudget,
     *,
     order: str | None = None,
     drop_cut_line: bool = False,
@@ -63,7 +63,7 @@ def read_history(
 class _LineReader:
     """The lines of a stream, in blocks."""
 
-    def __init__(self, file: TextIO, budget: Budget) -> None:
+    def __init__(self, file: TextIO, budget: HistoryBudget) -> None:
         self._file, self._budget = file, budget
         self.unended = 0
         """The number of the last line, once it is read, if it has no end."""

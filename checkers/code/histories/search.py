@@ -10,7 +10,7 @@ from typing import Any
 from ....support.limits import Limit, LimitReached
 from . import kernel as k
 from .history import NEVER, Operation
-from .limits import Budget
+from .limits import HistoryBudget
 from .models import Cell, SequentialModel
 
 Kind = tuple[int, int, int, int, int]
@@ -43,7 +43,7 @@ class LinearizationSearch:
         model: SequentialModel,
         operations: Sequence[Operation],
         cells: Sequence[Cell] | None,
-        budget: Budget,
+        budget: HistoryBudget,
         *,
         sequential: bool = False,
     ) -> None:

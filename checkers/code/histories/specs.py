@@ -41,7 +41,7 @@ from ....language.values.core import Node
 from ....language.values.labels import Trap
 from ....support.errors import UsageError
 from .history import NEVER, Operation
-from .limits import Budget
+from .limits import HistoryBudget
 from .models import NOTHING, BadOperation, Outcome, SequentialModel
 from .values import FALSE, TRUE, HashableMap, SpecialValue, frozen, named, shown, thawed
 
@@ -74,7 +74,7 @@ class SpecModel(SequentialModel):
         self.unlogged = tuple(unlogged)
         self._keyed = any("key" in one.parameters for one in self._rules.values())
         self._silent = {name for name, one in self._rules.items() if _is_silent(one)}
-        self._budget = Budget()
+        self._budget = HistoryBudget()
         self._nodes: dict[Node, Any] = {}
         self._calls: dict[Hashable, tuple[ActionRule, Any]] = {}
         self._closures: dict[Any, list[Snapshot]] = {}
@@ -97,7 +97,7 @@ class SpecModel(SequentialModel):
 
         return dataclasses.replace(rule, function=function)
 
-    def running(self, budget: Budget) -> AbstractContextManager[object]:
+    def running(self, budget: HistoryBudget) -> AbstractContextManager[object]:
         """Forget the last history. Within the context, the spec prints nothing."""
         self._budget, self.failure = budget, ""
         self._nodes, self._calls, self._closures, self._known = {}, {}, {}, {}

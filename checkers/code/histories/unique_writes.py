@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 
 from .history import NEVER, Operation
 from .kernel import ANY, APPEND, IS, IS_NOT, KEEP, SET
-from .limits import Budget
+from .limits import HistoryBudget
 from .values import shown
 
 Cell = tuple[int, Any, int, Any]
@@ -23,7 +23,7 @@ Cell = tuple[int, Any, int, Any]
 _CALL, _ANSWERED = attrgetter("call"), attrgetter("answered")
 
 
-class OrderConflict(NamedTuple):
+class ConflictingOps(NamedTuple):
     """The operations that have no order, whatever the others do; none if there is an order.
 
     They are `closed` if they include all that their answers rest on.
@@ -36,14 +36,14 @@ class OrderConflict(NamedTuple):
 
 def _conflict(
     *operations: Operation | None, reason: str = "", closed: bool = True
-) -> OrderConflict:
+) -> ConflictingOps:
     found = {one for one in operations if one is not None and one.call >= 0}
-    return OrderConflict(sorted(found, key=_CALL), reason, closed)
+    return ConflictingOps(sorted(found, key=_CALL), reason, closed)
 
 
 def unwritten(
-    operations: Sequence[Operation], cells: Sequence[Cell], initial: Any, budget: Budget
-) -> OrderConflict | None:
+    operations: Sequence[Operation], cells: Sequence[Cell], initial: Any, budget: HistoryBudget
+) -> ConflictingOps | None:
     """An operation that sees a value before any write of it, if there is one. Values may repeat."""
     written = {initial: -1}
     for one, (_, _, effect, value) in zip(budget.each(operations), cells, strict=True):
@@ -53,13 +53,13 @@ def unwritten(
             return None
     for one, (test, expected, _, _) in zip(budget.each(operations), cells, strict=True):
         if test == IS and written.get(expected, NEVER) > one.answered:
-            return OrderConflict([one])
+            return ConflictingOps([one])
     return None
 
 
 def register(
-    operations: Sequence[Operation], cells: Sequence[Cell], initial: Any, budget: Budget
-) -> OrderConflict | None:
+    operations: Sequence[Operation], cells: Sequence[Cell], initial: Any, budget: HistoryBudget
+) -> ConflictingOps | None:
     """Reads, writes and compare-and-set, by the zones of Gibbons and Korach.
 
     A write, its reads, the compare-and-set that replaces its value, the reads of that, and so on,
@@ -81,13 +81,13 @@ def register(
             if one.answered < first.setdefault(expected, one).answered:
                 first[expected] = one
     wrong = found.unwritten() or found.link() or found.blocks()
-    return found.with_sources(wrong) if wrong else OrderConflict()
+    return found.with_sources(wrong) if wrong else ConflictingOps()
 
 
 class _UniqueWriteChecker:
     """The operations by value. The steps of the check return operations that contradict, if any."""
 
-    def __init__(self, initial: Any, budget: Budget) -> None:
+    def __init__(self, initial: Any, budget: HistoryBudget) -> None:
         self._budget = budget
         self.writer = {initial: Operation(None, "", None, initial, -2, -1, -1)}
         self.swaps: dict[Operation, tuple[Any, Any]] = {}
@@ -146,7 +146,7 @@ class _UniqueWriteChecker:
                     return *zones[other], early, late
         return ()
 
-    def with_sources(self, wrong: Sequence[Operation]) -> OrderConflict:
+    def with_sources(self, wrong: Sequence[Operation]) -> ConflictingOps:
         """Add the proofs of some operations, and all writes that their values come from."""
         few = {*wrong, *(self._proof[one] for one in wrong if one in self._proof)}
         needs = {x: v for reads in (self.first, self.last) for v, x in reads.items() if x in few}
@@ -159,7 +159,7 @@ class _UniqueWriteChecker:
         return _conflict(*found)
 
 
-def queue(operations: Sequence[Operation], budget: Budget) -> OrderConflict | None:
+def queue(operations: Sequence[Operation], budget: HistoryBudget) -> ConflictingOps | None:
     """A queue, by the four violations of Henzinger, Sezgin and Vafeiadis.
 
     An item comes from nowhere, comes twice, overtakes another, or is there while the queue is
@@ -190,7 +190,7 @@ def queue(operations: Sequence[Operation], budget: Budget) -> OrderConflict | No
     until = (leaves[one.value].call if one.value in leaves else NEVER for one in budget.each(stays))
     ends = list(accumulate(until, max))
 
-    def conflict(items: Sequence[Operation], *more: Operation) -> OrderConflict:
+    def conflict(items: Sequence[Operation], *more: Operation) -> ConflictingOps:
         # An open dequeue could take any of the items, were it not for their own dequeues.
         found = [*items, *(taken.get(one.value) for one in items), *more, *opened]
         if rest := [one.answered for one in items if one.value not in taken]:
@@ -209,10 +209,10 @@ def queue(operations: Sequence[Operation], budget: Budget) -> OrderConflict | No
             while ends[cover[-1]] < one.answered:
                 cover.append(bisect_left(ends, ends[bisect_left(starts, ends[cover[-1]]) - 1]))
             return conflict([stays[at] for at in cover], one)
-    return OrderConflict()
+    return ConflictingOps()
 
 
-def growing_set(operations: Sequence[Operation], budget: Budget) -> OrderConflict | None:
+def growing_set(operations: Sequence[Operation], budget: HistoryBudget) -> ConflictingOps | None:
     """Adds, and reads of the whole set.
 
     Each read has all elements of the next smaller one. That fixes the order of groups: the adds
@@ -253,10 +253,10 @@ def growing_set(operations: Sequence[Operation], budget: Budget) -> OrderConflic
         newest = max(group, key=lambda member: member[0].call)
         if late is None or newest[0].call > late.call:
             late, _, proof = newest
-    return OrderConflict()
+    return ConflictingOps()
 
 
-def _set_conflict(early: Operation, late: Operation, proof: Operation | None) -> OrderConflict:
+def _set_conflict(early: Operation, late: Operation, proof: Operation | None) -> ConflictingOps:
     """`late` must take effect first, though it was called after the answer to `early`."""
     read = proof or late  # It has the element of `late`, and lacks one of `early`.
     if early.f == "add":

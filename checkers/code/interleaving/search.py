@@ -27,7 +27,7 @@ from ....support.errors import UsageError
 from ....support.limits import Deadline, LimitReached
 from ....support.memory import usable_cores
 from ....support.plurals import counted
-from ....support.processes import Pool, ProcessDied
+from ....support.processes import ProcessDied, ProcessPool
 from .result import INTERRUPTED, Interleaving, SavedSchedule
 from .running import Program, ScheduledRun, run
 from .set_order import hash_by_number
@@ -88,7 +88,7 @@ def interleave(
     def stop() -> None:
         shared[1] = 1
 
-    pool = Pool(on_wait=lambda: progress(counted(shared[0], "run")), on_interrupt=stop)
+    pool = ProcessPool(on_wait=lambda: progress(counted(shared[0], "run")), on_interrupt=stop)
     (finished,) = pool.run(searching, [None])
     return finished.result()
 
@@ -158,7 +158,7 @@ class _ScheduleSearch:
 
     def _apart(self, work: Callable[[], T], seconds: float, *, loud: bool = False) -> T:
         """Do work in a new process. Raises ProcessDied, LimitReached, KeyboardInterrupt."""
-        pool = Pool(time_limit=lambda _: seconds + _GRACE, on_wait=self._require_wanted)
+        pool = ProcessPool(time_limit=lambda _: seconds + _GRACE, on_wait=self._require_wanted)
         (finished,) = pool.run(partial(run_silenced, lambda _: work(), loud=loud), [None])
         return finished.result()
 
@@ -286,7 +286,7 @@ class _ScheduleSearch:
 
     def _next_failure(self, start: int) -> ScheduledRun | None:
         shape = self.first.shape
-        pool = Pool(
+        pool = ProcessPool(
             self.workers,
             ordered=True,
             deadline=Deadline(self.deadline.remaining + self.limit + 1),

@@ -24,14 +24,14 @@ _FAILED = re.compile(r"^(?:FAILED|ERROR) ([^\s:]+)", re.MULTILINE)
 
 
 @dataclass(frozen=True)
-class TestSuiteCheck:
+class UnitTestCheck:
     """Paths of tests that pass on the unmutated code. May be empty."""
 
     paths: Sequence[str]
     patience: float
 
     @classmethod
-    def of(cls, paths: Sequence[str], patience: float) -> TestSuiteCheck:
+    def of(cls, paths: Sequence[str], patience: float) -> UnitTestCheck:
         """Time the tests on the unmutated code. Raises ValueError if they fail.
 
         A mutant gets ten times as long, plus `patience` seconds.

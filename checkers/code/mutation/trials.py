@@ -25,12 +25,12 @@ from typing import Any
 
 from ....language.base.diagnostics import read_source
 from ....support.limits import Limit
-from ....support.processes import Pool, ProcessDied, shared
+from ....support.processes import ProcessDied, ProcessPool, shared
 from ...specs.mutation.judging import MutantVerdict
 from .checks import MutantCheck, select, turns
 from .import_hook import MutantImportHook
 from .sources import source_mutants
-from .testing import TestSuiteCheck
+from .testing import UnitTestCheck
 
 PATIENCE = 10.0
 """Seconds allowed for a trial, on top of ten times the unmutated code's time."""
@@ -159,7 +159,7 @@ def judge_code_mutants(
     Raises ValueError if the unmutated code does not follow its specs.
     """
     say = progress or (lambda _: None)
-    tests = TestSuiteCheck.of(code.tests, PATIENCE)
+    tests = UnitTestCheck.of(code.tests, PATIENCE)
     for number, part in enumerate(code.course, 1):
         say(f"part {number} of {len(code.course)} of the course")
         part.prepare()
@@ -235,7 +235,9 @@ def _tried(
     patience: float,
 ) -> str:
     """Run a trial in a new process. Return the check that failed, or "" if the mutant survives."""
-    (trial,) = Pool(time_limit=lambda _: patience).run(partial(_trial, stale, parts), [wrong])
+    (trial,) = ProcessPool(time_limit=lambda _: patience).run(
+        partial(_trial, stale, parts), [wrong]
+    )
     try:
         return trial.result()
     except Limit.TIME.reached():

@@ -20,7 +20,7 @@ from ...result import Verdict
 from ..histories import Judgement
 from ..histories.check import judge_history, model_of
 from ..histories.history import History, Operation
-from ..histories.limits import Budget
+from ..histories.limits import HistoryBudget
 from ..histories.reading import read_history
 from . import events
 from .calls import Workload
@@ -261,7 +261,7 @@ class _StressRun:
         if not found.is_wrong:
             found.judgement = None  # for its memory
         seconds = round(max(until.remaining, 1), 1)
-        budget = Budget(seconds, self._setup.max_memory, in_all=True)
+        budget = HistoryBudget(seconds, self._setup.max_memory, in_all=True)
         try:
             read_history(found.history, history, budget, order="lines", drop_cut_line=True)
         except LimitReached as stop:

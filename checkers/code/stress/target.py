@@ -12,7 +12,7 @@ from typing import Any, Protocol
 from ....support import toml
 from ....support.errors import UsageError
 from ....support.suggestions import unknown
-from ....support.toml import Entry, Table
+from ....support.toml import TomlEntry, TomlTable
 from .calls import Call, Endpoint, Workload
 from .http_client import FIELDS, HttpRequestTemplate, HttpTemplateClient
 from .loopback import require_loopback_text
@@ -147,7 +147,7 @@ def read_target(path: Path, name: str, load: Loader) -> StressTarget:
     top = toml.read(path).table((*_KEYS, *_REALS, "extends"))
     if "extends" in top:
         base = toml.read(path.parent / top.pop("extends").typed(str)).table((*_KEYS, *_REALS))
-        top = Table(top.whole, base | top)
+        top = TomlTable(top.whole, base | top)
     _require_loopback(top.values())  # before any of its Python runs
     nodes = top["nodes"]
     tables = nodes.rows() if nodes.value and isinstance(nodes.value, list) else [nodes]
@@ -183,7 +183,7 @@ def workload_named(name: str, load: Loader) -> type[Workload]:
     return found
 
 
-def _require_loopback(entries: Iterable[Entry]) -> None:
+def _require_loopback(entries: Iterable[TomlEntry]) -> None:
     for entry in entries:
         if isinstance(entry.value, str):
             require_loopback_text(entry.value, entry.place)
@@ -193,13 +193,13 @@ def _require_loopback(entries: Iterable[Entry]) -> None:
             _require_loopback(entry.rows())
 
 
-def _number(entry: Entry, kind: type, most: float) -> Any:
+def _number(entry: TomlEntry, kind: type, most: float) -> Any:
     if not 0 < entry.typed(kind) <= most:
         raise entry.error(f"allowed is more than 0, up to {most:g}, not {entry.value}")
     return entry.value
 
 
-def _code(table: Table, key: str, load: Loader) -> Any:
+def _code(table: TomlTable, key: str, load: Loader) -> Any:
     """The class or function that a key names, if it names any."""
     if not (name := table.take(key, str, "")):
         return None
@@ -208,7 +208,7 @@ def _code(table: Table, key: str, load: Loader) -> Any:
     return found
 
 
-def _group(entry: Entry, load: Loader) -> NodeGroup:
+def _group(entry: TomlEntry, load: Loader) -> NodeGroup:
     table = entry.table([one.name for one in fields(NodeGroup) if one.name != "folder"])
     command = table.take("command", list[str] | str)
     if isinstance(command, str):
@@ -236,13 +236,13 @@ def _group(entry: Entry, load: Loader) -> NodeGroup:
     return group
 
 
-def _require_inside(name: str, entry: Entry) -> None:
+def _require_inside(name: str, entry: TomlEntry) -> None:
     if not Path(name).parts or Path(name).is_absolute() or ".." in Path(name).parts:
         raise entry.error(f"{name!r} is not a path inside the node's folder")
 
 
 def _client(
-    table: Table, group: NodeGroup, load: Loader
+    table: TomlTable, group: NodeGroup, load: Loader
 ) -> tuple[frozenset[str], Callable[[Endpoint], NodeClient]]:
     if table.take("python", str, ""):
         kind = _code(table.only(["python"]), "python", load)
@@ -256,7 +256,7 @@ def _client(
     return frozenset(requests), partial(HttpTemplateClient, requests, port)
 
 
-def _request(entry: Entry, refused: Sequence[int]) -> HttpRequestTemplate:
+def _request(entry: TomlEntry, refused: Sequence[int]) -> HttpRequestTemplate:
     request = entry.decoded(HttpRequestTemplate)
     if not request.path.startswith("/"):
         raise entry.error("`path` begins with /: the run chooses host and port")
@@ -266,14 +266,14 @@ def _request(entry: Entry, refused: Sequence[int]) -> HttpRequestTemplate:
     return replace(request, refused=[*refused, *request.refused])
 
 
-def _listing(entry: Entry, groups: Sequence[NodeGroup]) -> NodeListTemplate:
+def _listing(entry: TomlEntry, groups: Sequence[NodeGroup]) -> NodeListTemplate:
     listing = entry.decoded(NodeListTemplate)
     if listing.of not in (allowed := ["others", "all", *(one.name for one in groups)]):
         raise entry.error(unknown("nodes", listing.of, allowed))
     return listing
 
 
-def _events(entry: Entry) -> EventLogSettings | None:
+def _events(entry: TomlEntry) -> EventLogSettings | None:
     if not entry.table():
         return None
     events = entry.decoded(EventLogSettings)

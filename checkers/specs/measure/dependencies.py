@@ -17,7 +17,7 @@ import networkx
 
 from ....support.limits import Limit, LimitReached
 from ....support.suggestions import unknown
-from ....support.toml import Entry
+from ....support.toml import TomlEntry
 from . import units
 from .figures import MetricValue
 
@@ -36,7 +36,7 @@ class SystemComponent:
     `down` is the share of time in which it has failed itself; None if that is `MEASURED`.
     """
 
-    entry: Entry
+    entry: TomlEntry
     needs: tuple[str, ...]
     at_least: int
     down: float | None
@@ -53,7 +53,7 @@ class TopLevelComponent:
     single_points: tuple[str, ...]
 
 
-def _down(entry: Entry, keys: dict[str, Entry]) -> float | None:
+def _down(entry: TomlEntry, keys: dict[str, TomlEntry]) -> float | None:
     given = keys.keys() & {"availability", "fails", "repair"}
     if given == {"availability"}:
         if keys["availability"].value == MEASURED:
@@ -71,7 +71,7 @@ def _down(entry: Entry, keys: dict[str, Entry]) -> float | None:
     return 0.0
 
 
-def _part(entry: Entry, names: dict[str, Entry]) -> SystemComponent:
+def _part(entry: TomlEntry, names: dict[str, TomlEntry]) -> SystemComponent:
     keys = entry.table(_KEYS)
     needs = keys.take("needs", list[str], ())
     for name in needs:
@@ -92,7 +92,7 @@ def _part(entry: Entry, names: dict[str, Entry]) -> SystemComponent:
 class DependencyGraph:
     """The table `[dependencies]`. Raises FileError, also for a circle."""
 
-    def __init__(self, table: Entry) -> None:
+    def __init__(self, table: TomlEntry) -> None:
         entries = table.table()
         if not 0 < len(entries) <= _MOST_PARTS:
             raise table.error(f"list from 1 to {_MOST_PARTS} parts, not {len(entries)}")

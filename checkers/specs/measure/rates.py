@@ -13,7 +13,7 @@ from ....language.ir.nodes import Action
 from ....language.values.core import Value
 from ....language.values.labels import Label
 from ....support.suggestions import unknown
-from ....support.toml import Entry
+from ....support.toml import TomlEntry
 from ....traces.formatting import is_record, record_fields, record_name
 from . import units
 
@@ -33,14 +33,14 @@ class RateRule:
     "". `tables` has the probabilities for each `choose` of a step; the last is for all further.
     """
 
-    entry: Entry
+    entry: TomlEntry
     subject: str
     conditions: frozenset[tuple[str, str]]
     value: float = 0.0
     tables: tuple[Mapping[str, float], ...] = ()
 
     @classmethod
-    def of(cls, entry: Entry, value: float = 0.0) -> RateRule:
+    def of(cls, entry: TomlEntry, value: float = 0.0) -> RateRule:
         """The rule for a key such as `crash`, `crash(server1)` or `deliver(Vote, to=server2)`."""
         found = _SELECTOR.fullmatch(entry.key)
         if found is None:
@@ -101,10 +101,10 @@ class RateTables:
     start_up: tuple[RateRule, ...] = ()
 
     @classmethod
-    def of(cls, file: str, tables: Mapping[str, Entry]) -> RateTables:
+    def of(cls, file: str, tables: Mapping[str, TomlEntry]) -> RateTables:
         """Raises FileError."""
 
-        def entries(name: str, allowed: list[str] | None = None) -> Iterable[Entry]:
+        def entries(name: str, allowed: list[str] | None = None) -> Iterable[TomlEntry]:
             return tables[name].table(allowed).values() if name in tables else ()
 
         return cls(
@@ -167,7 +167,7 @@ class RateTables:
         return any(not one.conditions for one in found) and not any(one.value for one in found)
 
 
-def rate_rule(entry: Entry) -> RateRule:
+def rate_rule(entry: TomlEntry) -> RateRule:
     """An entry of `[rates]`. Raises FileError."""
     if isinstance(entry.value, dict):
         raise entry.error(f'write one entry for each case, such as "{entry.key}(server1)" = "2 h"')
@@ -178,20 +178,20 @@ def rate_rule(entry: Entry) -> RateRule:
     return RateRule.of(entry, value)
 
 
-def _cost(entry: Entry) -> RateRule:
+def _cost(entry: TomlEntry) -> RateRule:
     value = entry.value
     if isinstance(value, bool) or not isinstance(value, int | float) or not 0 <= value < 1e30:
         raise entry.error(f"a cost is a number, 0 or more, not {value!r}")
     return RateRule.of(entry, float(value))
 
 
-def _named(entry: Entry) -> Iterator[RateRule]:
+def _named(entry: TomlEntry) -> Iterator[RateRule]:
     if not isinstance(entry.value, list):
         raise entry.error(f"must be a list of actions, not {entry.value!r}")
     return (RateRule(entry, str(name), frozenset()) for name in entry.value)
 
 
-def _choice(entry: Entry) -> RateRule:
+def _choice(entry: TomlEntry) -> RateRule:
     if entry.key in (START, RACE) and entry.value != "uniform":
         raise entry.error(f'only "uniform" is allowed, not {entry.value!r}')
     given = entry.value if isinstance(entry.value, list) and entry.value else [entry.value]
@@ -200,7 +200,7 @@ def _choice(entry: Entry) -> RateRule:
     )
 
 
-def _table(entry: Entry) -> dict[str, float]:
+def _table(entry: TomlEntry) -> dict[str, float]:
     if entry.value == "uniform":
         return {}
     if not isinstance(entry.value, dict):

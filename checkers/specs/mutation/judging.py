@@ -13,7 +13,7 @@ from ....language.ir.analysis.guarded_parameters import to_try
 from ....support.errors import UsageError
 from ....support.limits import Limit
 from ....support.plurals import counted
-from ....support.processes import Pool
+from ....support.processes import ProcessPool
 from ...errors import InternalDisagreement, SpecProblem
 from ...result import CheckResult, Verdict
 from ..explorer import explore
@@ -120,7 +120,9 @@ def _judged(mistake: SpecMutation, order: Sequence[ExpectedResults]) -> MutantVe
 
 def _in_time(expected: ExpectedResults, mistake: SpecMutation) -> tuple[tuple[str, ...], str]:
     """Run `_noticed` in a process that is ended at the deadline."""
-    (trial,) = Pool(time_limit=lambda _: DEADLINE).run(partial(_noticed, expected), [mistake])
+    (trial,) = ProcessPool(time_limit=lambda _: DEADLINE).run(
+        partial(_noticed, expected), [mistake]
+    )
     try:
         return trial.result()
     except Limit.TIME.reached():

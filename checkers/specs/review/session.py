@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import Any, Concatenate, ParamSpec, TypeVar, cast
 
 from ....support.limits import Deadline, Limit, LimitReached
-from ....support.processes import Assistant, Pool, ProcessDied
+from ....support.processes import ForkedWorker, ProcessDied, ProcessPool
 from ..explorer.jit.native import NativeCompileError
 from .inputs import ReviewedInstance, ReviewedModel
 from .reviewer import BaselineCheck, InstanceReviewer
@@ -49,7 +49,7 @@ class ReviewScheduler:
         self._step, self._workers = seconds * _SHARE, workers
         self._used = 0.0  # processor time, so that the order is the same on a busy machine
         self._benches = {case.name: InstanceReviewer(subject, case) for case in subject.cases}
-        self._assistant = Assistant(Pool(reuse=True), self._work)
+        self._assistant = ForkedWorker(ProcessPool(reuse=True), self._work)
 
     def _work(self, task: tuple[Callable[..., Any], str, Any, Any]) -> tuple[Any, float]:
         step, name, args, kwargs = task

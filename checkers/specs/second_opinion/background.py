@@ -11,7 +11,7 @@ from ....language.instance import Instance
 from ....language.outline import SpecOutline
 from ....support.errors import UsageError
 from ....support.limits import Limit
-from ....support.processes import Aside, ProcessDied
+from ....support.processes import BackgroundTask, ProcessDied
 from ....traces.trace import stored
 from ...result import CheckResult, SecondOpinion, Verdict
 from .aliasing import may_differ
@@ -47,7 +47,9 @@ class BackgroundCrossCheck:
         if self._background is not None:
             self._background.close()
 
-    def _begun(self, work: Callable[[CompilerCrossCheck], SecondOpinion]) -> Aside[SecondOpinion]:
+    def _begun(
+        self, work: Callable[[CompilerCrossCheck], SecondOpinion]
+    ) -> BackgroundTask[SecondOpinion]:
         from .comparison import CompilerCrossCheck
 
         def compared() -> SecondOpinion:
@@ -62,9 +64,9 @@ class BackgroundCrossCheck:
                 CompilerCrossCheck(self._instance, outline.semantics.machine, self._properties)
             )
 
-        return Aside(compared)
+        return BackgroundTask(compared)
 
-    def _awaited(self, task: Aside[SecondOpinion]) -> SecondOpinion:
+    def _awaited(self, task: BackgroundTask[SecondOpinion]) -> SecondOpinion:
         try:
             return task.result(_GRACE * max(self._seconds, 1))
         except Limit.TIME.reached():

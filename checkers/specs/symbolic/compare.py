@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence as Items
+from collections.abc import Sequence
 
 import z3
 
@@ -70,7 +70,7 @@ def _equal_collections(first: Symbolic, second: Symbolic) -> Bit:
     raise AssertionError(f"not values of one type: {first!r}, {second!r}")
 
 
-def _all_equal(first: Items[Symbolic], second: Items[Symbolic]) -> Bit:
+def _all_equal(first: Sequence[Symbolic], second: Sequence[Symbolic]) -> Bit:
     found: list[Bit] = []
     for one, other in zip(first, second, strict=True):
         found.append(equal(one, other))
@@ -122,7 +122,7 @@ def less(first: Symbolic, second: Symbolic) -> Bit:
     return _less_collections(first, second)
 
 
-def _less_in_order(first: Items[Symbolic], second: Items[Symbolic]) -> Bit:
+def _less_in_order(first: Sequence[Symbolic], second: Sequence[Symbolic]) -> Bit:
     """Lexicographically, the first most significant."""
     found: Bit = False
     for one, other in reversed(list(zip(first, second, strict=True))):
@@ -130,7 +130,7 @@ def _less_in_order(first: Items[Symbolic], second: Items[Symbolic]) -> Bit:
     return found
 
 
-def _less_items(length: SmtInt, first: Items[Symbolic], second: Items[Symbolic]) -> Bit:
+def _less_items(length: SmtInt, first: Sequence[Symbolic], second: Sequence[Symbolic]) -> Bit:
     """Compare sequences of equal length, ignoring the items past that length."""
     found: Bit = False
     for position, (one, other) in reversed(list(enumerate(zip(first, second, strict=False)))):
@@ -261,7 +261,7 @@ def _chosen_variant(
 
 
 def _chosen_all(
-    condition: Bit, then: Items[Symbolic], otherwise: Items[Symbolic]
+    condition: Bit, then: Sequence[Symbolic], otherwise: Sequence[Symbolic]
 ) -> tuple[Symbolic, ...]:
     return tuple(chosen(condition, a, b) for a, b in zip(then, otherwise, strict=True))
 

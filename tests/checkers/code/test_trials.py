@@ -18,7 +18,7 @@ from quorate.checkers.code.mutation.checks import (
     turns,
 )
 from quorate.checkers.code.mutation.sources import source_mutants
-from quorate.checkers.code.mutation.testing import TestSuiteCheck
+from quorate.checkers.code.mutation.testing import UnitTestCheck
 from quorate.checkers.code.mutation.trials import (
     MutationTarget,
     implementation_modules,
@@ -112,7 +112,7 @@ def test_a_box_can_be_closed():
 def test_the_codes_own_tests_notice_a_mistake(code: MutationTarget, tmp_path: Path) -> None:
     file = tmp_path / "test_box.py"
     file.write_text(TESTS)
-    tests = TestSuiteCheck.of((str(file),), patience=600)
+    tests = UnitTestCheck.of((str(file),), patience=600)
     wrong = {
         one.place.text: one.code
         for one in source_mutants(str(tmp_path / "ballot_box.py"))
@@ -127,13 +127,13 @@ def test_the_codes_own_tests_notice_a_mistake(code: MutationTarget, tmp_path: Pa
 def test_tests_that_fail_by_themselves_are_refused(tmp_path: Path) -> None:
     (tmp_path / "test_box.py").write_text("def test_nothing():\n    assert False\n")
     with pytest.raises(ValueError, match="tests fail on the unmutated code: 1 failed"):
-        TestSuiteCheck.of((str(tmp_path),), patience=600)
+        UnitTestCheck.of((str(tmp_path),), patience=600)
 
 
 def test_tests_are_asked_where_no_run_notices(
     code: MutationTarget, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(TestSuiteCheck, "notice", lambda *_: "tests in some")
+    monkeypatch.setattr(UnitTestCheck, "notice", lambda *_: "tests in some")
     found = {one.place.text: one.noticed for one in judge_code_mutants(code)}
     assert found["self.closed = True"] == ("tests in some",)
     assert found["self.passed = True"] == ("four",)

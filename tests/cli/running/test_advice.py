@@ -10,7 +10,7 @@ import pytest
 from quorate.checkers.specs.explorer import Progress, explore
 from quorate.checkers.specs.explorer.bfs import search
 from quorate.checkers.specs.explorer.forecast import ForecastRange, SearchForecast
-from quorate.checkers.specs.explorer.jit.background import Errand
+from quorate.checkers.specs.explorer.jit.background import SubprocessCall
 from quorate.cli.catalog.registry import find
 from quorate.cli.catalog.settings import resolve_settings
 from quorate.cli.running import advice
@@ -53,8 +53,10 @@ def advised(seconds: float, monkeypatch: pytest.MonkeyPatch) -> tuple[list[str],
     settings = resolve_settings(model)
     instance = build(model, settings.parameters, ())
     figures = Progress(16, 0, 5, 0, 0.0, 0, seconds, levels=explore(instance).levels)
-    trials: list[Errand] = []
-    monkeypatch.setattr(Errand, "done", lambda one: not trials.append(one))  # `answer` waits
+    trials: list[SubprocessCall] = []
+    monkeypatch.setattr(
+        SubprocessCall, "done", lambda one: not trials.append(one)
+    )  # `answer` waits
     monkeypatch.setattr(advice, "free_memory", lambda: 1 << 40)
     adviser = advice.SpeedupAdvisor(model, instance, settings)
     return [text for _ in range(6) for text in adviser(figures)], len(trials)

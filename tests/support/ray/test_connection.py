@@ -10,7 +10,7 @@ import threading
 import pytest
 
 from quorate.support.errors import UsageError
-from quorate.support.processes import Pool
+from quorate.support.processes import ProcessPool
 from quorate.support.ray.connection import connect, require_quorate, version, watching
 from quorate.tests.depth import when_deep
 from quorate.tests.support.ray.isolated import (
@@ -76,7 +76,7 @@ def test_the_loss_of_the_head_is_an_error_and_no_verdict():
             head.close()
             signal.pause()
 
-    (ended,) = Pool(capture=True).run(work, [None])
+    (ended,) = ProcessPool(capture=True).run(work, [None])
     assert str(ended.error) == "exit status 2"
     assert ended.error.last_line.endswith("is gone")
 

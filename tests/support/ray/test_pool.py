@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from quorate.support.limits import Deadline, LimitReached
-from quorate.support.processes import Pool, ProcessDied
+from quorate.support.processes import ProcessDied, ProcessPool
 from quorate.support.ray.connection import connect
 from quorate.support.ray.pool import RETRIES, pool_on
 from quorate.tests.depth import when_deep
@@ -39,7 +39,7 @@ def test_results_and_failures_are_those_of_a_local_pool():
 
     with connect("local") as cluster, pool_on(cluster, []) as pool:
         found = ends(pool)
-        assert found == ends(Pool(2))
+        assert found == ends(ProcessPool(2))
         assert found[2] == (None, "ProcessDied('exit status 7')", "last words")
         late = replace(pool, deadline=Deadline(0.2)).run(act, ["hang"] * 4)
         assert [type(one.error) for one in late] == [LimitReached] * 4

@@ -19,7 +19,7 @@ from .....traces.formatting import show
 from .....traces.partial_states import Named
 from ...histories.deciding import Linearizer
 from ...histories.history import Operation
-from ...histories.limits import Budget
+from ...histories.limits import HistoryBudget
 from ...histories.models import NOTHING, Outcome
 from ...histories.specs import SpecModel
 
@@ -67,7 +67,7 @@ class SpecOracle(SpecModel):
         ]
         with self._machine.entered():
             try:
-                return not Linearizer(self, Budget()).refute(operations)
+                return not Linearizer(self, HistoryBudget()).refute(operations)
             except LimitReached as error:
                 raise UsageError(str(error)) from None
 

@@ -22,7 +22,7 @@ from .....language.declare.processes import move_of
 from .....language.instance import Instance
 from .....language.values.labels import Label
 from .....support.limits import Deadline
-from .....support.processes import Pool
+from .....support.processes import ProcessPool
 from .....traces.differences import FieldDiff, state_differences
 from .....traces.display.events import SYSTEM
 from .....traces.formatting import show, step_text
@@ -109,7 +109,9 @@ class OverlapTester:
             early = takewhile(lambda _: not deadline.is_over, cases[first::workers])
             return list(map(work, early))
 
-        pool = Pool(workers, ordered=True, deadline=Deadline(deadline.remaining + 2 * SECONDS))
+        pool = ProcessPool(
+            workers, ordered=True, deadline=Deadline(deadline.remaining + 2 * SECONDS)
+        )
         tasks = range(workers if cases else 0)
         shares = [one.result() for one in pool.run(partial(run_silenced, share), tasks)]
         return [one[at] for at in range(len(cases)) for one in shares if at < len(one)]

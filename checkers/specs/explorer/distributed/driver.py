@@ -18,11 +18,11 @@ from typing import Any, TypeVar
 from ..jit.functions import SpecEntryPoints
 from ..store.disk import SpillFile, spill_folder
 from ..store.interface import (
-    CheckpointRecord,
     ExpandCounters,
     ExpandStatus,
     SavedCounts,
     SavedRecordKind,
+    SavedStateBlock,
     StateStoreError,
 )
 from ..threads.workers import RAW_LIMIT, Candidates, Words, least_candidates
@@ -56,7 +56,7 @@ class DistributedStateStore:
         self._shares: list[list[int]] = []  # of the parts in each level
         self._disk = SpillFile(folder or spill_folder())
         self._log: list[
-            tuple[CheckpointRecord, int, int]
+            tuple[SavedStateBlock, int, int]
         ] = []  # without data, which has offset and size
         self._initial: Sequence[Words] = ()
         self._masks: dict[int, int] = {}
@@ -109,7 +109,7 @@ class DistributedStateStore:
         self._is_ready = True
 
     def _send_records(self) -> None:
-        batches, size = [list[CheckpointRecord]() for _ in range(self.parts)], 0
+        batches, size = [list[SavedStateBlock]() for _ in range(self.parts)], 0
         for number, record in enumerate(self._read(0), 1):
             batches[record.part].append(record)
             size += len(record.data)
@@ -117,10 +117,10 @@ class DistributedStateStore:
                 self._team.call("call", [("take_in", batch) for batch in batches])
                 batches, size = [[] for _ in range(self.parts)], 0
 
-    def _read(self, start: int) -> Iterator[CheckpointRecord]:
+    def _read(self, start: int) -> Iterator[SavedStateBlock]:
         return (one._replace(data=self._disk.read(*place)) for one, *place in self._log[start:])
 
-    def _write(self, records: Iterable[CheckpointRecord]) -> None:
+    def _write(self, records: Iterable[SavedStateBlock]) -> None:
         self._log += [
             (one._replace(data=b""), self._disk.append(one.data), len(one.data)) for one in records
         ]
@@ -163,7 +163,7 @@ class DistributedStateStore:
             self.levels.append(sum(shares))
         return ExpandStatus.LEVEL if any(shares) else ExpandStatus.DONE
 
-    def _unsaved(self) -> Iterator[CheckpointRecord]:
+    def _unsaved(self) -> Iterator[SavedStateBlock]:
         while any(batches := self._all("unsaved", _BATCH // self.parts + 1)):
             yield from (record for batch in batches for record in batch)
 
@@ -260,13 +260,13 @@ class DistributedStateStore:
         found: list[Words | None] = self._surely(lambda: self._all("before", target, level))
         return min(filter(None, found), default=None)
 
-    def records(self, saved: list[SavedCounts]) -> Iterator[CheckpointRecord]:
+    def records(self, saved: list[SavedCounts]) -> Iterator[SavedStateBlock]:
         """See `StateStore`. `nodes` counts the records of all parts."""
         yield from self._read(saved[0].nodes)
         saved[0] = SavedCounts(nodes=len(self._log))
 
     def restore(
-        self, records: Iterable[CheckpointRecord], levels: int, counters: ExpandCounters
+        self, records: Iterable[SavedStateBlock], levels: int, counters: ExpandCounters
     ) -> list[SavedCounts]:
         """See `StateStore`."""
         shares = [[0] * self.parts for _ in range(levels)]

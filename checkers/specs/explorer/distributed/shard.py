@@ -17,7 +17,7 @@ from ..jit.functions import SpecEntryPoints
 from ..jit.kernel_code import kernels_of
 from ..jit.native import NativeSpec
 from ..jit_tiers import PATIENCE
-from ..store.interface import CheckpointRecord, ExpandCounters, ExpandStatus, SavedCounts
+from ..store.interface import ExpandCounters, ExpandStatus, SavedCounts, SavedStateBlock
 from ..store.local import LocalStateStore
 from ..store.table import KeyArray, scratch_for
 from ..threads.memory import AlignedBuffer, address_of, memory_budget, reserve_region
@@ -82,7 +82,7 @@ class StateShard(LocalStateStore):
         self._number, self._parts = number, parts
         self._parcels: list[Parcel] = [[] for _ in range(parts)]
         self._saved = [SavedCounts()] * parts
-        self._unsaved: Iterator[CheckpointRecord] = iter(())
+        self._unsaved: Iterator[SavedStateBlock] = iter(())
         self._is_fast = self._is_done = False
         self._worked = 0.0
         self._sent = 0
@@ -204,7 +204,7 @@ class StateShard(LocalStateStore):
             self._unsaved = self._stored.records(self._number, self._saved)
         return self.findings()
 
-    def unsaved(self, size: int) -> list[CheckpointRecord]:
+    def unsaved(self, size: int) -> list[SavedStateBlock]:
         """The next records that save the closed level, of about a size; none after the last."""
         records = []
         while size > 0 and (record := next(self._unsaved, None)):

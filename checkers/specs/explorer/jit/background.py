@@ -25,7 +25,7 @@ answer(sys.argv[2])
 """
 
 
-class Errand:
+class SubprocessCall:
     """A call of `module:function`, from bytes to bytes, in a process of its own."""
 
     _process: SupervisedProcess | None = None

@@ -16,7 +16,7 @@ from pathlib import Path
 
 from llvmlite import binding as llvm
 
-from .background import Errand
+from .background import SubprocessCall
 
 FAMILIES = ("narrow", "wide", "runs", "graph")
 """The search for states of one word, that for several words, sorted runs, and graph analysis."""
@@ -81,7 +81,7 @@ def made_of(family: bytes) -> bytes:
 def made(family: str) -> bytes:
     """`made_of`, if possible in another process: Numba loses interrupts."""
     try:
-        found = Errand(f"{__name__}:made_of", family.encode()).answer()
+        found = SubprocessCall(f"{__name__}:made_of", family.encode()).answer()
     except OSError:
         found = None
     return found or made_of(family.encode())

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 import llvmlite.binding as llvm
 
-from .background import Errand
+from .background import SubprocessCall
 
 QUICK = 0
 FAST = 2
@@ -66,9 +66,9 @@ def linked(code: bytes, names: Sequence[str], library: str) -> LinkedCode | None
         return None
 
 
-def start_object_code(text: str) -> Errand:
+def start_object_code(text: str) -> SubprocessCall:
     """`object_code` of level FAST, as an errand. Raises OSError."""
-    return Errand(f"{__name__}:_fast", text.encode())
+    return SubprocessCall(f"{__name__}:_fast", text.encode())
 
 
 def _fast(text: bytes) -> bytes:

@@ -18,7 +18,7 @@ from llvmlite import binding as llvm
 
 from ..control import PREFIX
 from . import bitcode as carried
-from .background import Errand
+from .background import SubprocessCall
 from .cache import cache_directory, read, write
 from .codegen import FAST, QUICK, LinkedCode, linked, target_machine
 
@@ -76,7 +76,7 @@ class BackgroundKernelBuild:
         self._family = _family(wide)
         self._bitcode = _bitcode(self._family)
         try:
-            self._errand: Errand | None = Errand(f"{__name__}:fast", self._bitcode)
+            self._errand: SubprocessCall | None = SubprocessCall(f"{__name__}:fast", self._bitcode)
         except OSError:
             self._errand = None
 

@@ -52,7 +52,7 @@ from ..lowering.functions import SpecFunctionEmitter, excuses, state_properties,
 from ..lowering.llvm_builder import LlvmModule
 from ..states.codec import StateCodec
 from ..states.layout import StateLayout
-from .background import Errand
+from .background import SubprocessCall
 from .cache import cache_directory, read, write
 from .codegen import FAST, QUICK, LinkedCode, linked, object_code, start_object_code
 from .fingerprint import fingerprint
@@ -182,7 +182,7 @@ class BackgroundSpecBuild:
 
     spec: NativeSpec
     text: LlvmModuleText
-    errand: Errand | None  # None where no process could be started
+    errand: SubprocessCall | None  # None where no process could be started
 
     @classmethod
     def start(cls, spec: NativeSpec) -> BackgroundSpecBuild:

@@ -26,10 +26,10 @@ from .....support.errors import UsageError
 from .....support.limits import Deadline
 from .disk import blaming, write_at
 from .interface import (
-    CheckpointRecord,
     ExpandCounters,
     SavedCounts,
     SavedRecordKind,
+    SavedStateBlock,
     StateStore,
     StateStoreError,
 )
@@ -143,7 +143,7 @@ class Checkpoint:
                 logging.getLogger("quorate").warning("warning: %s", self.failure)
         self._tried = len(space.levels), Deadline(self._every)
 
-    def _append(self, records: Iterator[CheckpointRecord]) -> int:
+    def _append(self, records: Iterator[SavedStateBlock]) -> int:
         length = self._length
         for part, kind, level, data in records:
             if not self._length and not length and (self.folder / _SUMMARY).exists():
@@ -203,7 +203,7 @@ class Checkpoint:
         self._length, self._tried = summary["length"], (self.levels, Deadline(self._every))
         return dict(summary["notes"])
 
-    def _records(self, length: int) -> Iterator[CheckpointRecord]:
+    def _records(self, length: int) -> Iterator[SavedStateBlock]:
         at, head = 0, _CHECKSUM.size + _HEADER.size
         with blaming(self.folder):
             if os.fstat(self._states).st_size < length:
@@ -217,7 +217,7 @@ class Checkpoint:
                 checksum = zlib.crc32(data, zlib.crc32(header[_CHECKSUM.size :]))
                 if (checksum,) != _CHECKSUM.unpack_from(header):
                     raise self._damaged(_STATES)
-                yield CheckpointRecord(part, SavedRecordKind(kind), level, data)
+                yield SavedStateBlock(part, SavedRecordKind(kind), level, data)
                 at += head + size
 
 

@@ -39,7 +39,7 @@ class SavedRecordKind(IntEnum):
     SEGMENT = 3  # keys of a level
 
 
-class CheckpointRecord(NamedTuple):
+class SavedStateBlock(NamedTuple):
     """A piece of the states that one part of a search holds."""
 
     part: int
@@ -130,11 +130,11 @@ class StateStore(Protocol):
     def before(self, target: Words, level: int) -> Words | None:
         """The least state of a level that has another state among its successors."""
 
-    def records(self, saved: list[SavedCounts]) -> Iterator[CheckpointRecord]:
+    def records(self, saved: list[SavedCounts]) -> Iterator[SavedStateBlock]:
         """The records that add the closed levels to what was saved. Updates `saved`."""
 
     def restore(
-        self, records: Iterable[CheckpointRecord], levels: int, counters: ExpandCounters
+        self, records: Iterable[SavedStateBlock], levels: int, counters: ExpandCounters
     ) -> list[SavedCounts]:
         """Begin with saved levels in place of initial states."""
 

@@ -13,7 +13,7 @@ from pathlib import Path
 from .. import control as c
 from ..threads.memory import AlignedBuffer, MemoryRegion, reservable, reserve_region
 from ..threads.workers import SearchThreadPool, SearchWorker, Words
-from .interface import CheckpointRecord, ExpandStatus, SavedCounts, SavedRecordKind, StateStoreError
+from .interface import ExpandStatus, SavedCounts, SavedRecordKind, SavedStateBlock, StateStoreError
 from .runs import SortedKeyRuns
 from .sorting import KeySorter, SortedKeyRange, SortedKeySegment
 from .table import KeyArray
@@ -270,21 +270,21 @@ class ClosedLevels:
 
     # Checkpoints
 
-    def records(self, part: int, saved: list[SavedCounts]) -> Iterator[CheckpointRecord]:
+    def records(self, part: int, saved: list[SavedCounts]) -> Iterator[SavedStateBlock]:
         """See `StateStore`. These states are the part with that number."""
         known, tree = saved[part], self.tree
         if tree is not None:
             if known.tree != self._trees:
                 known = SavedCounts()
-                yield CheckpointRecord(
+                yield SavedStateBlock(
                     part, SavedRecordKind.SHAPE, 0, json.dumps(tree.shape).encode()
                 )
             for start in range(max(known.nodes, 1), tree.nodes, _PAIRS):
                 pairs = tree.pairs(start, min(start + _PAIRS, tree.nodes))
-                yield CheckpointRecord(part, SavedRecordKind.PAIRS, 0, pairs)
+                yield SavedStateBlock(part, SavedRecordKind.PAIRS, 0, pairs)
         for level in range(known.levels + 1, len(self.sizes) + 1):
             yield from (
-                CheckpointRecord(part, SavedRecordKind.SEGMENT, level, s.read())
+                SavedStateBlock(part, SavedRecordKind.SEGMENT, level, s.read())
                 for s in self._segments(level)
             )
         saved[part] = self.saved()
@@ -293,7 +293,7 @@ class ClosedLevels:
         """All that there is to save."""
         return SavedCounts(self._trees, self.tree.nodes if self.tree else 0, len(self.sizes))
 
-    def restore(self, record: CheckpointRecord) -> None:
+    def restore(self, record: SavedStateBlock) -> None:
         """Take in the next record. The last level stays open."""
         self.packed = True
         if record.kind is SavedRecordKind.SHAPE:

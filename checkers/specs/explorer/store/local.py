@@ -28,7 +28,7 @@ from . import table as tables
 from .budget import StoreBudget
 from .disk import spill_folder
 from .frontier import PackedFrontier
-from .interface import CheckpointRecord, ExpandCounters, ExpandStatus, SavedCounts, StateStoreError
+from .interface import ExpandCounters, ExpandStatus, SavedCounts, SavedStateBlock, StateStoreError
 from .levels import ClosedLevels
 from .reorganizing import LevelReorganizer
 from .table import KeyArray, VisitedTable
@@ -307,18 +307,18 @@ class LocalStateStore:
         found = self.findings().get((c.FOUND_BEFORE, 0))
         return None if found is None else found.before
 
-    def records(self, saved: list[SavedCounts]) -> Iterator[CheckpointRecord]:
+    def records(self, saved: list[SavedCounts]) -> Iterator[SavedStateBlock]:
         """See `StateStore`."""
         return self._stored.records(0, saved)
 
     def restore(
-        self, records: Iterable[CheckpointRecord], levels: int, counters: ExpandCounters
+        self, records: Iterable[SavedStateBlock], levels: int, counters: ExpandCounters
     ) -> list[SavedCounts]:
         """See `StateStore`."""
         self.take_in(records)
         return [self.resume(levels, counters)]
 
-    def take_in(self, records: Iterable[CheckpointRecord]) -> None:
+    def take_in(self, records: Iterable[SavedStateBlock]) -> None:
         """Restore the next records. Raises MemoryError, StoreError."""
         for record in records:
             self._stored.restore(record)

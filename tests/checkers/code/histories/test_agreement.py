@@ -8,14 +8,14 @@ import pytest
 
 from quorate.checkers.code.histories import check_history, explaining, kernel, native, search
 from quorate.checkers.code.histories.history import History
-from quorate.checkers.code.histories.limits import Budget
+from quorate.checkers.code.histories.limits import HistoryBudget
 from quorate.checkers.code.histories.models import MODELS
 from quorate.checkers.code.histories.search import LinearizationSearch
 from quorate.tests.checkers.code.histories.brute_force import has_order
 from quorate.tests.checkers.code.histories.generated import OPERATIONS, history, mutated
 from quorate.tests.depth import by_depth
 
-BUDGET = Budget(memory=8 << 30)
+BUDGET = HistoryBudget(memory=8 << 30)
 MIXES = [
     *((model, None) for model in OPERATIONS),
     ("set", ("add", "read")),

@@ -8,7 +8,7 @@ import pytest
 
 from quorate.checkers.code.histories import check_history, edn
 from quorate.checkers.code.histories.check import judge_history
-from quorate.checkers.code.histories.limits import Budget
+from quorate.checkers.code.histories.limits import HistoryBudget
 from quorate.checkers.code.histories.models import MODELS
 from quorate.checkers.code.histories.values import frozen
 from quorate.support.errors import UsageError
@@ -51,7 +51,7 @@ FORMS = {
 def judged(tmp_path, content, model="cas-register", **options):
     path = tmp_path / "h"
     path.write_bytes(content if isinstance(content, bytes) else content.encode())
-    return judge_history(path, MODELS[model], Budget(), **options)
+    return judge_history(path, MODELS[model], HistoryBudget(), **options)
 
 
 def facts(found):

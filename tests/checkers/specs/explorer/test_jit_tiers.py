@@ -18,7 +18,7 @@ from quorate.checkers.result import CheckResult, Verdict
 from quorate.checkers.specs.explorer import Progress, explore, jit_tiers
 from quorate.checkers.specs.explorer.compiled import CompiledCheck
 from quorate.checkers.specs.explorer.jit import kernel_code
-from quorate.checkers.specs.explorer.jit.background import Errand
+from quorate.checkers.specs.explorer.jit.background import SubprocessCall
 from quorate.checkers.specs.explorer.jit.codegen import FAST, QUICK
 from quorate.checkers.specs.explorer.jit.functions import SpecEntryPoints
 from quorate.checkers.specs.explorer.jit.native import compile_instance, compile_quickly
@@ -206,7 +206,9 @@ def test_where_no_process_can_be_started_fast_code_is_made_here(
 @pytest.mark.usefixtures("impatient")
 def test_where_the_process_fails_fast_code_is_made_here(monkeypatch: pytest.MonkeyPatch) -> None:
     before = compiled()
-    monkeypatch.setattr(native_module, "start_object_code", lambda _: Errand("no:such", b""))
+    monkeypatch.setattr(
+        native_module, "start_object_code", lambda _: SubprocessCall("no:such", b"")
+    )
     assert taken_over(JitTierUpgrade(before)).expand != before.functions().expand
 
 
@@ -222,10 +224,12 @@ def test_what_a_search_began_and_did_not_need_serves_the_next() -> None:
 def test_an_answer_does_not_wait_long_for_code_that_it_does_not_need(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    started: list[Errand] = []
+    started: list[SubprocessCall] = []
 
-    def slow(text: str) -> Errand:
-        started.append(Errand("quorate.tests.checkers.specs.explorer.test_jit_tiers:asleep", b""))
+    def slow(text: str) -> SubprocessCall:
+        started.append(
+            SubprocessCall("quorate.tests.checkers.specs.explorer.test_jit_tiers:asleep", b"")
+        )
         return started[0]
 
     monkeypatch.setattr(native_module, "start_object_code", slow)
@@ -237,10 +241,12 @@ def test_an_answer_does_not_wait_long_for_code_that_it_does_not_need(
 
 @pytest.mark.usefixtures("impatient")
 def test_an_interrupt_ends_the_other_process(monkeypatch: pytest.MonkeyPatch) -> None:
-    started: list[Errand] = []
+    started: list[SubprocessCall] = []
 
-    def slow(text: str) -> Errand:
-        started.append(Errand("quorate.tests.checkers.specs.explorer.test_jit_tiers:asleep", b""))
+    def slow(text: str) -> SubprocessCall:
+        started.append(
+            SubprocessCall("quorate.tests.checkers.specs.explorer.test_jit_tiers:asleep", b"")
+        )
         return started[0]
 
     def interrupt(figures: Progress) -> None:

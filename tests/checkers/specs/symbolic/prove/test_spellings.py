@@ -189,7 +189,7 @@ def test_an_exception_in_another_size_is_the_verdict():
 
 @pytest.mark.usefixtures("one_size")
 def test_a_failed_assertion_that_no_run_reaches_shows_its_state(monkeypatch):
-    monkeypatch.setattr(engine.SmallCounterexampleFinder, "look", lambda *_: None)
+    monkeypatch.setattr(engine.SmallCounterexampleFinder, "find", lambda *_: None)
     step = "assert not (self.mark.get(u) == -3 and self.who == u and u in self.inbox[u])"
     (found,) = proved([step], "return self.n == 0").unproved
     lines = {line.strip() for line in found.message.splitlines()}
