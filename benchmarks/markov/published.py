@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import time
 from pathlib import Path
 from typing import NamedTuple
@@ -28,7 +29,8 @@ class PublishedResult(NamedTuple):
 
     def measured(self) -> MeasureResult:
         """Our answer."""
-        model, rates = from_class(self.spec), f"{self.spec.__name__.lower()}.toml"
+        model = from_class(self.spec)
+        rates = re.sub(r"\B(?=[A-Z])", "_", self.spec.__name__).lower() + ".toml"
         settings = resolve_settings(model, set_=[self.setting])
         found = run(model, settings, self.asked, Path(__file__).with_name(rates), MeasureLimits())
         return found.points[0].found

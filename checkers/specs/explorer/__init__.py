@@ -79,9 +79,8 @@ def explore(
     from .check import ExplorerOptions, check
 
     limits = SearchLimits(max_states, max_depth, time_limit, max_memory)
-    options = ExplorerOptions(
-        workers, limits, deadlock, witness_traces, once, progress, partial_order
-    )
+    switches = deadlock, witness_traces, once
+    options = ExplorerOptions(workers, limits, *switches, progress, partial_order)
     options.validate()
     with ExitStack() as stack:
         if checkpoint or resume or checkpoint_every or cluster or actors is not None:
