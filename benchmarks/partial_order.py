@@ -113,7 +113,7 @@ def _measured(run: Run, **options: object) -> str:
     result = run(**options)
     if result.unskipped:
         return "not applied"
-    more = "over " if "limit" in result.reason else ""
+    more = "over " if result.stopped_by else ""
     return f"{more}{result.distinct_states:,} ({time.process_time() - begun:.1f} s)"
 
 
@@ -132,7 +132,7 @@ def _outcome(run: Run, seconds: float) -> str:
     reduced = run(partial_order=True, time_limit=seconds)
     if reduced.unskipped:
         return "not applied"
-    if "limit" in reduced.reason:
+    if reduced.stopped_by:
         return "unfinished"
     full = run()
     if findings(full) != findings(reduced):

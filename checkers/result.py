@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Self
+from typing import TYPE_CHECKING, NamedTuple, Self
 
 from ..language.declare.processes import ALL_ENDED
 from ..support.omissions import Omission, OmissionKind, sentences
 from ..support.plurals import counted
 from ..support.results import Status, VerdictEnum
 from ..traces.trace import Trace
+
+if TYPE_CHECKING:
+    from ..language.progress import ProgressAssumption
 
 
 class Verdict(VerdictEnum):
@@ -129,11 +132,16 @@ class SecondOpinion:
         runs = f": {counted(self.depth, 'level')} and {counted(self.runs, 'random run')}"
         return told + runs * bool(self.states)
 
+    @property
+    def sharing(self) -> str:
+        """The warning about the `unconfirmed` variables."""
+        doubt = "may share a mutable object or change its class, where compiled code copies"
+        sizes = ", in other sizes" * self.whole
+        return f"a store into {', '.join(self.unconfirmed)} {doubt}{sizes}"
+
     def lines(self) -> list[str]:
         """The opinion in words; the first line alone if there is nothing to doubt."""
-        doubt = "may share a mutable object or change its class, where compiled code copies"
-        where = ", in other sizes" if self.whole else ": see --confirm all"
-        stores = f"a store into {', '.join(self.unconfirmed)} {doubt}{where}"
+        stores = self.sharing + ": see --confirm all" * (not self.whole)
         return [self.summary, *[stores] * bool(self.unconfirmed)]
 
     def doubts(self) -> list[Omission]:
@@ -145,6 +153,9 @@ class SecondOpinion:
 
 MAY_LIE_BEYOND = "a `within` leaves out steps on the way from there: the goal may lie beyond it"
 """The note on a state from which a goal is out of reach inside the bounds."""
+
+NOT_EXPANDED = "states outside the constraint were not expanded"
+"""The reason why a property about all that can follow stays undecided."""
 
 NEVER_TRUE = "`when` is never true"
 NEVER_ASKED = f"{NEVER_TRUE} on a run that satisfies the assumptions"
@@ -170,6 +181,17 @@ class RandomCoverage:
     branches: int
     missed: tuple[str, ...]
     warnings: tuple[str, ...] = ()
+
+
+class SymmetryObstacle(NamedTuple):
+    """A reason why symmetry reduction leaves nodes as they are, with its place if it has one."""
+
+    text: str
+    file: str = ""
+    line: int = 0
+
+    def __str__(self) -> str:
+        return f"{self.file}:{self.line}: {self.text}" if self.file else self.text
 
 
 WITNESSES_REACHED = "a run to each witness was found"
@@ -202,15 +224,15 @@ class CheckResult:
     7. `obligations` are the parts of a proof. `unproved` has a counterexample to induction for each
        failed proof. `assumptions` lists the proof's premises and method, `any_value` the parameters
        it covers for all values, and `other_sizes` the instances explored as a cross-check.
-    8. `reach` is the coverage of random runs.
-    9. `unreduced` explains why a requested symmetry reduction was not applied.
+    8. `reach` is the coverage of random runs, and `walked` that of the long walks of `simulate`.
+    9. `symmetry_obstacles` explain why a requested symmetry reduction was not applied.
     10. `left_out` counts the steps that each model bound (`within`) cut off, if the engine knows.
     11. `proposed_bounds` has annotations for the variables and record fields without bounds, after
         a complete search. After one that reached a limit, `growing` names those that kept growing,
         and `growth_limits` has for each a condition that would stop it (see `growth.py`).
     12. `fair_runs` tells for a claim of progress if any run satisfies its assumptions. A claim is
-        missing if the engine does not know. `assumed` has these assumptions in words; commands
-        add them.
+        missing if the engine does not know. Commands add these `progress_assumptions`.
+        `remarks` are the engine's lines on each claim; `assumptions` has them too.
     13. `skipped_steps` counts the steps that partial order reduction left out; None without it. If
         there are any, `coverage` and `left_out` are about the visited states only, and `coverage`
         includes the skipped steps. `unskipped` explains why it was requested but not applied.
@@ -221,6 +243,8 @@ class CheckResult:
         `resumable` is the folder of a checkpoint from which it can go on.
     16. `workers` is how many threads the explorer took. `disk_bytes` of its states went to disk,
         and `exchanged_bytes` from one actor of a cluster to another.
+    17. `stopped_by` is the cause that ended the search, to which `reason` may add figures and
+        advice. `open_for` names the properties of which `reason` says why they are undecided.
     """
 
     engine: str
@@ -248,12 +272,12 @@ class CheckResult:
     unproved: tuple[Violation, ...] = ()
     reach: RandomCoverage | None = None
     other_sizes: tuple[OtherSizeCheck, ...] = ()
-    unreduced: tuple[str, ...] = ()
+    symmetry_obstacles: tuple[SymmetryObstacle, ...] = ()
     left_out: Mapping[str, int] = field(default_factory=dict)
     proposed_bounds: Mapping[str, str] = field(default_factory=dict)
     growing: tuple[str, ...] = ()
     fair_runs: Mapping[str, bool] = field(default_factory=dict)
-    assumed: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    progress_assumptions: Mapping[str, tuple[ProgressAssumption, ...]] = field(default_factory=dict)
     skipped_steps: int | None = None
     unskipped: str = ""
     growth_limits: Mapping[str, str] = field(default_factory=dict)
@@ -265,6 +289,25 @@ class CheckResult:
     workers: int = field(default=1, compare=False)
     disk_bytes: int = field(default=0, compare=False)
     exchanged_bytes: int = field(default=0, compare=False)
+    walked: RandomCoverage | None = None
+    remarks: tuple[tuple[str, str], ...] = ()
+    stopped_by: str = ""
+    open_for: tuple[str, ...] = ()
+
+    @property
+    def interrupted(self) -> bool:
+        """True if the user has stopped the search."""
+        return self.stopped_by == INTERRUPTED
+
+    @property
+    def unreduced(self) -> tuple[str, ...]:
+        """The `symmetry_obstacles` in words."""
+        return tuple(map(str, self.symmetry_obstacles))
+
+    @property
+    def assumed(self) -> Mapping[str, tuple[str, ...]]:
+        """The assumptions of each claim of progress, in words."""
+        return {name: tuple(map(str, some)) for name, some in self.progress_assumptions.items()}
 
     @property
     def not_checked(self) -> tuple[str, ...]:
@@ -275,6 +318,10 @@ class CheckResult:
         """Return the result with further omissions."""
         return replace(self, omissions=(*self.omissions, *omissions))
 
+    def stopped(self, cause: str) -> Self:
+        """Return the result as inconclusive, for this cause alone."""
+        return replace(self, verdict=Verdict.INCONCLUSIVE, reason=cause, stopped_by=cause)
+
     def never_taken(self) -> list[str]:
         """The actions without a step; none where the search had no time to reach them."""
         idle = [name for name, n in self.coverage.items() if not n and name != ALL_ENDED]
@@ -282,13 +329,34 @@ class CheckResult:
 
     def is_open_for(self, names: Iterable[str]) -> bool:
         """True if the reason is about one of these properties, and not a limit of the search."""
-        return self.reason.startswith(tuple(f"{name}: " for name in names))
+        return not self.stopped_by and any(name in self.open_for for name in names)
 
     def ended(self) -> Self:
         """Return self, or raise KeyboardInterrupt if the run was interrupted."""
-        if self.reason.startswith(INTERRUPTED):
+        if self.interrupted:
             raise KeyboardInterrupt
         return self
+
+
+def conclusion(violations: Sequence[Violation], *reasons: str) -> tuple[Verdict, str]:
+    """The verdict and the reason of a check. It holds without violations and without `reasons`."""
+    if errors := [one.message for one in violations if one.kind == "bounds"]:
+        return Verdict.ERROR, "; ".join(errors)
+    if violations:
+        return Verdict.VIOLATED, ""
+    reason = "; ".join(filter(None, reasons))
+    return Verdict.INCONCLUSIVE if reason else Verdict.HOLDS, reason
+
+
+def remark_lines(remarks: Iterable[tuple[str, str]]) -> tuple[str, ...]:
+    """A line for each pair of a property and a remark on it."""
+    return tuple(f"{name}: {remark}" for name, remark in remarks)
+
+
+def unreached(name: str, *, of_steps: bool) -> Violation:
+    """The violation of a witness that a complete search has not reached."""
+    message = f"no reachable {'step' if of_steps else 'state'} is a witness of {name}"
+    return Violation(name, "sometimes", None, message)
 
 
 def bound_felt(bound: str, steps: int, *, at_least: bool = False) -> Omission:

@@ -7,6 +7,7 @@ a flaw enabled should follow the flawed design, and other code should not.
 from __future__ import annotations
 
 from dataclasses import dataclass
+from functools import partial
 
 from ..support.results import Status, VerdictEnum
 from ..traces.formatting import step_text
@@ -24,10 +25,21 @@ class CodeGrade(VerdictEnum):
 
 @dataclass(frozen=True)
 class ReplayVerdict:
-    """The answer, as a sentence."""
+    """The answer: a `headline`, and the `detail` that explains it."""
 
     mark: CodeGrade
-    text: str
+    headline: str
+    detail: str = ""
+
+    @property
+    def text(self) -> str:
+        """The answer as a sentence."""
+        return f"{self.headline}: {self.detail}" if self.detail else self.headline
+
+
+_good = partial(ReplayVerdict, CodeGrade.GOOD)
+_bad = partial(ReplayVerdict, CodeGrade.BAD)
+_AS_IT_SHOULD = "reproduced, as it should be"
 
 
 def judge_replay(
@@ -41,17 +53,13 @@ def judge_replay(
     if correct is None or result.outcome is correct.outcome is Outcome.REPRODUCED:
         return of_correct(about, correct or result)
     if result.outcome is Outcome.REPRODUCED:
-        return ReplayVerdict(
-            CodeGrade.GOOD, "reproduced, as it should be: the code has the flaw switched on"
-        )
+        return _good(_AS_IT_SHOULD, "the code has the flaw switched on")
     if same_end(result, correct):
         return of_correct(about, correct)
     if result.outcome in _UNTOLD:
         return _untold(result)
     told = "not reproduced, though the flaw is switched on in the code"
-    return ReplayVerdict(
-        CodeGrade.BAD, f"{told}: it diverges from the flawed design {_place(result)}"
-    )
+    return _bad(told, f"it diverges from the flawed design {_place(result)}")
 
 
 def of_correct(about: TraceMeta, result: ReplayResult, *, accepted: bool = False) -> ReplayVerdict:
@@ -63,34 +71,30 @@ def of_correct(about: TraceMeta, result: ReplayResult, *, accepted: bool = False
     if result.outcome in _UNTOLD:
         return _untold(result)
     reproduced = result.outcome is Outcome.REPRODUCED
+    differs = f"the code differs from the spec {_place(result)}"
     if not about.property:
-        if reproduced:
-            return ReplayVerdict(CodeGrade.GOOD, "the code does what the spec does in every step")
-        return ReplayVerdict(CodeGrade.BAD, f"the code differs from the spec {_place(result)}")
+        return (
+            _good("the code does what the spec does in every step") if reproduced else _bad(differs)
+        )
     if reproduced and about.flaws and result.blind:
-        told = "reproduced, which proves nothing"
-        return ReplayVerdict(CodeGrade.OPEN, f"{told}: {result.blind}")
+        return ReplayVerdict(CodeGrade.OPEN, "reproduced, which proves nothing", result.blind)
     if reproduced and accepted and not about.flaws:
-        told = "reproduced, as it should be: a limit of the protocol, and so of the code"
-        return ReplayVerdict(CodeGrade.GOOD, told)
+        return _good(_AS_IT_SHOULD, "a limit of the protocol, and so of the code")
     if reproduced and result.allowed:
         told = f"the code follows the run to where {about.property} fails"
-        return ReplayVerdict(CodeGrade.BAD, f"{told}, but so does the design without the flaw")
+        return _bad(f"{told}, but so does the design without the flaw")
     if reproduced:
         design = "flawed design" if about.flaws else "design"
-        told = f"the code has this mistake: it follows the {design} to where {about.property} fails"
-        return ReplayVerdict(CodeGrade.BAD, told)
+        told = f"it follows the {design} to where {about.property} fails"
+        return _bad("the code has this mistake", told)
     if not about.flaws and result.outcome is not Outcome.NOT_REPRODUCED:
-        return ReplayVerdict(CodeGrade.BAD, f"the code differs from the spec {_place(result)}")
+        return _bad(differs)
     if result.allowed:
-        told = f"the code differs from the spec {_place(result)}"
-        return ReplayVerdict(
-            CodeGrade.BAD, f"{told}: the design without the flaw takes this step, too"
-        )
+        return _bad(differs, "the design without the flaw takes this step, too")
     told = f"it diverges from the flawed design {_place(result)}"
     if result.outcome is Outcome.NOT_REPRODUCED:
         told = result.reason
-    return ReplayVerdict(CodeGrade.GOOD, f"the code does not have this mistake: {told}")
+    return _good("the code does not have this mistake", told)
 
 
 _UNTOLD = (Outcome.INCONCLUSIVE, Outcome.ADAPTER_ERROR, Outcome.DIVERGED_ON_SPEC, Outcome.RAISED)
@@ -100,16 +104,14 @@ _UNTOLD = (Outcome.INCONCLUSIVE, Outcome.ADAPTER_ERROR, Outcome.DIVERGED_ON_SPEC
 def _untold(result: ReplayResult) -> ReplayVerdict:
     match result.outcome:
         case Outcome.ADAPTER_ERROR:
-            return ReplayVerdict(CodeGrade.BAD, f"error at step {result.step}: {result.reason}")
+            return _bad(f"error at step {result.step}", result.reason)
         case Outcome.RAISED:
-            return ReplayVerdict(
-                CodeGrade.BAD, f"the code failed {_place(result)}: {result.reason}"
-            )
+            return _bad(f"the code failed {_place(result)}", result.reason)
         case Outcome.DIVERGED_ON_SPEC:
             told = "the spec no longer has this run, so it says nothing of the code"
-            return ReplayVerdict(CodeGrade.BAD, f"{told}: {result.reason}")
+            return _bad(told, result.reason)
         case _:
-            return ReplayVerdict(CodeGrade.OPEN, f"undecided for the code: {result.reason}")
+            return ReplayVerdict(CodeGrade.OPEN, "undecided for the code", result.reason)
 
 
 def _place(result: ReplayResult) -> str:

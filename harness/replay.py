@@ -33,6 +33,7 @@ from .lockstep.fair_runs import FairnessProbe
 from .lockstep.session_run import (
     LONG_WAIT,
     UNAIMED,
+    ReasonParts,
     ReplayStopped,
     SessionRun,
     ThreadExecutor,
@@ -70,6 +71,7 @@ class ReplayResult:
     `shown` has the states of an implementation that agreed to the end; `blind` explains why that
     proves nothing (see `unproven`). With `lifted`, steps are those of that run. `omissions` are
     the doubts that hidden state and unfinished work leave; `notes` has them in words too.
+    `parts` are those of `reason`, if the code has stopped the replay.
     """
 
     outcome: Outcome
@@ -91,6 +93,7 @@ class ReplayResult:
     )
     lifted: LiftedTrace | None = field(default=None, repr=False, compare=False)
     omissions: tuple[Omission, ...] = ()
+    parts: ReasonParts | None = field(default=None, repr=False, compare=False)
 
     @property
     def as_expected(self) -> bool:
@@ -313,7 +316,7 @@ class _CodeReplay:
             if result.outcome in _FOLLOWED:
                 run.finish(self.trace.named(last), wait, passive=is_passive(self.ir))
         except ReplayStopped as stopped:
-            return self._ended(stopped.outcome, last, stopped.reason, stopped.differences)
+            return self._stopped(last, stopped)
         return result
 
     def _steps(self, run: SessionRun, flaws: tuple[str, ...]) -> ReplayResult:
@@ -330,7 +333,7 @@ class _CodeReplay:
                     if index == len(trace.labels) and trace.meta.engine == "conform":
                         self._tear(run, trace.states[index - 1])
             except ReplayStopped as stopped:
-                return self._ended(stopped.outcome, index, stopped.reason, stopped.differences)
+                return self._stopped(index, stopped)
             every.append(deepcopy(dict(shown)))  # it may be the code that goes on changing it
         if trace.meta.forbidden is not None:
             return self._forbidden(run, trace.meta.forbidden)
@@ -343,8 +346,7 @@ class _CodeReplay:
             try:
                 run.step(trace.labels[index - 1], trace.named(index - 1), trace.named(index))
             except ReplayStopped as stopped:
-                reason = f"the second time around the loop: {stopped.reason}"
-                return self._ended(stopped.outcome, index, reason, stopped.differences)
+                return self._stopped(index, stopped, "the second time around the loop: ")
         return None
 
     def _for_ever(self, run: SessionRun, shown: Named, last: int) -> ReplayResult:
@@ -392,7 +394,7 @@ class _CodeReplay:
         try:
             run.attempt(label, here, lambda s: any(not state_differences(t, s) for t in targets))
         except ReplayStopped as stopped:
-            ended = self._ended(stopped.outcome, last, stopped.reason, stopped.differences)
+            ended = self._stopped(last, stopped)
             return changed(ended, label=label, step=last + 1, steps=last)
         if run.compared.halfway:
             reason = f"all steps agree; {step_text(label)} is refused after a part of it was taken"
@@ -457,9 +459,14 @@ class _CodeReplay:
     def _agreed(self, outcome: Outcome, last: int, reason: str) -> ReplayResult:
         return changed(self._ended(outcome, last, reason), steps=last)
 
-    def _ended(
-        self, outcome: Outcome, index: int, reason: str, found: tuple[FieldDiff, ...] = ()
-    ) -> ReplayResult:
+    def _stopped(self, index: int, stopped: ReplayStopped, when: str = "") -> ReplayResult:
+        parts = stopped.parts
+        if when:
+            parts = parts._replace(happened=when + parts.happened, only_states=False)
+        ended = self._ended(stopped.outcome, index, str(parts))
+        return changed(ended, differences=stopped.differences, parts=parts)
+
+    def _ended(self, outcome: Outcome, index: int, reason: str) -> ReplayResult:
         return ReplayResult(
             outcome,
             IMPLEMENTATION,
@@ -468,7 +475,6 @@ class _CodeReplay:
             reason,
             self.trace.meta.outcome,
             steps=max(0, index - 1),
-            differences=found,
             control=self.adapter.control,
         )
 

@@ -18,15 +18,13 @@ from .declare.temporal import refined_claims
 from .implicit_parameters import with_parameters
 from .instance import Instance, check_flaws, declaration_errors
 from .mistakes import SpecMistakes, require_no_mistakes, with_causes
-from .outline import outline_of, universe_of
+from .outline import SLOWER, outline_of, universe_of
 from .schema.shape import flaws_of
 from .spec import Spec, inferred_hint, sizes
 from .syntax.source import SourceCache
 
 if TYPE_CHECKING:  # A check that holds may never need the plain engine.
     from .cpython.machine import SpecMachine
-
-SLOWER = "CPython runs the spec, about 1,000 times slower"
 
 
 class NotCompiled(SpecErrors):
@@ -38,10 +36,14 @@ class NotCompiled(SpecErrors):
 
 
 def reason_of(errors: SpecErrors) -> str:
-    """The line that says why a spec is not compiled."""
+    """The line that says why a spec is not compiled, and what follows from that."""
+    return f"{_refusal(errors)}; {SLOWER}"
+
+
+def _refusal(errors: SpecErrors) -> str:
     first = errors.diagnostics[0]
     place = f"{from_here(f'{first.span.file}:{first.span.line}')}: " if first.span else ""
-    return plain(f"not compiled: {place}{' '.join(first.message.split())}; {SLOWER}")
+    return plain(f"not compiled: {place}{' '.join(first.message.split())}")
 
 
 def under_cpython(
@@ -81,7 +83,7 @@ def under_cpython(
         spec.__name__,
         {name: value for name, value in sizes(program.parameters).items() if name not in known},
         flaws,
-        outline_of(CPythonSemantics(machine, guard), reason_of(refused) if refused else ""),
+        outline_of(CPythonSemantics(machine, guard), _refusal(refused) if refused else ""),
         universe_of(machine),
         assumptions_among(program.methods),
     )

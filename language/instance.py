@@ -35,7 +35,7 @@ from .ir.capacity import (
 from .ir.nodes import Apply, Op, SpecIR
 from .ir.walk import find
 from .mistakes import require_no_mistakes, with_causes
-from .outline import SpecOutline, semantics_of
+from .outline import SLOWER, SpecOutline, semantics_of
 from .reference import ReferenceSemantics
 from .schema.shape import SpecSchema, flaws_of, shape_of
 from .semantics import Semantics
@@ -102,9 +102,14 @@ class Instance:
         return not isinstance(self.ir, SpecOutline)
 
     @property
+    def refusal(self) -> str:
+        """The compiler's reason to leave the spec to CPython, if it has one."""
+        return self.ir.reason if isinstance(self.ir, SpecOutline) else ""
+
+    @property
     def not_compiled(self) -> str:
         """The line that says why the compiler has left the spec to CPython, if it has."""
-        return self.ir.reason if isinstance(self.ir, SpecOutline) else ""
+        return self.refusal and f"{self.refusal}; {SLOWER}"
 
     @property
     def shape(self) -> SpecSchema | None:

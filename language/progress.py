@@ -87,12 +87,18 @@ def fairness_text(fairness: Fairness) -> str:
     return f"{text}, for each {' and '.join(fairness.per)}" if fairness.per else text
 
 
-_BOUND = "the bound of "
+class ProgressAssumption(NamedTuple):
+    """A condition on the runs that a claim is about. It may be a bound of the model."""
+
+    title: str
+    detail: str = ""
+    is_bound: bool = False
+
+    def __str__(self) -> str:
+        return f"{self.title} ({self.detail})" if self.detail else self.title
 
 
-def is_bound(assumption: str) -> bool:
-    """True if one of `assumptions` is a bound of the model."""
-    return assumption.startswith(_BOUND)
+NO_FAIRNESS = ProgressAssumption("no fairness", "a run may stop anywhere")
 
 
 def without_assumption(spec: SpecIR, assumption: str) -> SpecIR:
@@ -110,14 +116,19 @@ def without_assumption(spec: SpecIR, assumption: str) -> SpecIR:
 
 def assumptions(spec: SpecIR, claim: Property) -> tuple[str, ...]:
     """The conditions on the runs that a claim is about, in words."""
-    found = [f"{one.name} ({fairness_text(one)})" for one in assumed_fairness(spec, claim)]
-    found = found or ["no fairness (a run may stop anywhere)"]
+    return tuple(map(str, progress_assumptions(spec, claim)))
+
+
+def progress_assumptions(spec: SpecIR, claim: Property) -> tuple[ProgressAssumption, ...]:
+    """The conditions on the runs that a claim is about."""
+    fair = assumed_fairness(spec, claim)
+    found = [ProgressAssumption(one.name, fairness_text(one)) for one in fair] or [NO_FAIRNESS]
     if claim.faults_stop:
-        found.append("faults stop")
+        found.append(ProgressAssumption("faults stop"))
     if claim.once is not None:
-        found.append(f"in the end {claim.once_name} stays true")
+        found.append(ProgressAssumption(f"in the end {claim.once_name} stays true"))
     found += [
-        f"{_BOUND}{action.name} (it leaves out {guard.beyond})"
+        ProgressAssumption(f"the bound of {action.name}", f"it leaves out {guard.beyond}", True)
         for action in spec.actions
         if is_budget(spec, claim, action)
         for guard in find(action, Require)

@@ -105,6 +105,7 @@ class ModelAssumption:
 
     `told` is a sentence, or with `breaks`, the name of a claim, where that is violated. The
     counterexample is `shown`, or that of `instance`. Nothing is told of one that was not tried.
+    One that `is_spare` was tried, and the claims hold without it.
     """
 
     text: str
@@ -114,6 +115,7 @@ class ModelAssumption:
     breaks: str = ""
     instance: str = ""
     shown: CounterexampleView | None = None
+    is_spare: bool = False
 
 
 @dataclass(frozen=True)

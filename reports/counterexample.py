@@ -23,7 +23,6 @@ from ..traces.trace import Outcome, Trace
 
 TRUE, FALSE, NONE = "+", "-", "."
 """Characters that encode a property's value in a row."""
-STILL_RUNNING = "; still running: "
 """Begins the list of pending tasks at the end of a reason, which a reviewer does not need."""
 
 
@@ -239,7 +238,7 @@ def _lane(title: str, result: ReplayResult, told: ReplayVerdict | None) -> Repla
         outcome=result.outcome,
         agreed=result.steps if result.on == IMPLEMENTATION else 0,
         parts=result.step if parted else None,
-        reason=result.reason.partition(STILL_RUNNING)[0] if result.differences else result.reason,
+        reason=result.parts.happened if result.parts and result.differences else result.reason,
         differences=result.differences,
         notes=result.notes,
         reading=told,

@@ -29,7 +29,7 @@ _OF_CONFORMANCE = (
 def as_json(value: Any) -> Any:
     """Convert dataclasses, enumerations, mappings and tuples to JSON data."""
     if is_dataclass(value):
-        return _attributes(value, *(one.name for one in fields(value)))
+        return _without(value)
     if isinstance(value, Mapping):
         return {key: as_json(one) for key, one in value.items()}
     if isinstance(value, tuple | list):
@@ -39,6 +39,10 @@ def as_json(value: Any) -> Any:
 
 def _attributes(value: object, *names: str) -> Json:
     return {name: as_json(getattr(value, name)) for name in names}
+
+
+def _without(value: Any, *names: str) -> Json:
+    return _attributes(value, *(one.name for one in fields(value) if one.name not in names))
 
 
 def _inputs(inputs: RunInputs) -> Json:
@@ -68,7 +72,8 @@ def conformance_json(test: ConformanceSummary) -> Json:
     result, overlaps = test.result, test.result.overlaps
     return {
         **_inputs(test.inputs),
-        **_attributes(test, "against", "verdict", "about_the_spec", "divergences", "groups"),
+        **_attributes(test, "against", "verdict", "about_the_spec", "divergences"),
+        "groups": [_without(one, "happened") for one in test.groups],
         **_attributes(result, *_OF_CONFORMANCE),
         "edges_driven": result.driven,
         "actions": {name: {"driven": d, "edges": e} for name, (d, e) in result.actions.items()},
@@ -87,8 +92,7 @@ def conformance_json(test: ConformanceSummary) -> Json:
 def replay_json(replay: ReplaySummary) -> Json:
     """The object of one trace in `quorate replay`."""
     left_out = "omissions", *["lifted"] * (replay.lifted is None)
-    names = (one.name for one in fields(replay) if one.name not in left_out)
-    return _attributes(replay, *names) | omission_keys(replay.omissions)
+    return _without(replay, *left_out) | omission_keys(replay.omissions)
 
 
 def replay_pair_json(pair: ReplayPair) -> Json:

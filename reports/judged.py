@@ -141,8 +141,7 @@ class JobResult:
         """The assumptions of each claim of progress, and if a run satisfies them."""
         assumed, fair = self.result.assumed, self.result.fair_runs
         found = {name: premises(texts, fair.get(name)) for name, texts in assumed.items()}
-        for remark in self.result.assumptions:
-            name, _, text = remark.partition(": ")
+        for name, text in self.result.remarks:
             if name in found:
                 found[name].append(text)
         return found

@@ -179,7 +179,7 @@ def _undecided(protocol: ProtocolReport, judged: JobResult, subject: str) -> str
     reason, case = judged.reason, _case_of(protocol, judged)
     if not (judged.readings and case and case.flaws):
         return f"{subject} was compared only in part: {reason}."
-    why = reason.partition(": ")[2] or reason
+    why = next(one.detail for one in judged.readings if one.mark is CodeGrade.OPEN)
     return f"It cannot be told if t{subject[1:]} makes t{_mistake(case)[1:]}: {why}."
 
 

@@ -70,7 +70,7 @@ class CheckSummary:
         result = CheckResult(
             engine, Verdict.INCONCLUSIVE, reason, 0, 0.0, 0, {}, (), states, states
         )
-        result = replace(result, covered="nothing was checked")
+        result = replace(result, covered="nothing was checked", stopped_by=reason)
         return cls(inputs, result, (OmissionKind.STOPPED.of("everything", reason),))
 
     def saved_in(self, traces: Mapping[str, Path]) -> Self:
@@ -95,6 +95,8 @@ class DivergenceSummary:
     length: int
     trace: str | None
     replay: str | None
+    happened: str
+    """The reason, without the work that was still running."""
 
 
 @dataclass(frozen=True)

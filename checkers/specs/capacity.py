@@ -42,8 +42,10 @@ def _in_time(
     if "budget" in options:
         shorter = {"budget": replace(options["budget"], **shorter)}
     result = check(**options | shorter)
-    reason = result.reason.replace(counted(left, "second"), counted(seconds, "second"))
-    return replace(result, reason=reason)
+    told = counted(left, "second"), counted(seconds, "second")
+    return replace(
+        result, reason=result.reason.replace(*told), stopped_by=result.stopped_by.replace(*told)
+    )
 
 
 def _answer(
@@ -74,12 +76,11 @@ def _answer(
     try:
         return with_capacity(instance, confirmed, seconds)
     except LimitReached as limit:
+        cause = str(limit.args[0])  # without the advice that follows a lack of capacity
         if isinstance(so_far := limit.so_far, CheckResult) and so_far.engine == name:
-            return (
-                so_far
-                if so_far.violations
-                else replace(so_far, reason=str(limit), at_capacity=True)
-            )
+            if so_far.violations:
+                return so_far
+            return replace(so_far, reason=str(limit), stopped_by=cause, at_capacity=True)
         asked = options.get("properties")
         if asked is None:
             asked = [item.name for item in instance.ir.properties]
@@ -87,6 +88,7 @@ def _answer(
             engine=name,
             verdict=Verdict.INCONCLUSIVE,
             reason=str(limit),
+            stopped_by=cause,
             depth=0,
             seconds=time.perf_counter() - begun,
             peak_memory_bytes=peak_memory(),

@@ -21,7 +21,7 @@ from ...language.declare.members import DeclarationErrors
 from ...language.implicit_parameters import with_parameters
 from ...language.instance import Instance
 from ...language.ir.nodes import Kind
-from ...language.progress import is_bound, without_assumption
+from ...language.progress import NO_FAIRNESS, ProgressAssumption, without_assumption
 from ...language.schema.shape import shape_of
 from ...language.spec import Spec
 from ...reports.contents import ModelAssumption, ReportedInstance, states
@@ -40,7 +40,6 @@ MOST_STATES = 1_000_000
 FAULT_SWITCHES = {"lossy": Kind.DROP, "duplicating": Kind.DUPLICATE}
 """The parameters with which Quorate's networks allow a fault. One that is on assumes nothing."""
 _FARTHEST, _MOST_CHANGES = 3, 3  # from a parameter's value; and searches for a condition
-_NOTHING_BREAKS = "nothing breaks."
 
 _Search = Callable[[CheckLimits], tuple[Instance, CheckResult]]
 
@@ -104,7 +103,7 @@ def _limits(
         alone = [_alone(key, nearest, case, name, trials) for key in names if names[1:]]
         if any(one.breaks for one in alone):
             for key, one in zip(names, alone, strict=True):
-                if one.breaks or not one.told.endswith(_NOTHING_BREAKS):
+                if not one.is_spare:
                     yield (key,), replace(one, meaning=_descriptions([key], meanings))
         elif names:
             tried = f"With {_settings(case, names)}"
@@ -149,19 +148,19 @@ def _of_progress(
     cases: Sequence[ReportedInstance], meanings: Mapping[str, str], trials: _AssumptionChecks
 ) -> Iterator[ModelAssumption]:
     """Fairness and the like. Each is tried where its claims hold, until one breaks."""
-    uses: dict[str, list[tuple[ReportedInstance, str, list[str]]]] = {}
+    uses: dict[str, list[tuple[ReportedInstance, ProgressAssumption, list[str]]]] = {}
     for case in sorted(cases, key=lambda one: states(one) or 0):
-        assumed = case.judged.result.assumed
-        for text in dict.fromkeys(text for texts in assumed.values() for text in texts):
-            if not text.startswith("no fairness"):
-                claims = [name for name in assumed if text in assumed[name]]
-                uses.setdefault(text.partition(" (")[0], []).append((case, text, claims))
+        assumed = case.judged.result.progress_assumptions
+        for own in dict.fromkeys(one for some in assumed.values() for one in some):
+            if own != NO_FAIRNESS:
+                claims = [name for name in assumed if own in assumed[name]]
+                uses.setdefault(own.title, []).append((case, own, claims))
     for title, used in uses.items():
-        text = max((text for _, text, _ in used), key=len)
+        fullest = max((own for _, own, _ in used), key=lambda own: len(own.detail))
         claims = list(dict.fromkeys(name for *_, names in used for name in names))
-        words = meanings.get(title, "").removesuffix("."), text.removeprefix(title).strip()[1:-1]
+        words = meanings.get(title, "").removesuffix("."), fullest.detail
         found = ModelAssumption(title, "; ".join(filter(None, words)), tuple(claims))
-        if is_bound(text):
+        if fullest.is_bound:
             yield replace(found, claims=(), told="Nothing is known beyond this bound.")
             continue
         told = []
@@ -172,7 +171,7 @@ def _of_progress(
             ):
                 told.append(f"In the instance {case.judged.instance}, nothing holds even with it.")
                 continue
-            search = partial(_without, trials.model, case.judged.instance, own, names)
+            search = partial(_without, trials.model, case.judged.instance, str(own), names)
             answer = trials.tried(found, case, search)
             if answer.breaks:
                 yield answer
@@ -293,7 +292,7 @@ class _AssumptionChecks:
         except (UsageError, SpecErrors, SpecProblem, LimitReached) as error:
             return replace(premise, told=f"{where}, it cannot be tried: {error}")
         if result.verdict is Verdict.HOLDS:
-            return replace(premise, told=f"{where}, {_NOTHING_BREAKS}")
+            return replace(premise, told=f"{where}, nothing breaks.", is_spare=True)
         violation = next((one for one in result.violations if one.trace), None)
         if violation is None or violation.trace is None:
             why = result.reason or "; ".join(one.message for one in result.violations)

@@ -30,7 +30,7 @@ from ...reports.contents import (
     SpecGlossary,
     UnreachedFlaw,
 )
-from ...reports.counterexample import STILL_RUNNING, CounterexampleView, counterexample
+from ...reports.counterexample import CounterexampleView, counterexample
 from ...reports.implementations import implementations, instances
 from ...reports.judged import CiVerdict, JobResult
 from ...reports.listing import CoverageListing, listing
@@ -291,10 +291,7 @@ def _conformed(judged: JobResult) -> ConformanceRow:
             name, judged.instance, answer, 0, 0, (judged.problem or judged.reason,)
         )
     result, overlaps = test.result, test.result.overlaps
-    notes = [
-        f"in {counted(one.count, 'step')}, {one.reason.partition(STILL_RUNNING)[0]}"
-        for one in test.groups
-    ]
+    notes = [f"in {counted(one.count, 'step')}, {one.happened}" for one in test.groups]
     gaps = *result.reasons, *sentences(OmissionKind.HIDDEN_STATE.each(result.never_shown))
     notes += gaps if judged.diverges else filter(None, [judged.reason])
     trace = judged.counterexamples.get(name)

@@ -52,7 +52,7 @@ def _require_start(model: Model, result: CheckResult) -> None:
     solved = result.distinct_states is None and result.events is None
     none = solved and not result.depth and result.verdict in (Verdict.HOLDS, Verdict.VIOLATED)
     failed = any(one.kind == "assertion" for one in result.violations)
-    if (none and not failed) or result.reason == NO_START:
+    if (none and not failed) or result.stopped_by == NO_START:
         raise UsageError(
             f"{model.name} has no initial state: the conditions of @start are never true"
         )

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
@@ -10,11 +10,9 @@ from typing import TYPE_CHECKING
 
 from rich.text import Text
 
-from ...harness.lockstep.session_run import STATES_DIFFER, STILL_RUNNING
 from ...support.omissions import Omission, merged
 from ...support.plurals import counted
 from ...support.results import CommandResult, Status
-from ...traces.differences import FieldDiff
 from ...traces.display.changes import contrast
 from ...traces.display.diagram import sketch
 from ...traces.display.fitting import Line
@@ -30,7 +28,8 @@ from .second_opinion import remarks_on
 
 if TYPE_CHECKING:
     from ...checkers.code.conformance import Conformance, Group
-    from ...checkers.code.conformance.result import OverlapCoverage
+    from ...checkers.code.conformance.result import Divergence, OverlapCoverage
+    from ...harness.replay import ReplayResult
 
 _COVERED = {"edges": "transitions", "actions": "actions", "paths": "pairs of transitions"}
 
@@ -121,19 +120,17 @@ def cause_in(report: ConformanceReport, group: Group) -> Iterator[str]:
 
 def _values(group: Group, said: str, *, brief: bool = False) -> Iterator[str]:
     """The differences of a divergence, with its reason unless that has been `said`."""
-    first = group.first
-    reason = "" if first.reason in said else first.reason
-    return difference_lines(reason, first.differences, brief=brief)
+    return difference_lines(group.first, said=group.first.reason in said, brief=brief)
 
 
-def difference_lines(reason: str, found: Sequence[FieldDiff], *, brief: bool) -> Iterator[str]:
+def difference_lines(end: Divergence | ReplayResult, *, said: bool, brief: bool) -> Iterator[str]:
     """The fields in which the code differs, and a reason if it says more than they do."""
-    if reason and not (found and reason.startswith(STATES_DIFFER)):
-        yield reason
-    yield from contrast(found, "the spec", "the code")
-    if reason.startswith(STATES_DIFFER) and STILL_RUNNING in reason:
-        running = reason[reason.index(STILL_RUNNING) :].removeprefix("; ")
-        yield "some work was still running, which -v names" if brief else running
+    parts = end.parts if end.parts and end.parts.only_states else None
+    if end.reason and not (said or parts):
+        yield end.reason
+    yield from contrast(end.differences, "the spec", "the code")
+    if parts and parts.running and not said:
+        yield "some work was still running, which -v names" if brief else parts.running
 
 
 def cause_lines(cause: DivergenceCause) -> Iterator[str]:

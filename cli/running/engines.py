@@ -9,7 +9,7 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
-from ...checkers.result import PYTHON, CheckResult
+from ...checkers.result import PYTHON, CheckResult, SymmetryObstacle
 from ...language.instance import Instance
 from ...language.ir.nodes import PropertyKind
 from ...support.errors import UsageError
@@ -168,7 +168,7 @@ def _python(job: _EngineInputs) -> CheckResult:
     why = "the spec runs under CPython"
     return replace(
         result,
-        unreduced=(why,) if settings.symmetry else (),
+        symmetry_obstacles=(SymmetryObstacle(why),) if settings.symmetry else (),
         unskipped=why if settings.partial_order else "",
     )
 

@@ -92,7 +92,10 @@ def _evidence(report: CheckReport, *, sparse: bool) -> Iterator[Line]:
     if not sparse:
         yield figures(result, brief=not is_verbose())
         yield from _savings(result)
-    warnings = [*left_out_by_refinements(report.model, result), *map(not_reduced, result.unreduced)]
+    warnings = [
+        *left_out_by_refinements(report.model, result),
+        *map(not_reduced, result.symmetry_obstacles),
+    ]
     if result.unskipped:
         warnings.append(f"partial order reduction not used: {result.unskipped}")
     if result.growing:

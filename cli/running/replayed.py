@@ -66,9 +66,9 @@ class TraceOutcome:
 
 def outcome_of(one: FinishedReplay, *, alone: bool, first_wrong: bool) -> TraceOutcome:
     """Describe a replay: in full if it is the only one, or the first that is wrong."""
-    word, _, reason = (
-        one.reading.text.partition(": ") if one.reading else (_ended(one), "", one.result.reason)
-    )
+    word, reason = _ended(one), one.result.reason
+    if one.reading:
+        word, reason = one.reading.headline, one.reading.detail
     head = verdict(word, one.reading.mark.status if one.reading else one.status, reason)
     path = Text(str(one.loaded.path), no_wrap=True)
     parts: list[ScreenSection]
@@ -125,10 +125,9 @@ def _ended(replayed: FinishedReplay) -> str:
 def _one(replayed: FinishedReplay) -> Iterator[Line]:
     loaded, result, reading = replayed.loaded, replayed.result, replayed.reading
     meta, width = loaded.trace.meta, window().width - 2
-    is_told = reading is None or result.reason in reading.text or result.reason == ALL_AGREE
-    reason = "" if is_told else result.reason
+    is_told = reading is None or result.reason in (reading.detail, ALL_AGREE)
     if result.on == IMPLEMENTATION:
-        details = [*difference_lines(reason, result.differences, brief=not is_verbose())]
+        details = [*difference_lines(result, said=is_told, brief=not is_verbose())]
         details += _cause(replayed)
     else:
         details = [*contrast(result.differences, "the trace", "the spec")]

@@ -13,7 +13,7 @@ from pathlib import Path
 from ...checkers.result import PYTHON, CheckResult, PropertyVerdict, Verdict, Violation
 from ...language.declare.temporal import left_out_of
 from ...language.instance import Instance
-from ...language.progress import assumptions
+from ...language.progress import progress_assumptions
 from ...reports.json_objects import Json, check_json
 from ...reports.summaries import CheckSummary, RunInputs, ViolationSummary
 from ...support.omissions import Omission, OmissionKind, as_limits
@@ -101,8 +101,8 @@ def finished(
         violations=tuple(map(signed, result.violations)),
         unproved=tuple(map(signed, result.unproved)),
         fair_runs={**result.fair_runs, **{v.property: True for v in _lassos(result)}},
-        assumed={
-            item.name: tuple(assumptions(instance.ir, item))
+        progress_assumptions={
+            item.name: progress_assumptions(instance.ir, item)
             for item in instance.ir.properties
             if item.kind.of_runs and item.name in result.properties
         },
@@ -238,6 +238,7 @@ def _doubts(result: CheckResult) -> Iterator[Omission]:
     yield from result.second_opinion.doubts() if result.second_opinion else ()
     idle = OmissionKind.UNSEEN_ACTION if result.skipped_steps else OmissionKind.UNTAKEN_ACTION
     yield from idle.each(result.never_taken())
-    yield from OmissionKind.POOR_SAMPLE.each(result.reach.warnings if result.reach else ())
+    if reach := result.reach or result.walked:
+        yield from OmissionKind.POOR_SAMPLE.each(reach.warnings)
     holding = [n for n in result.assumed if result.properties[n] is PropertyVerdict.HOLDS]
     yield from OmissionKind.UNKNOWN_FAIR_RUN.each(n for n in holding if not result.fair_runs.get(n))

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import time
 from collections import Counter
 from collections.abc import Callable, Collection, Mapping
@@ -19,7 +18,7 @@ from ...checkers.result import (
     RandomCoverage,
     Verdict,
 )
-from ...checkers.specs.stateful.coverage import never_taken
+from ...checkers.specs.stateful.coverage import never_taken, poor_sample
 from ...support.errors import UsageError
 from ...support.omissions import OmissionKind
 from ...support.plurals import counted
@@ -50,7 +49,7 @@ class MultiSeedSearch:
             with closing(replace(pool, ordered=True).run(work, self.seeds)) as run:
                 for one in run:
                     results[one.task] = last = one.result()
-                    if last.verdict is not Verdict.INCONCLUSIVE or last.reason == NO_START:
+                    if last.verdict is not Verdict.INCONCLUSIVE or last.stopped_by == NO_START:
                         break
                     progress(f"{len(results)} of {counted(len(self.seeds), 'seed')}")
                 else:
@@ -61,7 +60,11 @@ class MultiSeedSearch:
         except KeyboardInterrupt:
             if not results:
                 raise
-            return replace(self._merged(results, time.perf_counter() - began), reason=INTERRUPTED)
+            return replace(
+                self._merged(results, time.perf_counter() - began),
+                reason=INTERRUPTED,
+                stopped_by=INTERRUPTED,
+            )
         if last.verdict in (Verdict.HOLDS, Verdict.INCONCLUSIVE):
             return last
         progress(f"seed {one.task} finds a violation: repeating its search")
@@ -70,7 +73,7 @@ class MultiSeedSearch:
     def _repeated(self, seed: int, theirs: CheckResult) -> CheckResult:
         """Find a violation again: its trace needs this process's classes and capacities."""
         result = self.here(seed, _SLOWER * max(theirs.seconds, 1))
-        if not result.violations and not result.reason.startswith(INTERRUPTED):
+        if not result.violations and not result.interrupted:
             raise UsageError(
                 f"seed {seed} finds a violation, but not when it is run again: the spec or the "
                 "code depends on time, randomness or the machine"
@@ -88,11 +91,11 @@ class MultiSeedSearch:
             return first
         witnesses: dict[str, int] = {}
         coverage: Counter[str] = Counter()
-        reasons: dict[str, str] = {}  # one of each kind
+        reasons: dict[object, str] = {}  # one of each kind
         for number, one in results.items():
             witnesses |= {n: min(at, witnesses.get(n, at)) for n, at in one.witnesses.items()}
             coverage.update(one.coverage)
-            reasons.setdefault(re.sub(r"[\d,]+", "", one.reason), f"seed {number}: {one.reason}")
+            reasons.setdefault((one.stopped_by, one.open_for), f"seed {number}: {one.reason}")
         reach = _reach([one.reach for one in every if one.reach])
         steps = reach.steps if reach else sum(one.events or 0 for one in every)
         nothing = f"nothing found in {counted(steps, 'step')} of seeds {seed} to {max(results)}"
@@ -103,6 +106,7 @@ class MultiSeedSearch:
             first,
             verdict=Verdict.HOLDS if holds else Verdict.INCONCLUSIVE,
             reason="" if holds else "; ".join((nothing, *reasons.values())),
+            stopped_by="" if holds else first.stopped_by,
             depth=max(one.depth for one in every),
             seconds=seconds,
             peak_memory_bytes=max(one.peak_memory_bytes for one in every),
@@ -114,6 +118,7 @@ class MultiSeedSearch:
             assumptions=tuple(f"{line} (seed {seed})" for line in first.assumptions),
             events=None if reach else steps,
             reach=reach,
+            walked=_reach([one.walked for one in every if one.walked]),
             at_capacity=any(one.at_capacity for one in every),
         )
 
@@ -128,11 +133,10 @@ def _reach(every: list[RandomCoverage]) -> RandomCoverage | None:
         return None
     missed = tuple(one for one in every[0].missed if all(one in other.missed for other in every))
     widest = max(every, key=lambda one: one.states)
-    others = [w for w in widest.warnings if w not in never_taken(widest.missed, widest.branches)]
     return replace(
         widest,
         runs=sum(one.runs for one in every),
         steps=sum(one.steps for one in every),
         missed=missed,
-        warnings=(*others, *never_taken(missed, widest.branches)),
+        warnings=(*poor_sample(widest), *never_taken(missed, widest.branches)),
     )

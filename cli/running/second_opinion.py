@@ -9,19 +9,12 @@ from functools import partial
 import typer
 
 from ...checkers.errors import InternalDisagreement
-from ...checkers.result import (
-    INTERRUPTED,
-    PYTHON,
-    CheckResult,
-    PropertyVerdict,
-    SecondOpinion,
-    Verdict,
-)
+from ...checkers.result import PYTHON, CheckResult, PropertyVerdict, SecondOpinion, Verdict
 from ...checkers.specs.second_opinion.aliasing import may_differ
 from ...checkers.specs.second_opinion.background import BackgroundCrossCheck
 from ...language.base.diagnostics import Code, SpecErrors
-from ...language.cpython_fallback import SLOWER
 from ...language.instance import Instance
+from ...language.outline import SLOWER
 from ...support.errors import UsageError
 from ...traces.trace import stored
 from ..catalog.registry import Model
@@ -69,7 +62,7 @@ def decided(
         if engine == EXPLORE and (given := [name for name in stores if stores[name]]):
             raise UsageError(
                 f"{given[0]} needs a compiled spec. Leave it out, or change what is "
-                f"{instance.not_compiled.removesuffix(f'; {SLOWER}')}"
+                f"{instance.refusal}"
             )
         return instance, answer(PYTHON, model, instance, settings, limits, quiet=quiet)
     if limits.against is not None:  # The verdict is about code.
@@ -88,7 +81,7 @@ def decided(
             if not (opinion := asking.opinion()).difference:
                 raise
         else:
-            if result.reason.startswith(INTERRUPTED):
+            if result.interrupted:
                 return instance, result
             with doing("asking CPython for a second opinion"):
                 opinion = asking.opinion(result)
@@ -101,8 +94,7 @@ def decided(
         other, own = decided(PYTHON, model, python(), settings, limits, quiet=quiet)
         if own.verdict is Verdict.INCONCLUSIVE:
             return instance, result
-        why = result.reason.partition(";")[0]
-        return other, replace(own, not_compiled=f"not compiled: {why}; {SLOWER}")
+        return other, replace(own, not_compiled=f"not compiled: {result.stopped_by}; {SLOWER}")
     if engine != EXPLORE:
         limits = replace(limits, time_limit=limits.time_limit or _UNASKED)
     other, own = decided(PYTHON, model, python(), settings, limits, quiet=quiet)
@@ -125,8 +117,8 @@ def require_same(model: Model, instance: Instance) -> Instance:
     if opinion.difference:
         needs = "this command needs the spec compiled, and compiled code differs from CPython"
         raise UsageError(f"{needs}: {opinion.difference}")
-    for line in opinion.lines()[1:]:
-        say(line.removesuffix(": see --confirm all"))
+    if opinion.unconfirmed:
+        say(opinion.sharing)
     return instance
 
 

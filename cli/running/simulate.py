@@ -267,22 +267,21 @@ class SimulationRunner:
         judge = cluster.judge
         answers = dict.fromkeys(judged(self.settings, self.instance), PropertyVerdict.INCONCLUSIVE)
         events = f"{counted(done.events, 'event')} of {self.against}, up to seed {done.last}"
-        never = f"; never taken: {', '.join(sorted(done.never or ()))}" if done.never else ""
-        reason = reason or self._unjudged(answers, judge) or f"nothing found in {events}{never}"
-        verdict, reason = of_random_runs(answers.values(), reason)
+        why = reason or self._unjudged(answers, judge) or f"nothing found in {events}"
+        verdict, why = (
+            (Verdict.VIOLATED, "") if violations else of_random_runs(answers.values(), why)
+        )
         answers |= {one.property: PropertyVerdict.VIOLATED for one in violations}
         trace = violations[0].trace if violations else None
         unjudged = OmissionKind.UNJUDGED_PROPERTY
         return CheckResult(
             engine="simulate",
-            verdict=Verdict.VIOLATED if violations else verdict,
-            reason="" if violations else reason,
-            distinct_states=None,
-            generated_states=None,
+            verdict=verdict,
+            reason=why,
+            stopped_by="" if violations else reason,
             depth=len(trace) if trace else 0,
             seconds=done.seconds,
             peak_memory_bytes=peak_memory(),
-            engine_bytes=0,
             properties=answers,
             violations=violations,
             coverage={name: times for name, times in sorted(done.happened.items()) if times},

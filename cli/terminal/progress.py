@@ -10,6 +10,7 @@ import sys
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Self
 
+from ...checkers.result import SymmetryObstacle
 from ...checkers.specs.growth import growth_note
 from ...support.escaping import plain
 from ...support.files import from_here
@@ -94,9 +95,9 @@ class ProgressDisplay:
             self._width = 0
 
     def _show(self, figures: Figures, advice: Adviser) -> None:
-        if figures.unreduced and not self._noted:
+        if figures.symmetry_obstacles and not self._noted:
             self._noted = True  # shown early: the user may prefer to fix the spec
-            for note in figures.unreduced:
+            for note in figures.symmetry_obstacles:
                 self.tell(not_reduced(note))
         if not self._growing.issuperset(figures.growing):
             self._growing.update(figures.growing)
@@ -181,7 +182,6 @@ def _rounded(amount: float, units: dict[str, float]) -> str:
     return f"{float(f'{amount / units[unit]:.2g}'):,.12g}{unit}"
 
 
-def not_reduced(note: str) -> str:
-    """Format a note (`file:line: reason`) on why symmetry reduction is off."""
-    place, colon, why = note.partition(": ")
-    return f"symmetry not used: {from_here(place)}{colon}{why}"
+def not_reduced(obstacle: SymmetryObstacle) -> str:
+    """The line that says why symmetry reduction is off."""
+    return f"symmetry not used: {obstacle._replace(file=from_here(obstacle.file))}"

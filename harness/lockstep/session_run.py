@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from concurrent.futures import Future, wait
 from contextlib import suppress
 from copy import deepcopy
-from typing import TYPE_CHECKING, Any, Protocol, TypeVar, cast
+from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeVar, cast
 
 from ...language.declare.processes import ALL_ENDED, ProcessTable
 from ...language.ir.nodes import Kind, SpecIR
@@ -53,7 +53,6 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 _APPLY = "apply "
-STATES_DIFFER, STILL_RUNNING = "the states differ in ", "; still running: "
 UNAIMED = Kind.DELIVER, Kind.TIMEOUT
 """Kinds of step that may trigger another step of the same kind, because several actions share one
 timer or message. All other steps must happen exactly as labelled.
@@ -72,20 +71,36 @@ _PAUSES = 0.0002, 0.05  # first and longest interval for polling `quiet`, in sec
 _TURNS = 20  # iterations of the event loop that ready tasks get, however short the wait
 
 
+class ReasonParts(NamedTuple):
+    """The reason why a run ended: what happened, the work that was still `running`, and advice.
+
+    With `only_states`, the first part says no more than the differences do.
+    """
+
+    happened: str = ""
+    running: str = ""
+    advice: str = ""
+    only_states: bool = False
+
+    def __str__(self) -> str:
+        return "; ".join(filter(None, (self.happened, self.running, self.advice)))
+
+
 class ReplayStopped(Exception):
     """The run ends here, with this outcome."""
 
     def __init__(
         self,
         outcome: Outcome,
-        reason: str,
+        reason: str | ReasonParts,
         differences: tuple[FieldDiff, ...] = (),
         *,
         partly: bool = False,
     ) -> None:
-        super().__init__(reason)
+        super().__init__(str(reason))
         self.outcome = outcome
-        self.reason = reason
+        self.parts = ReasonParts(reason) if isinstance(reason, str) else reason
+        self.reason = str(reason)
         self.differences = differences
         self.partly = partly
 
@@ -500,15 +515,15 @@ class SessionRun:
             self._require_sound()
             if deadline.is_over:
                 reason = f"not quiet within {counted(self._patience, 'second')} after {what}"
-                raise ReplayStopped(Outcome.INCONCLUSIVE, reason + self.still_running())
+                raise ReplayStopped(Outcome.INCONCLUSIVE, ReasonParts(reason, self.still_running()))
             self._calls.pause(pause)
             pause = min(2 * pause, longest)
         _done("quiet", quiet)
 
     def still_running(self) -> str:
-        """An addition to a reason, if there is pending work."""
+        """The words on pending work, if there is any."""
         pending = listed(self.background.pending())
-        return f"{STILL_RUNNING}{pending}" if pending else ""
+        return f"still running: {pending}" if pending else ""
 
     def _compare(self, expected: Named, effects: Callable[[], tuple[str, ...]]) -> Named:
         """Return the state, which agrees. Else, see if it was only read too early."""
@@ -522,10 +537,11 @@ class SessionRun:
             late = self._wait(SHORT_WAIT, lambda: not state_differences(expected, self.project()))
             self._require_sound()
             if not late:
-                raise ReplayStopped(stopped.outcome, stopped.reason + running, found) from None
+                parts = stopped.parts._replace(running=running)
+                raise ReplayStopped(stopped.outcome, parts, found) from None
         advice = "await that work in `apply`, or give the session a method `quiet`"
-        reason = f"the states agreed only some time after the step{running}; {advice}"
-        raise ReplayStopped(Outcome.INCONCLUSIVE, reason, found)
+        parts = ReasonParts("the states agreed only some time after the step", running, advice)
+        raise ReplayStopped(Outcome.INCONCLUSIVE, parts, found)
 
     def _agreed(self, expected: Named, shown: Named, effects: tuple[str, ...] = ()) -> Named:
         """Return the projected state. Raises ReplayStopped on a difference or on extra effects."""
@@ -537,7 +553,8 @@ class SessionRun:
             raise ReplayStopped(Outcome.UNEXPECTED_EFFECT, reason, found)
         if found:
             fields = ", ".join(one.field for one in found)
-            raise ReplayStopped(Outcome.STATE_MISMATCH, f"{STATES_DIFFER}{fields}", found)
+            parts = ReasonParts(f"the states differ in {fields}", only_states=True)
+            raise ReplayStopped(Outcome.STATE_MISMATCH, parts, found)
         return shown
 
 

@@ -14,6 +14,7 @@ from ....harness.lockstep.coverage import ComparisonCoverage
 from ....harness.lockstep.session_run import (
     SHORT_WAIT,
     InlineExecutor,
+    ReasonParts,
     ReplayStopped,
     SessionRun,
     is_passive,
@@ -60,13 +61,15 @@ class WalkFailure:
     differences: tuple[FieldDiff, ...] = ()
     beyond: int | None = None
     late: bool = False
+    parts: ReasonParts | None = None
 
     @classmethod
     def of(
         cls, walk: PlannedWalk, taken: int, stopped: ReplayStopped, beyond: int | None = None
     ) -> WalkFailure:
         """The failure of a run that was stopped."""
-        return cls(walk, taken, stopped.outcome, stopped.reason, stopped.differences, beyond)
+        about = stopped.outcome, stopped.reason, stopped.differences
+        return cls(walk, taken, *about, beyond, parts=stopped.parts)
 
     @property
     def move(self) -> int | None:
@@ -150,8 +153,8 @@ class WalkDriver:
         if self._run is not None and (raised := self._run.background.raised()):
             return WalkFailure(walk, taken, Outcome.RAISED, raised, beyond=beyond)
         reason = f"{self.calls.doing} did not return within {counted(self.patience, 'second')}"
-        reason += "" if self._run is None else self._run.still_running()
-        return WalkFailure(walk, taken, Outcome.INCONCLUSIVE, reason, beyond=beyond)
+        parts = ReasonParts(reason, self._run.still_running() if self._run else "")
+        return WalkFailure.of(walk, taken, ReplayStopped(Outcome.INCONCLUSIVE, parts), beyond)
 
     def _worth(self, walk: PlannedWalk) -> bool:
         """Return True if the walk covers something new before its first failing move."""

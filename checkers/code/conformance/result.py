@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from ....harness.adapter import Control
 from ....harness.lockstep.coverage import pending_work
-from ....harness.lockstep.session_run import ALL_EFFECTS
+from ....harness.lockstep.session_run import ALL_EFFECTS, ReasonParts
 from ....harness.replay import IMPLEMENTATION, SPEC
 from ....language.values.core import State
 from ....language.values.labels import Label
@@ -56,6 +56,7 @@ class Divergence:
 
     1. `label` is the step out of `state`, None where they differ at the start.
     2. With `beyond`, the spec has no such step there; the implementation takes one all the same.
+    3. `parts` are those of `reason`, if it has several.
     """
 
     state: State
@@ -64,6 +65,7 @@ class Divergence:
     reason: str
     differences: tuple[FieldDiff, ...] = ()
     beyond: bool = False
+    parts: ReasonParts | None = None
 
     @property
     def is_untried(self) -> bool:

@@ -14,12 +14,13 @@ from ....language.cpython.semantics import ExactState
 from ....support.errors import UsageError
 from ....support.limits import LimitReached
 from ....support.memory import peak_memory
-from ....support.omissions import Omission, OmissionKind, sentences
+from ....support.omissions import Omission, OmissionKind
 from ....support.plurals import counted
 from ....traces.trace import Trace, TraceMeta, TrapStep
 from ...result import (
     EVERY_STATE,
     NO_START,
+    NOT_EXPANDED,
     NOTHING_CLAIMED,
     PYTHON,
     CheckResult,
@@ -27,6 +28,9 @@ from ...result import (
     Verdict,
     Violation,
     bound_felt,
+    conclusion,
+    remark_lines,
+    unreached,
 )
 from .. import growth
 from . import cycles
@@ -83,8 +87,8 @@ class _InterpretedCheck:
         names += [ASSERTIONS] * _asserts(self._machine) + ["deadlock"] * search.deadlock
         self._verdicts = dict.fromkeys(names, PropertyVerdict.INCONCLUSIVE)
         self._violations: list[Violation] = []
-        self._open: list[str] = []
-        self._empty: list[Omission] = []
+        self._open: dict[str, str] = {}
+        self._empty: dict[str, str] = {}
         self._fair_runs: dict[str, bool] = {}
         self._next_look = 3.0
 
@@ -111,7 +115,8 @@ class _InterpretedCheck:
         self._verdicts |= dict.fromkeys(search.witnesses, PropertyVerdict.REACHED)
         if complete and search.generated:
             self._decide()
-        verdict, why = self._verdict(reason)
+        stop = "" if self._violations else reason or NO_START * (not search.generated)
+        verdict, why = conclusion(self._violations, stop, *remark_lines(self._open.items()))
         growing = self._growing() if reason and verdict is Verdict.INCONCLUSIVE else {}
         runs = {
             name: search.run_along(one.path) for name, one in search.witnesses.items() if one.path
@@ -132,7 +137,10 @@ class _InterpretedCheck:
             omissions=tuple(self._omissions()),
             witnesses={name: len(states) for name, (states, _) in runs.items()},
             covered=self._covered(complete),
-            assumptions=sentences(self._empty),
+            assumptions=remark_lines(self._empty.items()),
+            remarks=tuple(self._empty.items()),
+            stopped_by=stop,
+            open_for=() if self._violations else tuple(self._open),
             fair_runs=self._fair_runs,
             left_out={beyond or "a bound": steps for beyond, steps in search.left_out.items()},
             growing=tuple(sorted(growing)),
@@ -149,21 +157,19 @@ class _InterpretedCheck:
             if kind in _CLAIMS:
                 verdicts[name] = PropertyVerdict.HOLDS
             elif kind in _WITNESSES and name not in search.witnesses and search.outside:
-                self._open.append(f"{name}: states outside the constraint were not expanded")
+                self._open[name] = NOT_EXPANDED
             elif kind in _WITNESSES and name not in search.witnesses:
                 verdicts[name] = PropertyVerdict.UNREACHED
-                message = (
-                    f"no reachable {'step' if kind.of_steps else 'state'} is a witness of {name}"
-                )
-                self._violations.append(Violation(name, "sometimes", None, message))
+                self._violations.append(unreached(name, of_steps=kind.of_steps))
         for claim in (one for one in search.claims if one.kind not in (*_CLAIMS, *_WITNESSES)):
             try:
                 found = cycles.answer(search, claim)
             except (LimitReached, MemoryError) as stop:
                 found = cycles.LivenessVerdict(open=reason_for(stop))
-            self._open += [f"{claim.name}: {found.open}"] if found.open else []
+            if found.open:
+                self._open[claim.name] = found.open
             if found.remark:
-                self._empty.append(OmissionKind.EMPTY_CLAIM.of(claim.name, found.remark))
+                self._empty[claim.name] = found.remark
             if found.fair_run is not None:
                 self._fair_runs[claim.name] = found.fair_run
             if found.finding is not None:
@@ -202,14 +208,6 @@ class _InterpretedCheck:
         if kind != "bounds":
             self._verdicts[name] = PropertyVerdict.VIOLATED
 
-    def _verdict(self, reason: str) -> tuple[Verdict, str]:
-        if errors := [one.message for one in self._violations if one.kind == "bounds"]:
-            return Verdict.ERROR, "; ".join(errors)
-        if self._violations:
-            return Verdict.VIOLATED, ""
-        reason = reason or ("; ".join(self._open) if self._search.generated else NO_START)
-        return Verdict.INCONCLUSIVE if reason else Verdict.HOLDS, reason
-
     def _covered(self, complete: bool) -> str:
         search = self._search
         if not complete:
@@ -245,7 +243,7 @@ class _InterpretedCheck:
             yield OmissionKind.UNTRIED_ORDER.of(sets, "some were tried")
         if not any(one.kind.of_runs for one in search.claims):
             yield OmissionKind.LIVENESS.of()
-        yield from self._empty
+        yield from (OmissionKind.EMPTY_CLAIM.of(*one) for one in self._empty.items())
 
     def _growing(self) -> dict[str, str]:
         search = self._search

@@ -12,9 +12,7 @@ from ....language.ir.capacity import OutOfCapacity, is_open
 from ....language.ir.nodes import Fairness, For, PropertyKind
 from ....support.errors import UsageError
 from ....support.limits import Deadline
-from ...result import (
-    CheckResult,
-)
+from ...result import CheckResult
 from ..capacity import retries_with_capacity
 from .bfs.search import BreadthFirstSearch, Progress, SearchEnd, SearchGoals, SearchLimits
 from .compiled import CompiledCheck, restricted_to
@@ -153,7 +151,7 @@ class CheckAttempt:
     def _progress(self, figures: Progress) -> None:
         assert self.options.progress is not None
         figures = self.growth.with_growth(figures)
-        self.options.progress(replace(figures, unreduced=unreduced(self.compiled)))
+        self.options.progress(replace(figures, symmetry_obstacles=unreduced(self.compiled)))
 
     def run(self) -> CheckResult:
         """Search, evaluate, report."""

@@ -27,7 +27,6 @@ from ....language.ir.nodes import (
     For,
     Local,
     Op,
-    SourceSpan,
     SpecIR,
 )
 from ....language.ir.types import BOOL, IntType
@@ -36,6 +35,7 @@ from ....language.symmetry.errors import asymmetry_error
 from ....language.symmetry.order_dependence import OrderDependence, dependences, symmetric_sorts
 from ....language.values.labels import Trap
 from ...errors import AsymmetricSpec
+from ...result import SymmetryObstacle
 from .lowering.claims import roles
 
 N = TypeVar("N")
@@ -95,9 +95,9 @@ class SymmetryReduction:
         if trap.subject in self.watched:
             raise SymmetryUnsound(self.watched[trap.subject])
 
-    def notes(self) -> tuple[str, ...]:
-        """One line for each reason that nodes are not treated as interchangeable."""
-        return tuple(f"{_place(one.span)}{one.message}; {one.advice}" for one in self.open)
+    def obstacles(self) -> tuple[SymmetryObstacle, ...]:
+        """The reasons that nodes are not treated as interchangeable."""
+        return tuple(map(_obstacle, self.open))
 
 
 def _all_ordered(ir: SpecIR) -> Iterator[Diagnostic]:
@@ -127,8 +127,9 @@ def _named(
             yield sorts, Diagnostic(Code.DECLARATION, message, span, advice)
 
 
-def _place(span: SourceSpan | None) -> str:
-    return "" if span is None else f"{span.file}:{span.line}: "
+def _obstacle(found: Diagnostic) -> SymmetryObstacle:
+    text, span = f"{found.message}; {found.advice}", found.span
+    return SymmetryObstacle(text, span.file, span.line) if span else SymmetryObstacle(text)
 
 
 def _each_once(found: Iterable[Diagnostic]) -> list[Diagnostic]:

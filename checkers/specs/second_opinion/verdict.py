@@ -44,7 +44,7 @@ def under_python(
             announce=announce,
         )
     violations = tuple(_explained(one, instance) for one in result.violations)
-    return replace(result, violations=violations, not_compiled=outline.reason)
+    return replace(result, violations=violations, not_compiled=instance.not_compiled)
 
 
 def _explained(violation: Violation, instance: Instance) -> Violation:

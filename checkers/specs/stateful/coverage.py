@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import random
 from collections import Counter
-from dataclasses import dataclass, field
+from collections.abc import Iterator
+from dataclasses import dataclass, field, replace
 from operator import itemgetter
 
 from ....support.plurals import counted
@@ -80,19 +81,21 @@ class AbstractStateCoverage:
     def reach(self) -> RandomCoverage:
         """Summarise the coverage, with warnings where it is poor."""
         missed = tuple(str(branch) for branch in self.stepper.branches_left())
-        warnings = []
-        if self.runs and self.steps < _FEW_STEPS * self.runs:
-            mean = self.steps / self.runs
-            warnings.append(f"the runs are nearly empty: {mean:.1f} steps each, on average")
-        if self.latest > 0.9 * self.runs:
-            warnings.append(
-                f"run {self.latest:,} of {self.runs:,} still found a new abstract state: "
-                "more runs would see more"
-            )
         branches = len(self.stepper.noted.branches)
-        warnings += never_taken(missed, branches)
-        return RandomCoverage(
-            self.runs, self.steps, len(self._places), self.latest, branches, missed, tuple(warnings)
+        reach = RandomCoverage(
+            self.runs, self.steps, len(self._places), self.latest, branches, missed
+        )
+        return replace(reach, warnings=(*poor_sample(reach), *never_taken(missed, branches)))
+
+
+def poor_sample(reach: RandomCoverage, *, more_runs: bool = True) -> Iterator[str]:
+    """The warnings that the runs are too short and, with `more_runs`, too few."""
+    if reach.steps < _FEW_STEPS * reach.runs:
+        yield f"the runs are nearly empty: {reach.steps / reach.runs:.1f} steps each, on average"
+    if more_runs and reach.latest > 0.9 * reach.runs:
+        yield (
+            f"run {reach.latest:,} of {reach.runs:,} still found a new abstract state: "
+            "more runs would see more"
         )
 
 

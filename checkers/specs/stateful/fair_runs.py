@@ -104,13 +104,12 @@ class FairRunTester:
         assert loop is not None
         return self._findings.lasso(walk, loop, claim.item)
 
-    def unmet(self) -> Iterator[str]:
-        """Name the claims that some run did not meet in time."""
-        for claim in self._claims:
-            if claim.ends[_FairRunEnd.UNMET]:
-                yield f"{claim.item.name} was not met within {counted(self._steps, 'fair step')}"
+    def unmet(self) -> dict[str, str]:
+        """The claims that some run did not meet in time, each with a sentence that says so."""
+        names = (claim.item.name for claim in self._claims if claim.ends[_FairRunEnd.UNMET])
+        return {n: f"{n} was not met within {counted(self._steps, 'fair step')}" for n in names}
 
-    def lines(self) -> Iterator[str]:
+    def remarks(self) -> Iterator[tuple[str, str]]:
         """Say of each claim how its runs ended."""
         words = {
             _FairRunEnd.MET: "met",
@@ -123,7 +122,7 @@ class FairRunTester:
             told = [
                 f"{words[end]} in {counted(ends[end], 'run')}" for end in _FairRunEnd if ends[end]
             ]
-            yield f"{claim.item.name}: {'; '.join(told) or 'no run was continued for it'}"
+            yield claim.item.name, "; ".join(told) or "no run was continued for it"
 
 
 class _LivenessClaim:

@@ -13,7 +13,7 @@ from ....language.semantics import Semantics
 from ....language.values.core import State
 from ....language.values.labels import Label
 from ....support.errors import UsageError
-from ....support.omissions import OmissionKind, sentences
+from ....support.omissions import Omission, OmissionKind
 from ....traces.trace import Outcome
 from ...result import Violation
 from ..assertions import failure
@@ -55,15 +55,15 @@ class FailureShrinker:
         self._confirmed = TraceConfirmer(instance, engine, ir.properties, ir.refinements)
         self._compared: ComparisonCoverage | None = None
 
-    def unseen(self) -> tuple[str, ...]:
-        """A line on the variables that the implementation never showed; none if it showed all."""
+    def unseen(self) -> list[Omission]:
+        """The doubts about variables that the implementation never showed."""
         names = (one.name for one in self._instance.ir.variables)
         hidden = self._compared.never_shown(names) if self._compared else ()
-        return sentences(OmissionKind.HIDDEN_STATE.each(hidden))
+        return OmissionKind.HIDDEN_STATE.each(hidden)
 
-    def pending(self) -> tuple[str, ...]:
-        """A line on the implementation's work that was unfinished at the end of a step, if any."""
-        return sentences(pending_work(self._compared.pending if self._compared else ()))
+    def pending(self) -> list[Omission]:
+        """The doubt about the implementation's work that was unfinished at the end of a step."""
+        return pending_work(self._compared.pending if self._compared else ())
 
     def violated(self, walk: RandomWalk, finding: PropertyHit) -> Violation:
         """Shrink and confirm a failing run."""

@@ -111,8 +111,9 @@ class _LongRandomWalks(RandomSearch):
         steps, walks = counted(self.atlas.steps, "step"), counted(self.atlas.runs, "random walk")
         return f"nothing found in {steps} of {walks}"
 
-    def _result(self, reason: str) -> CheckResult:
-        result = super()._result(reason)
+    def _result(self, stop: str) -> CheckResult:
+        result = super()._result(stop)
         depth = sum(len(one.trace) for one in self.violations if one.trace is not None)
         seconds = self._found_after or result.seconds
-        return replace(result, reach=None, events=self.atlas.steps, depth=depth, seconds=seconds)
+        result = replace(result, reach=None, walked=result.reach)
+        return replace(result, events=self.atlas.steps, depth=depth, seconds=seconds)

@@ -24,7 +24,9 @@ from ...result import (
     PropertyVerdict,
     Verdict,
     Violation,
+    conclusion,
     of_random_runs,
+    remark_lines,
 )
 from .. import assertions
 from ..capacity import retries_with_capacity
@@ -33,7 +35,7 @@ from .code import CompiledCodeTrapped
 from .coverage import AbstractStateCoverage
 from .fair_runs import FairRunTester
 from .findings import ENGINE, FailureShrinker, ImplementationUnderTest
-from .stepper import BOUNDS, WITNESSES, CompiledStepper, PropertyHit
+from .stepper import WITNESSES, CompiledStepper, PropertyHit
 from .walk import RandomWalk, RandomWalker
 
 RUNS = 10_000
@@ -109,6 +111,7 @@ class RandomSearch:
         self.fair = FairRunTester(instance, claims, self.walker, self.engine, budget.seed, steps)
         self.witnesses: dict[PropertyHit, int] = {}
         self.longest = 0
+        self._stuck_at = ""  # the place of an inconclusive comparison
         self.violations: list[Violation] = []
         self.chance = random.Random(budget.seed)
         self.deadline = Deadline(budget.time_limit)
@@ -185,35 +188,32 @@ class RandomSearch:
         """Replay a run on the implementation. Return the reason if that is inconclusive."""
         result = self.findings.followed(walk)
         if result.outcome is Outcome.INCONCLUSIVE:
-            return f"the implementation at step {result.step}: {result.reason}"
+            self._stuck_at = f"the implementation at step {result.step}: "
+            return result.reason
         if result.outcome is not Outcome.REPRODUCED:
             self.violations.append(self.findings.parted(walk, result))
         return ""
 
-    def _result(self, reason: str) -> CheckResult:
+    def _result(self, stop: str) -> CheckResult:
         answers = self._verdicts()
         asked = list(answers.values())
         if self.left or self.against is not None:  # random runs cannot prove these
             asked.append(PropertyVerdict.INCONCLUSIVE)
-        verdict, reason = of_random_runs(
-            asked, "; ".join((self._explained(reason), *self.fair.unmet()))
-        )
+        unmet, remarks = self.fair.unmet(), tuple(self.fair.remarks())
+        verdict, reason = of_random_runs(asked, "; ".join((self._explained(stop), *unmet.values())))
         if self.violations:
-            bounds = any(violation.kind == BOUNDS for violation in self.violations)
-            verdict = Verdict.ERROR if bounds else Verdict.VIOLATED
-            reason = self.violations[0].message if bounds else ""
+            (verdict, reason), remarks = conclusion(self.violations), ()
         names = [action.name for action in self.ir.actions]
         reach = self.atlas.reach()
         return CheckResult(
             engine=self.engine,
             verdict=verdict,
             reason=reason,
-            distinct_states=None,
-            generated_states=None,
+            stopped_by=stop if verdict is Verdict.INCONCLUSIVE else "",
+            open_for=tuple(unmet) if verdict is Verdict.INCONCLUSIVE else (),
             depth=self.longest,
             seconds=self.deadline.elapsed,
             peak_memory_bytes=peak_memory(),
-            engine_bytes=0,
             properties=answers,
             violations=tuple(self.violations),
             coverage={name: self.atlas.taken[number] for number, name in enumerate(names)},
@@ -223,15 +223,15 @@ class RandomSearch:
             if verdict is Verdict.HOLDS
             else counted(self.atlas.steps, "step was judged", "steps were judged"),
             reach=replace(reach, warnings=()) if self.violations else reach,
-            assumptions=() if self.violations else tuple(self.fair.lines()),
+            assumptions=remark_lines(remarks),
+            remarks=remarks,
             fair_runs={v.property: True for v in self.violations if v.property in self.claims},
         )
 
     def _explained(self, reason: str) -> str:
         """Extend the reason for stopping to the reason for an inconclusive verdict."""
-        if self.atlas.runs:
-            reason = f"{reason}: nothing found in {counted(self.atlas.runs, 'run')}"
-        return "; ".join((reason, *self.findings.unseen(), *self.findings.pending()))
+        found = f": nothing found in {counted(self.atlas.runs, 'run')}" * bool(self.atlas.runs)
+        return f"{self._stuck_at}{reason}{found}"
 
     def _verdicts(self) -> dict[str, PropertyVerdict]:
         names = [item.name for item in self.ir.properties] + self.claims
@@ -244,6 +244,7 @@ class RandomSearch:
 
     def _omissions(self) -> Iterator[Omission]:
         yield from OmissionKind.UNJUDGED_PROPERTY.each(self.left)
+        yield from (*self.findings.unseen(), *self.findings.pending())
         yield OmissionKind.DEADLOCK.of()
         if not self.claims:
             yield OmissionKind.LIVENESS.of()

@@ -9,12 +9,13 @@ import shlex
 from pathlib import Path
 
 from ....language.instance import Instance
+from ....support.omissions import sentences
 from ....traces import itf
 from ....traces.claims.lassos import finite_runs_note
 from ....traces.display.code import as_code
 from ....traces.trace import Outcome, Trace
 from ...result import RandomCoverage, Violation
-from .coverage import AbstractStateCoverage
+from .coverage import AbstractStateCoverage, never_taken, poor_sample
 from .findings import CONFORMANCE, FailureShrinker, ImplementationUnderTest
 from .search import LENGTH, judged
 from .stepper import CompiledStepper
@@ -92,13 +93,13 @@ class HypothesisTarget:
         reach = self.atlas.reach()
         names = [action.name for action in self.instance.ir.actions]
         idle = [name for number, name in enumerate(names) if not self.atlas.taken[number]]
-        told = [one for one in reach.warnings if "more runs" not in one]
+        told = [*poor_sample(reach, more_runs=False), *never_taken(reach.missed, reach.branches)]
         told += [f"not checked: {note}" for note in finite_runs_note(self.instance.ir)]
         if idle:
             told.insert(0, f"never taken: {', '.join(idle)}")
         if self._undecided:
             told.insert(0, self._undecided)
-        return dataclasses.replace(reach, warnings=(*self._findings.unseen(), *told))
+        return dataclasses.replace(reach, warnings=(*sentences(self._findings.unseen()), *told))
 
     def _told(self, found: Violation) -> str:
         """Format a failure as Python code and a replay command."""

@@ -26,12 +26,16 @@ from ....traces.trace import Trace
 from ...result import (
     INTERRUPTED,
     NO_START,
+    NOT_EXPANDED,
     NOTHING_CLAIMED,
     CheckResult,
     PropertyVerdict,
     SolverQuery,
     Verdict,
     Violation,
+    conclusion,
+    remark_lines,
+    unreached,
 )
 from .. import assertions
 from ..capacity import retries_with_capacity
@@ -355,7 +359,10 @@ class _BoundedModelChecker:
 
     def _result(self, reason: str) -> CheckResult:
         self._decide()
-        verdict, why = self._verdict(reason)
+        if self.covered and not (self.depth or self.violations):
+            reason = NO_START
+        undecided = [n for n, v in self.found.items() if v is PropertyVerdict.INCONCLUSIVE]
+        verdict, why = self._verdict(reason, undecided)
         what = "different states"
         if self.instance.ir.constraint is not None:
             what += " inside the constraint"
@@ -369,6 +376,8 @@ class _BoundedModelChecker:
             engine=ENGINE,
             verdict=verdict,
             reason=why,
+            stopped_by=reason if why else "",
+            open_for=tuple(undecided) if self.covered and not self.violations else (),
             depth=max(self.depth, self.looped),
             seconds=self.deadline.elapsed,
             peak_memory_bytes=peak_memory(),
@@ -395,29 +404,25 @@ class _BoundedModelChecker:
                 pass  # the state after a trap is unknown
             elif self.covered and self.instance.ir.constraint is None:
                 verdict = PropertyVerdict.UNREACHED
-                where = "step" if item.kind.of_steps else "state"
-                message = f"no reachable {where} is a witness of {item.name}"
-                self.violations.append(Violation(item.name, "sometimes", None, message))
+                self.violations.append(unreached(item.name, of_steps=item.kind.of_steps))
             self.found[item.name] = verdict
 
-    def _verdict(self, reason: str) -> tuple[Verdict, str]:
-        if bounds := [v.message for v in self.violations if v.kind == "bounds"]:
-            return Verdict.ERROR, "; ".join(bounds)
+    def _verdict(self, reason: str, undecided: Sequence[str]) -> tuple[Verdict, str]:
         if self.violations:
-            return Verdict.VIOLATED, reason
-        lassos = list(self._no_lasso())
+            verdict, why = conclusion(self.violations)
+            return verdict, why or reason
         if not self.covered:
             steps = counted(self.depth - 1, "step")
             none = f"{reason}: no counterexample of up to {steps}" if self.depth else reason
-            return Verdict.INCONCLUSIVE, "; ".join((none, *lassos))
+            return Verdict.INCONCLUSIVE, "; ".join((none, *self._no_lasso()))
         if not self.depth:
-            return Verdict.INCONCLUSIVE, NO_START
-        open_ = [n for n, v in self.found.items() if v is PropertyVerdict.INCONCLUSIVE]
-        if open_:
-            cut = "states outside the constraint were not expanded"
-            witnesses = (f"{name}: {cut}" for name in open_ if name not in self.claims)
-            return Verdict.INCONCLUSIVE, "; ".join(filter(None, (reason, *witnesses, *lassos)))
-        return Verdict.HOLDS, ""
+            return Verdict.INCONCLUSIVE, reason
+        if not undecided:
+            return Verdict.HOLDS, ""
+        witnesses = remark_lines(
+            (name, NOT_EXPANDED) for name in undecided if name not in self.claims
+        )
+        return conclusion((), reason, *witnesses, *self._no_lasso())
 
     def _no_lasso(self) -> Iterator[str]:
         if self.claims:

@@ -51,7 +51,7 @@ def cross_checked(instance: Instance, result: CheckResult, deadline: Deadline) -
         why = errors.diagnostics[0].message
         return result.omitting(OmissionKind.UNCONFIRMED.of("not confirmed by the explorer", why))
     except KeyboardInterrupt:
-        return replace(_withdrawn(result), verdict=Verdict.INCONCLUSIVE, reason=INTERRUPTED)
+        return _withdrawn(result).stopped(INTERRUPTED)
     runs = [one for one in found.violations if one.kind != "sometimes"]
     if any(one.kind in TRAP_KINDS for one in runs):
         broken = {one.property: PropertyVerdict.VIOLATED for one in runs if one.kind != "bounds"}

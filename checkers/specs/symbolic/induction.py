@@ -29,6 +29,7 @@ from ...result import (
     SolverQuery,
     Verdict,
     Violation,
+    conclusion,
 )
 from .. import assertions
 from ..capacity import retries_with_capacity
@@ -210,16 +211,10 @@ class _InductionProof:
 
     def _result(self, reason: str) -> CheckResult:
         failed = [one for one in self.obligations if one.answer != "proved"]
-        verdict = Verdict.INCONCLUSIVE
-        if any(one.kind == "bounds" for one in self.violations):
-            verdict = Verdict.ERROR
-            reason = "; ".join(v.message for v in self.violations if v.kind == "bounds")
-        elif self.violations:
-            verdict, reason = Verdict.VIOLATED, ""
-        elif not reason and not failed:
-            verdict = Verdict.HOLDS
-        elif not reason:
+        stop = "" if self.violations else reason
+        if failed and not (reason or self.violations):
             reason = self._why_not(failed)
+        verdict, reason = conclusion(self.violations, reason)
         several = "" if self.k == 1 else f", {self.k} steps at a time"
         if self.instance.ir.constraint is not None:
             several += ", inside the constraint"
@@ -228,6 +223,7 @@ class _InductionProof:
             engine=ENGINE,
             verdict=verdict,
             reason=reason,
+            stopped_by=stop,
             depth=self.depth,
             seconds=self.deadline.elapsed,
             peak_memory_bytes=peak_memory(),

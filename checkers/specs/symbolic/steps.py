@@ -21,7 +21,7 @@ from ....language.values.core import State
 from ....language.values.labels import Trap, Trapped
 from ....support.interrupts import allowing_interrupts
 from ....support.limits import Deadline, Limit
-from ...result import INTERRUPTED, SolverQuery, Verdict, Violation
+from ...result import SolverQuery, Verdict, Violation
 from ..assertions import TRAP_KINDS, failure
 from ..confirmation import ReferenceRun, TraceConfirmer
 from . import bits
@@ -185,11 +185,9 @@ def left_bounds(instance: Instance, deadline: Deadline) -> list[Violation] | Non
                 max_states=REACH_STATES,
                 time_limit=_seconds(deadline),
                 once=True,
-            )
+            ).ended()
     except SpecErrors:  # too large for the explorer
         return None
-    if found.reason == INTERRUPTED:
-        raise KeyboardInterrupt
     violations = [violation for violation in found.violations if violation.kind in TRAP_KINDS]
     return violations if violations or found.verdict is Verdict.HOLDS else None
 

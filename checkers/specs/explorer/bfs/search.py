@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 from .....support.errors import UsageError
 from .....support.limits import NO_DEADLINE, Deadline
 from .....support.memory import peak_memory
+from ....result import SymmetryObstacle
 from .. import control as c
 from ..jit.functions import SpecEntryPoints
 from ..store.interface import ExpandStatus, StateStore, StateStoreError
@@ -48,7 +49,7 @@ class SearchEnd(Enum):
 @dataclass(frozen=True)
 class Progress:
     """Figures of a running search. `frontier` counts the states still to expand on this level.
-    `unreduced` is that of the result. `stage` says what is done once all states are found.
+    `symmetry_obstacles` are the result's. `stage` says what is done once all states are found.
     `growing` names what has no bounds and keeps growing, and `growth_limits` would stop it.
     `levels` are the sizes of the finished levels. `engine_bytes` is the peak of the engine's data.
     """
@@ -60,12 +61,17 @@ class Progress:
     rate: float
     memory_bytes: int
     seconds: float
-    unreduced: tuple[str, ...] = ()
+    symmetry_obstacles: tuple[SymmetryObstacle, ...] = ()
     stage: str = ""
     growing: tuple[str, ...] = ()
     growth_limits: Mapping[str, str] = field(default_factory=dict)
     levels: tuple[int, ...] = ()
     engine_bytes: int = 0
+
+    @property
+    def unreduced(self) -> tuple[str, ...]:
+        """The `symmetry_obstacles` in words."""
+        return tuple(map(str, self.symmetry_obstacles))
 
 
 @dataclass(frozen=True)

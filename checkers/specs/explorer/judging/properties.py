@@ -2,12 +2,9 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from .....language.ir.nodes import Property, PropertyKind
-from .....support.omissions import OmissionKind
 from .....traces.trace import Trace
-from ....result import PropertyVerdict, Violation
+from ....result import NOT_EXPANDED, PropertyVerdict, unreached
 from ... import assertions
 from ..bfs.paths import path_to
 from ..bfs.search import BreadthFirstSearch, SearchEnd, SearchHit
@@ -16,9 +13,6 @@ from ..counterexamples import TraceBuilder
 from ..symmetry_checks import require_symmetry, require_symmetry_held
 from .verdicts import PropertyVerdicts
 from .violations import ViolationReporter, require_set_capacity
-
-if TYPE_CHECKING:
-    pass
 
 
 def claims_progress(compiled: CompiledCheck) -> bool:
@@ -93,13 +87,11 @@ class PropertyJudge:
                 verdicts.witness_traces[name] = self._witness_trace(item, finding)
         elif whole:
             verdicts.properties[name] = PropertyVerdict.UNREACHED
-            where = "step" if item.kind.of_steps else "state"
-            message = f"no reachable {where} is a witness of {name}"
-            verdicts.violations.append(Violation(name, "sometimes", None, message))
+            verdicts.violations.append(unreached(name, of_steps=item.kind.of_steps))
         else:
             verdicts.properties[name] = PropertyVerdict.INCONCLUSIVE
             if search.figures.cut:
-                verdicts.open.append(f"{name}: states outside the constraint were not expanded")
+                verdicts.open[name] = NOT_EXPANDED
 
     def _witness_trace(self, item: Property, finding: SearchHit) -> Trace:
         """A shortest run to a witness."""
@@ -122,9 +114,10 @@ class PropertyJudge:
             for answer in judge_graph_properties(self.compiled, self.search, self.witness):
                 name = answer.name
                 verdicts.holds_if(name, not answer.open)
-                verdicts.open += [f"{name}: {answer.open}"] if answer.open else []
+                if answer.open:
+                    verdicts.open[name] = answer.open
                 if answer.remark:
-                    verdicts.empty.append(OmissionKind.EMPTY_CLAIM.of(name, answer.remark))
+                    verdicts.empty[name] = answer.remark
                 if answer.fair_run is not None:
                     verdicts.fair_runs[name] = answer.fair_run
                 if answer.violation is not None:

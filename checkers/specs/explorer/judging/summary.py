@@ -10,7 +10,7 @@ from .....language.evaluation.evaluator import IREvaluator
 from .....language.evaluation.traps import ASSERTIONS
 from .....language.ir.bounds import bounds_of
 from .....support.memory import peak_memory, size
-from .....support.omissions import Omission, OmissionKind, sentences
+from .....support.omissions import Omission, OmissionKind
 from .....support.plurals import counted
 from ....result import (
     EVERY_STATE,
@@ -18,8 +18,11 @@ from ....result import (
     NO_START,
     NOTHING_CLAIMED,
     CheckResult,
+    SymmetryObstacle,
     Verdict,
     bound_felt,
+    conclusion,
+    remark_lines,
 )
 from ...string_coverage import untried_strings
 from ..bfs.search import BreadthFirstSearch, SearchEnd
@@ -54,16 +57,16 @@ def result_of(
     unskipped: str,
 ) -> CheckResult:
     """The result of a search that ended for `reason`. See `CheckResult` for `unskipped`."""
-    verdict, why = _verdict(search, reason, verdicts)
+    stop = "" if verdicts.violations else _stop(search, reason, verdicts)
+    verdict, why = conclusion(
+        verdicts.violations, *([stop] if stop else remark_lines(verdicts.open.items()))
+    )
+    empty = [OmissionKind.EMPTY_CLAIM.of(*one) for one in verdicts.empty.items()]
     left_out = _left_out(compiled, search)
     figures = search.figures
     growing = growth.growing if verdict is Verdict.INCONCLUSIVE else {}
     actions = [action.name for action in compiled.native.spec.actions]
-    order = [
-        *names_of(compiled.properties, compiled.refinements),
-        ASSERTIONS,
-        "deadlock",
-    ]
+    order = [*names_of(compiled.properties, compiled.refinements), ASSERTIONS, "deadlock"]
     return CheckResult(
         engine=ENGINE,
         verdict=verdict,
@@ -78,14 +81,17 @@ def result_of(
         properties={n: verdicts.properties[n] for n in order if n in verdicts.properties},
         violations=tuple(verdicts.violations),
         coverage=dict(zip(actions, figures.coverage, strict=False)),  # room for one at least
-        omissions=(*_omissions(compiled, search, left_out), *verdicts.empty),
+        omissions=(*_omissions(compiled, search, left_out), *empty),
         skipped_steps=figures.skipped,
         unskipped=unskipped,
         witnesses=verdicts.witness_lengths,
         witness_traces=verdicts.witness_traces,
-        unreduced=unreduced(compiled),
+        symmetry_obstacles=unreduced(compiled),
         covered=_covered(compiled, search, reason, verdicts),
-        assumptions=sentences(verdicts.empty),
+        assumptions=remark_lines(verdicts.empty.items()),
+        remarks=tuple(verdicts.empty.items()),
+        stopped_by=stop,
+        open_for=() if verdicts.violations else tuple(verdicts.open),
         fair_runs=verdicts.fair_runs,
         left_out=left_out,
         proposed_bounds=growth.proposed,
@@ -99,10 +105,10 @@ def result_of(
     )
 
 
-def unreduced(compiled: CompiledCheck) -> tuple[str, ...]:
+def unreduced(compiled: CompiledCheck) -> tuple[SymmetryObstacle, ...]:
     """The reasons why symmetry reduction leaves some nodes as they are."""
     reduction = compiled.reduction
-    return () if reduction is None else reduction.notes()
+    return () if reduction is None else reduction.obstacles()
 
 
 def _resumable(checkpoint: Checkpoint | None, verdict: Verdict) -> str:
@@ -110,17 +116,11 @@ def _resumable(checkpoint: Checkpoint | None, verdict: Verdict) -> str:
     return str(checkpoint.folder) if checkpoint and is_open else ""
 
 
-def _verdict(
-    search: BreadthFirstSearch, reason: SearchEnd, verdicts: PropertyVerdicts
-) -> tuple[Verdict, str]:
-    bounds = [v.message for v in verdicts.violations if v.kind == "bounds"]
-    if bounds:
-        return Verdict.ERROR, "; ".join(bounds)
-    if verdicts.violations:
-        return Verdict.VIOLATED, ""
+def _stop(search: BreadthFirstSearch, reason: SearchEnd, verdicts: PropertyVerdicts) -> str:
+    """The cause that ended a search without violations; empty if it came to its end."""
     if reason is not SearchEnd.COMPLETE:
         limits = search.limits
-        return Verdict.INCONCLUSIVE, _REASONS[reason].format(
+        return _REASONS[reason].format(
             states=counted(limits.max_states or 0, "state"),
             max_depth=limits.max_depth,
             seconds=counted(limits.seconds or 0, "second"),
@@ -128,12 +128,8 @@ def _verdict(
             failure=search.failure,
         )
     if not search.figures.generated:
-        return Verdict.INCONCLUSIVE, NO_START
-    if any(why.endswith(f": {INTERRUPTED}") for why in verdicts.open):
-        return Verdict.INCONCLUSIVE, INTERRUPTED
-    if verdicts.open:
-        return Verdict.INCONCLUSIVE, "; ".join(verdicts.open)
-    return Verdict.HOLDS, ""
+        return NO_START
+    return INTERRUPTED if INTERRUPTED in verdicts.open.values() else ""
 
 
 def _covered(

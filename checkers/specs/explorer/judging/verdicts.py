@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from .....support.omissions import Omission
 from .....traces.trace import Trace
 from ....result import PropertyVerdict, Violation
 
@@ -17,8 +16,8 @@ class PropertyVerdicts:
     violations: list[Violation] = field(default_factory=list)
     witness_lengths: dict[str, int] = field(default_factory=dict)
     witness_traces: dict[str, Trace] = field(default_factory=dict)
-    open: list[str] = field(default_factory=list)  # why not everything was decided
-    empty: list[Omission] = field(default_factory=list)  # claims that hold, but never apply
+    open: dict[str, str] = field(default_factory=dict)  # why a property was not decided
+    empty: dict[str, str] = field(default_factory=dict)  # claims that hold, but never apply
     fair_runs: dict[str, bool] = field(default_factory=dict)
 
     def violated(self, name: str, kind: str, trace: Trace) -> None:

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from .....language.ir.nodes import Property, PropertyKind
 from .....support.limits import Limit
-from ....result import INTERRUPTED, NEVER_ASKED, Violation
+from ....result import INTERRUPTED, NEVER_ASKED, NOT_EXPANDED, Violation
 from ..bfs.paths import path_to
 from ..bfs.search import BreadthFirstSearch
 from ..compiled import CompiledCheck
@@ -47,7 +47,7 @@ def judge_graph_properties(
     left = [item.name for item in spec.properties if item.kind.of_runs]
     for item in spec.properties:
         if item.kind is PropertyKind.ALWAYS_POSSIBLE and search.figures.cut:
-            yield LivenessAnswer(item.name, open="states outside the constraint were not expanded")
+            yield LivenessAnswer(item.name, open=NOT_EXPANDED)
         elif item.kind is PropertyKind.ALWAYS_POSSIBLE:
             left.append(item.name)
     if not left:

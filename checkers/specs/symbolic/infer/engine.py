@@ -97,7 +97,7 @@ class _InvariantSearch:
             failed = {o.property for o in answer.result.obligations if o.answer != "proved"}
             named = zip(choice.clauses, answer.found.names, strict=True)
             wrong = {clause for clause, name in named if name in failed}
-            if choice.open or not wrong or answer.result.reason == INTERRUPTED:
+            if choice.open or not wrong or answer.result.interrupted:
                 break
             self.deadline.check()
             small |= wrong
@@ -108,9 +108,7 @@ class _InvariantSearch:
         best = next((size.best for size in reversed(self.sizes) if size.best), ())
         grammar = InvariantGrammar(self.instance) if not self.seen else self.seen[0].grammar
         found = module(grammar, best, f"Not proved: {reason}.\n\nFound by: {self.command}")
-        result = replace(
-            first, verdict=Verdict.INCONCLUSIVE, reason=reason, seconds=self.deadline.elapsed
-        )
+        result = replace(first.stopped(reason), seconds=self.deadline.elapsed)
         with loaded(found) as lemmas:
             return InferenceResult(found, result, self.build({}, lemmas), self._learnt(len(best)))
 

@@ -39,6 +39,8 @@ from ....result import (
     PropertyVerdict,
     Verdict,
     Violation,
+    conclusion,
+    remark_lines,
 )
 from ... import assertions
 from ...string_coverage import untried_strings
@@ -386,15 +388,13 @@ class _ParameterizedProof:
         violations, unproved = self._findings()
         obligations = tuple(self._obligations())
         proved = not reason and all(one.answer == "proved" for one in obligations)
-        trapped = [v.message for v in violations if v.kind == "bounds"]
-        if trapped:
-            verdict, reason = Verdict.ERROR, "; ".join(trapped)
-        elif violations:
-            verdict, reason = Verdict.VIOLATED, ""
+        stop = "" if violations else reason
+        if violations or reason:
+            verdict, reason = conclusion(violations, reason)
         elif proved and not (self.evidence.empty or self.ranked.reasons):
             verdict = Verdict.HOLDS
         else:
-            verdict, reason = Verdict.INCONCLUSIVE, reason or self._why_not(obligations)
+            verdict, reason = Verdict.INCONCLUSIVE, self._why_not(obligations)
         # A conjunct stands or falls with all that its proof uses.
         each = PropertyVerdict.HOLDS if proved else PropertyVerdict.INCONCLUSIVE
         broken = {violation.property for violation in violations}
@@ -402,6 +402,8 @@ class _ParameterizedProof:
             engine=ENGINE,
             verdict=verdict,
             reason=reason,
+            stopped_by=stop,
+            remarks=self.ranked.remarks(),
             depth=self.evidence.depth,
             seconds=self.deadline.elapsed,
             peak_memory_bytes=peak_memory(),
@@ -485,7 +487,7 @@ class _ParameterizedProof:
                     f" can happen ({place_of(left.span)})"
                 )
         yield from self.fragment
-        yield from self.ranked.lines()
+        yield from remark_lines(self.ranked.remarks())
         yield from self.evidence.lines
         if self.others is not None:
             yield from shown(self.others)

@@ -106,10 +106,9 @@ class LivenessProver:
         broken = (one.property for one in self.violations if one.property in found)
         return found | dict.fromkeys(broken, PropertyVerdict.VIOLATED)
 
-    def lines(self) -> Iterator[str]:
-        """Say which fairness each proof uses."""
-        for name, ranking in self._rankings.items():
-            yield from (f"{name}: {note}" for note in ranking.notes)
+    def remarks(self) -> tuple[tuple[str, str], ...]:
+        """Say of each claim which fairness its proof uses."""
+        return tuple((name, note) for name, one in self._rankings.items() for note in one.notes)
 
     def omissions(self) -> Iterator[Omission]:
         """Name the claims that were not tried."""
