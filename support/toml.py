@@ -167,7 +167,9 @@ def parse(path: Path, text: str, raises: type[FileError] = FileError) -> TomlEnt
     except ValueError as error:  # also a number beyond all measure
         if at := re.search(r"\(at (?:line (\d+), column \d+|end of document)\)$", str(error)):
             file += f":{at[1] or len(lines_of(text))}"
-        raise raises(f"{file}: not TOML: {error}") from None
+        line = text.split("\n")[int(at[1]) - 1] if at and at[1] else ""
+        hint = "" if line.expandtabs().isprintable() else f"\n  an invisible character: {line!r}"
+        raise raises(f"{file}: not TOML: {error}{hint}") from None
 
 
 @functools.lru_cache(maxsize=128)

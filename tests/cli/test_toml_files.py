@@ -96,6 +96,7 @@ def test_a_file_from_windows_is_read(quorate, kind, encoding):
         ("{key}x = {value}", "did you mean '{key}'"),
         ("{key} = 1979-05-27", "{key}: must be"),
         ("{key} {value}", "not TOML"),
+        ("{key} =\xa0{value}", "an invisible character: '{key} =\\xa0"),
     ],
 )
 def test_a_mistake_is_named_with_its_line(quorate, kind, line, complaint):
