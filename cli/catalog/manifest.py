@@ -18,7 +18,6 @@ from ...language.declare.flaws import MANIFEST as MANIFEST
 from ...support import toml
 from ...support.errors import FileError
 from ...support.suggestions import unknown
-from ...support.toml import TomlEntry, TomlTable
 from ...traces.trace import Outcome, Setting
 from .built_in import adapter_of, is_built_in
 
@@ -418,7 +417,7 @@ def read_table(path: Path) -> dict[str, Any]:
 
 def entry_of(row: Mapping[str, Any], kind: type[T], where: str) -> T:
     """A table that comes from no file as the dataclass `kind`. Raises ManifestError."""
-    return TomlEntry(dict(row), where, raises=ManifestError).decoded(kind)
+    return toml.TomlEntry(dict(row), where, raises=ManifestError).decoded(kind)
 
 
 def load(path: Path) -> Manifest:
@@ -495,7 +494,7 @@ def _with_adapters(
     )
 
 
-def _require_targets(table: TomlTable) -> None:
+def _require_targets(table: toml.TomlTable) -> None:
     """Validate the names of code."""
     model = table["model"].table()
     targets = [model["spec"], *([model["flawed"]] if model.take("flawed", str, "") else [])]
@@ -507,13 +506,13 @@ def _require_targets(table: TomlTable) -> None:
             raise target.error(f"{target.value!r} is not `module:name`")
 
 
-def _require_references(manifest: Manifest, table: TomlTable) -> None:
+def _require_references(manifest: Manifest, table: toml.TomlTable) -> None:
     """Validate the names by which entries refer to each other."""
 
-    def rows(family: str) -> Iterator[tuple[TomlEntry, Any]]:
+    def rows(family: str) -> Iterator[tuple[toml.TomlEntry, Any]]:
         return zip(table.entry(family, []).rows(), getattr(manifest, family), strict=False)
 
-    def require(row: TomlEntry, key: str, what: str, allowed: list[str]) -> None:
+    def require(row: toml.TomlEntry, key: str, what: str, allowed: list[str]) -> None:
         if key in row.value and row.value[key] not in allowed:
             raise row.table()[key].error(unknown(what, row.value[key], allowed))
 
@@ -542,7 +541,7 @@ def _judged_on(manifest: Manifest, code: ImplementationEntry) -> None:
         raise ManifestError(f"instance = {code.instance!r}: it has flaws")
 
 
-def _by_flaw(table: TomlTable, key: str, what: str) -> dict[str, str]:
+def _by_flaw(table: toml.TomlTable, key: str, what: str) -> dict[str, str]:
     whole = table.entry(key, {})
     if not isinstance(whole.value, dict):
         raise whole.error(f'write the flaws as one table [{key}], with FLAW = "{what}"')
@@ -552,7 +551,7 @@ def _by_flaw(table: TomlTable, key: str, what: str) -> dict[str, str]:
     return whole.value
 
 
-def _entries(table: TomlTable, family: str, kind: type[T]) -> tuple[T, ...]:
+def _entries(table: toml.TomlTable, family: str, kind: type[T]) -> tuple[T, ...]:
     rows = table.entry(family, [])
     if not isinstance(rows.value, list):
         raise rows.error(f"write each of the {family} as [[{family}]]")
