@@ -68,7 +68,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
         options["schedule"] = _from_root(pyfuncitem.config, options["schedule"])
     folder = _from_root(pyfuncitem.config, "quorate-traces")
     fixtures = {name: pyfuncitem.funcargs[name] for name in names}
-    run = _failing_plainly(interleaved)
+    run = _failing_plainly(partial(interleaved, doubted=partial(_record, pyfuncitem)))
     if skipped := run(function, fixtures, pyfuncitem.nodeid, folder, *mark.args, **options):
         pytest.skip(skipped)
     return True
@@ -243,7 +243,7 @@ def check_history(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..
         if isinstance(model, str) and model.endswith(".py"):
             model = str(_from_root(request.config, model))
         model = _found(request.config, model) if isinstance(model, str) else model
-        return linearized(history, model, tmp_path, options)
+        return linearized(history, model, tmp_path, options, partial(_record, request.node))
 
     return _failing_plainly(check)
 

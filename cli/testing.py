@@ -19,7 +19,7 @@ from ..language.spec import Spec
 from ..reports.findings import findings
 from ..reports.judged import JobResult
 from ..support.errors import UsageError
-from ..support.omissions import Omission, OmissionKind, sentences, within
+from ..support.omissions import INTERRUPTION, Omission, OmissionKind, sentences, within
 from ..support.results import Status
 from ..traces.display.render import diagram_text
 from ..traces.trace import Setting
@@ -202,6 +202,7 @@ def interleaved(
     test: str,
     folder: Path,
     *unnamed: object,
+    doubted: Doubted = lambda _: None,
     schedule: Path | None = None,
     **options: Any,
 ) -> str:
@@ -210,7 +211,7 @@ def interleaved(
     Raises NotAsExpected if it fails or cannot be scheduled, and saves a failure in the folder.
     """
     from ..checkers.code.interleaving import interleave
-    from ..checkers.code.interleaving.result import INTERRUPTED, SavedSchedule
+    from ..checkers.code.interleaving.result import SavedSchedule
 
     allowed = "time_limit", "schedules", "seed", "faults", "max_delay", "workers"
     if unnamed or options.keys() - allowed:
@@ -230,9 +231,10 @@ def interleaved(
 
     program.__qualname__ = function.__name__
     found = interleave(program, saved=SavedSchedule.read(schedule) if schedule else None, **options)
-    if found.ending is not None and found.ending.signature.startswith("Skipped "):
-        return found.reason.partition("Skipped: ")[2] or found.reason
-    if INTERRUPTED in found.hindrances:
+    if found.ending is not None and found.ending.exception == "Skipped":
+        return found.ending.message or found.reason
+    doubted(found.omissions)
+    if INTERRUPTION in found.omissions:
         raise KeyboardInterrupt
     if found and not found.is_doubtful:
         for note in found.notes if schedule else found.hindrances:
@@ -245,7 +247,13 @@ def interleaved(
     raise UnexpectedResult("\n".join(lines))
 
 
-def linearized(history: Any, model: Any, folder: Path, options: Mapping[str, Any]) -> Judgement:
+def linearized(
+    history: Any,
+    model: Any,
+    folder: Path,
+    options: Mapping[str, Any],
+    doubted: Doubted = lambda _: None,
+) -> Judgement:
     """Check a history. Raises NotAsExpected unless it holds, and leaves a page in the folder."""
     from ..checkers.code.histories import Recorder, check_history
     from ..checkers.code.histories.models import MODELS
@@ -255,10 +263,11 @@ def linearized(history: Any, model: Any, folder: Path, options: Mapping[str, Any
     if isinstance(model, str) and model not in MODELS:
         model = spec_model(model, None, None, None, ())
     found = check_history(history, model, **options)
+    doubted(found.omissions)
     if found:
         return found
     page, saved = folder / "history.html", folder / "history.jsonl"
-    page.write_text(render([drawing(found)]), encoding="utf-8")
+    page.write_text(render([drawing(found)], omissions=found.omissions), encoding="utf-8")
     if isinstance(history, Recorder):
         history.save(saved)
     kept = f"\nhistory: {saved}" if isinstance(history, Recorder) else ""

@@ -8,7 +8,7 @@ from functools import cached_property
 
 from ..checkers.result import Verdict
 from ..checkers.specs.review.result import ReviewResult
-from ..support.omissions import Omission, OmissionKind, sentences
+from ..support.omissions import Omission, OmissionKind, sentences, within
 from ..support.results import Status
 from .counterexample import CounterexampleView
 from .doubts import omissions_of
@@ -316,8 +316,14 @@ class ReportContents:
 
     @property
     def omissions(self) -> tuple[Omission, ...]:
-        """The limits and doubts of all its verdicts."""
-        return omissions_of(one for protocol in self.protocols for one in protocol.judged)
+        """The limits and doubts of all its verdicts, figures and reviews."""
+        found = omissions_of(one for protocol in self.protocols for one in protocol.judged)
+        for protocol in self.protocols:
+            for one in protocol.measurements:
+                found += within(f"{protocol.name}, measure {one.name}", one.omissions)
+            if protocol.review:
+                found += within(f"review of {protocol.name}", protocol.review.omissions)
+        return found
 
 
 def states(case: ReportedInstance) -> int | None:

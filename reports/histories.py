@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from heapq import heappop, heappush
+from html import escape
 from pathlib import Path
 from typing import Any
 
@@ -12,6 +13,7 @@ from ..checkers.code.histories import Judgement
 from ..checkers.code.histories.history import NEVER, Operation
 from ..checkers.code.histories.values import named
 from ..support.escaping import plain
+from ..support.omissions import Omission, doubt_lines
 
 MOST_OPERATIONS = 200_000
 """Operations on a page. Of a longer history, those around the end of its right prefix are drawn."""
@@ -64,9 +66,13 @@ def _lanes(operations: Sequence[Operation]) -> dict[Any, int]:
     return lanes
 
 
-def render(drawings: Sequence[dict[str, Any]], *scripts: str) -> str:
-    """The whole page, with further scripts. Users' text is only ever data of its script."""
+def render(
+    drawings: Sequence[dict[str, Any]], *scripts: str, omissions: Iterable[Omission] = ()
+) -> str:
+    """The whole page, with further scripts. The doubts stand below each of its headlines."""
     data = json.dumps(drawings, separators=(",", ":")).replace("<", "\\u003c")
+    doubts = "".join(f"<li>{escape(plain(one))}" for one in doubt_lines(omissions))
     names = ("histories.html", "histories.js", *scripts)
     page, *code = ((_PAGE / name).read_text(encoding="utf-8") for name in names)
-    return page.replace("/* script */", "".join(code)).replace("/* data */", data)
+    page = page.replace("/* script */", "".join(code)).replace("/* data */", data)
+    return page.replace("<!-- doubts -->", doubts)

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
 from decimal import Decimal
 
 from ..checkers.specs.measure.dependencies import TopLevelComponent
 from ..checkers.specs.measure.figures import CONFIDENCE, IntervalCause, MeasureResult, MetricValue
 from ..checkers.specs.measure.units import YEAR, duration_text
+from ..support.omissions import Omission, OmissionKind
 from .charts import SvgChart, curve
 
 _DIGITS = 7
@@ -184,17 +185,31 @@ class MeasureReport:
         titles = dict.fromkeys(title for rows in every for title in rows)
         return [(title, [rows.get(title, "–") for rows in every]) for title in titles]
 
-    def remarks(self) -> list[str]:
-        """Refusals and notes; with the value of the sweep unless they apply to all."""
-        found: dict[str, list[str]] = {}
+    def _scoped(self, of: Callable[[MeasureResult], Iterable[Omission]]) -> list[Omission]:
+        """Omissions of the points, each with its values of the sweep unless it applies to all."""
+        found: dict[Omission, list[str]] = {}
         for point in self.points:
-            lines = [f"inconclusive: {one}" for one in point.found.refusals]
-            for line in lines + [f"note: {one}" for one in point.found.notes]:
-                found.setdefault(line, []).append(point.value)
+            for one in dict.fromkeys(of(point.found)):
+                found.setdefault(one, []).append(point.value)
         return [
-            line if len(at) == len(self.points) else f"{line} ({self.swept} = {', '.join(at)})"
-            for line, at in found.items()
+            replace(one, scope=f"{self.swept} = {', '.join(at)}" * (len(at) < len(self.points)))
+            for one, at in found.items()
         ]
+
+    @property
+    def refusals(self) -> list[Omission]:
+        """The figures that were asked for, and are missing."""
+        return self._scoped(lambda found: OmissionKind.NO_FIGURE.each(found.refusals))
+
+    @property
+    def omissions(self) -> list[Omission]:
+        """The limits and doubts of the figures, with the refusals."""
+        return [*self.refusals, *self._scoped(lambda found: found.omissions)]
+
+    def remarks(self) -> list[str]:
+        """The refusals and the other limits, in words."""
+        limits = (one for one in self.omissions if not one.is_doubt)
+        return [f"{'inconclusive' if one in self.refusals else 'note'}: {one}" for one in limits]
 
     @property
     def answer(self) -> str:

@@ -18,6 +18,8 @@ from collections.abc import Set as AbstractSet
 from enum import Enum
 from typing import Any, Protocol
 
+from ..support.omissions import OmissionKind, omit
+
 Clock = Mapping[str, int]
 
 
@@ -55,7 +57,7 @@ def consistent_cut(lines: Iterable[tuple[int, dict[str, Any]]]) -> list[tuple[in
     """The numbered lines of served nodes, up to the first that depends on a missing line.
 
     Lines are missing once an event log is full, or if it was copied while its node ran. The rest
-    is noted on stderr. Raises ValueError if a whole log is missing.
+    is reported as an omission. Raises ValueError if a whole log is missing.
     """
     found = list(lines)
     last: dict[str, int] = {}
@@ -72,7 +74,7 @@ def consistent_cut(lines: Iterable[tuple[int, dict[str, Any]]]) -> list[tuple[in
     end = min([*ends, *(x["time"] + 1 for _, x in found if x["event"] == "Cut")], default=None)
     kept = [one for one in found if end is None or one[1]["time"] < end]
     if len(kept) < len(found) or any(line["event"] == "Cut" for _, line in found):
-        sys.stderr.write(f"note: a log ends early, so only the first {len(kept):,} lines count\n")
+        omit(OmissionKind.CUT_LOG.of(f"{len(kept):,}"))
     return kept
 
 

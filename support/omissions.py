@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+import sys
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from enum import Enum
 
@@ -90,6 +92,53 @@ class OmissionKind(Enum):
     UNCOMPARED_EFFECT = _DOUBT, "effects that were not compared: {}", "map them in the adapter"
     PENDING_WORK = _DOUBT, "still pending at the end of a step: {}", "await it in the adapter"
 
+    # Of logs and histories
+    UNUSED_ORDER = _DOUBT, "orders in the log that were not used: {}", "choose one with --order"
+    UNLOGGED_STATE = _DOUBT, "variables that the log never shows: {}", "log them with the events"
+    CUT_LOG = _DOUBT, "a log ends early, so only the first {} lines count", "use the whole logs"
+    CUT_LINE = _DOUBT, "the file is cut off in line {}: only whole events count", "complete it"
+    GUESSED_ORDER = _DOUBT, "events are ordered by time", "--order lines takes the file's order"
+    NO_ANSWER = _DOUBT, "no operation was answered, so nothing could be wrong", "record answers"
+
+    # Of schedules
+    UNREPEATED_FAILURE = _DOUBT, "{}", "make the program independent of all outside its process"
+    UNSTARTED_TASK = _DOUBT, "{}", "name a function that runs as a task"
+    TIMED_OUT_RUNS = _DOUBT, "{}", "with --max-delay, that is a failure"
+    CUT_RUNS = _DOUBT, "{}", "raise --time-limit, or shorten the program"
+    ESCAPED_RUNS = _DOUBT, "{}", "replace that part with one that the loop can schedule"
+    CANCELLED_RUNS = _DOUBT, "{}", "name the task to cancel: cancel=FUNCTION"
+    OWN_THREAD = _DOUBT, "{}", "look for data races with another tool"
+    STALE_SCHEDULE = _DOUBT, "{}", "search again, without the saved schedule"
+    UNSHRUNK_FAILURE = _LIMIT, "there was no time to shrink the failure fully", "raise --time-limit"
+
+    # Of runs under faults
+    UNSTRUCK_FAULT = _DOUBT, "faults that never struck: {}", "run longer, or with other seeds"
+    UNJUDGED_RUN = _DOUBT, "{}", "judge it with the command below, or raise the limits"
+    UNFINISHED_READS = _DOUBT, "{}", "raise --time-limit, or --set patience"
+    NODE_EXIT = _DOUBT, "{}", "read the node's log"
+
+    # Of figures
+    SIMULATED = _LIMIT, "simulated, because {}", "raise --max-states, or take a smaller instance"
+    UNCOMPILED = _LIMIT, "{}", "rewrite what is not compiled"
+    NO_FIGURE = _LIMIT, "{}", "change the rates, the bounds or the question"
+    FELT_BOUND = _DOUBT, "runs that first reach {} may count or not", "raise the bound"
+    GUESSED_BUDGET = _DOUBT, "{}", "if it is a bound of the model, write it with `within`"
+    UNUSED_RATE = _DOUBT, "{}", "correct the entry, or delete it"
+
+    # Of mutants, versions and exported modules
+    UNDECIDED_CLAIM = _DOUBT, "claims that may be empty: {}", "review one instance, or for longer"
+    UNDECIDED_MUTANT = _DOUBT, "{}", "mutate a smaller instance"
+    NO_MUTANT = _DOUBT, "no mutant was judged", "mutate the model that defines the actions"
+    UNJUDGED_VERSION = _DOUBT, "versions without a result: {}", "make the adapter work with them"
+    ALTERNATING_VERSIONS = _DOUBT, "bad and good versions alternate", "search with --good and --bad"
+    UNTRIED_VERSION = _LIMIT, "{} that bisection has skipped", "replay the trace on each"
+    UNEXPORTED_CLAIM = _DOUBT, "left out, as TLA+ cannot express possibility: {}", "use `check`"
+    OTHER_FAIRNESS = _DOUBT, "some claims assume other fairness: {}", "run TLC with each as -config"
+    PARTIAL_FAIRNESS = _DOUBT, "{}", "export a smaller instance"
+    GUESSED_SIZES = _DOUBT, "{}", "if TLC reports that TypeOK fails, declare larger ones"
+    LARGE_NUMBER = _DOUBT, "{}", "use a smaller number"
+    HIDDEN_FLAW = _DOUBT, "the exported bounds may hide the flaw", "export that instance"
+
     def __init__(self, is_doubt: bool, template: str, remedy: str) -> None:
         self.is_doubt, self.template, self.remedy = is_doubt, template, remedy
 
@@ -135,6 +184,28 @@ class Omission:
         )
 
 
+INTERRUPTION = OmissionKind.STOPPED.of("interrupted")
+_collectors: list[list[Omission]] = []
+
+
+@contextmanager
+def collected() -> Iterator[list[Omission]]:
+    """Collect what is passed to `omit` inside the block."""
+    _collectors.append([])
+    try:
+        yield _collectors[-1]
+    finally:
+        _collectors.pop()
+
+
+def omit(omission: Omission) -> None:
+    """Report an omission from a callback that cannot return one; on stderr if nobody collects."""
+    if _collectors:
+        _collectors[-1].append(omission)
+    else:
+        sys.stderr.write(f"note: {omission}\n")
+
+
 def as_limits(omissions: Iterable[Omission]) -> tuple[Omission, ...]:
     """The omissions beside a verdict that they cannot turn, such as a confirmed counterexample."""
     return tuple(replace(one, is_doubt=False) for one in omissions)
@@ -142,7 +213,9 @@ def as_limits(omissions: Iterable[Omission]) -> tuple[Omission, ...]:
 
 def within(scope: str, omissions: Iterable[Omission]) -> tuple[Omission, ...]:
     """The omissions of one run, as part of a result of several."""
-    return tuple(replace(one, scope=scope) for one in omissions)
+    return tuple(
+        replace(one, scope=", ".join(filter(None, (scope, one.scope)))) for one in omissions
+    )
 
 
 def merged(omissions: Iterable[Omission]) -> list[Omission]:

@@ -40,6 +40,18 @@ class VerdictEnum(Enum):
         return member
 
 
+class StrVerdictEnum(str, VerdictEnum):
+    """Verdicts that are equal to their words."""
+
+    def __new__(cls, word: str, status: Status = Status.HOLDS) -> Self:
+        member = str.__new__(cls, word)
+        member._value_, member.status = word, status
+        return member
+
+    def __str__(self) -> str:
+        return self._value_
+
+
 @dataclass(frozen=True)
 class CommandResult(Generic[Evidence]):
     """The result of any command.

@@ -11,13 +11,12 @@ import re
 import sys
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
-from typing import Any
 
-from ..checkers.code.mutation.testing import TESTS
 from ..checkers.specs.mutation.judging import MutantVerdict
 from ..checkers.specs.mutation.sites import MutationSite
 from ..cli.catalog.registry import find, manifests
 from ..cli.catalog.survivors import score, survivor_reasons
+from ..cli.commands.mutate import MutationReport
 from ..cli.judging.code_mutation import together
 from ..cli.terminal.status import outcome, quit_with
 from ..support.errors import UsageError
@@ -45,17 +44,24 @@ def rows(text: str) -> dict[str, str]:
     return {match[1]: match[0] for match in _ROW.finditer(text)}
 
 
-def row(result: Mapping[str, Any]) -> tuple[str, str]:
-    """Return the key and the row for a result. Raises UsageError if it was interrupted."""
-    if result.get("interrupted"):
-        raise UsageError(f"the run for {result['model']} was interrupted and is incomplete")
-    model, against = find(result["model"]), result["against"]
+def read(file: Path) -> MutationReport:
+    """The report in a file of `quorate mutate --json`, with today's reasons."""
+    stored = json.loads(file.read_text(encoding="utf-8"))
+    model, against = stored["model"], stored["against"]
     judged = [
-        MutantVerdict(**{**one, "place": MutationSite(**one["place"])}) for one in result["mutants"]
+        MutantVerdict(**{**one, "place": MutationSite(**one["place"])}) for one in stored["mutants"]
     ]
-    found = score(judged, survivor_reasons(model, against), whole=True)
+    found = score(judged, survivor_reasons(find(model), against), whole=True)
+    return MutationReport(model, against, stored["instances"], judged, found, stored["interrupted"])
+
+
+def row(result: MutationReport) -> tuple[str, str]:
+    """Return the key and the row for a result. Raises UsageError if it was interrupted."""
+    if result.interrupted:
+        raise UsageError(f"the run for {result.model} was interrupted and is incomplete")
+    found = result.score
     counted = sum(set(one.noticed) <= set(_COUNTS) for one in found.noticed)
-    tested = sum(one.noticed[0].startswith(TESTS) for one in found.noticed)
+    tested = sum(one.by_tests for one in found.noticed)
     figures = (
         found.mistakes,
         len(found.noticed) - counted - tested,
@@ -64,11 +70,11 @@ def row(result: Mapping[str, Any]) -> tuple[str, str]:
         len(found.explained),
         len(found.left),
     )
-    name = _called(model.name, against)
+    name = _AGAINST.join(filter(None, (result.model, result.against)))
     return name, _line([f"`{name}`", *map(str, figures)])
 
 
-def renewed(text: str, results: Iterable[Mapping[str, Any]]) -> str:
+def renewed(text: str, results: Iterable[MutationReport]) -> str:
     """The document with the rows of these results."""
     head = text[: text.index(_line(_COLUMNS))]
     found = rows(text) | dict(map(row, results))
@@ -89,10 +95,6 @@ def _missing(found: Mapping[str, str]) -> Iterator[str]:
     yield from (f"{_AGAINST}{name}".strip() for name in names if name not in judged)
 
 
-def _called(model: str, against: str | None) -> str:
-    return model if against is None else f"{model}{_AGAINST}{against}"
-
-
 def _ordered(found: Mapping[str, str]) -> Iterator[str]:
     """Specs first, then implementations."""
     for name in sorted(found, key=lambda one: (_AGAINST in one, one)):
@@ -105,7 +107,7 @@ def _line(cells: Iterable[str]) -> str:
 
 def write(files: Iterable[str]) -> Status:
     """Write the table."""
-    results = [json.loads(Path(file).read_text(encoding="utf-8")) for file in files]
+    results = [read(Path(file)) for file in files]
     DOCUMENT.write_text(renewed(DOCUMENT.read_text(encoding="utf-8"), results), encoding="utf-8")
     sys.stdout.write(f"{DOCUMENT}\n")
     return Status.HOLDS

@@ -21,10 +21,10 @@ class MutationScore:
     `stale` has the reasons whose mutants no longer exist or are now detected.
     """
 
-    noticed: tuple[MutantVerdict, ...]
-    explained: tuple[tuple[MutantVerdict, SurvivorEntry], ...]
-    left: tuple[MutantVerdict, ...]
-    stale: tuple[SurvivorEntry, ...]
+    noticed: tuple[MutantVerdict, ...] = ()
+    explained: tuple[tuple[MutantVerdict, SurvivorEntry], ...] = ()
+    left: tuple[MutantVerdict, ...] = ()
+    stale: tuple[SurvivorEntry, ...] = ()
 
     @property
     def mistakes(self) -> int:

@@ -4,31 +4,37 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Annotated, Any
 
 from ...checkers.result import INTERRUPTED
 from ...harness.replay import SPEC
 from ...support.errors import UsageError
-from ...support.results import Status
+from ...support.omissions import INTERRUPTION, Omission, OmissionKind, as_limits
+from ...support.plurals import counted
+from ...support.results import CommandResult, Status, VerdictEnum
 from ...support.suggestions import unknown
 from ...traces.formatting import step_text
 from ...traces.trace import Outcome
+from ..catalog.locations import located
 from ..catalog.packages import versions
 from ..running.replay import LoadedTrace, load, run
 from ..terminal.options import JsonOption, TracedOption, path_argument, text_option
 from ..terminal.outputs import JsonOutput
 from ..terminal.progress import ProgressDisplay
-from ..terminal.screen import show, verdict
+from ..terminal.screen import publish
 from ..terminal.status import guarded, say
 
 _UNDECIDED = (Outcome.ADAPTER_ERROR, Outcome.INCONCLUSIVE, Outcome.RAISED)
-_VERDICTS = {
-    Status.HOLDS: "reproduced",
-    Status.VIOLATED: "not_reproduced",
-    Status.INCONCLUSIVE: "inconclusive",
-}
+
+
+class BisectVerdict(VerdictEnum):
+    """The answer to the question whether some version reproduces the trace."""
+
+    REPRODUCED = "reproduced", Status.HOLDS
+    NOT_REPRODUCED = "not_reproduced", Status.VIOLATED
+    INCONCLUSIVE = "inconclusive", Status.INCONCLUSIVE
 
 
 @dataclass(frozen=True)
@@ -38,6 +44,7 @@ class Tried:
     bad: bool | None
     outcome: Outcome
     reason: str
+    omissions: tuple[Omission, ...] = ()
 
 
 @dataclass
@@ -86,6 +93,25 @@ class Search:
         known = [one for one in told if one is not None]
         return sum(b and not a for a, b in itertools.pairwise([False, *known])) <= 1
 
+    def omissions(self) -> Iterator[Omission]:
+        """The limits and doubts. A version without a result matters unless good ones enclose it."""
+        known = [
+            (index, one.bad) for index, one in sorted(self.tried.items()) if one.bad is not None
+        ]
+        for index, one in sorted(self.tried.items()):
+            yield from as_limits(one.omissions) if one.bad else one.omissions
+            if one.bad is None:
+                near = [bad for at, bad in known if at < index][-1:]
+                near += [bad for at, bad in known if at > index][:1]
+                matters = any(near) or not any(bad for _, bad in known)
+                yield replace(
+                    OmissionKind.UNJUDGED_VERSION.of(self.versions[index]), is_doubt=matters
+                )
+        if not self.monotonic:
+            yield OmissionKind.ALTERNATING_VERSIONS.of(detail="other ranges may be affected too")
+        if skipped := len(self.versions) - len(self.tried):
+            yield OmissionKind.UNTRIED_VERSION.of(counted(skipped, "version"))
+
 
 def _halving(low: int, high: int) -> Iterator[int]:
     """Yield `high`, then the rest of the range in bisection order."""
@@ -111,7 +137,7 @@ def command(
     bad: Annotated[str | None, text_option("VERSION", "A version with the bug.")] = None,
     model: TracedOption = None,
     json: JsonOption = None,
-) -> Status:
+) -> CommandResult[Search]:
     """Find the versions of a package that introduced and fixed the bug in a trace."""
     return bisect(trace, package=package, good=good, bad=bad, json=json, model=model)
 
@@ -124,7 +150,7 @@ def bisect(
     bad: str | None,
     json: str | None,
     model: str | None = None,
-) -> Status:
+) -> CommandResult[Search]:
     """Name the first version in which a trace is reproduced, and the first in which it is not.
 
     `good` and `bad` are versions known to be so. With both, only what is between them is searched.
@@ -147,24 +173,31 @@ def bisect(
             first_bad, first_good, high = _borders(search, package, good, bad)
     except KeyboardInterrupt:
         say("interrupted: inconclusive")
-        output.write(_document(path, package, search, Status.INCONCLUSIVE, reason=INTERRUPTED))
-        return Status.INCONCLUSIVE
-    status = Status.HOLDS if first_bad is not None else _none_bad(search)
-    told = f"{first_bad or 'none that was tried'}{_before(search, first_bad)}"
+        return interrupted(path, package, json, search)
+    is_decided = any(one.bad is False for one in search.tried.values())
+    word = BisectVerdict.NOT_REPRODUCED if is_decided else BisectVerdict.INCONCLUSIVE
+    told = "none that was tried"
     if first_bad is not None:
-        told += f"; first good: {first_good or f'none up to {high}'}"
-    if not output.on_stdout:
-        first = verdict("first bad", status, told)
-        show([first, f"{path} on {package}", *_versions(search)], whole=True)  # it took long
-    output.write(_document(path, package, search, status, first_bad, first_good))
-    return status
+        word = BisectVerdict.REPRODUCED
+        told = f"{first_bad}; first good: {first_good or f'none up to {high}'}"
+    covered = counted(len(search.tried), "version")
+    return publish(
+        CommandResult(word.status, "first bad", told, search, covered, (*search.omissions(),)),
+        output,
+        lambda one: [f"{path} on {package}", *_versions(one)],
+        lambda one: _document(path, package, one, word, first_bad, first_good),
+        whole=True,  # it took long
+    )
 
 
-def interrupted(path: Path, package: str, json: str | None) -> None:
-    """Write the JSON object of a search that was interrupted before it tried a version."""
-    search = Search((), lambda version: Tried(None, Outcome.INCONCLUSIVE, ""))
-    document = _document(path, package, search, Status.INCONCLUSIVE, reason=INTERRUPTED)
-    JsonOutput(json).write(document)
+def interrupted(
+    path: Path, package: str, json: str | None, search: Search | None = None
+) -> CommandResult[Search]:
+    """Write the JSON object of an interrupted search, which may not have begun."""
+    search = search or Search((), lambda version: Tried(None, Outcome.INCONCLUSIVE, ""))
+    word, omissions = BisectVerdict.INCONCLUSIVE, (*search.omissions(), INTERRUPTION)
+    JsonOutput(json).write(_document(path, package, search, word, reason=INTERRUPTED), omissions)
+    return CommandResult(word.status, word.value, INTERRUPTED, search, omissions=omissions)
 
 
 def _borders(
@@ -187,7 +220,7 @@ def _document(
     path: Path,
     package: str,
     search: Search,
-    status: Status,
+    verdict: BisectVerdict,
     first_bad: str | None = None,
     first_good: str | None = None,
     reason: str | None = None,
@@ -201,24 +234,10 @@ def _document(
         "first_good": first_good,
         "monotonic": search.monotonic,
         "versions": tried,
-        "verdict": _VERDICTS[status],
+        "verdict": verdict.value,
         "reason": reason,
-        "status": int(status),
+        "status": int(verdict.status),
     }
-
-
-def _before(search: Search, first_bad: str | None) -> str:
-    """A caveat if the version before the first bad one gave no result."""
-    before = -1 if first_bad is None else search.versions.index(first_bad) - 1
-    earlier = search.tried.get(before)
-    if earlier is None or earlier.bad is not None:
-        return ""
-    return f" (no result for {search.versions[before]})"
-
-
-def _none_bad(search: Search) -> Status:
-    told = any(tried.bad is False for tried in search.tried.values())
-    return Status.VIOLATED if told else Status.INCONCLUSIVE
 
 
 def _range(search: Search, package: str, good: str | None, bad: str | None) -> tuple[int, int]:
@@ -255,11 +274,10 @@ def _attempt(loaded: LoadedTrace, against: str) -> Tried:
     if result.outcome in _UNDECIDED:
         return Tried(None, result.outcome, f": {result.reason}")
     place = f" at step {result.step}" + (f", {step_text(result.label)}" if result.label else "")
-    return Tried(result.outcome is Outcome.REPRODUCED, result.outcome, place)
+    omissions = located(loaded.model, result.omissions)
+    return Tried(result.outcome is Outcome.REPRODUCED, result.outcome, place, omissions)
 
 
 def _versions(search: Search) -> Iterator[str]:
     for index, one in sorted(search.tried.items()):
         yield f"  {search.versions[index]:8} {one.outcome.words}{one.reason}"
-    if not search.monotonic:
-        yield "bad and good versions alternate: other ranges may be affected too"

@@ -14,7 +14,7 @@ from ...runtime.node.config import USUAL_TIMEOUT
 from ...support.errors import UsageError
 from ...support.limits import Deadline
 from ...support.programs import scratch_folder
-from ...support.results import Status
+from ...support.results import CommandResult, Status
 from ..running.serving import ProtocolArgument, SettingOption, TimeoutOption, needing_the_runtime
 from ..terminal.options import FlawOption, int_option, path_option, seconds_option
 from ..terminal.status import guarded, say, tell
@@ -39,7 +39,7 @@ def command(
     set_: SettingOption = None,
     flaw: FlawOption = None,
     time_limit: Annotated[float | None, seconds_option("Stop after this time.")] = None,
-) -> Status:
+) -> CommandResult[object]:
     """Run a cluster on this machine and show what each node is doing, until Ctrl-C."""
     deadline = Deadline(time_limit or None)
     options = [f"--timeout={timeout}", *(f"--set={one}" for one in set_ or ())]
@@ -48,16 +48,17 @@ def command(
         from ...runtime.node.service import find
 
         roles = find(protocol).layout(nodes)
+    status = Status.HOLDS
     with nullcontext(data) if data else scratch_folder() as folder:
         try:
             with (
                 suppress(KeyboardInterrupt),
                 LocalCluster(protocol, roles, Path(folder), options, port) as cluster,
             ):
-                return _watch(cluster.nodes, deadline)
+                status = _watch(cluster.nodes, deadline)
         except (FileExistsError, NotADirectoryError, PermissionError) as error:
             raise UsageError(f"{error.filename}: {error.strerror}") from None
-    return Status.HOLDS
+    return CommandResult(status, "stopped", "", roles)
 
 
 def _watch(nodes: Sequence[LocalNode], deadline: Deadline) -> Status:

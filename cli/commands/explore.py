@@ -10,7 +10,8 @@ from typing import Annotated
 import typer
 
 from ...support.errors import UsageError
-from ...support.results import Status
+from ...support.omissions import doubt_lines
+from ...support.results import CommandResult, Status
 from ..explore_server.questions import ExploreOptions, PageRequest
 from ..terminal.options import (
     MODEL_HELP,
@@ -45,7 +46,7 @@ def command(
     ] = None,
     port: Annotated[int, int_option("Port on 127.0.0.1; 0 takes a free one.", 0, 65535)] = 0,
     browser: Annotated[bool, typer.Option("--open", help="Open the page in a browser.")] = False,
-) -> Status:
+) -> CommandResult[ExploreOptions]:
     """Step through a model or a trace in a browser, until Ctrl-C."""
     from ..explore_server.server import ExploreServer
     from ..explore_server.worker import SpecProcess
@@ -71,10 +72,11 @@ def command(
         with contextlib.suppress(KeyboardInterrupt):
             tell(url)
             sys.stdout.flush()
-            say("Open this address in a browser. Ctrl-C stops the server.")
+            advice = "Open this address in a browser. Ctrl-C stops the server."
+            say("\n".join([*doubt_lines(worker.doubts), advice]))
             if browser:
                 import webbrowser
 
                 webbrowser.open(url)
             server.serve_forever()
-    return Status.HOLDS
+    return CommandResult(Status.HOLDS, "stopped", "", options, omissions=worker.doubts)

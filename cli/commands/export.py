@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import shlex
 import sys
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Annotated
 
@@ -16,12 +16,12 @@ from ...language.declare.assumptions import sentence
 from ...language.instance import Instance
 from ...language.ir.capacity import parts
 from ...language.ir.types import INT
-from ...language.tla.domains import LARGEST
 from ...language.tla.module import TlaModule, TlcChecks, write_module
 from ...support.errors import UsageError
 from ...support.escaping import plain
 from ...support.files import write_whole
-from ...support.results import Status
+from ...support.omissions import Omission, OmissionKind
+from ...support.results import CommandResult, Status
 from ...traces.display.mermaid import mermaid
 from ...traces.interchange.shiviz import shiviz
 from ...traces.interchange.tlc import tlc_json
@@ -46,7 +46,8 @@ from ..terminal.options import (
     text_option,
 )
 from ..terminal.outputs import OutputTarget, require_writable
-from ..terminal.status import guarded, say, tolerating_closed_output
+from ..terminal.screen import present
+from ..terminal.status import guarded, tolerating_closed_output
 
 TLA = "tla"
 OF_TRACES = ("mermaid", "shiviz", "tlc")
@@ -76,26 +77,22 @@ def command(
     model: Annotated[
         str | None, text_option("MODEL", "The trace's spec, for types; tlc needs it.", "--model")
     ] = None,
-) -> Status:
+) -> CommandResult[object]:
     """Write a model or a trace in another tool's format."""
     require_form(to, chosen=bool(instance or set_ or flaw or property_), typed=bool(model))
     if to != TLA:
         return export_trace(parse_path(what), to, out, model)
     found, settings = select_layer(find(what), instance, set_, flaw, property_)
-    status = export_model(found, settings, out or Path())
-    if flaw and not (instance or set_):
-        _note_bounds(found, settings)
-    return status
+    doubts = _other_bounds(found, settings) if flaw and not (instance or set_) else ()
+    return export_model(found, settings, out or Path(), doubts)
 
 
-def _note_bounds(model: Model, settings: CheckSettings) -> None:
-    """Warn if `check` would use other bounds for these flaws than the exported ones."""
+def _other_bounds(model: Model, settings: CheckSettings) -> Iterator[Omission]:
+    """A doubt if `check` would use other bounds for these flaws than the exported ones."""
     bounds = bounds_of(model, settings.flaws, settings.given.properties)
     if bounds and not bounds.entry.parameters.items() <= settings.parameters.items():
-        say(
-            "note: the exported bounds may hide the flaw; `quorate check` takes those of "
-            f"{bounds.model or model.name} --instance {bounds.entry.name}"
-        )
+        others = f"{bounds.model or model.name} --instance {bounds.entry.name}"
+        yield OmissionKind.HIDDEN_FLAW.of(detail=f"`quorate check` takes those of {others}")
 
 
 def require_form(to: str, *, chosen: bool, typed: bool) -> None:
@@ -113,14 +110,16 @@ def require_form(to: str, *, chosen: bool, typed: bool) -> None:
         raise UsageError("--model is for traces: --to tla takes the model as its argument")
 
 
-def export_model(model: Model, settings: CheckSettings, out: Path) -> Status:
+def export_model(
+    model: Model, settings: CheckSettings, out: Path, doubts: Iterable[Omission] = ()
+) -> CommandResult[TlaModule]:
     """Write the module of an instance and its configuration for TLC into a folder.
 
     Raises UsageError, also for what has no form in TLA+.
     """
     if str(out) == "-":
         raise UsageError("--out -: a module has a configuration beside it, so name a folder")
-    module = module_of(model, settings)
+    module, omissions = _translated(model, settings)
     require_writable(out, f"--out {out}", create=True)
     files = {out / f"{one.name}.tla": one.text for one in (*module.abstract, module)}
     files[out / f"{module.name}.cfg"] = module.configuration
@@ -131,25 +130,26 @@ def export_model(model: Model, settings: CheckSettings, out: Path) -> Status:
             write_whole(path, text)
     except OSError as error:
         raise UsageError(f"--out {out}: {error.strerror}") from None
-    for warning in module.warnings:
-        say(warning)
-    for stem in module.further:
-        say(f"some claims assume other fairness: run TLC again with -config {stem}.cfg")
-    for name in module.left_out:
-        say(f"left out: {name}, a possibility property, which TLA+ cannot express")
-    for number in sorted({number for one in (*module.abstract, module) for number in one.beyond}):
-        say(f"{number} is in the module, which TLC will refuse: its numbers end at {LARGEST}")
+    omissions += [*module.omissions(), *doubts]
+    result = CommandResult(Status.HOLDS, "exported", module.name, module, model.name, (*omissions,))
+    if omissions:  # Scripts read the names of the files from stdout.
+        limits = [f"note: {one}" for one in omissions if not one.is_doubt]
+        present(result, lambda _: limits, sys.stderr, whole=True)
     with tolerating_closed_output():
         sys.stdout.write(plain("".join(f"{path}\n" for path in files)))
-    return Status.HOLDS
+    return result
 
 
 def module_of(model: Model, settings: CheckSettings) -> TlaModule:
     """The module of an instance. Raises UsageError, SpecErrors."""
-    instance = require_same(model, build(model, settings.parameters, settings.flaws))
-    limits = list(_limits(instance, settings))
-    for limit in limits:
-        say(limit)
+    return _translated(model, settings)[0]
+
+
+def _translated(model: Model, settings: CheckSettings) -> tuple[TlaModule, list[Omission]]:
+    """The module, and the omissions that its title names."""
+    instance = build(model, settings.parameters, settings.flaws)
+    omissions = [*require_same(model, instance), *_unbounded(instance, settings)]
+    limits = [str(one) + f"; {one.remedy}" * one.is_doubt for one in omissions]
     parameters = stored(instance.parameters)
     options = instance_options(settings, parameters)
     command = " ".join(["quorate export", model.name, "--to tla", *options])
@@ -163,13 +163,14 @@ def module_of(model: Model, settings: CheckSettings) -> TlaModule:
     shown += [f"with the flaw {flaw}: {model.flaws[flaw]}" for flaw in settings.flaws]
     described = [sentence(model.spec)] if model.spec.__doc__ else []  # not what it inherits
     title = "\n".join([*described, *shown, *limits, f"Written by `{command}`."])
-    return write_module(instance.ir, checked, title=title, notes=_notes(model))
+    return write_module(instance.ir, checked, title=title, notes=_notes(model)), omissions
 
 
-def _limits(instance: Instance, settings: CheckSettings) -> Iterator[str]:
-    """Notes on values without bounds. A short search gives collections the room that they need."""
+def _unbounded(instance: Instance, settings: CheckSettings) -> Iterator[Omission]:
+    """Values without bounds. A short search gives collections the room that they need."""
     if names := [one.name for one in instance.ir.variables if INT in parts(one.type)]:
-        yield f"TLC's ints have 32 bits, not 64; beyond that it stops: {', '.join(names)}"
+        text = "TLC's ints have 32 bits, not 64; beyond that it stops"
+        yield OmissionKind.OUT_OF_SCOPE.of(text, ", ".join(names))
     if not instance.provisional:
         return
     from ...checkers.specs.explorer import explore
@@ -182,10 +183,8 @@ def _limits(instance: Instance, settings: CheckSettings) -> Iterator[str]:
         if not found.violations and (not found.reason or (found.distinct_states or 0) >= _SIZING):
             break
     if found.reason:
-        yield (
-            "collections without at_most(...) have the sizes of an incomplete search; "
-            "if TLC reports that TypeOK fails, declare larger ones"
-        )
+        text = "collections without at_most(...) have the sizes of an incomplete search"
+        yield OmissionKind.GUESSED_SIZES.of(text)
 
 
 def _notes(model: Model) -> Mapping[str, str]:
@@ -198,7 +197,9 @@ def _notes(model: Model) -> Mapping[str, str]:
     return found
 
 
-def export_trace(path: Path, to: str, out: Path | None, model: str | None = None) -> Status:
+def export_trace(
+    path: Path, to: str, out: Path | None, model: str | None = None
+) -> CommandResult[str]:
     """Write a trace in another format to a file or stdout. Raises UsageError, SpecErrors.
 
     User code runs only if `model` names it. Otherwise the trace is decoded without its spec.
@@ -224,7 +225,8 @@ def export_trace(path: Path, to: str, out: Path | None, model: str | None = None
     else:
         trace = load(path, model).trace if model else _shown(document, path, typed=ours)
         text = mermaid(trace) if to == "mermaid" else shiviz(trace)
-    return Status.HOLDS if output.write_text(text) else Status.USAGE
+    status = Status.HOLDS if output.write_text(text) else Status.USAGE
+    return CommandResult(status, "exported", str(path), text)
 
 
 def _shown(document: ItfDocument, path: Path, *, typed: bool) -> Trace:

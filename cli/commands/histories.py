@@ -5,6 +5,7 @@ from __future__ import annotations
 import json as json_text
 from collections import Counter
 from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Annotated, Any
 
@@ -15,10 +16,9 @@ from ...checkers.code.histories.check import judge_history, model_of
 from ...checkers.code.histories.history import ORDERS
 from ...checkers.code.histories.limits import HistoryBudget
 from ...checkers.code.histories.models import MODELS, SequentialModel
-from ...checkers.result import Verdict
 from ...support.errors import UsageError
-from ...support.plurals import counted
-from ...support.results import Status, gravest
+from ...support.omissions import INTERRUPTION, Omission, within
+from ...support.results import CommandResult, Status, gravest
 from ...support.suggestions import unknown
 from ...traces.display.fitting import Line
 from ..terminal.detail import is_verbose
@@ -33,7 +33,7 @@ from ..terminal.options import (
     text_option,
 )
 from ..terminal.outputs import JsonOutput, OutputTarget, stdout_is_ours
-from ..terminal.screen import more, show, verdict, window
+from ..terminal.screen import more, present, verdict, window
 from ..terminal.status import guarded, say
 
 EPILOG = (
@@ -44,11 +44,19 @@ EPILOG = (
 _FILES = "JSON lines, EDN or Jepsen's log; - for stdin."
 _MODEL = f"{', '.join(MODELS)}; or a spec, as path/to/file.py[:Class]."
 _ORDER = "lines or time. Default: time, if every event has one and the lines are not in that order."
-_STATUS = {
-    Verdict.HOLDS: Status.HOLDS,
-    Verdict.VIOLATED: Status.VIOLATED,
-    Verdict.INCONCLUSIVE: Status.INCONCLUSIVE,
-}
+
+
+@dataclass(frozen=True)
+class JudgedFile:
+    """The part of a judgement that is kept for the output: a history may fill the memory."""
+
+    name: str
+    document: dict[str, Any]
+    word: str = "error"
+    status: Status = Status.USAGE
+    about: str = ""
+    omissions: tuple[Omission, ...] = ()
+    lines: Sequence[str] = ()
 
 
 def _flag(name: str, text: str) -> Any:
@@ -56,7 +64,8 @@ def _flag(name: str, text: str) -> Any:
 
 
 def _on_interrupt(json: str | None = None, **_: Any) -> None:
-    JsonOutput(json).write({"verdict": "not decided", "limit": "interrupted", "histories": []})
+    document = {"verdict": "not decided", "limit": "interrupted", "histories": []}
+    JsonOutput(json).write(document, [INTERRUPTION])
 
 
 @guarded(interrupted=_on_interrupt, doing="checking the histories")
@@ -86,15 +95,13 @@ def command(
         str | None, output_option("Write a page with a bar for each operation.")
     ] = None,
     json: JsonOption = None,
-) -> Status:
+) -> CommandResult[Sequence[JudgedFile]]:
     """Check that the histories of a system's clients are linearizable."""
     data, page = JsonOutput(json), OutputTarget(html, "--html")
     _require_options(files, order, html, json)
     with stdout_is_ours():
         chosen = _model(model, _initial(initial), instance, set_, flaw, unlogged)
-    quiet, statuses = data.on_stdout or page.on_stdout, list[Status]()
-    documents, drawn = list[dict[str, Any]](), list[Any]()
-    told: list[tuple[Status, list[Line]]] = []
+    judged, drawn = list[JudgedFile](), list[Any]()
     for file in files:
         try:
             found = judge_history(
@@ -108,26 +115,24 @@ def command(
             )
         except UsageError as error:
             say(f"error: {error}")
-            statuses.append(Status.USAGE)
-            documents.append({"file": file, "verdict": "error", "error": str(error)})
+            judged.append(JudgedFile(file, {"file": file, "verdict": "error", "error": str(error)}))
             continue
-        statuses.append(_STATUS[found.verdict])
-        documents.append(found.document())
         if page.wanted:
             from ...reports.histories import drawing
 
             drawn.append(drawing(found))
-        told.append((statuses[-1], [_headline(found), *found.lines(window().width)]))
+        judged.append(_kept(found))
         del found  # before the next file is read
-    if told and not quiet:
-        show(_lines(told, documents, gravest(statuses)))
+    result = _result(judged)
+    if any(one.about for one in judged) and not (data.on_stdout or page.on_stdout):
+        present(result, _details)
     if drawn:
         from ...reports.histories import render
 
-        page.write_text(render(drawn))
-    worst = statuses.index(gravest(statuses))
-    data.write({"verdict": documents[worst]["verdict"], "histories": documents})
-    return statuses[worst]
+        page.write_text(render(drawn, omissions=result.omissions))
+    word = next(one.word for one in judged if one.status is result.status)
+    data.write({"verdict": word, "histories": [one.document for one in judged]}, result.omissions)
+    return result
 
 
 def _require_options(
@@ -170,26 +175,30 @@ def _model(
     return model_of(spec_model(name, instance, set_, flaws, unlogged or ()), initial)
 
 
-def _headline(found: Judgement) -> Line:
-    size = counted(len(found.history.operations), "operation")
-    about = f"{found.history.name} ({found.model}, {size}, {found.seconds:.2f} s)"
-    return verdict(found.word, _STATUS[found.verdict], about)
+def _kept(found: Judgement) -> JudgedFile:
+    name, status, lines = found.history.name, found.verdict.status, [*found.lines(window().width)]
+    about = f"{name} ({found.covered})"
+    return JudgedFile(name, found.document(), found.word, status, about, found.omissions, lines)
 
 
-def _lines(
-    told: Sequence[tuple[Status, list[Line]]], documents: Sequence[dict[str, Any]], status: Status
-) -> Iterator[Line]:
-    """One history in full. Of several, the counts, and the first that is wrong in full."""
-    if len(documents) == 1:
-        yield from told[0][1]
-        return
-    counts = Counter(one["verdict"].replace("error", "not read") for one in documents)
-    yield verdict(", ".join(f"{n:,} {word}" for word, n in sorted(counts.items())), status)
-    wrong = next((one for one in told if one[0] is Status.VIOLATED), None)
-    for one in told:
-        if is_verbose() or one is wrong or one[0] is not Status.VIOLATED:
-            yield from one[1]
-        else:
-            yield one[1][0]
-    if sum(one[0] is Status.VIOLATED for one in told) > 1:
-        yield from more("the conflict in each history")
+def _result(judged: Sequence[JudgedFile]) -> CommandResult[Sequence[JudgedFile]]:
+    """The verdict of one history, or the counts of several."""
+    covered = "; ".join(one.about for one in judged if one.about)
+    if len(judged) == 1:
+        (one,) = judged
+        return CommandResult(one.status, one.word, one.about, judged, covered, one.omissions)
+    counts = Counter(one.word if one.about else "not read" for one in judged)
+    outcome = ", ".join(f"{n:,} {word}" for word, n in sorted(counts.items()))
+    omissions = tuple(each for one in judged for each in within(one.name, one.omissions))
+    status = gravest([one.status for one in judged])
+    return CommandResult(status, outcome, "", judged, covered, omissions)
+
+
+def _details(judged: Sequence[JudgedFile]) -> Iterator[Line]:
+    """Each history in full, but of the wrong ones only the first."""
+    wrong = [one for one in judged if one.status is Status.VIOLATED]
+    for one in (one for one in judged if one.about):
+        yield from [verdict(one.word, one.status, one.about)] * (len(judged) > 1)
+        if is_verbose() or one.status is not Status.VIOLATED or one is wrong[0]:
+            yield from one.lines
+    yield from more("the conflict in each history") if wrong[1:] else ()

@@ -4,18 +4,20 @@ from __future__ import annotations
 
 import re
 import shlex
+import sys
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Annotated
 
+from ...language.instance import Instance
 from ...language.retries import with_capacity
 from ...support.errors import UsageError
 from ...support.plurals import counted
-from ...support.results import Status
+from ...support.results import CommandResult, Status
 from ...traces import itf
-from ...traces.display.fitting import Line
 from ...traces.interchange.matching import broken_earlier, match_trace
 from ...traces.interchange.reading import read_foreign
-from ...traces.trace import OF_RUNS, TraceMeta
+from ...traces.trace import OF_RUNS, Trace, TraceMeta
 from ..catalog.layers import select_layer
 from ..catalog.named_code import replay_command
 from ..catalog.registry import Model, find
@@ -33,7 +35,7 @@ from ..terminal.options import (
     path_option,
 )
 from ..terminal.outputs import DEFAULT_TRACE_DIR, OutputTarget, require_writable
-from ..terminal.screen import show, to_copy
+from ..terminal.screen import present, to_copy
 from ..terminal.status import guarded
 
 
@@ -45,13 +47,15 @@ def command(
     set_: SetOption = None,
     flaw: FlawOption = None,
     out: Annotated[Path | None, path_option("FILE", "Default: a file in quorate-traces.")] = None,
-) -> Status:
+) -> CommandResult[Trace]:
     """Convert a trace from Apalache, Quint or TLC into a Quorate trace of the model."""
     found, settings = select_layer(find(model), instance, set_, flaw)
     return import_trace(trace, found, settings, out)
 
 
-def import_trace(path: Path, model: Model, settings: CheckSettings, out: Path | None) -> Status:
+def import_trace(
+    path: Path, model: Model, settings: CheckSettings, out: Path | None
+) -> CommandResult[Trace]:
     """Match a foreign trace to a run of the instance and save it as a Quorate trace.
 
     Raises UsageError naming the first state or step that does not match.
@@ -61,24 +65,32 @@ def import_trace(path: Path, model: Model, settings: CheckSettings, out: Path | 
     if target.exists() and path.exists() and target.samefile(path):
         raise UsageError(f"{path} would be overwritten: name another file with --out")
     foreign = read_foreign(path)
-    instance = require_same(model, build(model, settings.parameters, settings.flaws))
+    instance = build(model, settings.parameters, settings.flaws)
+    doubts = require_same(model, instance)
     parameters = stored(instance.parameters)
     meta = TraceMeta(model.name, note=f"written by {foreign.tool}", processes=instance.processes)
     trace = with_capacity(instance, lambda: match_trace(foreign, instance, meta))
     words = ["quorate", "import", str(path), "--model", model.name]
     command = shlex.join([*words, *instance_options(settings, parameters)])
     trace = sign(trace, model, settings, parameters, command)
+    covered = f"{counted(len(trace.labels), 'step')} of {model.name}"
+    reason = covered + f"; {trace.claim}" * bool(trace.claim)
+    result = CommandResult(Status.HOLDS, str(target), reason, trace, covered, doubts)
     if output.on_stdout:
-        text = itf.render_json(itf.encode(trace, instance.ir, instance.universe))
-        return Status.HOLDS if output.write_text(text) else Status.USAGE
+        output.write_text(itf.render_json(itf.encode(trace, instance.ir, instance.universe)))
+        if doubts:
+            present(result, lambda _: (), sys.stderr)
+        return result
     require_writable(target.parent, f"--out {target}", create=True)
     itf.write(trace, target, instance.ir, instance.universe)
-    claim = f"; {trace.claim}" if trace.claim else ""
-    told: list[Line] = [f"{target}: {counted(len(trace.labels), 'step')} of {model.name}{claim}"]
+    again = to_copy("replay:", replay_command(target, model.name))
+    present(result, lambda one: [*_remarks(one, instance), again])
+    return result
+
+
+def _remarks(trace: Trace, instance: Instance) -> Iterator[str]:
     if trace.is_lasso and trace.meta.property_kind not in OF_RUNS:
         refutes = "refutes no claim of progress under that claim's assumptions"
-        told.append(f"the run {trace.ending}, but {refutes}")
+        yield f"the run {trace.ending}, but {refutes}"
     for name, index in broken_earlier(trace, instance).items():
-        told.append(f"{name} is violated after {counted(index, 'step')}, before the end")
-    show([*told, to_copy("replay:", replay_command(target, model.name))])
-    return Status.HOLDS
+        yield f"{name} is violated after {counted(index, 'step')}, before the end"

@@ -154,9 +154,10 @@ def _asked(
         more = dataclasses.replace(model, outside={**model.outside, **lemmas})
         return build(more, {**settings.parameters, **sizes}, settings.flaws)
 
-    instance = require_same(model, with_lemmas({}, {}))
+    instance = with_lemmas({}, {})
+    doubts = require_same(model, instance)
     with ProgressDisplay(quiet=quiet) as progress:
-        return inferred(
+        found = inferred(
             instance,
             with_lemmas,
             goals=settings.given.properties or _invariants(instance, settings),
@@ -165,6 +166,8 @@ def _asked(
             time_limit=time_limit,
             progress=progress.say,
         )
+    result = dataclasses.replace(found.result, omissions=(*found.result.omissions, *doubts))
+    return dataclasses.replace(found, result=result)
 
 
 def _invariants(instance: Instance, settings: CheckSettings) -> Sequence[str]:

@@ -3,23 +3,27 @@
 from __future__ import annotations
 
 import shlex
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Annotated
 
 import typer
+from rich.text import Text
 
 from ...support.errors import UsageError
-from ...support.results import Status
+from ...support.results import CommandResult, Status
+from ...traces.display.fitting import Line
 from ..catalog.schema import schema_text
-from ..scaffolding.project import plan_scaffold, write
+from ..scaffolding.project import ProjectScaffold, plan_scaffold, write
 from ..terminal.options import path_argument
+from ..terminal.screen import heading, present
 from ..terminal.status import guarded, tell
 
 _NEXT = """\
   quorate check election                      the design holds
   quorate check election --flaw forgetful     without a disk: two leaders
   quorate conform election                    the code does what the spec does
-  quorate explore election                    take the steps in a browser
+  quorate explore election                    take the steps in a browser\
 """
 _MISTAKES = """\
   In specs/election.py, delete the `require` of `stand`. `check` finds it.
@@ -36,26 +40,26 @@ def command(
     schema: Annotated[
         bool, typer.Option("--schema", help="Only print the JSON schema of manifests.")
     ] = False,
-) -> Status:
+) -> CommandResult[object]:
     """Write a small project: spec, asyncio code, adapter, manifest, test and workflow."""
     if schema:
         if folder is not None:
             raise UsageError("--schema prints the schema, and takes no folder")
         tell(schema_text(), nl=False)
-        return Status.HOLDS
+        return CommandResult(Status.HOLDS, "printed", "the schema of manifests", None)
     plan = plan_scaffold(folder or Path())
     write(plan)
-    here = plan.folder.samefile(".")
-    tell(f"Wrote an example{'' if here else f' into {plan.folder}'}:", bold=True)
-    for one in plan.files:
-        tell(f"  {one.name:<31}{one.about}")
-    for note in plan.notes:
-        tell(f"Note: {note}.", fg="yellow")
-    tell("\nTry:", bold=True)
-    if not here:
+    into = "" if plan.folder.samefile(".") else f" into {plan.folder}"
+    result = CommandResult(Status.HOLDS, f"Wrote an example{into}:", "", plan)
+    present(result, _details, whole=True)
+    return result
+
+
+def _details(plan: ProjectScaffold) -> Iterator[Line]:
+    yield from (f"  {one.name:<31}{one.about}" for one in plan.files)
+    yield from (Text(f"Note: {note}.", "yellow") for note in plan.notes)
+    yield heading("Try:")
+    if not plan.folder.samefile("."):
         dashed = str(plan.folder).startswith("-")
-        tell(f"  cd {'./' * dashed}{shlex.quote(str(plan.folder))}")
-    tell(_NEXT)
-    tell("Then plant a mistake:", bold=True)
-    tell(_MISTAKES)
-    return Status.HOLDS
+        yield Text(f"  cd {'./' * dashed}{shlex.quote(str(plan.folder))}", no_wrap=True)
+    yield from (_NEXT, heading("Then plant a mistake:"), _MISTAKES)

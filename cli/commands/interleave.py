@@ -18,7 +18,9 @@ from ...checkers.code.interleaving.result import SavedSchedule
 from ...checkers.code.interleaving.running import Program
 from ...checkers.code.interleaving.search import TIME_LIMIT
 from ...support.errors import UsageError
-from ...support.results import Status
+from ...support.omissions import INTERRUPTION, OmissionKind
+from ...support.plurals import counted
+from ...support.results import CommandResult
 from ...traces.display.fitting import Line
 from ..catalog.loading import load_module, member, split
 from ..catalog.packages import installed
@@ -33,7 +35,7 @@ from ..terminal.options import (
 )
 from ..terminal.outputs import DEFAULT_TRACE_DIR, JsonOutput, require_trace_dir
 from ..terminal.progress import ProgressDisplay
-from ..terminal.screen import show, to_copy, verdict, window
+from ..terminal.screen import publish, to_copy, window
 from ..terminal.status import guarded, say
 
 EPILOG = "Exit status: 1 a failure was found, 2 wrong input, 3 none was, or it cannot be scheduled."
@@ -45,8 +47,8 @@ _DELAY = "The most that a run is delayed in all. The program's time-outs must th
 
 
 def _on_interrupt(program: str, json: str | None = None, **_: Any) -> None:
-    found = Interleaving(notes=("interrupted",))
-    JsonOutput(json).write({"program": program, **found.document(), "saved": None})
+    found = Interleaving(omissions=(INTERRUPTION,))
+    JsonOutput(json).write(_document(found, program, None), found.omissions)
 
 
 @guarded(interrupted=_on_interrupt, doing="trying schedules")
@@ -62,7 +64,7 @@ def command(
     with_: Annotated[list[str] | None, text_option("NAME==VERSION", _WITH, "--with")] = None,
     trace_dir: TraceDirOption = None,
     json: JsonOption = None,
-) -> Status:
+) -> CommandResult[Interleaving]:
     """Run an async function under many schedules, and shrink the first that fails."""
     output = JsonOutput(json)
     require_trace_dir(trace_dir)
@@ -85,11 +87,21 @@ def command(
             progress=progress.say,
         )
     path = schedule or _save(found, program, trace_dir or DEFAULT_TRACE_DIR)
-    if not output.on_stdout:
-        show(_lines(found, [program, *(f"--with={one}" for one in with_ or ())], path))
-    kept = str(path) if path and found.failure else None
-    output.write({"program": program, **found.document(), "saved": kept})
-    return Status.VIOLATED if found.failure else Status.INCONCLUSIVE
+    words = [program, *(f"--with={one}" for one in with_ or ())]
+    covered = counted(found.different, "different schedule")
+    omissions = *found.omissions, OmissionKind.SAMPLE.of(f"all but {covered}")
+    word = found.verdict
+    return publish(
+        CommandResult(word.status, word.value, found.reason, found, covered, omissions),
+        output,
+        lambda one: _details(one, words, path),
+        lambda one: _document(one, program, path),
+    )
+
+
+def _document(found: Interleaving, program: str, path: Path | None) -> dict[str, Any]:
+    saved = str(path) if path and found.failure else None
+    return {"program": program, **found.document(), "saved": saved}
 
 
 def _with_hash_seed(wanted: str, seed: int) -> None:
@@ -136,9 +148,7 @@ def _save(found: Interleaving, program: str, folder: Path) -> Path | None:
     return path
 
 
-def _lines(found: Interleaving, words: list[str], path: Path | None) -> Iterator[Line]:
-    status = Status.VIOLATED if found.failure else Status.INCONCLUSIVE
-    yield verdict(found.verdict, status, found.reason)
+def _details(found: Interleaving, words: list[str], path: Path | None) -> Iterator[Line]:
     yield " ".join(words)
     yield from found.lines(window().width)
     if found.failure is not None and path is not None:

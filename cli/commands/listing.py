@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from functools import partial
 from typing import Annotated, Any
 
@@ -13,16 +13,17 @@ from rich.text import Text
 from ...language.base.diagnostics import SpecErrors
 from ...support.errors import UsageError
 from ...support.plurals import counted
-from ...support.results import Status
+from ...support.results import CommandResult, Status
 from ...traces.display.fitting import Line, first_that_fits
+from ...traces.trace import Setting
 from ..catalog.built_in import is_built_in
 from ..catalog.manifest import InstanceEntry, Manifest
-from ..catalog.registry import Model, find, registered
+from ..catalog.registry import Model, Parameter, PropertyInfo, find, registered
 from ..catalog.settings import assignments, stored
 from ..terminal.detail import is_verbose
 from ..terminal.options import MODEL_HELP, JsonOption
 from ..terminal.outputs import JsonOutput
-from ..terminal.screen import heading, more, show, window
+from ..terminal.screen import ScreenSection, heading, more, publish, window
 from ..terminal.status import guarded, say
 
 
@@ -32,12 +33,12 @@ def command(
         str | None, typer.Argument(metavar="MODEL", help=f"{MODEL_HELP} Default: all.")
     ] = None,
     json: JsonOption = None,
-) -> Status:
+) -> CommandResult[object]:
     """List all models, or one's parameters, properties, flaws, instances and implementations."""
     return list_models(json=json) if model is None else list_model(model, json=json)
 
 
-def list_models(*, json: str | None = None) -> Status:
+def list_models(*, json: str | None = None) -> CommandResult[Mapping[str, Manifest]]:
     """Print the models by protocol: the project's, then the built-in ones.
 
     A broken model is reported without hiding the others. Specs are loaded only for JSON output.
@@ -50,23 +51,23 @@ def list_models(*, json: str | None = None) -> Status:
             documents.append(describe(find(name)))
         except (UsageError, SpecErrors) as error:
             problems.append(f"{name}: {error}")
-    if not output.on_stdout:
-        listed = known.items()
-        print_models([{"name": n, "title": m.title, "protocol": _protocol(m)} for n, m in listed])
-    output.write({"models": documents})
+    protocols = [_protocol(one) for one in known.values()]
+    own, built_in = protocols.count(""), counted(len({*protocols} - {""}), "protocol")
+    outcome = f"{counted(own, 'model')} in this project, and " * bool(own)
+    outcome += f"{len(known) - own} built-in models of {built_in}"
+    result = CommandResult(Status.USAGE if problems else Status.HOLDS, outcome, "", known)
+    publish(result, output, _by_protocol, lambda _: {"models": documents}, whole=True)
     for problem in problems:
         say(f"error: {problem}")
-    return Status.USAGE if problems else Status.HOLDS
+    return result
 
 
-def list_model(name: str, *, json: str | None = None) -> Status:
+def list_model(name: str, *, json: str | None = None) -> CommandResult[Model]:
     """Describe one model. Raises UsageError, SpecErrors."""
-    output = JsonOutput(json)
-    document = describe(find(name))
-    if not output.on_stdout:
-        print_model(document)
-    output.write({"models": [document]})
-    return Status.HOLDS
+    output, model = JsonOutput(json), find(name)
+    title = f"{model.name}  {model.manifest.title if model.manifest else ''}".rstrip()
+    result = CommandResult(Status.HOLDS, title, "", model)
+    return publish(result, output, _description, lambda one: {"models": [describe(one)]})
 
 
 def describe(model: Model) -> dict[str, Any]:
@@ -82,7 +83,7 @@ def describe(model: Model) -> dict[str, Any]:
                 "name": p.name,
                 "kind": "enum" if isinstance(p.kind, tuple) else p.kind,
                 "allowed": list(p.kind) if isinstance(p.kind, tuple) else None,
-                "default": None if p.default is None else stored({p.name: p.default})[p.name],
+                "default": _default(p),
                 "at_least": p.at_least,
                 "at_most": p.at_most,
             }
@@ -90,22 +91,20 @@ def describe(model: Model) -> dict[str, Any]:
         ],
         "flaws": [{"name": name, "text": text} for name, text in model.flaws.items()],
         "properties": [dataclasses.asdict(p) for p in model.properties.values()],
-        "fairness": _fairness(model),
+        "fairness": [{"name": name, "text": text} for name, text in _fairness(model)],
         "instances": [dataclasses.asdict(entry) for entry in nearest.instances] if nearest else [],
         "implementations": [e.name for e in nearest.implementations] if nearest else [],
         "logs": [e.name for e in nearest.logs] if nearest else [],
     }
 
 
-def _fairness(model: Model) -> list[dict[str, str]]:
+def _fairness(model: Model) -> list[tuple[str, str]]:
     from ...language.compiler.declarations.fairness import as_written
     from ...language.declare.temporal import fairness_of
     from ...language.progress import fairness_text
 
     found = fairness_of(model.spec).items()
-    return [
-        {"name": name, "text": fairness_text(as_written(name, one))} for name, (one, _) in found
-    ]
+    return [(name, fairness_text(as_written(name, one))) for name, (one, _) in found]
 
 
 def _protocol(manifest: Manifest) -> str:
@@ -113,28 +112,20 @@ def _protocol(manifest: Manifest) -> str:
     return manifest.path.parent.name.replace("_", " ") if is_built_in(manifest.path) else ""
 
 
-def print_models(documents: list[dict[str, Any]]) -> None:
-    """Print the names of models by protocol; with titles for a project's own, or under `-v`."""
-    show(_models(documents), whole=True)
-
-
-def _models(documents: list[dict[str, Any]]) -> Iterator[Line]:
-    groups: dict[str, list[dict[str, Any]]] = {}
-    for one in sorted(documents, key=lambda one: one.get("protocol", "")):
-        groups.setdefault(one.get("protocol", ""), []).append(one)
-    own = groups.pop("", [])
-    built_in = f"{len(documents) - len(own)} built-in models of {counted(len(groups), 'protocol')}"
-    first = f"{counted(len(own), 'model')} in this project, and " * bool(own)
-    yield Text(first + built_in, style="bold")
-    if own:
-        yield from _table("this project", [(one["name"], one["title"]) for one in own])
+def _by_protocol(known: Mapping[str, Manifest]) -> Iterator[Line]:
+    """The names of models by protocol; with titles for a project's own, or under `-v`."""
+    groups: dict[str, list[tuple[str, str]]] = {}
+    for name in sorted(known, key=lambda name: _protocol(known[name])):
+        groups.setdefault(_protocol(known[name]), []).append((name, known[name].title))
+    if own := groups.pop("", []):
+        yield from _table("this project", own)
     yield from [""] * (not is_verbose())
     width = max(map(len, groups), default=0)
     for protocol, models in groups.items():
         if is_verbose():
-            yield from _table(protocol, [(one["name"], one["title"]) for one in models])
+            yield from _table(protocol, models)
         else:
-            names = ", ".join(one["name"] for one in models)
+            names = ", ".join(name for name, _ in models)
             yield Text.assemble((protocol.ljust(width), "bold"), f"  {names}")
     titles = "" if is_verbose() else "-v shows their titles; "
     yield Text(f"\n{titles}quorate list MODEL describes one", style="dim")
@@ -146,19 +137,21 @@ def _table(title: str, rows: list[tuple[str, str]]) -> Iterator[Line]:
     yield from (f"  {name:<{width}}  {text}".rstrip() for name, text in rows)
 
 
-def print_model(model: dict[str, Any]) -> None:
-    """Print a model's description, or only the names in it where the window is too small."""
+def _description(model: Model) -> Iterator[ScreenSection]:
+    """A model's description, or only the names in it where the window is too small."""
+    source, nearest = model.manifest and model.manifest.source, model.nearest
     sections = {
-        "source": [(model["source"], "")] if model["source"] else [],
-        "spec": [(model["spec"], "")],
-        "parameters": [(_parameter(p), _range(p)) for p in model["parameters"]],
-        "properties": [(p["name"], _property(p)) for p in model["properties"]],
-        "fairness": [(f["name"], f["text"]) for f in model["fairness"]],
-        "flaws": [(f["name"], f["text"]) for f in model["flaws"]],
-        "instances": [(i["name"], _instance(i)) for i in model["instances"]],
-        "implementations": [(name, "") for name in model["implementations"]],
-        "logs": [(name, "") for name in model["logs"]],
+        "source": [(source, "")] if source else [],
+        "spec": [(f"{model.spec.__module__}:{model.spec.__name__}", "")],
+        "parameters": [(_parameter(one), _range(one)) for one in model.parameters.values()],
+        "properties": [(one.name, _property(one)) for one in model.properties.values()],
+        "fairness": _fairness(model),
+        "flaws": list(model.flaws.items()),
     }
+    if nearest:
+        sections["instances"] = [(one.name, _instance(one)) for one in nearest.instances]
+        sections["implementations"] = [(one.name, "") for one in nearest.implementations]
+        sections["logs"] = [(one.name, "") for one in nearest.logs]
     sections = {title: rows for title, rows in sections.items() if rows}
 
     def names(most: int | None) -> Iterator[Line]:
@@ -170,46 +163,39 @@ def print_model(model: dict[str, Any]) -> None:
 
     whole = [line for title, rows in sections.items() for line in _table(title, rows)]
     shorter = map(names, (None, 20, 12, 6, 3)) if window().strict else ()  # a pipe gets all
-    title = Text.assemble((model["name"], "bold"), f"  {model['title']}".rstrip())
-    show([title, partial(first_that_fits, (whole, *shorter))])
+    yield partial(first_that_fits, (whole, *shorter))
 
 
-def _parameter(document: dict[str, Any]) -> str:
-    default = document["default"]
-    return str(
-        document["name"] if default is None else f"{document['name']}={str(default).lower()}"
-    )
+def _default(one: Parameter) -> Setting | None:
+    return None if one.default is None else stored({one.name: one.default})[one.name]
 
 
-def _range(document: dict[str, Any]) -> str:
+def _parameter(one: Parameter) -> str:
+    return one.name if one.default is None else f"{one.name}={str(_default(one)).lower()}"
+
+
+def _range(one: Parameter) -> str:
     """Describe the values that `--set` accepts for a parameter."""
-    match document["kind"]:
-        case "enum":
-            return " or ".join(document["allowed"])
-        case "bool":
-            return "true or false"
-        case "nodes":
-            what = "a number of nodes"
-        case _:
-            what = "a whole number"
-    low, high = document["at_least"], document["at_most"]
-    bounds = [f"at least {low}"] if low is not None else []
-    bounds += [f"at most {high}"] if high is not None else []
-    return ", ".join([what, *bounds])
+    if isinstance(one.kind, tuple):
+        return " or ".join(one.kind)
+    if one.kind == "bool":
+        return "true or false"
+    bounds = [f"at least {one.at_least}"] if one.at_least is not None else []
+    bounds += [f"at most {one.at_most}"] if one.at_most is not None else []
+    return ", ".join(["a number of nodes" if one.kind == "nodes" else "a whole number", *bounds])
 
 
-def _property(document: dict[str, Any]) -> str:
-    return f"{document['kind'].replace('_', ' ')}: {document['text']}".removesuffix(": ")
+def _property(one: PropertyInfo) -> str:
+    return one.kind.replace("_", " ") + f": {one.text}" * bool(one.text)
 
 
-def _instance(document: dict[str, Any]) -> str:
-    settings = assignments(document["parameters"])
-    settings += [f"+{flaw}" for flaw in document["flaws"]]
-    if document["symmetry"] is not None:
-        settings.append("--symmetry" if document["symmetry"] else "--no-symmetry")
-    if document["partial_order"]:
+def _instance(entry: InstanceEntry) -> str:
+    settings = [*assignments(entry.parameters), *(f"+{flaw}" for flaw in entry.flaws)]
+    if entry.symmetry is not None:
+        settings.append("--symmetry" if entry.symmetry else "--no-symmetry")
+    if entry.partial_order:
         settings.append("--partial-order")
-    return f"{' '.join(settings)}: {expectation(InstanceEntry(**document))}"
+    return f"{' '.join(settings)}: {expectation(entry)}"
 
 
 def expectation(entry: InstanceEntry) -> str:

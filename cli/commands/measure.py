@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated
+from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
-from rich.text import Text
 
 from ...reports.measures import MeasureReport
 from ...support.errors import UsageError
-from ...support.results import Status
+from ...support.omissions import within
+from ...support.results import CommandResult, Status
 from ...traces.display.fitting import Line
 from ..catalog.layers import select_layer
 from ..catalog.manifest import MeasureEntry
@@ -40,7 +40,7 @@ from ..terminal.options import (
     text_option,
 )
 from ..terminal.outputs import JsonOutput, OutputTarget
-from ..terminal.screen import heading, more, show, verdict
+from ..terminal.screen import heading, more, publish
 from ..terminal.status import guarded
 
 if TYPE_CHECKING:  # it needs SciPy
@@ -83,7 +83,7 @@ def command(
     time_limit: TimeLimitOption = None,
     seed: Annotated[int, int_option("Random seed of a simulation.", 0)] = 0,
     json: JsonOption = None,
-) -> Status:
+) -> CommandResult[Sequence[MeasureReport]]:
     """Compute availability, recovery times and costs of a model, as a Markov chain with rates."""
     output = JsonOutput(json)
     asked = MeasureEntry(
@@ -97,24 +97,27 @@ def command(
         found = [_without_model(rates, asked)]
     else:
         found = _measurements(model, asked, rates, set_ or [], flaw or [], limits)
-    refused = any(point.found.refusals for one in found for point in one.points)
-    status = Status.INCONCLUSIVE if refused else Status.HOLDS
-    if not output.on_stdout:
-        show(_lines(found, status))
-    every = [document(one) for one in found]
-    output.write({"measures": every} if found[0].name else every[0])
+    result = publish(_result(found), output, _details, _document)
     if exporter and not exporter.written:
         raise UsageError(f"--export {export}: no chain was written")
-    return status
+    return result
 
 
-def _lines(found: Sequence[MeasureReport], status: Status) -> Iterator[Line]:
-    """The first answer, or refusal; then each measurement, of several only in brief."""
-    refusals = (text for one in found for point in one.points for text in point.found.refusals)
-    if refusal := next(refusals, ""):
-        yield verdict("inconclusive", status, refusal)
-    else:
-        yield Text(found[0].answer, style="bold")
+def _result(found: Sequence[MeasureReport]) -> CommandResult[Sequence[MeasureReport]]:
+    """The first answer, or the first refusal."""
+    omissions = tuple(each for one in found for each in within(one.name, one.omissions))
+    refusal = next((each.subject for one in found for each in one.refusals), "")
+    status = Status.INCONCLUSIVE if refusal else Status.HOLDS
+    outcome = "inconclusive" if refusal else found[0].answer
+    return CommandResult(status, outcome, refusal, found, found[0].setting, omissions)
+
+
+def _document(found: Sequence[MeasureReport]) -> dict[str, Any]:
+    return {"measures": [document(one) for one in found]} if found[0].name else document(found[0])
+
+
+def _details(found: Sequence[MeasureReport]) -> Iterator[Line]:
+    """Each measurement; of several, only in brief."""
     if len(found) > 1 and not is_verbose():
         yield found[0].setting
         for one in found:

@@ -11,8 +11,9 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 from ...support.errors import UsageError
 from ...support.files import from_here
+from ...support.omissions import INTERRUPTION, Omission, OmissionKind, SourceLine, as_limits
 from ...support.plurals import counted
-from ...support.results import Status
+from ...support.results import CommandResult, Status
 from ...traces.display.fitting import Line
 from ..catalog.manifest import InstanceEntry
 from ..catalog.registry import Model, find, inherited_files
@@ -24,7 +25,7 @@ from ..terminal.detail import is_verbose
 from ..terminal.options import JobsOption, JsonOption, ModelArgument, int_option, text_option
 from ..terminal.outputs import JsonOutput
 from ..terminal.progress import ProgressDisplay
-from ..terminal.screen import heading, more, show, verdict
+from ..terminal.screen import heading, more, publish
 from ..terminal.status import guarded, say
 
 if TYPE_CHECKING:
@@ -39,6 +40,32 @@ class OfCode:
     most: int | None
     tests: tuple[str, ...]
     workers: int | None
+
+
+@dataclass(frozen=True)
+class MutationReport:
+    """The judged mutants of a spec, or of the implementation `against`, and their score."""
+
+    model: str
+    against: str | None
+    instances: Sequence[str] = ()
+    mutants: Sequence[MutantVerdict] = ()
+    score: MutationScore = MutationScore()  # noqa: RUF009 - it is frozen
+    interrupted: bool = False
+
+    def document(self) -> dict[str, Any]:
+        """The JSON object."""
+        return {
+            "model": self.model,
+            "against": self.against,
+            "interrupted": self.interrupted,
+            "instances": list(self.instances),
+            "mistakes": self.score.mistakes,
+            "noticed": len(self.score.noticed),
+            "explained": len(self.score.explained),
+            "mutants": [dataclasses.asdict(one) for one in self.mutants],
+            "stale": [dataclasses.asdict(one) for one in self.score.stale],
+        }
 
 
 def _on_interrupt(model: str, against: str | None, json: str | None, **_: Any) -> None:
@@ -62,7 +89,7 @@ def command(
     ] = None,
     workers: JobsOption = None,
     json: JsonOption = None,
-) -> Status:
+) -> CommandResult[MutationReport]:
     """Introduce mistakes one at a time and report those that no check detects."""
     found = find(model)
     if against is None and (most or tests or workers):
@@ -75,8 +102,8 @@ def command(
 
 def mutate(
     model: Model, *, instances: Sequence[str], of_code: OfCode | None, json: str | None
-) -> Status:
-    """Test the mutants and print the score. Return VIOLATED if one survives unexplained.
+) -> CommandResult[MutationReport]:
+    """Test the mutants and print the score. It is VIOLATED if one survives unexplained.
 
     After an interrupt, the partial score is printed and the status is INCONCLUSIVE.
     """
@@ -84,60 +111,71 @@ def mutate(
     against = None if of_code is None else of_code.against
     entries = _entries(model, instances)
     judged: list[MutantVerdict] = []
-    stopped = False
+    omissions, stopped = list[Omission](), False
     with ProgressDisplay(quiet=output.on_stdout) as progress:
         try:
             if of_code is None:
-                judged.extend(_in_spec(model, entries, progress))
+                judged.extend(_in_spec(model, entries, progress, omissions))
             else:
                 judged.extend(_in_code(model, of_code, progress))
         except KeyboardInterrupt:
             stopped = True
     whole = not (stopped or instances or (of_code and of_code.most))
-    result = score(judged, survivor_reasons(model, against), whole=whole)
-    if not output.on_stdout:
-        show(_lines(against or model.name, entries, result, stopped=stopped))
-    output.write(_document(model.name, against, entries, judged, result, interrupted=stopped))
+    found = score(judged, survivor_reasons(model, against), whole=whole)
+    names = [entry.name for entry in entries]
+    if of_code is None:
+        omissions.append(OmissionKind.BOUND.of(f"other instances than {', '.join(names)}"))
+    elif of_code.most:
+        omissions.append(OmissionKind.BOUND.of(f"more than {counted(of_code.most, 'mutant')}"))
+    report = MutationReport(model.name, against, names, judged, found, stopped)
+    result = publish(_result(report, omissions), output, _details, MutationReport.document)
     if stopped:
         say("interrupted: inconclusive")
-        return Status.INCONCLUSIVE
-    return Status.VIOLATED if result.left or result.stale else Status.HOLDS
+    return result
 
 
 def interrupted(model: str, against: str | None, json: str | None) -> None:
     """Write the JSON object of a run that was interrupted before it judged anything."""
-    nothing = score((), (), whole=False)
-    JsonOutput(json).write(_document(model, against, (), (), nothing, interrupted=True))
+    report = MutationReport(model, against, interrupted=True)
+    JsonOutput(json).write(report.document(), [INTERRUPTION])
 
 
-def _document(
-    model: str,
-    against: str | None,
-    entries: Sequence[InstanceEntry],
-    judged: Sequence[MutantVerdict],
-    result: MutationScore,
-    *,
-    interrupted: bool,
-) -> dict[str, Any]:
-    return {
-        "model": model,
-        "against": against,
-        "interrupted": interrupted,
-        "instances": [entry.name for entry in entries],
-        "mistakes": result.mistakes,
-        "noticed": len(result.noticed),
-        "explained": len(result.explained),
-        "mutants": [dataclasses.asdict(one) for one in judged],
-        "stale": [dataclasses.asdict(one) for one in result.stale],
-    }
+def _result(report: MutationReport, omissions: list[Omission]) -> CommandResult[MutationReport]:
+    found = report.score
+    made, seen = found.mistakes, len(found.noticed)
+    noticed = f"{seen} of {counted(made, 'mistake is noticed', 'mistakes are noticed')}"
+    noticed += f" ({seen / made:.0%})" if made else ""
+    status = Status.VIOLATED if found.left or found.stale else Status.HOLDS
+    survive = counted(len(found.left), "mistake survives", "mistakes survive")
+    stale = counted(len(found.stale), "reason is stale", "reasons are stale")
+    word = survive if found.left else stale if found.stale else "no mistake survives unexplained"
+    undecided = [_undecided(one) for one in found.left if one.is_undecided]
+    is_confirmed = found.stale or len(undecided) < len(found.left)
+    omissions = [*omissions, *(as_limits(undecided) if is_confirmed else undecided)]
+    if report.interrupted:
+        word, status = "interrupted", Status.INCONCLUSIVE
+        omissions.append(INTERRUPTION)
+    elif not made:
+        word = "nothing to mutate"
+        omissions.append(OmissionKind.NO_MUTANT.of())
+    return CommandResult(status, word, noticed, report, counted(made, "mistake"), (*omissions,))
+
+
+def _undecided(one: MutantVerdict) -> Omission:
+    place = SourceLine(from_here(one.place.file), one.place.line)
+    subject = f"a mutant of {one.place.within} is undecided"
+    return OmissionKind.UNDECIDED_MUTANT.of(subject, one.mistake, place)
 
 
 def _in_spec(
-    model: Model, entries: Sequence[InstanceEntry], progress: ProgressDisplay
+    model: Model,
+    entries: Sequence[InstanceEntry],
+    progress: ProgressDisplay,
+    doubts: list[Omission],
 ) -> Iterator[MutantVerdict]:
     from ...checkers.specs.mutation.judging import judge_mutants
 
-    expected = [_expected(model, entry) for entry in entries]
+    expected = [_expected(model, entry, doubts) for entry in entries]
     return judge_mutants(expected, elsewhere=inherited_files(model), progress=progress.say)
 
 
@@ -172,14 +210,15 @@ def _entries(model: Model, names: Sequence[str]) -> list[InstanceEntry]:
     return clean
 
 
-def _expected(model: Model, entry: InstanceEntry) -> ExpectedResults:
-    """Explore the unmutated spec as a baseline. Raises UsageError unless it holds."""
+def _expected(model: Model, entry: InstanceEntry, doubts: list[Omission]) -> ExpectedResults:
+    """Explore the unmutated spec, and add to the doubts. Raises UsageError unless it holds."""
     from ...checkers.result import Verdict
     from ...checkers.specs.explorer import explore
     from ...checkers.specs.mutation.judging import ExpectedResults
 
     settings = resolve_settings(model, instance=entry.name)
-    instance = require_same(model, build(model, settings.parameters, settings.flaws))
+    instance = build(model, settings.parameters, settings.flaws)
+    doubts += require_same(model, instance)
     chosen = settings.properties
     names = chosen if chosen is not None else tuple(model.properties)
     properties = tuple(name for name in names if not model.is_witness(name))
@@ -209,22 +248,11 @@ def _expected(model: Model, entry: InstanceEntry) -> ExpectedResults:
     )
 
 
-def _lines(
-    what: str, entries: Sequence[InstanceEntry], result: MutationScore, *, stopped: bool
-) -> Iterator[Line]:
-    made, seen = result.mistakes, len(result.noticed)
-    noticed = f"{seen} of {counted(made, 'mistake is noticed', 'mistakes are noticed')}"
-    noticed += f" ({seen / made:.0%})" if made else ""
-    status = Status.VIOLATED if result.left or result.stale else Status.HOLDS
-    survive = counted(len(result.left), "mistake survives", "mistakes survive")
-    stale = counted(len(result.stale), "reason is stale", "reasons are stale")
-    word = survive if result.left else stale if result.stale else "no mistake survives unexplained"
-    if stopped or not made:
-        word, status = "interrupted" if stopped else "nothing to mutate", Status.INCONCLUSIVE
-    yield verdict(word, status, noticed)
+def _details(report: MutationReport) -> Iterator[Line]:
+    result = report.score
     if result.explained:
         yield f"{len(result.explained)} survive for a reason, {len(result.left)} for none"
-    yield f"{what}, in {', '.join(entry.name for entry in entries)}"
+    yield f"{report.against or report.model}, in {', '.join(report.instances)}"
     if result.left:
         yield heading("survive")
     for one in result.left:

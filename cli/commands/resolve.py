@@ -3,18 +3,18 @@
 from __future__ import annotations
 
 import asyncio
-from dataclasses import asdict
 from pathlib import Path
 from typing import Annotated
 
 import typer
 
+from ...reports.json_objects import as_json
 from ...support.plurals import counted
-from ...support.results import Status
+from ...support.results import CommandResult, Status, gravest
 from ..running.serving import needing_the_runtime
 from ..terminal.options import JsonOption, path_option, text_option
 from ..terminal.outputs import JsonOutput
-from ..terminal.screen import show, verdict
+from ..terminal.screen import publish
 from ..terminal.status import guarded
 
 EPILOG = "Exit status: 0 none is left in doubt, 1 logs contradict each other, 3 some are in doubt."
@@ -30,22 +30,26 @@ def command(
         bool, typer.Option("--dry-run", help="Show the outcomes, and change nothing.")
     ] = False,
     json: JsonOption = None,
-) -> Status:
+) -> CommandResult[object]:
     """Commit or roll back prepared transactions, where the nodes' logs determine the outcome."""
     output = JsonOutput(json)
     with needing_the_runtime("postgres"):
-        from ...runtime.postgres.resolve import Resolution, resolve
+        from ...runtime.postgres.resolve import resolve
 
         found = asyncio.run(resolve(database, data or (), dry_run=dry_run))
-    outcomes = [one.outcome for one in found]
-    left = outcomes.count(Resolution.IN_DOUBT) + outcomes.count(Resolution.CONTRADICTION)
-    status = Status.INCONCLUSIVE if left else Status.HOLDS
-    status = Status.VIOLATED if Resolution.CONTRADICTION in outcomes else status
-    if not output.on_stdout:
-        done = f"{len(found) - left} {'can be ' * dry_run}resolved, {left} left"
-        each = [f"database {x.database}  {x.gid}\n  {x.outcome.value}: {x.reason}" for x in found]
-        first = verdict(counted(len(found), "prepared transaction"), status, done)
-        show([first, *each], whole=True)  # a second run could not show the rest
-    listed = [asdict(one) | {"outcome": one.outcome.value} for one in found]
-    output.write({"dry_run": dry_run, "transactions": listed})
-    return status
+    statuses = [one.outcome.status for one in found]
+    resolved = statuses.count(Status.HOLDS)
+    done = f"{resolved} {'can be ' * dry_run}resolved, {len(found) - resolved} left"
+    outcome, covered = (
+        counted(len(found), "prepared transaction"),
+        counted(len(database), "database"),
+    )
+    return publish(
+        CommandResult(gravest(statuses), outcome, done, found, covered),
+        output,
+        lambda every: (
+            f"database {x.database}  {x.gid}\n  {x.outcome.value}: {x.reason}" for x in every
+        ),
+        lambda every: {"dry_run": dry_run, "transactions": as_json(every)},
+        whole=True,  # a second run could not show the rest
+    )

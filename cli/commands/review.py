@@ -6,9 +6,11 @@ import dataclasses
 from collections.abc import Iterator
 from typing import Annotated, Any
 
-from ...checkers.specs.review.result import ClaimStrength, FindingKind, ReviewFinding, ReviewResult
-from ...support.results import Status
+from ...checkers.specs.review.result import ClaimStrength, ReviewFinding, ReviewResult
+from ...support.omissions import INTERRUPTION
+from ...support.results import CommandResult
 from ...traces.display.fitting import Line
+from ..catalog.locations import located
 from ..catalog.registry import find
 from ..judging.reviewing import subject_of
 from ..running.second_opinion import require_same
@@ -24,7 +26,7 @@ from ..terminal.options import (
 )
 from ..terminal.outputs import JsonOutput
 from ..terminal.progress import ProgressDisplay
-from ..terminal.screen import heading, show, verdict
+from ..terminal.screen import heading, publish
 from ..terminal.status import guarded, say
 
 SECONDS = 45.0
@@ -35,7 +37,9 @@ _SHOWN = 3
 
 
 def _on_interrupt(model: str, json: str | None, **_: Any) -> None:
-    JsonOutput(json).write(dataclasses.asdict(ReviewResult(model, interrupted=True)))
+    JsonOutput(json).write(
+        dataclasses.asdict(ReviewResult(model, interrupted=True)), [INTERRUPTION]
+    )
 
 
 @guarded(interrupted=_on_interrupt, doing="reviewing")
@@ -52,34 +56,27 @@ def command(
     ] = None,
     workers: WorkersOption = 1,
     json: JsonOption = None,
-) -> Status:
+) -> CommandResult[ReviewResult]:
     """Find claims that cannot fail, and parts of a spec that no instance uses."""
     from ...checkers.specs.review.engine import review
 
     output, found = JsonOutput(json), find(model)
     subject = subject_of(found, instances=instance or (), set_=set_ or (), slow=bool(slow))
     first = subject.build(subject.cases[0].parameters, subject.cases[0].flaws)
-    if first.compiled:
-        require_same(found, first)
+    doubts = require_same(found, first) if first.compiled else ()
     with ProgressDisplay(quiet=output.on_stdout) as progress:
         seconds = time_limit or SECONDS
-        result = review(subject, time_limit=seconds, workers=workers, progress=progress.say)
-    if not output.on_stdout:
-        show(_lines(result, verbose=is_verbose()))
-    output.write(dataclasses.asdict(result))
-    if result.interrupted:
+        rated = review(subject, time_limit=seconds, workers=workers, progress=progress.say)
+    omissions = *located(found, rated.omissions), *doubts
+    result = CommandResult(rated.status, rated.summary, "", rated, rated.tally, omissions)
+    publish(result, output, _details, dataclasses.asdict)
+    if rated.interrupted:
         say("interrupted: inconclusive")
-    return _status(result)
+    return result
 
 
-def _status(result: ReviewResult) -> Status:
-    if any(one.kind.is_empty or one.kind is FindingKind.VIOLATED for one in result.findings):
-        return Status.VIOLATED
-    return Status.INCONCLUSIVE if result.interrupted or result.unknown else Status.HOLDS
-
-
-def _lines(result: ReviewResult, *, verbose: bool) -> Iterator[Line]:
-    yield verdict(result.summary, _status(result))
+def _details(result: ReviewResult) -> Iterator[Line]:
+    verbose = is_verbose()
     yield f"{result.model}: {result.tally}"
     for kind, findings in result.by_kind.items():
         yield heading(kind.heading)

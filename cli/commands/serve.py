@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Annotated
 
 from ...runtime.node.config import USUAL_TIMEOUT, NodeConfig
-from ...support.results import Status
+from ...support.results import CommandResult, Status
 from ..running.serving import ProtocolArgument, SettingOption, TimeoutOption, needing_the_runtime
 from ..terminal.options import FlawOption, int_option, path_option, text_option
 from ..terminal.status import guarded
@@ -32,7 +32,7 @@ def command(
     tls_ca: Annotated[Path | None, path_option("FILE", "Authority of peers and clients.")] = None,
     tls_cert: Annotated[Path | None, path_option("FILE", "Certificate for --node.")] = None,
     tls_key: Annotated[Path | None, path_option("FILE", "Key of that certificate.")] = None,
-) -> Status:
+) -> CommandResult[NodeConfig]:
     """Run one node of a protocol, until SIGTERM or Ctrl-C."""
     given = {**locals(), "set": set_}
     with needing_the_runtime():
@@ -40,4 +40,4 @@ def command(
         from ...runtime.node.process import serve
 
         serve(config)
-    return Status.HOLDS
+    return CommandResult(Status.HOLDS, "stopped", "", config)

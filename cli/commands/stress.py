@@ -20,8 +20,9 @@ from ...checkers.code.stress.workloads import WORKLOADS
 from ...reports.timeline import page, timeline
 from ...support.errors import UsageError
 from ...support.limits import Deadline
+from ...support.omissions import INTERRUPTION, OmissionKind
 from ...support.plurals import counted
-from ...support.results import Status
+from ...support.results import CommandResult, Status
 from ...traces.display.fitting import Line
 from ..catalog.targets import faults_named, find_target, with_settings
 from ..terminal import interrupts, stages
@@ -43,7 +44,7 @@ from ..terminal.outputs import (
     require_writable,
     stdout_is_ours,
 )
-from ..terminal.screen import more, show, to_copy, verdict, window
+from ..terminal.screen import more, present, to_copy, window
 from ..terminal.status import guarded
 
 EPILOG = "Exit status: 1 violated, 2 wrong input, 3 no violation found or nothing shown."
@@ -57,7 +58,7 @@ _MOST_FAULTS = 12
 
 
 def _on_interrupt(json: str | None = None, **_: Any) -> None:
-    JsonOutput(json).write({"verdict": "showed nothing", "interrupted": True})
+    JsonOutput(json).write({"verdict": "showed nothing", "interrupted": True}, [INTERRUPTION])
 
 
 @guarded(interrupted=_on_interrupt, doing="starting the nodes")
@@ -81,7 +82,7 @@ def command(
     ] = None,
     html: Annotated[str | None, output_option("Write the report here instead.")] = None,
     json: JsonOption = None,
-) -> Status:
+) -> CommandResult[StressSearchResult]:
     """Run a system as real processes under faults, and judge what its clients saw."""
     limit = time_limit or 60.0
     faults = ",".join(fault) if fault else None
@@ -114,16 +115,24 @@ def command(
     html = html or str(folder / "report.html")
     where = {label: shlex.join(one) for label, one in again.items()} | {"report": html}
     title = " ".join([chosen.name, *(set_ or ()), *(f"+{x}" for x in flaw or ()), f"seed={seed}"])
+    result = _result(found, seed)
     (report if report.wanted else OutputTarget(html, "--html")).write_text(
-        _page(found, chosen, title)
+        _page(result, chosen, title)
     )
-    if not (data.on_stdout or report.on_stdout):
-        show(_lines(found, chosen, title, where), whole=True)  # no two runs are alike
+    if not (data.on_stdout or report.on_stdout):  # whole, as no two runs are alike
+        present(result, lambda one: _details(one, chosen, title, where), whole=True)
     if data.wanted:
         known = {"target": chosen.name, "seed": seed, "nodes": chosen.nodes, "rates": chosen.rates}
         known |= {"report": html, "commands": [shlex.join(one) for one in again.values()]}
-        data.write(known | summary.document(found, chosen))
-    return Status.VIOLATED if found.first.violated else Status.INCONCLUSIVE
+        data.write(known | summary.document(found, chosen), result.omissions)
+    return result
+
+
+def _result(found: StressSearchResult, seed: int) -> CommandResult[StressSearchResult]:
+    run, word = found.first, found.first.verdict
+    covered = f"{run.window[1] - run.window[0]:.1f} s under the faults of seed {seed}"
+    omissions = *run.omissions, OmissionKind.SAMPLE.of(f"all but {covered}")
+    return CommandResult(word.status, word.value, run.reason, found, covered, omissions)
 
 
 def _numbers(text: str | None) -> set[int] | None:
@@ -149,38 +158,31 @@ def _new_folder(parent: Path | None, names: list[str], seed: int) -> Path:
     return folder
 
 
-def _page(found: StressSearchResult, target: StressTarget, title: str) -> str:
-    runs = {"the fewest faults": found.shrunk, "the whole run": found.first}
-    return page(
-        [
-            timeline(
-                f"{title}{f', {which}' if found.shrunk else ''}: {summary.headline(one)}",
-                summary.run_document(one, target),
-                [f"{label}: {text}" for label, text in summary.facts(one, target)],
-                one.judgement,
-            )
-            for which, one in runs.items()
-            if one
+def _page(result: CommandResult[StressSearchResult], target: StressTarget, title: str) -> str:
+    found = result.evidence
+    runs = [(title, found.first)]
+    if found.shrunk:
+        runs = [
+            (f"{title}, the fewest faults", found.shrunk),
+            (f"{title}, the whole run", found.first),
         ]
-    )
+    return page([timeline(name, one, target) for name, one in runs], result.omissions)
 
 
-def _lines(
+def _details(
     found: StressSearchResult, target: StressTarget, title: str, where: dict[str, str]
 ) -> Iterator[Line]:
     first, least = found.first, found.shrunk or found.first
-    status = Status.VIOLATED if first.violated else Status.INCONCLUSIVE
-    yield verdict(summary.headline(first), status)
     yield title
-    facts = [*summary.facts(first, target), *[("note", "interrupted")] * first.interrupted]
-    facts = [one for one in facts if is_verbose() or one[0] not in target.nodes]
-    width = max(len(label) for label, _ in facts)
-    yield from (f"  {label:<{width}}  {text}" for label, text in facts)
+    facts = summary.facts(first, target)
+    rows = [one for one in facts if is_verbose() or one[0] not in target.nodes]
+    width = max(len(label) for label, _ in rows)
+    yield from (f"  {label:<{width}}  {text}" for label, text in rows)
     if first.violated:
         yield from _faults(found)
         yield from _violation(least)
-    if least.validated and least.validated.verdict != "valid" and least.validated.command:
-        where = {"validate": least.validated.command, **where}
+    if (logs := least.validated) and logs.verdict.status is not Status.HOLDS and logs.command:
+        where = {"validate": logs.command, **where}
     model = least.judgement is not None and least.judgement.model
     judge = f"quorate histories {shlex.quote(str(least.history))} --model {model}"
     where = {"history": judge if model else str(least.history), **where}

@@ -24,13 +24,22 @@ from ...checkers.code.validation import (
 from ...harness.log_map import LogMap
 from ...language.instance import Instance
 from ...support.errors import UsageError
+from ...support.omissions import (
+    INTERRUPTION,
+    Omission,
+    OmissionKind,
+    as_limits,
+    collected,
+    sentences,
+)
 from ...support.plurals import counted
-from ...support.results import Status
+from ...support.results import CommandResult
 from ...support.suggestions import unknown
 from ...traces.claims.lassos import finite_runs_note
 from ...traces.display.fitting import Line
 from ...traces.trace import Setting
 from ..catalog.layers import select_layer
+from ..catalog.locations import located
 from ..catalog.registry import Model, find
 from ..catalog.settings import CheckSettings, assignments, non_defaults, stored
 from ..running.instances import build
@@ -47,7 +56,7 @@ from ..terminal.options import (
     text_option,
 )
 from ..terminal.outputs import JsonOutput, stdout_is_ours
-from ..terminal.screen import heading, more, show, verdict
+from ..terminal.screen import heading, more, publish
 from ..terminal.status import guarded, say
 
 STATES = 3
@@ -58,11 +67,6 @@ _ORDER_HELP = (
     "Order of events across nodes: log, node (per-node order only), clock or time. "
     "Default: clocks or times, if every event has them."
 )
-_STATUS = {
-    Verdict.VALID: Status.HOLDS,
-    Verdict.INVALID: Status.VIOLATED,
-    Verdict.INCONCLUSIVE: Status.INCONCLUSIVE,
-}
 
 
 @dataclass(frozen=True)
@@ -84,6 +88,7 @@ class ValidationReport:
     instance: Instance
     found: Validation
     seconds: float
+    omissions: tuple[Omission, ...] = ()
 
     @property
     def parameters(self) -> dict[str, Setting]:
@@ -116,7 +121,7 @@ def command(
     max_unlogged: Annotated[int, int_option("Maximum consecutive unlogged steps.", 0)] = 8,
     time_limit: TimeLimitOption = None,
     json: JsonOption = None,
-) -> Status:
+) -> CommandResult[ValidationReport]:
     """Check that an implementation's log corresponds to a run of the spec."""
     found, settings = select_layer(find(model), instance, set_, flaw)
     limits = Limits(max_states, max_unlogged, window=window, seconds=time_limit)
@@ -126,7 +131,7 @@ def command(
 
 def validate_log(
     log: str, model: Model, settings: CheckSettings, *, options: Options, json: str | None
-) -> Status:
+) -> CommandResult[ValidationReport]:
     """Validate a log, `-` for stdin; print or write the answer. Raises UsageError, SpecErrors."""
     output = JsonOutput(json)
     named, name = model, "stdin" if log == "-" else log
@@ -137,21 +142,45 @@ def validate_log(
         usual = {**(usual if model is named else {}), **larger}
     if options.unlogged:
         log_map = replace(log_map, unlogged=options.unlogged)
-    with log_lines(log) as lines, stdout_is_ours():
+    with log_lines(log) as lines, stdout_is_ours(), collected() as omitted:
         objects, wanted = survey(lines, name, log_map, settings.given.parameters)
         wanted = {n: v for n, v in wanted.items() if model is named or n in model.parameters}
         instance = build(model, usual | wanted, settings.flaws, followed=True)
-        require_same(model, instance)
+        doubts = require_same(model, instance)
         begin = time.perf_counter()
         events = read_events(objects, name, instance, log_map)
         if not events:
             raise UsageError(f"{log}: no line is an event of {model.name}")
         found = validate(instance, events, log_map, order=options.order, limits=options.limits)
-    report = ValidationReport(log, model, instance, found, time.perf_counter() - begin)
-    if not output.on_stdout:
-        show(_lines(report))
-    output.write(document(report))
-    return _STATUS[found.verdict]
+    seconds = time.perf_counter() - begin
+    omissions = (
+        *located(model, found.omissions),
+        *(as_limits(omitted) if found.verdict is Verdict.INVALID else omitted),
+        *doubts,
+        *finite_runs_note(instance.ir),
+    )
+    report = ValidationReport(log, model, instance, found, seconds, omissions)
+    result = _result(report)
+    return publish(result, output, lambda one: _details(one, result.covered), document)
+
+
+def _result(report: ValidationReport) -> CommandResult[ValidationReport]:
+    found, event = report.found, _next_event(report)
+    word, reason = {
+        Verdict.VALID: ("valid", "the log is a run of the spec"),
+        Verdict.INVALID: ("not valid", event and f"the spec cannot follow {event}"),
+        Verdict.INCONCLUSIVE: ("inconclusive", found.limit),
+    }[found.verdict]
+    events = counted(found.events, "event is the log of a run", "events are the log of a run")
+    omissions = *report.omissions, *OmissionKind.STOPPED.each(filter(None, [found.limit]))
+    covered = f"{found.passed:,} of {events}"
+    return CommandResult(found.verdict.status, word, reason, report, covered, omissions)
+
+
+def _next_event(report: ValidationReport) -> str:
+    if (stuck := report.found.stuck) is None:
+        return ""
+    return f"{report.log}:{stuck.line}, {stuck.name}" + f" at {stuck.node}" * bool(stuck.node)
 
 
 def _judge(model: Model, log_map: str) -> Model:
@@ -175,8 +204,8 @@ def order_named(name: str | None) -> Order | None:
 
 def interrupted(log: str, model: str, json: str | None) -> None:
     """Write the JSON object of a validation that was interrupted."""
-    verdict = Verdict.INCONCLUSIVE.value
-    JsonOutput(json).write({"log": log, "model": model, "verdict": verdict, "limit": "interrupted"})
+    about = {"log": log, "model": model, "verdict": Verdict.INCONCLUSIVE.value}
+    JsonOutput(json).write(about | {"limit": "interrupted"}, [INTERRUPTION])
 
 
 def document(report: ValidationReport) -> dict[str, Any]:
@@ -198,7 +227,7 @@ def document(report: ValidationReport) -> dict[str, Any]:
         "states": _states(report),
         "next": stuck and {"line": stuck.line, "event": stuck.name, "node": stuck.node},
         "why_not": [_reason(one) for one in found.reasons],
-        "not_checked": _not_checked(report),
+        "not_checked": list(sentences(report.omissions)),
     }
 
 
@@ -214,41 +243,20 @@ def _states(report: ValidationReport) -> list[dict[str, str]]:
     return [shown_state(names, state) for state in report.found.states[:STATES]]
 
 
-def _not_checked(report: ValidationReport) -> list[str]:
-    found = report.found
-    said = [f"the order by {one.value} (--order {one.value})" for one in found.unused]
-    if found.untold:
-        said.append(f"variables that the log never shows: {', '.join(found.untold)}")
-    return [*said, *map(str, finite_runs_note(report.instance.ir))]
-
-
-def _lines(report: ValidationReport) -> Iterator[Line]:
+def _details(report: ValidationReport, covered: str) -> Iterator[Line]:
     found, stuck = report.found, report.found.stuck
-    event = ""
-    if stuck is not None:
-        event = f"{report.log}:{stuck.line}, {stuck.name}" + f" at {stuck.node}" * bool(stuck.node)
-    word, reason = {
-        Verdict.VALID: ("valid", "the log is a run of the spec"),
-        Verdict.INVALID: ("not valid", event and f"the spec cannot follow {event}"),
-        Verdict.INCONCLUSIVE: ("inconclusive", found.limit or ""),
-    }[found.verdict]
-    yield verdict(word, _STATUS[found.verdict], reason)
     settings = assignments(non_defaults(report.model, report.parameters))
     yield " ".join([report.model.name, *settings, *(f"+{one}" for one in report.instance.flaws)])
     if found.unlogged:
         yield f"unlogged steps are inferred: {', '.join(found.unlogged)}"
     rate = found.passed / max(report.seconds, 1e-9)
-    yield (
-        f"{found.passed:,} of "
-        f"{counted(found.events, 'event is the log of a run', 'events are the log of a run')}"
-        f", {report.seconds:.2f} s ({rate:,.0f}/s)"
-    )
+    yield f"{covered}, {report.seconds:.2f} s ({rate:,.0f}/s)"
     if stuck is not None:
-        yield heading(f"next is {event}")
+        yield heading(f"next is {_next_event(report)}")
         yield from (f"  {line}" for one in found.reasons for line in one.lines())
         if is_verbose() or not found.states:
             yield from _possible(_states(report), len(found.states))
-    if notes := _not_checked(report):
+    if notes := sentences(one for one in report.omissions if not one.is_doubt):
         yield heading("not checked")
         yield from (f"  {note}" for note in notes)
     if stuck is not None and found.states:

@@ -19,12 +19,14 @@ from ...reports.contents import SpecGlossary
 from ...reports.exploring import address, next_part, run_part
 from ...support.errors import UsageError
 from ...support.limits import Limit, LimitReached
+from ...support.omissions import Omission, doubt_lines
 from ...support.plurals import counted
 from ...traces import itf
 from ...traces.display.glossary import roles_of
 from ...traces.itf.document import document_of, read_document
 from ...traces.trace import Trace, TraceError, TraceMeta, stored
 from ..catalog.layers import select_layer
+from ..catalog.locations import located
 from ..catalog.registry import Model, find
 from ..catalog.settings import assignments
 from ..judging.report_data import glossary_of
@@ -43,12 +45,14 @@ class ExploreSession:
 
     def __init__(self, options: ExploreOptions) -> None:
         self._options = options
+        self.doubts: tuple[Omission, ...] = ()
         if options.trace is not None:
             first = _OpenedInstance.of(replay.load(options.trace, options.model))
         else:
             given = options.instance, options.set_, options.flaws
             model, settings = select_layer(find(options.model or ""), *given, shown=True)
-            first = _OpenedInstance(model, confirmed_instance(model, settings)[0])
+            instance, opinion = confirmed_instance(model, settings)
+            first, self.doubts = _OpenedInstance(model, instance), located(model, opinion.doubts())
         self.model, self._opened = first.model, {"": first}
         self._models: dict[Path, str] = {}
 
@@ -91,7 +95,7 @@ class ExploreSession:
             "run": run_part(navigator, trace, glossary),
             "title": opened.model.name,
             "settings": " ".join([*assignments(opened.meta.parameters), *flaws]),
-            "note": note,
+            "note": "\n".join(filter(None, [note, *doubt_lines(self.doubts)])),
             "goals": list((goals | {DEADLOCK: "no step is possible"}).items()),
             "traces": [(name, address(name, None, 0)) for name in self._traces()],
         }

@@ -14,6 +14,7 @@ from ...checkers.errors import SpecProblem
 from ...language.base.diagnostics import SpecErrors
 from ...support.errors import UsageError
 from ...support.limits import LimitReached
+from ...support.omissions import Omission
 from ...support.programs import SupervisedProcess
 from ..watch_mode.files import (
     SOURCES,
@@ -35,6 +36,7 @@ class SpecProcess:
 
     def __init__(self, options: ExploreOptions) -> None:
         self._options = options
+        self.doubts: tuple[Omission, ...] = ()
         self._lock = threading.Lock()
         self._running: tuple[SupervisedProcess, Connection] | None = None
         self._loaded: tuple[int, dict[str, Stamp]] = 0, {}
@@ -66,7 +68,7 @@ class SpecProcess:
         with contextlib.suppress(EOFError, OSError):
             pipe.send((self._options, question))
             if pipe.poll(self._options.seconds + _PATIENCE):
-                answer, files = pipe.recv()
+                answer, files, self.doubts = pipe.recv()
                 return answer, files
         self.close()
         return {"error": "the process of the spec has ended, or did not answer"}, {}
@@ -106,7 +108,9 @@ def _serve(pipe: Connection) -> None:
         except (UsageError, SpecErrors, SpecProblem, LimitReached) as error:
             answer = {"error": str(error)}
         read = (one for one in uses if one.path.endswith(SOURCES) and not one.written)
-        pipe.send((answer, {one.path: one.stamp for one in read}))
+        pipe.send(
+            (answer, {one.path: one.stamp for one in read}, session.doubts if session else ())
+        )
 
 
 if __name__ == "__main__":

@@ -31,8 +31,10 @@ from ...language.spec import Spec
 from ...reports.measures import MeasureReport, SweepPoint
 from ...support.errors import FileError, UsageError
 from ...support.limits import LimitReached
+from ...support.omissions import OmissionKind
 from ...support.suggestions import brief, unknown
 from ...support.toml import TomlEntry, parse, text_of
+from ..catalog.locations import located
 from ..catalog.manifest import RATE_TABLES, MeasureEntry
 from ..catalog.registry import Model, manifests
 from ..catalog.settings import CheckSettings, assignments, resolve_settings
@@ -206,7 +208,8 @@ def _measured(
         instance, opinion = confirmed_instance(_as_properties(model, question), settings)
         with doing("building and solving the chain"):
             found = measure(instance, rates, question, options)
-    found.notes += [*remarks_on(instance, opinion), *opinion.lines()[1:]]
+    found.omissions += OmissionKind.UNCOMPILED.each(remarks_on(instance, opinion))
+    found.omissions += located(model, opinion.doubts())
     return found
 
 
@@ -238,8 +241,9 @@ def run(
         return found
     is_measured = any(one.down is None for one in needs.parts.values())
     if is_measured and (swept or points[0].found.refusals):
+        text = 'no [dependencies]: a "measured" part needs a single share'
         for point in points:
-            point.found.notes.append('no [dependencies]: a "measured" part needs a single share')
+            point.found.omit(OmissionKind.NO_FIGURE, text)
         return found
     judged = of_dependencies(needs, "", points[0].found.figures.get("unavailability"))
     return replace(found, wholes=judged.wholes, start_order=judged.start_order)

@@ -16,12 +16,13 @@ from ...language.base.diagnostics import Code, SpecErrors
 from ...language.instance import Instance
 from ...language.outline import SLOWER
 from ...support.errors import UsageError
+from ...support.omissions import Omission
 from ...traces.trace import stored
+from ..catalog.locations import located
 from ..catalog.registry import Model
 from ..catalog.settings import CheckSettings
 from ..terminal.options import parse_confirm
 from ..terminal.stages import doing
-from ..terminal.status import say
 from .engines import EXPLORE, PROVE, CheckLimits, answer
 from .instances import runnable, under_python
 
@@ -107,19 +108,17 @@ def decided(
     return other, replace(own, second_opinion=opinion)
 
 
-def require_same(model: Model, instance: Instance) -> Instance:
-    """A compiled instance, for a command that needs one. Raises UsageError if CPython differs."""
-    if not (seconds := budget()) or not may_differ(instance):
-        return instance
+def require_same(model: Model, instance: Instance) -> tuple[Omission, ...]:
+    """Raise UsageError if CPython differs from a compiled instance; return the doubts that stay."""
+    if not may_differ(instance):
+        return ()
     python = partial(under_python, model, stored(instance.parameters), instance.flaws)
-    with BackgroundCrossCheck(instance, python, (), seconds) as asking:
+    with BackgroundCrossCheck(instance, python, (), budget()) as asking:
         opinion = asking.opinion()
     if opinion.difference:
         needs = "this command needs the spec compiled, and compiled code differs from CPython"
         raise UsageError(f"{needs}: {opinion.difference}")
-    if opinion.unconfirmed:
-        say(opinion.sharing)
-    return instance
+    return located(model, opinion.doubts())
 
 
 def confirmed_instance(model: Model, settings: CheckSettings) -> tuple[Instance, SecondOpinion]:

@@ -37,10 +37,12 @@ def publish(
     output: JsonOutput,
     details: Callable[[E], Iterable[ScreenSection]],
     document: Callable[[E], dict[str, Any]],
+    *,
+    whole: bool = False,
 ) -> CommandResult[E]:
     """Render a result for the terminal and for `--json`, and return it."""
     if not output.on_stdout:
-        present(result, details)
+        present(result, details, whole=whole)
     output.write(document(result.evidence), result.omissions)
     return result
 
@@ -65,26 +67,6 @@ def present(
         lines = [Text(" ").join(Text("; ").join([first, *doubts]).split("\n"))]
     else:
         lines = _laid_out([first, *doubts], list(details(result.evidence)), file, whole=whole)
-    end()
-    with tolerating_closed_output():
-        print_lines(lines, console_for(file))
-
-
-def show(
-    parts: Iterable[ScreenSection], file: IO[str] | None = None, *, whole: bool = False
-) -> None:
-    """Print a result whose first part is its verdict. Under `-q` the others are not computed.
-
-    Lines are wrapped. A result that would scroll is shortened, except under `-v` or with `whole`.
-    """
-    file = file or sys.stdout
-    rest = iter(parts)
-    if is_quiet():
-        first = next(rest)
-        assert isinstance(first, Line)
-        lines = [Text(" ").join((Text() + first).split("\n"))]
-    else:
-        lines = _laid_out([], list(rest), file, whole=whole)
     end()
     with tolerating_closed_output():
         print_lines(lines, console_for(file))

@@ -113,14 +113,14 @@ def guarded(
     interrupted: Callable[..., None] | None = None,
     *,
     doing: str = "",
-) -> Callable[[Callable[P, Status | CommandResult[object]]], Callable[P, None]]:
-    """Decorate a command so that it always exits with a `Status`.
+) -> Callable[[Callable[P, CommandResult[object]]], Callable[P, None]]:
+    """Decorate a command so that it always exits with a `Status`, usually that of its result.
 
     `interrupted` receives the command's arguments if an interrupt leaves no result. `doing` is the
     progress text; `-q` suppresses it, as does a result on stdout where stderr is not a terminal.
     """
 
-    def guard(command: Callable[P, Status | CommandResult[object]]) -> Callable[P, None]:
+    def guard(command: Callable[P, CommandResult[object]]) -> Callable[P, None]:
         @functools.wraps(command)
         def run(*args: P.args, **kwargs: P.kwargs) -> None:
             wanted = sys.stderr.isatty() or "-" not in kwargs.values()
@@ -130,8 +130,7 @@ def guarded(
             def heard() -> Status:
                 try:
                     release()
-                    result = command(*args, **kwargs)
-                    return result if isinstance(result, Status) else result.status
+                    return command(*args, **kwargs).status
                 except KeyboardInterrupt:
                     if interrupted is not None:
                         interrupted(*args, **kwargs)

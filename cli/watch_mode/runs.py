@@ -15,7 +15,7 @@ from pathlib import Path
 from ...support import lifeline
 from ...support.files import from_here
 from ...support.programs import SupervisedProcess
-from ...support.results import Status
+from ...support.results import CommandResult, Status
 from ..terminal.status import say
 from .files import (
     SOURCES,
@@ -47,7 +47,7 @@ def joined() -> bool:
     return folder is not None
 
 
-def watch(words: list[str]) -> Status:
+def watch(words: list[str]) -> CommandResult[None]:
     """Run `quorate WORDS` after each save. At Ctrl-C, return the status of the last run."""
     known: list[str] = []
     status = Status.INCONCLUSIVE
@@ -64,7 +64,7 @@ def watch(words: list[str]) -> Status:
             known = list(run.stamps)
             names = [from_here(one) for one in changed if not os.path.isdir(one)] or ["a folder"]
             say(f"\n--- {time.strftime('%X')}  {', '.join(names[:3])} changed: running again\n")
-    return status
+    return CommandResult(status, "stopped", "", None)
 
 
 def _next_save(stamps: dict[str, Stamp]) -> list[str]:

@@ -377,6 +377,5 @@ def _described(who: str, error: BaseException, *, handled: bool) -> AbortReason:
     timed_out = not isinstance(error, AssertionError) and any(
         isinstance(one, TimeoutError) for one in causes
     )
-    return AbortReason(
-        AbortKind.RAISED, text, f"{kind} {innermost_line(lines)}", details, timed_out
-    )
+    signature = f"{kind} {innermost_line(lines)}"
+    return AbortReason(AbortKind.RAISED, text, signature, details, timed_out, None, kind, first)

@@ -47,6 +47,9 @@ class AbortReason:
     """True if a time-out of the program caused the exception."""
     data: Any = None
     """Further facts, of a program that has judged itself."""
+    exception: str = ""
+    """The class of the exception, if one was raised; `message` is its first line."""
+    message: str = ""
 
 
 class RunAborted(BaseException):

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import textwrap
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 
+from ...support.omissions import Omission, OmissionKind
 from ..ir.analysis.guarded_parameters import drawn_from, required_source
 from ..ir.capacity import is_open
 from ..ir.nodes import Action, Binder, Property, PropertyKind, Refinement, Require, SpecIR
@@ -14,7 +15,7 @@ from ..ir.types import NodeSort, RecordType, UnionType
 from ..ir.walk import find
 from ..values.core import singular
 from .bodies import TlaBodyWriter
-from .domains import is_value, values
+from .domains import LARGEST, is_value, values
 from .layout import WIDTH, behind, lines
 from .library import definitions
 from .names import KEYWORDS, MODULES, free, identifier, readable
@@ -80,6 +81,15 @@ class TlaModule:
     beyond: tuple[int, ...] = ()
     further: Mapping[str, str] = field(default_factory=dict)
     warnings: tuple[str, ...] = ()
+
+    def omissions(self) -> Iterator[Omission]:
+        """The reasons why TLC's verdict on the first configuration may not be that of the spec."""
+        yield from OmissionKind.PARTIAL_FAIRNESS.each(self.warnings)
+        yield from OmissionKind.OTHER_FAIRNESS.each(f"{stem}.cfg" for stem in self.further)
+        yield from OmissionKind.UNEXPORTED_CLAIM.each(self.left_out)
+        for number in sorted({number for one in (*self.abstract, self) for number in one.beyond}):
+            text = f"{number} is in the module, which TLC will refuse: its numbers end at {LARGEST}"
+            yield OmissionKind.LARGE_NUMBER.of(text)
 
 
 def write_module(

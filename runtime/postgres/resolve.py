@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass
-from enum import Enum
 from pathlib import Path
 
 import msgspec
 
+from ...support.results import Status, VerdictEnum
 from ..contract import ProtocolError
 from ..node.config import ConfigError
 from ..node.disk import entries_by_core
@@ -22,13 +22,13 @@ from .transactions import TransactionService
 _SECONDS = 30.0
 
 
-class Resolution(Enum):
+class Resolution(VerdictEnum):
     """The fate of a prepared transaction. After the last two it stays prepared."""
 
-    COMMIT = "commit"
-    ABORT = "abort"
-    IN_DOUBT = "in doubt"
-    CONTRADICTION = "contradiction"
+    COMMIT = "commit", Status.HOLDS
+    ABORT = "abort", Status.HOLDS
+    IN_DOUBT = "in doubt", Status.INCONCLUSIVE
+    CONTRADICTION = "contradiction", Status.VIOLATED
 
 
 @dataclass(frozen=True)

@@ -10,12 +10,18 @@ from xml.etree import ElementTree
 
 import pytest
 
+from quorate.checkers.code.stress.run import StressRunResult
 from quorate.cli.catalog.registry import find
+from quorate.cli.commands.bisect import Tried
 from quorate.cli.commands.table import COMMANDS, load_command
+from quorate.cli.explore_server.questions import ExploreOptions, PageRequest
+from quorate.cli.explore_server.server import ExploreServer
+from quorate.cli.explore_server.session import ExploreSession
 from quorate.cli.running.instances import build
 from quorate.support.omissions import OmissionKind
 from quorate.support.results import CommandResult
 from quorate.traces import Trace, TraceMeta, itf
+from quorate.traces.trace import Outcome
 
 pytest_plugins = "pytester"
 
@@ -99,15 +105,83 @@ def a_run():
     itf.write(trace, "run.itf.json", instance.ir, instance.universe)
 
 
+def a_log():
+    Path("log").write_text('{"event": "add", "state": {"items": [1]}}\n')
+
+
+def a_cut_history():
+    events = ({"process": 0, "type": x, "f": "write", "value": 1} for x in ("invoke", "ok"))
+    Path("history").write_text("".join(f"{json.dumps(one)}\n" for one in events) + '{"proc')
+
+
+def a_program():
+    Path("program.py").write_text("async def main(): ...\n")
+
+
+def some_rates():
+    Path("rates.toml").write_text('[rates]\nadd = "1 s"\nsave = "1 s"\noverflow = "1 s"\n')
+
+
+def no_mutants():
+    return {"quorate.checkers.specs.mutation.judging.judge_mutants": lambda *_, **__: ()}
+
+
+def a_run_without_faults():
+    def run(setup, faults, folder):
+        (folder / "history.jsonl").touch()
+        return StressRunResult(folder)
+
+    return {"quorate.checkers.code.stress.search.run": run}
+
+
+def a_version_without_a_result():
+    a_run()
+    Path("manifest.toml").write_text(f'{MANIFEST}package = "shelves"\n')
+    tried = {
+        "code@1": Tried(None, Outcome.ADAPTER_ERROR, ""),
+        "code@2": Tried(True, Outcome.REPRODUCED, ""),
+    }
+    return {
+        "quorate.cli.commands.bisect.versions": lambda _: ("1", "2"),
+        "quorate.cli.commands.bisect._attempt": lambda _, against: tried[against],
+    }
+
+
 # command: its words, the kinds and subjects of its doubts, and a function that writes its inputs
+# and may return stand-ins for what takes long
 SCENARIOS = {
     "check": ("shelf.py", OF_SPEC, None),
     "conform": ("shelf.py", OF_CODE, None),
     "replay": ("run.itf.json --against code", HIDDEN, a_run),
     "ci": ("", OF_SPEC | OF_CODE, None),
     "report": ("--trials 0", OF_SPEC | OF_CODE, None),
+    "validate": ("log --model shelf.py", {*SHARED, ("unlogged_state", "saved")}, a_log),
+    "histories": ("history --model register --drop-cut-line", {("cut_line", "3")}, a_cut_history),
+    "interleave": (
+        "program.py:main --fault reset --schedules 3 --time-limit 600",
+        {("unstruck_fault", "reset")},
+        a_program,
+    ),
+    "stress": ("raft --faults crash", {("unstruck_fault", "crash")}, a_run_without_faults),
+    "measure": ("shelf.py --rates rates.toml --reach saved_is_older", SHARED, some_rates),
+    "mutate": ("shelf", {*SHARED, ("no_mutant", "")}, no_mutants),
+    "review": ("shelf --time-limit 600", SHARED, None),
+    "bisect": (
+        "run.itf.json --package shelves --model shelf",
+        {("unjudged_version", "1")},
+        a_version_without_a_result,
+    ),
+    "import": ("run.itf.json --model shelf.py", SHARED, a_run),
+    "export": ("shelf.py --to tla", SHARED, None),
+    "infer": ("shelf.py", SHARED, None),
 }
-WITHOUT_DOUBTS: dict[str, str] = {}
+WITHOUT_DOUBTS = {
+    "list": "it describes models, and judges none",
+    "init": "it writes files",
+    "serve": "it runs a node, and judges nothing",
+    "cluster": "it runs nodes, and judges nothing",
+    "resolve": "it guesses nothing: a transaction that the logs do not decide is its verdict",
+}
 """The commands that cannot have a doubt, each with the reason."""
 
 FIXTURES = {
@@ -115,6 +189,7 @@ FIXTURES = {
     "check_instance": ("check_instance()", "check"),
     "check_code": ('check_code("shelf.py:Shelf")', "conform"),
     "replay_corpus": ('replay_corpus("run.itf.json", against="code")', "replay"),
+    "check_history": ('check_history("history", "register", drop_cut_line=True)', "histories"),
 }
 
 
@@ -122,8 +197,7 @@ def write_project(prepare):
     Path("shelf.py").write_text(SPEC)
     Path("manifest.toml").write_text(MANIFEST)
     Path("pyproject.toml").write_text('[tool.quorate]\nmanifests = ["manifest.toml"]\n')
-    if prepare:
-        prepare()
+    return (prepare and prepare()) or {}
 
 
 def unshown(doubts, text):
@@ -170,7 +244,7 @@ FILES = {
 
 
 def test_every_command_has_a_scenario():
-    assert {*SCENARIOS, *WITHOUT_DOUBTS} == {*COMMANDS}
+    assert {*SCENARIOS, *WITHOUT_DOUBTS, "explore"} == {*COMMANDS}  # a server: see below
 
 
 @pytest.mark.parametrize("name", COMMANDS)
@@ -183,13 +257,14 @@ def test_a_command_returns_the_one_result(name):
 @pytest.mark.parametrize("name", SCENARIOS)
 def test_every_form_shows_every_doubt(name, quorate, monkeypatch):
     words, doubts, prepare = SCENARIOS[name]
-    write_project(prepare)
+    for target, stand_in in write_project(prepare).items():
+        monkeypatch.setattr(target, stand_in)
     options = {word for one in load_command(name).params for word in one.opts}
     files = [one for one in FILES if one in options and (one != "--out" or name == "report")]
     writing = [word for one in {*files, "--json"} & options for word in (one, one.lstrip("-"))]
     ran = quorate(name, *words.split(), *writing)
     assert ran.status in (0, 3), ran
-    forms = {"terminal": below_the_verdict(ran.out)}
+    forms = {"terminal": below_the_verdict(ran.err if name == "export" else ran.out)}
     forms |= {one: FILES[one](Path(one.lstrip("-")).read_text()) for one in files}
     if "--json" in options:
         found = json.loads(Path("json").read_text())["doubts"]
@@ -218,6 +293,24 @@ def test_pytest_shows_every_doubt(fixture, pytester, monkeypatch):
     assert unshown(doubts, "\n".join(one for one in ran.outlines if one[:6] == "PASSED")) == set()
     properties = ElementTree.parse("junit.xml").iterfind(".//property")
     assert unshown(doubts, "\n".join(one.get("value") for one in properties)) == set()
+
+
+def test_the_marker_interleave_shows_every_doubt(pytester, monkeypatch):
+    monkeypatch.delenv("PYTEST_XDIST_WORKER", raising=False)
+    marked = '@pytest.mark.interleave(schedules=3, time_limit=600, faults=["reset"])'
+    pytester.makepyfile(f"import pytest\n{marked}\nasync def test_it(): ...")
+    ran = pytester.runpytest_subprocess("-q", "-W", "error")
+    ran.assert_outcomes(passed=1)
+    assert unshown(SCENARIOS["interleave"][1], "\n".join(ran.outlines)) == set()
+
+
+def test_explore_shows_every_doubt_on_its_page_and_in_the_terminal(quorate, monkeypatch):
+    write_project(None)
+    monkeypatch.setattr(ExploreServer, "serve_forever", lambda _: None)
+    ran = quorate("explore", "shelf.py")
+    session = ExploreSession(ExploreOptions("shelf.py", None, (), (), None, Path(), 600))
+    page = session.answer(PageRequest("view", whole=True))["note"]
+    assert (ran.status, unshown(SHARED, ran.err), unshown(SHARED, page)) == (0, set(), set())
 
 
 def test_a_doubt_names_its_line_and_what_would_close_it(quorate):

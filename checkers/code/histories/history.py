@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from array import array
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 from decimal import Decimal
 from itertools import islice
@@ -13,6 +13,7 @@ from operator import attrgetter, le
 from typing import Any
 
 from ....support.errors import UsageError
+from ....support.omissions import Omission, OmissionKind
 from .limits import HistoryBudget
 from .values import SCALARS, frozen, named, shown
 
@@ -70,7 +71,12 @@ class History:
     """The line of the event at each position."""
     by_time: bool = False
     """True if the order of the events is that of their times, and not of their lines."""
-    notes: list[str] = field(default_factory=list)
+    omissions: list[Omission] = field(default_factory=list)
+
+    @property
+    def notes(self) -> list[str]:
+        """The omissions in words."""
+        return list(map(str, self.omissions))
 
     def error(self, line: int, message: str) -> UsageError:
         """The error for a wrong line."""
@@ -94,6 +100,7 @@ class History:
         own = [one for at, one in enumerate(times) if at not in faults] if faults else times
         if order == "time" or not all(map(le, own, islice(own, 1, None))):
             self._sort(times, budget)
+            self.omissions.append(replace(OmissionKind.GUESSED_ORDER.of(), is_doubt=order is None))
 
     def _pair(self, events: Iterable[Event], budget: HistoryBudget) -> list[Any]:
         """Add the operations and faults, and return the time of each event."""
@@ -183,7 +190,6 @@ class History:
         self.operations.sort(key=attrgetter("call"))
         self.faults = sorted((moved[at], text) for at, text in self.faults)
         self.lines, self.by_time = array("q", map(self.lines.__getitem__, order)), True
-        self.notes.append("events are ordered by time; --order lines takes the order of the file")
 
 
 def _malformed(event: Any, error: Exception) -> str:

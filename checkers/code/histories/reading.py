@@ -14,6 +14,7 @@ from typing import Any, TextIO
 
 from ....support.errors import UsageError
 from ....support.files import decoded
+from ....support.omissions import OmissionKind
 from . import edn
 from .edn import BadLineError
 from .history import Event, History
@@ -99,7 +100,7 @@ def _until_cut(history: History, lines: _LineReader, drop: bool) -> Iterator[Eve
         if not drop:
             advice = "--drop-cut-line leaves out what is unfinished"
             raise history.error(error.line, f"the file is cut off: {error}; {advice}") from None
-        history.notes.append(f"the file is cut off in line {error.line}: only whole events count")
+        history.omissions.append(OmissionKind.CUT_LINE.of(str(error.line)))
 
 
 def _events(lines: _LineReader) -> Iterator[Event]:

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ....support.escaping import plain
+from ....support.omissions import Omission, OmissionKind, as_limits, doubt_lines
 from ....support.plurals import counted
 from ...result import Verdict
 from .history import NEVER, History, Operation
@@ -42,7 +43,7 @@ class Judgement:
         return self.verdict is Verdict.HOLDS
 
     def __str__(self) -> str:
-        return plain("\n".join([self.headline, *self.lines()]))
+        return plain("\n".join([self.headline, *doubt_lines(self.omissions), *self.lines()]))
 
     @property
     def word(self) -> str:
@@ -53,10 +54,27 @@ class Judgement:
         )
 
     @property
+    def covered(self) -> str:
+        """The model and the size of the history."""
+        size = counted(len(self.history.operations), "operation")
+        return f"{self.model}, {size}, {self.seconds:.2f} s"
+
+    @property
     def headline(self) -> str:
         """The name of the history, the verdict and the size."""
-        size = counted(len(self.history.operations), "operation")
-        return f"{self.history.name}: {self.word} ({self.model}, {size}, {self.seconds:.2f} s)"
+        return f"{self.history.name}: {self.word} ({self.covered})"
+
+    @property
+    def omissions(self) -> tuple[Omission, ...]:
+        """The limits and doubts. Of the doubts, only another order could undo a violation."""
+        found = self.history.omissions
+        if self.verdict is Verdict.VIOLATED:
+            order = [one for one in found if one.kind is OmissionKind.GUESSED_ORDER]
+            return *order, *as_limits(one for one in found if one not in order)
+        if not self:
+            return *found, OmissionKind.STOPPED.of(self.reason)
+        is_answered = any(one.outcome == "ok" for one in self.history.operations)
+        return *found, *[OmissionKind.NO_ANSWER.of()] * (not is_answered)
 
     @property
     def caption(self) -> str:
@@ -66,10 +84,9 @@ class Judgement:
         return f"{those} cannot be ordered{'' if self.minimal else ' (fewer may do)'}"
 
     def summary(self) -> Iterator[str]:
-        """The notes, the limit, and the prefix that is right."""
-        yield from self.history.notes
-        if self and not any(one.outcome == "ok" for one in self.history.operations):
-            yield "no operation was answered, so nothing could be wrong"
+        """The limits, and the prefix that is right."""
+        limits = (one for one in self.omissions if one.kind is not OmissionKind.STOPPED)
+        yield from (str(one) for one in limits if not one.is_doubt)
         if self.verdict is Verdict.INCONCLUSIVE:
             searched = f", after {counted(self.configurations, 'configuration')} of the search"
             yield self.reason + (searched if self.configurations else "")
@@ -86,7 +103,7 @@ class Judgement:
             yield f"{prefix} {first}, with {counted(answers, 'answered operation')}"
 
     def lines(self, width: int = 100) -> Iterator[str]:
-        """The text below the headline."""
+        """The text below the headline and the doubts."""
         yield from (f"  {line}" for line in self.summary())
         if not self.conflict:
             return

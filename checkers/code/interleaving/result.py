@@ -13,13 +13,27 @@ from ....harness.scheduling.schedule import Schedule, duration
 from ....harness.scheduling.scheduler import AbortKind, AbortReason
 from ....support.errors import UsageError
 from ....support.files import read_text, write_whole
+from ....support.omissions import Omission, OmissionKind, doubt_lines, sentences
 from ....support.plurals import counted
+from ....support.results import Status, StrVerdictEnum
 from .running import ScheduledRun
 from .timeline import table_lines
 
-INTERRUPTED = "interrupted"
 FORMAT, VERSION = "quorate-schedule", 1
-FAILED, NOTHING_FOUND, NOT_SCHEDULED = "failed", "nothing found", "not scheduled"
+_FAILING = OmissionKind.UNREPEATED_FAILURE, OmissionKind.UNSTARTED_TASK
+_HINDERING = (
+    *_FAILING,
+    *(OmissionKind.TIMED_OUT_RUNS, OmissionKind.CUT_RUNS, OmissionKind.ESCAPED_RUNS),
+    *(OmissionKind.CANCELLED_RUNS, OmissionKind.STOPPED),
+)
+
+
+class InterleavingVerdict(StrVerdictEnum):
+    """The verdict of a search. A sample of schedules never shows that a program is right."""
+
+    FAILED = "failed", Status.VIOLATED
+    NOTHING_FOUND = "nothing found", Status.INCONCLUSIVE
+    NOT_SCHEDULED = "not scheduled", Status.INCONCLUSIVE
 
 
 @dataclass(frozen=True)
@@ -69,9 +83,7 @@ class Interleaving:
     1. `failure` has run twice alike, in new processes, and `saved` repeats it.
     2. `obstacle` kept the program from being searched at all.
     3. `schedules` counts the runs, and `different` their different orders of events.
-    4. `faults` counts the injected faults by kind. `notes` say what the search left out.
-    5. `hindrances` are the reasons why a failure may have been seen, but not reported.
-       The result `is_doubtful` if one did not repeat, or a fault's function never ran.
+    4. `faults` counts the injected faults by kind. `omissions` are what the search left out.
     """
 
     failure: ScheduledRun | None = None
@@ -82,17 +94,35 @@ class Interleaving:
     seconds: float = 0.0
     max_delay: float = 0.0
     faults: Mapping[str, int] = field(default_factory=dict)
-    notes: tuple[str, ...] = ()
-    hindrances: tuple[str, ...] = ()
-    is_doubtful: bool = False
+    omissions: tuple[Omission, ...] = ()
 
     def __bool__(self) -> bool:
-        return self.verdict == NOTHING_FOUND
+        return self.verdict is InterleavingVerdict.NOTHING_FOUND
 
     @property
-    def verdict(self) -> str:
+    def verdict(self) -> InterleavingVerdict:
         """`failed`, `nothing found` or `not scheduled`."""
-        return FAILED if self.failure else NOT_SCHEDULED if self.obstacle else NOTHING_FOUND
+        if self.failure:
+            return InterleavingVerdict.FAILED
+        if self.obstacle:
+            return InterleavingVerdict.NOT_SCHEDULED
+        return InterleavingVerdict.NOTHING_FOUND
+
+    @property
+    def notes(self) -> tuple[str, ...]:
+        """The omissions in words."""
+        return sentences(self.omissions)
+
+    @property
+    def hindrances(self) -> tuple[str, ...]:
+        """The reasons why a failure may have been seen, but not reported."""
+        found = sentences(one for one in self.omissions if one.kind in _HINDERING)
+        return (self.obstacle.text, *found) if self.obstacle else found
+
+    @property
+    def is_doubtful(self) -> bool:
+        """True if nothing was searched, a failure did not repeat, or a fault's task never ran."""
+        return bool(self.obstacle) or any(one.kind in _FAILING for one in self.omissions)
 
     @property
     def ending(self) -> AbortReason | None:
@@ -126,7 +156,7 @@ class Interleaving:
             yield from ("", *table_lines(failure.rows, width)) if failure.rows else ()
 
     def lines(self, width: int = 100) -> Iterator[str]:
-        """The result as text, after the verdict and its reason."""
+        """The result as text, after the verdict, its reason and the doubts."""
         yield from self.details()
         yield from self.course(width)
         if self.failure is not None and self.schedules:
@@ -134,7 +164,7 @@ class Interleaving:
         elif self and self.max_delay:
             faults = ", ".join(f"{kind} {count:,} times" for kind, count in self.faults.items())
             yield f"delays of up to {duration(self.max_delay)} a run; {faults or 'no faults'}"
-        yield from (f"note: {one}" for one in self.notes)
+        yield from (f"note: {one}" for one in self.omissions if not one.is_doubt)
 
     def save(self, path: Path, program: str) -> str:
         """Write the failing schedule to a file. Return the reason if that fails."""
@@ -148,13 +178,14 @@ class Interleaving:
         return ""
 
     def __str__(self) -> str:
-        return "\n".join((f"{self.verdict}: {self.reason}", *self.lines()))
+        doubts = doubt_lines(self.omissions)
+        return "\n".join((f"{self.verdict}: {self.reason}", *doubts, *self.lines()))
 
     def document(self) -> dict[str, Any]:
         """The JSON object."""
         failure, ending = self.failure, self.ending
         return {
-            "verdict": self.verdict,
+            "verdict": self.verdict.value,
             "reason": self.reason,
             "kind": ending and ending.kind.value,
             "details": list(ending.details) if ending else [],

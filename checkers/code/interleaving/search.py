@@ -13,7 +13,7 @@ import os
 import sys
 import warnings
 from collections import Counter
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import closing, suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
@@ -26,9 +26,10 @@ from ....harness.scheduling.scheduler import AbortKind, AbortReason, DecisionMak
 from ....support.errors import UsageError
 from ....support.limits import Deadline, LimitReached
 from ....support.memory import usable_cores
+from ....support.omissions import INTERRUPTION, Omission, OmissionKind, as_limits
 from ....support.plurals import counted
 from ....support.processes import ProcessDied, ProcessPool
-from .result import INTERRUPTED, Interleaving, SavedSchedule
+from .result import Interleaving, SavedSchedule
 from .running import Program, ScheduledRun, run
 from .set_order import hash_by_number
 from .shrinking import shrunk
@@ -41,7 +42,7 @@ SEEDS = 1 << 32
 """The seeds of runs that each seed of a search has."""
 _PATIENT = 1.0
 """Seconds of delay beyond which a program may give up at a time-out, unless told otherwise."""
-_NOT_REPEATED = "failed in a way that did not repeat"
+_EXAMPLES = 6  # omissions of one kind
 _BATCH = 0.25  # seconds
 _OTHERS = 200  # seeds with which a smaller failure is looked for
 _MOST_RUNS = 1000  # for that, with the runs that shrink what it finds
@@ -114,7 +115,8 @@ class _BatchResult:
     runs: int = 0
     digests: set[int] = field(default_factory=set)
     faults: Counter[str] = field(default_factory=Counter)
-    notes: Counter[str] = field(default_factory=Counter)
+    omissions: Counter[Omission] = field(default_factory=Counter)
+    """Each with its number of runs; 0 if it is about the whole search."""
     functions: set[str] = field(default_factory=set)
     failed: ScheduledRun | None = None
 
@@ -122,7 +124,7 @@ class _BatchResult:
         self.runs += other.runs
         self.digests |= other.digests
         self.faults += other.faults
-        self.notes.update(other.notes)  # it keeps the notes without a count
+        self.omissions.update(other.omissions)  # it keeps those without a count
         self.functions |= other.functions
 
 
@@ -190,19 +192,20 @@ class _ScheduleSearch:
         tally.faults.update(one.kind for one in found.schedule.decisions if one.kind in FAULTS)
         tally.functions |= found.functions
         for line in found.threads:
-            tally.notes[f"a thread starts at {line}; it gives way only where it blocks"] = 0
+            text = f"a thread starts at {line}; it gives way only where it blocks"
+            tally.omissions[OmissionKind.OWN_THREAD.of(text)] = 0
         if self._fails(found):
             tally.failed = found
         elif self._gave_up(found):
             text = f"ended at a time-out of the program, after over {duration(_PATIENT)} of delays"
-            tally.notes[f"{text}; with --max-delay, that is a failure"] += 1
+            tally.omissions[OmissionKind.TIMED_OUT_RUNS.of(text)] += 1
+        elif found.ending is not None and found.ending.kind is AbortKind.OUT_OF_TIME:
+            tally.omissions[OmissionKind.CUT_RUNS.of("were cut off", _text(found))] += 1
         elif found.ending is not None:
-            cut = (
-                "were cut off" if found.ending.kind is AbortKind.OUT_OF_TIME else "escaped the loop"
-            )
-            tally.notes[f"{cut}: {found.ending.text}"] += 1
+            tally.omissions[OmissionKind.ESCAPED_RUNS.of("escaped the loop", _text(found))] += 1
         elif found.is_cut_short:
-            tally.notes["ended early, as a cancellation reached the main task"] += 1
+            text = "ended early, as a cancellation reached the main task"
+            tally.omissions[OmissionKind.CANCELLED_RUNS.of(text)] += 1
 
     def _batch(self, numbers: range) -> _BatchResult:
         tally, budget = _BatchResult(), self.max_delay or MAX_DELAY
@@ -255,7 +258,7 @@ class _ScheduleSearch:
 
     def _at_once(self, first: ScheduledRun, ending: AbortReason) -> Interleaving:
         """The result if even the plain run fails, or cannot be scheduled."""
-        self.tally.notes.clear()
+        self.tally.omissions.clear()
         if ending.kind not in _FAILURES:
             return self._ended(obstacle=ending)
         if first.refused:
@@ -266,7 +269,7 @@ class _ScheduleSearch:
         self.isolated, self.workers = True, 1
         if (confirmed := self._confirmed(first)) is not None:
             return self._ended(confirmed)
-        self.tally.notes.clear()
+        self.tally.omissions.clear()
         return self._ended(
             obstacle=AbortReason(AbortKind.ESCAPED, f"this did not repeat: {ending.text}")
         )
@@ -297,7 +300,8 @@ class _ScheduleSearch:
         with closing(pool.run(partial(run_silenced, self._batch), self._batches(start))) as batches:
             for one in batches:
                 if isinstance(one.error, ProcessDied | LimitReached):
-                    self.tally.notes[f"were lost: {_lost(one.error).text}"] += 1
+                    lost = OmissionKind.ESCAPED_RUNS.of("were lost", _lost(one.error).text)
+                    self.tally.omissions[lost] += 1
                     continue
                 self.tally.add(tally := one.result())
                 self.shared[0] = self.tally.runs
@@ -319,7 +323,7 @@ class _ScheduleSearch:
                 work = partial(self._smaller, best, deadline)
                 best = self._apart(work, deadline.remaining + self.limit)
         if deadline.is_over:
-            self.tally.notes["there was no time to shrink the failure fully"] = 0
+            self.tally.omissions[OmissionKind.UNSHRUNK_FAILURE.of()] = 0
         return best
 
     def _smaller(self, best: ScheduledRun, deadline: Deadline) -> ScheduledRun:
@@ -363,7 +367,8 @@ class _ScheduleSearch:
             self.patience = max(self.patience, once.shape.turns) * 2  # it was only long
             return None
         if self.isolated and (self.workers == 1 or self.deadline.is_over):
-            self.tally.notes[f"{_NOT_REPEATED}: {_text(failed)}"] += 1
+            text = "failed in a way that did not repeat"
+            self.tally.omissions[OmissionKind.UNREPEATED_FAILURE.of(text, _text(failed))] += 1
         self.workers, self.isolated = 1 if self.isolated else self.workers, True
         return None
 
@@ -376,10 +381,12 @@ class _ScheduleSearch:
         if once.ending is None:
             wanted, taken = saved.schedule.decisions, once.schedule.decisions
             note = f"{len(taken)} of its {counted(len(wanted), 'decision')} took effect"
-            notes = [note] * bool(wanted)
+            stale = replace(OmissionKind.STALE_SCHEDULE.of(note), is_doubt=len(taken) < len(wanted))
+            found = [stale] * bool(wanted)
             if saved.hash_seed != os.environ.get("PYTHONHASHSEED", ""):
-                notes.append(f"it was found with PYTHONHASHSEED={saved.hash_seed or 'random'}")
-            return Interleaving(schedules=1, different=1, seconds=once.seconds, notes=tuple(notes))
+                note = f"it was found with PYTHONHASHSEED={saved.hash_seed or 'random'}"
+                found.append(OmissionKind.STALE_SCHEDULE.of(note))
+            return Interleaving(schedules=1, different=1, seconds=once.seconds, omissions=(*found,))
         if self._fresh(saved.schedule, traced=True).course != once.course:
             return Interleaving(
                 obstacle=AbortReason(AbortKind.ESCAPED, f"this did not repeat: {_text(once)}")
@@ -389,18 +396,14 @@ class _ScheduleSearch:
     def _ended(
         self, failure: ScheduledRun | None = None, obstacle: AbortReason | None = None
     ) -> Interleaving:
-        tally, asked = self.tally, [one.partition("=") for one in self.plain.faults]
-        notes = [text for text, number in tally.notes.items() if not number][:6]
-        counted_ones = [f"{n:,} of the runs {text}" for text, n in tally.notes.items() if n]
-        missed = {function for _, _, function in asked} - {"", *tally.functions}
-        doubts = [one for one in counted_ones if _NOT_REPEATED in one]
-        doubts += [f"{one} was never started as a task, so no fault struck it" for one in missed]
-        hindrances = [*dict.fromkeys([*doubts, *counted_ones])][:6]
-        if failure is not None or obstacle is not None:
-            hindrances = doubts = [obstacle.text] if obstacle else []
-        elif self.isolated:
-            notes.append("runs differ within one process, so each had its own, which is slower")
-        hindrances += [INTERRUPTED] * bool(self.shared[1] and failure is None)
+        tally, kinds = self.tally, [one.partition("=")[0] for one in self.plain.faults]
+        faults = {kind: tally.faults[kind] for kind in kinds}
+        omissions = [one for one, runs in tally.omissions.items() if not runs][:_EXAMPLES]
+        if failure is None and obstacle is None:
+            omissions = [*self._missed(faults), *omissions]
+            slower = "runs differ within one process, so each had its own, which is slower"
+            omissions += [OmissionKind.SAMPLE.of(slower)] * self.isolated
+        omissions += [INTERRUPTION] * bool(self.shared[1] and failure is None)
         return Interleaving(
             failure,
             None if failure is None else SavedSchedule(failure.schedule, int(self.patience)),
@@ -409,11 +412,23 @@ class _ScheduleSearch:
             len(tally.digests),
             self.deadline.elapsed,
             self.max_delay or MAX_DELAY,
-            {kind: tally.faults[kind] for kind, _, _ in asked},
-            tuple(notes if obstacle else (*hindrances, *notes)),
-            tuple(hindrances),
-            bool(doubts),
+            faults,
+            as_limits(omissions) if failure else tuple(omissions),
         )
+
+    def _missed(self, faults: Mapping[str, int]) -> Iterator[Omission]:
+        """The runs that could not be judged, and the faults that never struck."""
+        kinds = Counter[OmissionKind]()
+        for one, runs in (+self.tally.omissions).items():
+            kinds[one.kind] += 1
+            if kinds[one.kind] <= _EXAMPLES:
+                yield replace(one, subject=f"{runs:,} of the runs {one.subject}")
+        for kind, _, function in (one.partition("=") for one in self.plain.faults):
+            if function and function not in self.tally.functions:
+                text = f"{function} was never started as a task, so no fault struck it"
+                yield OmissionKind.UNSTARTED_TASK.of(text)
+            elif not faults[kind]:
+                yield OmissionKind.UNSTRUCK_FAULT.of(kind)
 
 
 def _text(found: ScheduledRun) -> str:

@@ -186,8 +186,9 @@ def judge_code_mutants(
         if parts:
             noticed = _tried(stale, parts, (name, mutant.code), patience)
             hint = "" if noticed else "the code passes all the same"
-        noticed = noticed or tests.notice(name, mutant.code, scratch)
-        return MutantVerdict(mutant.mistake, place, (noticed,) if noticed else (), hint=hint)
+        tested = "" if noticed else tests.notice(name, mutant.code, scratch)
+        checks = tuple(filter(None, (noticed, tested)))
+        return MutantVerdict(mutant.mistake, place, checks, hint=hint, by_tests=bool(tested))
 
     # A worker that is killed cannot remove its own files.
     with TemporaryDirectory(ignore_cleanup_errors=True) as scratch:

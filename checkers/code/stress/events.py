@@ -11,6 +11,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from ....support.limits import Deadline
+from ....support.omissions import Omission, OmissionKind, within
+from ....support.results import Status, StrVerdictEnum
 from .cluster import ProcessCluster
 from .processes import ProcessTree
 from .target import EventLogSettings
@@ -18,13 +20,22 @@ from .target import EventLogSettings
 _QUORATE = "from quorate.cli.main import main; main()"
 
 
+class EventLogOutcome(StrVerdictEnum):
+    """The word for each exit status of `quorate validate` that is a verdict."""
+
+    VALID = "valid", Status.HOLDS
+    NOT_VALID = "not valid", Status.VIOLATED
+    NOT_DECIDED = "not decided", Status.INCONCLUSIVE
+
+
 @dataclass(frozen=True)
 class EventLogVerdict:
-    """The verdict of `quorate validate`: `valid`, `not valid` or `not decided`."""
+    """The result of `quorate validate`."""
 
-    verdict: str
+    verdict: EventLogOutcome
     detail: str
     command: str = ""
+    doubts: tuple[Omission, ...] = ()
 
 
 def collect(cluster: ProcessCluster, events: EventLogSettings, path: Path) -> None:
@@ -50,15 +61,16 @@ def validate(path: Path, arguments: list[str], until: Deadline) -> EventLogVerdi
     with tree, suppress(subprocess.TimeoutExpired):
         status = tree.wait(max(0.0, until.remaining))
     if status is None:
-        return EventLogVerdict("not decided", "the time limit was reached", command)
-    said = path.with_suffix(".txt").read_text(encoding="utf-8", errors="replace").strip()
-    if status not in (0, 1, 3) or not result.exists():
-        return EventLogVerdict("not decided", said[-300:], command)
+        return EventLogVerdict(EventLogOutcome.NOT_DECIDED, "the time limit was reached", command)
+    outcome = next((one for one in EventLogOutcome if one.status == status), None)
+    if outcome is None or not result.exists():
+        said = path.with_suffix(".txt").read_text(encoding="utf-8", errors="replace").strip()
+        return EventLogVerdict(EventLogOutcome.NOT_DECIDED, said[-300:], command)
     found = json.loads(result.read_text(encoding="utf-8"))
     detail = f"{found.get('passed', 0):,} of {found.get('events', 0):,} events fit {found['model']}"
     if stuck := found.get("next"):
         detail += f"; next is {stuck['event']} in line {stuck['line']:,}"
-    if status == 3:
+    if outcome is EventLogOutcome.NOT_DECIDED:
         detail += f"; {found['limit']}"
-    detail += "".join(f"; {x[6:]}" for x in said.splitlines() if x.startswith("note: a log"))
-    return EventLogVerdict({0: "valid", 1: "not valid", 3: "not decided"}[status], detail, command)
+    doubts = (OmissionKind[one["kind"].upper()].of(one["subject"]) for one in found["doubts"])
+    return EventLogVerdict(outcome, detail, command, within("event logs", doubts))

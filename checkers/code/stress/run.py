@@ -15,7 +15,9 @@ from typing import Any
 
 from ....support.errors import UsageError
 from ....support.limits import Deadline, LimitReached
+from ....support.omissions import INTERRUPTION, Omission, OmissionKind, as_limits
 from ....support.plurals import counted
+from ....support.results import Status, StrVerdictEnum
 from ...result import Verdict
 from ..histories import Judgement
 from ..histories.check import judge_history, model_of
@@ -50,6 +52,14 @@ class StressSettings:
     progress: Callable[[str], None] = lambda _: None
 
 
+class StressVerdict(StrVerdictEnum):
+    """The verdict of a run. No run shows that a system is right."""
+
+    VIOLATED = "violated", Status.VIOLATED
+    SHOWED_NOTHING = "showed nothing", Status.INCONCLUSIVE
+    NO_VIOLATION = "no violation found", Status.INCONCLUSIVE
+
+
 @dataclass
 class StressRunResult:
     """A run that has ended. Times are those of its history."""
@@ -63,8 +73,10 @@ class StressRunResult:
     validated: events.EventLogVerdict | None = None
     nothing: str = ""
     """The reason why the run has shown nothing."""
-    notes: list[str] = field(default_factory=list)
+    unread: list[Omission] = field(default_factory=list)
     """The checks at the end that could not be made."""
+    unstruck: Sequence[str] = ()
+    """The kinds of fault that were drawn from, but did not come up."""
     interrupted: bool = False
     window: tuple[float, float] = (0.0, 0.0)
     """The times at which the clients began and stopped."""
@@ -88,9 +100,53 @@ class StressRunResult:
     @property
     def violated(self) -> bool:
         """True if the history or the event logs show a violation."""
-        return self.is_wrong or (
-            self.validated is not None and self.validated.verdict == "not valid"
-        )
+        logs = self.validated and self.validated.verdict
+        return self.is_wrong or logs is events.EventLogOutcome.NOT_VALID
+
+    @property
+    def verdict(self) -> StressVerdict:
+        """`violated`, `showed nothing` or `no violation found`."""
+        if self.violated:
+            return StressVerdict.VIOLATED
+        return StressVerdict.SHOWED_NOTHING if self.nothing else StressVerdict.NO_VIOLATION
+
+    @property
+    def reason(self) -> str:
+        """The reason for the verdict."""
+        if self.is_wrong:
+            return self.complaints[0] if self.complaints else "the history is not linearizable"
+        return "the event logs do not fit the spec" if self.violated else self.nothing
+
+    @property
+    def notes(self) -> list[str]:
+        """The checks at the end that could not be made, in words."""
+        return list(map(str, self.unread))
+
+    @property
+    def omissions(self) -> tuple[Omission, ...]:
+        """The limits and doubts of the run."""
+        found, judged, logs = list[Omission](), self.judgement, self.validated
+        if judged is not None and judged.verdict is Verdict.INCONCLUSIVE:
+            found.append(OmissionKind.UNJUDGED_RUN.of("the history is not decided", judged.reason))
+        for name, number in Counter(name for _, name, _ in self.exits).items():
+            words = next(words for _, one, words in self.exits if one == name)
+            text = f"{name} ended by itself {counted(number, 'time')}, first {words}"
+            found.append(OmissionKind.NODE_EXIT.of(text))
+        found += [*self.unread, *(logs.doubts if logs else ())]
+        if logs and logs.verdict is events.EventLogOutcome.NOT_DECIDED:
+            found.append(
+                OmissionKind.UNJUDGED_RUN.of("the event logs are not decided", logs.detail)
+            )
+        found += [INTERRUPTION] * self.interrupted
+        if self.violated:
+            return as_limits(found)
+        return *found, *OmissionKind.UNSTRUCK_FAULT.each(self.unstruck)
+
+    @property
+    def struck(self) -> Counter[str]:
+        """The number of faults of each kind."""
+        kinds = Counter(one.kind for one in {one.fault for one in self.injected})
+        return kinds + Counter(torn=sum(one.torn for one in self.injected))
 
     @cached_property
     def latency(self) -> dict[str, float]:
@@ -238,7 +294,8 @@ class _StressRun:
                 ]
                 return
             if is_late or pause >= until.remaining:
-                found.notes.append(f"{unsettled[0]}, and the nodes had no time to settle")
+                text = f"{unsettled[0]}, and the nodes had no time to settle"
+                found.unread.append(OmissionKind.UNFINISHED_READS.of(text))
                 return
             nemesis.wait(bool, due.within(pause))
             pause = min(2 * pause, 1.0)
@@ -298,7 +355,8 @@ class _StressRun:
             one.place.name for one in self._cluster.served if one.place.name not in self._last
         ]
         if silent and found.window[1] and not found.is_wrong:
-            found.notes.append(f"the last reads did not succeed in time at {', '.join(silent)}")
+            text = f"the last reads did not succeed in time at {', '.join(silent)}"
+            found.unread.append(OmissionKind.UNFINISHED_READS.of(text))
         found.nothing = found.nothing or self._why_nothing()
 
     def _why_nothing(self) -> str:
@@ -315,12 +373,13 @@ class _StressRun:
         if last < (began + ended) / 2:  # Clients of a dead system make few calls, or none.
             return f"no operation succeeded after {last - began:.1f} of {ended - began:.1f} s"
         if self._eventual and not self._has_settled:
-            return found.notes[0] if found.notes else "the last reads were not judged"
+            return "the last reads were not judged"
         return self._untested
 
     def _validate(self, arguments: Sequence[str]) -> events.EventLogVerdict:
         if any(one.torn for one in self._found.injected) and not self._target.groups[0].tear:
-            return events.EventLogVerdict("not decided", "a torn write has undone what was logged")
+            why = "a torn write has undone what was logged"
+            return events.EventLogVerdict(events.EventLogOutcome.NOT_DECIDED, why)
         self._setup.progress("validating the event logs")
         words = self._cluster.served[0].place.arguments(arguments)
         return events.validate(self._found.folder / "events.ndjson", words, self._setup.deadline)

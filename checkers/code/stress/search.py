@@ -44,6 +44,9 @@ def search(
     if only is not None:
         return _repeat(setup, folder, only)
     found = StressSearchResult(run(setup, _schedule(setup), folder))
+    if not found.first.nothing:
+        wanted = (kind for kind, rate in setup.target.rates.items() if rate)
+        found.first.unstruck = [kind for kind in wanted if kind not in found.first.struck]
     if found.first.violated:
         found.faults = _before_failure(found.first)
         with suppress(LimitReached, KeyboardInterrupt):

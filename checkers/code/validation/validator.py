@@ -5,7 +5,6 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from enum import Enum
 from itertools import product
 
 from ....harness.log_map import LogMap
@@ -19,6 +18,8 @@ from ....language.values.domains import values_of
 from ....language.values.universe import Universe
 from ....support.errors import UsageError
 from ....support.limits import Deadline, LimitReached
+from ....support.omissions import Omission, OmissionKind, as_limits
+from ....support.results import Status, VerdictEnum
 from ...specs.assertions import require_start
 from .log import UNLOGGED, CandidateAction, Event, is_declared
 from .moves import Limits
@@ -33,15 +34,15 @@ FEW = 64
 """Bindings of an unlogged action that are told apart beforehand, at most."""
 
 
-class Verdict(Enum):
+class Verdict(VerdictEnum):
     """The verdict on a log.
 
     VALID: the log of a run of the spec. INVALID: of none. INCONCLUSIVE: a limit ended the search.
     """
 
-    VALID = "valid"
-    INVALID = "invalid"
-    INCONCLUSIVE = "inconclusive"
+    VALID = "valid", Status.HOLDS
+    INVALID = "invalid", Status.VIOLATED
+    INCONCLUSIVE = "inconclusive", Status.INCONCLUSIVE
 
 
 @dataclass(frozen=True)
@@ -66,6 +67,13 @@ class Validation:
     limit: str = ""
     unused: tuple[Order, ...] = ()
     """The orders, besides `order`, for which the log has data."""
+
+    @property
+    def omissions(self) -> tuple[Omission, ...]:
+        """The data that the verdict is without. More variables could only refute more logs."""
+        orders = OmissionKind.UNUSED_ORDER.each(one.value for one in self.unused)
+        hidden = OmissionKind.UNLOGGED_STATE.each(self.untold)
+        return *orders, *(as_limits(hidden) if self.verdict is Verdict.INVALID else hidden)
 
 
 @with_more_room

@@ -8,6 +8,7 @@ import numpy as np
 
 from ....language.ir.nodes import SpecIR
 from ....support.errors import FileError, UsageError
+from ....support.omissions import OmissionKind
 from . import boundaries
 from .chain import MarkovChain
 from .figures import PERCENTILES, IntervalCause, MeasureQuery, MeasureResult, MetricValue
@@ -93,7 +94,7 @@ class _FigureCalculator:
 
     def long_run(self) -> None:
         chain, found = self.chain, self.found
-        if end := boundaries.end_of(chain, self.process, self.ir, found.notes):
+        if end := boundaries.end_of(chain, self.process, self.ir, found.omissions):
             self._refuse(end)
             return
         truths = chain.truth, chain.truth[chain.source], chain.truth[chain.target]
@@ -108,7 +109,10 @@ class _FigureCalculator:
                         raise
                     found.refusals.append(f"no {name}: {problem}")
             elif name == "recovery_mean":
-                found.notes.append(f"{self.question.recovery} never turns false in the long run")
+                found.omit(
+                    OmissionKind.NO_FIGURE,
+                    f"{self.question.recovery} never turns false in the long run",
+                )
             else:
                 raise UsageError(f"--per {self.question.per}: that never happens in the long run")
         complete_share(found.figures)
@@ -132,7 +136,7 @@ class _FigureCalculator:
             return
         if process.is_open:
             choice = chain.open_choice(process.reachable)
-            found.notes.append(f"no percentiles, because of {choice}")
+            found.omit(OmissionKind.NO_FIGURE, f"no percentiles, because of {choice}")
             return
         well = holds(self.question, self.question.recovery, chain.truth)
         strikes, steady = well[process.source] & ~well[process.target], process.steady
@@ -149,7 +153,7 @@ class _FigureCalculator:
                 time = passage.quantile(percent / 100, mean.high, 2 * doubt.sum() / start.sum())
                 found.figures[f"recovery_p{percent}"] = MetricValue(*time)
         except UnsolvableChain as problem:
-            found.notes.append(f"no percentiles: {problem}")
+            found.omit(OmissionKind.NO_FIGURE, f"no percentiles: {problem}")
 
     def reach(self) -> None:
         chain, found, by = self.chain, self.found, self.question.by
@@ -165,10 +169,8 @@ class _FigureCalculator:
             return
         for action, nodes in boundaries.dying(chain, self.process, self.ir):
             if boundaries.has_budget(action) and (nodes & before).any():
-                found.notes.append(
-                    f"{action.name} can happen only so often, which is taken to be true of the "
-                    "system: if it is a bound of the model, write it with `within`"
-                )
+                text = "can happen only so often, which is taken to be true of the system"
+                found.omit(OmissionKind.GUESSED_BUDGET, f"{action.name} {text}")
         if by is not None:
             try:
                 self._reach_by(by, runs, goal, beyond, end)
@@ -204,7 +206,7 @@ class _FigureCalculator:
         found.figures["reach_probability"] = _doubtful(MetricValue(*arrived), MetricValue(*lost))
         if end is not None:
             found.figures["bound_probability_by"] = MetricValue(*lost)
-            found.notes.append(f"runs that first reach {end.text} may count or not")
+            found.omit(OmissionKind.FELT_BOUND, end.text)
 
 
 def _doubtful(chance: MetricValue, lost: MetricValue) -> MetricValue:
@@ -257,7 +259,12 @@ def computed(chain: MarkovChain, ir: SpecIR, question: MeasureQuery) -> MeasureR
                 changes[rule.entry.key] = round(change, 4) + 0.0
         found.sensitivity = dict(sorted(changes.items(), key=lambda one: -abs(one[1])))
         if found.figures[name].cause is not IntervalCause.ROUNDING:
-            found.notes.append("the sensitivity is that of the upper end of the range")
+            found.omit(
+                OmissionKind.NO_FIGURE, "the sensitivity is that of the upper end of the range"
+            )
     elif question.sensitivity:
-        found.notes.append("no sensitivity: it needs an unavailability, time or cost above 0")
+        found.omit(
+            OmissionKind.NO_FIGURE,
+            "no sensitivity: it needs an unavailability, time or cost above 0",
+        )
     return found

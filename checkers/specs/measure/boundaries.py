@@ -11,6 +11,7 @@ from ....language.ir.bounds import bounds_of
 from ....language.ir.nodes import Action, Apply, Op, Require, SpecIR
 from ....language.ir.walk import find, state_read, state_written
 from ....support.errors import FileError, abridged
+from ....support.omissions import Omission, OmissionKind
 from ....traces.formatting import show
 from .chain import MarkovChain
 from .rates import START
@@ -68,7 +69,7 @@ def dying(chain: MarkovChain, process: MarkovProcess, ir: SpecIR) -> list[tuple[
 
 
 def end_of(
-    chain: MarkovChain, process: MarkovProcess, ir: SpecIR, notes: list[str]
+    chain: MarkovChain, process: MarkovProcess, ir: SpecIR, omissions: list[Omission]
 ) -> ChainBoundary | None:
     """The end that a long-run figure would depend on. Raises FileError for several parts.
 
@@ -97,7 +98,8 @@ def end_of(
     if dead and (unread or frozen.any() or faults or _comes_late(chain, process, dead)):
         return ChainBoundary(process.lasting, _after(f"{names} never happens"))
     if dead:
-        notes.append(f"long-run figures are of the time after the last {names}")
+        text = f"long-run figures are of the time after the last {names}"
+        omissions.append(OmissionKind.OUT_OF_SCOPE.of(text))
     return _used_up(chain, process, ir, ir.actions) or _without_budget(chain, process, ir)
 
 

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from ....language.instance import Instance
 from ....language.retries import with_capacity
 from ....support.limits import Limit
+from ....support.omissions import OmissionKind
 from .answers import computed
 from .chain import MarkovChain, chain_of
 from .figures import MeasureQuery, MeasureResult, property_of
@@ -46,7 +47,7 @@ def measure(
         found = with_capacity(
             instance, lambda: _measured(instance, rates, question, options, symmetry)
         )
-        found.notes += rates.without_effect(instance.ir.actions)
+        found.omissions += rates.without_effect(instance.ir.actions)
         return found
 
     with clock.limited(options.time_limit):
@@ -74,12 +75,12 @@ def _measured(
         if options.on_chain:
             options.on_chain(chain)
         found = computed(chain, instance.ir, question)
-        found.notes += mover.unchosen()
+        found.omissions += mover.unchosen()
         return found
     except Limit.STATES.reached():
         why = f"the graph is too large to store (--max-states {most})"
     except UnsolvableChain as problem:
         why = str(problem)
     found = simulated(mover, instance.ir, question, options.seed)
-    found.notes.insert(0, f"simulated, because {why}")
+    found.omissions.insert(0, OmissionKind.SIMULATED.of(why))
     return found

@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from enum import Enum
 
+from ....support.omissions import Omission, OmissionKind
+
 CONFIDENCE = 0.99
 PERCENTILES = (50, 90, 99)
 
@@ -88,12 +90,21 @@ class MeasureResult:
     question: MeasureQuery
     figures: dict[str, MetricValue] = field(default_factory=dict)
     refusals: list[str] = field(default_factory=list)
-    notes: list[str] = field(default_factory=list)
+    omissions: list[Omission] = field(default_factory=list)
     sensitivity: dict[str, float] = field(default_factory=dict)
     states: int | None = None
     transitions: int | None = None
     steps: int | None = None
     symmetric: bool = False
+
+    @property
+    def notes(self) -> list[str]:
+        """The omissions in words."""
+        return list(map(str, self.omissions))
+
+    def omit(self, kind: OmissionKind, subject: str) -> None:
+        """Add an omission."""
+        self.omissions.append(kind.of(subject))
 
     @property
     def headline(self) -> str | None:

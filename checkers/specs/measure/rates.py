@@ -12,6 +12,7 @@ from ....language.base.kinds import Kind
 from ....language.ir.nodes import Action
 from ....language.values.core import Value
 from ....language.values.labels import Label
+from ....support.omissions import Omission, OmissionKind
 from ....support.suggestions import unknown
 from ....support.toml import TomlEntry
 from ....traces.formatting import is_record, record_fields, record_name
@@ -149,11 +150,13 @@ class RateTables:
                 allowed = ", ".join([*names, *kinds])
                 raise rules[0].entry.error(f"the spec has no such step (allowed: {allowed})")
 
-    def without_effect(self, actions: Sequence[Action]) -> list[str]:
-        """A note for each rate that no action has, since it is of another kind or has its own."""
+    def without_effect(self, actions: Sequence[Action]) -> list[Omission]:
+        """A doubt for each rate that no action has, since it is of another kind or has its own."""
         used = {id(rule) for one in actions for rule in self.of_action(one)}
         idle = (one.entry for one in self.rates if one.value and id(one) not in used)
-        return [f"{one.place}: no step has the rate of {one.key}" for one in idle]
+        return OmissionKind.UNUSED_RATE.each(
+            f"{one.place}: no step has the rate of {one.key}" for one in idle
+        )
 
     def of_action(self, action: Action) -> list[RateRule]:
         """The rates that some step of an action may have."""

@@ -18,6 +18,7 @@ from ....language.ir.bounds import bounds_of
 from ....language.ir.nodes import SpecIR
 from ....support.errors import FileError
 from ....support.limits import Limit, LimitReached
+from ....support.omissions import OmissionKind
 from .boundaries import START_UP, bound_text, has_budget
 from .chain import unweighed
 from .figures import (
@@ -319,13 +320,13 @@ def simulated(mover: RateAssigner, ir: SpecIR, question: MeasureQuery, seed: int
             and (action.kind.is_fault or question.is_long_run)
             and not mover.rates.is_start_up(action)
         ):
-            what = f"if {action.name} has a budget, write it with `within`"
-            found.notes.append(f"{what}: a simulation takes a `require` to be true of the system")
+            what = f"a simulation takes the `require` of {action.name} to be true of the system"
+            found.omit(OmissionKind.GUESSED_BUDGET, what)
     if question.sensitivity:
         found.refusals.append("no sensitivity from a simulation")
     try:
         mover.require_all_used()
     except FileError as unused:
-        found.notes.append(f"in the steps that were simulated: {unused}")
+        found.omit(OmissionKind.UNUSED_RATE, f"in the steps that were simulated: {unused}")
     found.steps = simulation.steps
     return found

@@ -13,6 +13,7 @@ import numpy as np
 from ....language.values.core import Value
 from ....language.values.labels import Label
 from ....support.errors import FileError
+from ....support.omissions import Omission, OmissionKind
 from ....support.suggestions import unknown
 from ..explorer.bfs.expansion import Rows
 from ..explorer.queries.graph import no_next_state
@@ -172,11 +173,13 @@ class RateAssigner:
             raise rule.entry.error(f"in some state only {shown} can be chosen, with probability 0")
         return {one: chance / total for one, chance in given.items()}
 
-    def unchosen(self) -> list[str]:
-        """A note for each entry with probabilities that no step has used."""
+    def unchosen(self) -> list[Omission]:
+        """A doubt for each entry with probabilities that no step has used."""
         idle = (one for one in self.rates.choices if any(one.tables))
         entries = (one.entry for one in idle if id(one) not in self._offered)
-        return [f"{one.place}: no step has made the choice of {one.key}" for one in entries]
+        return OmissionKind.UNUSED_RATE.each(
+            f"{one.place}: no step has made the choice of {one.key}" for one in entries
+        )
 
     def require_all_used(self) -> None:
         """Raise FileError for a condition or a value that no step of the whole graph has had."""

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
+from typing import NamedTuple
 
 from ....language.base.diagnostics import SpecErrors
 from ....language.instance import Instance
@@ -62,7 +63,8 @@ class ExpectedResults:
 class MutantVerdict:
     """A mutant, its site, and the checks and instance that detect it, if any.
 
-    `hint` describes the effect of a surviving mutant.
+    `hint` describes the effect of a surviving mutant, which `is_undecided` if a search for it did
+    not end. One that only the user's tests detect is noticed `by_tests`.
     """
 
     mistake: str
@@ -70,6 +72,16 @@ class MutantVerdict:
     noticed: tuple[str, ...]
     instance: str = ""
     hint: str = ""
+    is_undecided: bool = False
+    by_tests: bool = False
+
+
+class _Trial(NamedTuple):
+    """The checks that detect a mutant in one instance, or else a hint at what it changes."""
+
+    noticed: tuple[str, ...] = ()
+    hint: str = ""
+    is_undecided: bool = False
 
 
 def judge_mutants(
@@ -96,7 +108,7 @@ def judge_mutants(
 
 def _judged(mistake: SpecMutation, order: Sequence[ExpectedResults]) -> MutantVerdict | None:
     """Check one mutant; None if it does not change the spec."""
-    hint = ""
+    hint, is_undecided = "", False
     place = place_of(mistake.span)
     for expected in order:
         wrong = mistake.made_in(expected.instance.ir)
@@ -106,19 +118,21 @@ def _judged(mistake: SpecMutation, order: Sequence[ExpectedResults]) -> MutantVe
         with suppress(SpecErrors):  # it may lack the guard that a parameter is drawn from
             if expected.reachable.alike(wrong):
                 continue
-        noticed: tuple[str, ...] = ()
+        trial = _Trial()
         if any(to_try(action) > WIDE for action in wrong.actions):
-            counts_only = replace(expected, properties=(), witnesses=(), deadlock=False)
-            noticed, changed = _in_time(counts_only, mistake)
-        if not noticed:
-            noticed, changed = _in_time(expected, mistake)
-        if noticed:
-            return MutantVerdict(mistake.kind, place, noticed, expected.name)
-        hint = f"{changed} in {expected.name}" if hint == NOTHING else hint
-    return MutantVerdict(mistake.kind, place, (), hint=hint) if hint else None
+            trial = _in_time(
+                replace(expected, properties=(), witnesses=(), deadlock=False), mistake
+            )
+        if not trial.noticed:
+            trial = _in_time(expected, mistake)
+        if trial.noticed:
+            return MutantVerdict(mistake.kind, place, trial.noticed, expected.name)
+        hint = f"{trial.hint} in {expected.name}" if hint == NOTHING else hint
+        is_undecided |= trial.is_undecided
+    return MutantVerdict(mistake.kind, place, (), "", hint, is_undecided) if hint else None
 
 
-def _in_time(expected: ExpectedResults, mistake: SpecMutation) -> tuple[tuple[str, ...], str]:
+def _in_time(expected: ExpectedResults, mistake: SpecMutation) -> _Trial:
     """Run `_noticed` in a process that is ended at the deadline."""
     (trial,) = ProcessPool(time_limit=lambda _: DEADLINE).run(
         partial(_noticed, expected), [mistake]
@@ -126,11 +140,10 @@ def _in_time(expected: ExpectedResults, mistake: SpecMutation) -> tuple[tuple[st
     try:
         return trial.result()
     except Limit.TIME.reached():
-        return (), f"too much to search: no verdict after {DEADLINE:.0f} s"
+        return _Trial((), f"too much to search: no verdict after {DEADLINE:.0f} s", True)
 
 
-def _noticed(expected: ExpectedResults, mistake: SpecMutation) -> tuple[tuple[str, ...], str]:
-    """Return the checks that detect a change in an instance, and a hint at other changes."""
+def _noticed(expected: ExpectedResults, mistake: SpecMutation) -> _Trial:
     try:
         seen = explore(
             expected.instance.edited(lambda ir: mistake.made_in(ir) or ir),
@@ -143,21 +156,22 @@ def _noticed(expected: ExpectedResults, mistake: SpecMutation) -> tuple[tuple[st
             once=True,
         ).ended()
     except (SpecErrors, SpecProblem, UsageError) as error:
-        return (f"refused: {str(error).splitlines()[0]}",), ""
+        return _Trial((f"refused: {str(error).splitlines()[0]}",))
     except InternalDisagreement:
         if not expected.symmetry:
             raise
         # A step may leave a bound before its guard fails, or after, as the nodes are numbered: the
         # wrong spec is not symmetric, and the reference takes another step than the search.
-        return ("symmetry",), ""
+        return _Trial(("symmetry",))
     if seen.verdict is Verdict.ERROR:
-        return ("bounds",), ""
+        return _Trial(("bounds",))
     missing = tuple(f"witness {v.property}" for v in seen.violations if v.kind == "sometimes")
     broken = dict.fromkeys(v.property for v in seen.violations if v.kind != "sometimes")
     if broken:
-        return tuple(broken), ""
+        return _Trial(tuple(broken))
     empty = (f"{name} (empty)" for name, fair in seen.fair_runs.items() if not fair)
-    return (*missing, *empty, *_counts(expected, seen)), _changed(expected, seen)
+    noticed = *missing, *empty, *_counts(expected, seen)
+    return _Trial(noticed, _changed(expected, seen), seen.verdict is Verdict.INCONCLUSIVE)
 
 
 def _counts(expected: ExpectedResults, seen: CheckResult) -> Iterator[str]:

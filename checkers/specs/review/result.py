@@ -6,7 +6,9 @@ from collections import Counter
 from dataclasses import dataclass
 from enum import StrEnum
 
+from ....support.omissions import INTERRUPTION, Omission, OmissionKind, as_limits
 from ....support.plurals import counted
+from ....support.results import Status
 
 
 class ClaimStrength(StrEnum):
@@ -159,6 +161,23 @@ class ReviewResult:
         """The findings of each kind that has some."""
         found = {kind: [one for one in self.findings if one.kind is kind] for kind in FindingKind}
         return {kind: some for kind, some in found.items() if some}
+
+    @property
+    def status(self) -> Status:
+        """VIOLATED if a claim is empty or violated; INCONCLUSIVE if one is unknown."""
+        if any(kind.is_empty or kind is FindingKind.VIOLATED for kind in self.by_kind):
+            return Status.VIOLATED
+        return Status.INCONCLUSIVE if self.interrupted or self.unknown else Status.HOLDS
+
+    @property
+    def omissions(self) -> tuple[Omission, ...]:
+        """The claims that are undecided in some instance, and all that was not finished."""
+        found = (
+            *OmissionKind.UNDECIDED_CLAIM.each(self.claims(ClaimStrength.UNDECIDED)),
+            *OmissionKind.STOPPED.each(self.unfinished),
+            *[INTERRUPTION] * self.interrupted,
+        )
+        return as_limits(found) if self.status is Status.VIOLATED else found
 
     @property
     def summary(self) -> str:

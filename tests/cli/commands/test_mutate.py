@@ -16,7 +16,7 @@ from quorate.checkers.specs.mutation.sites import functions as functions_of
 from quorate.cli.catalog import registry
 from quorate.cli.catalog.manifest import Manifest, ManifestError, SurvivorEntry, load
 from quorate.cli.catalog.survivors import score
-from quorate.cli.commands.mutate import mutate
+from quorate.cli.commands.mutate import MutationReport, mutate
 from quorate.cli.judging import code_mutation
 from quorate.cli.judging.code_mutation import code_of
 from quorate.support.errors import UsageError
@@ -99,9 +99,21 @@ def test_an_interrupt_leaves_what_is_judged(
 
     monkeypatch.setattr("quorate.checkers.specs.mutation.judging.judge_mutants", survey)
     file = tmp_path / "found.json"
-    status = mutate(registry.find("consensus"), instances=(), of_code=None, json=str(file))
+    status = mutate(registry.find("consensus"), instances=(), of_code=None, json=str(file)).status
     found = json.loads(file.read_text())
     assert (status, found["interrupted"], found["mistakes"]) == (Status.INCONCLUSIVE, True, 1)
+    assert "interrupted" in [one["text"] for one in found["limits"]]
+    assert mutation_table.read(file).score.mistakes == 1
+
+
+@pytest.mark.parametrize(("others", "doubts"), [((), 1), ((SURVIVOR,), 0)])
+def test_an_undecided_mutant_is_a_doubt_unless_another_survives(others, doubts, monkeypatch):
+    judged = [replace(SURVIVOR, is_undecided=True), *others]
+    target = "quorate.checkers.specs.mutation.judging.judge_mutants"
+    monkeypatch.setattr(target, lambda *_, **__: iter(judged))
+    found = mutate(registry.find("consensus"), instances=["values-2"], of_code=None, json=None)
+    assert found.status is Status.VIOLATED
+    assert [one.place.line for one in found.doubts] == [PLACE.line] * doubts
 
 
 def test_tests_that_are_not_there_are_named() -> None:
@@ -181,18 +193,18 @@ def test_the_table_adds_up_and_says_what_is_not_in_it() -> None:
 
 def test_a_new_result_takes_the_place_of_the_old_row() -> None:
     text = mutation_table.DOCUMENT.read_text(encoding="utf-8")
-    result: dict[str, object] = {"model": "consensus", "against": None, "mutants": []}
+    result = MutationReport("consensus", None)
     new = mutation_table.renewed(text, [result])
     assert mutation_table.rows(new)["consensus"] == "| `consensus` | 0 | 0 | 0 | 0 | 0 | 0 |"
     assert len(mutation_table.rows(new)) == len(mutation_table.rows(text))
     with pytest.raises(UsageError, match="interrupted and is incomplete"):
-        mutation_table.renewed(text, [{**result, "interrupted": True}])
+        mutation_table.renewed(text, [replace(result, interrupted=True)])
 
 
 def test_the_row_of_a_core_does_not_cover_one_that_is_built_on_it() -> None:
     lines = mutation_table.DOCUMENT.read_text(encoding="utf-8").splitlines()
     specs = "\n".join(line for line in lines if "--against" not in line)
-    result: dict[str, object] = {"model": "raft", "against": "raft", "mutants": []}
+    result = MutationReport("raft", "raft")
     missing = mutation_table.renewed(specs, [result]).partition("Not in the table")[2]
     assert "`--against chubby`" in missing
     assert "`--against raft-prevote`" not in missing

@@ -13,7 +13,8 @@ import termios
 import pytest
 
 from quorate.cli.terminal import stages
-from quorate.cli.terminal.screen import show, to_copy
+from quorate.cli.terminal.screen import present, to_copy
+from quorate.support.results import CommandResult, Status
 
 
 @pytest.mark.parametrize("columns", [40, 57])
@@ -35,7 +36,7 @@ def test_a_result_fits_the_terminal_and_takes_the_place_of_the_stage(monkeypatch
     with open(theirs, "w", encoding="utf-8") as terminal:
         monkeypatch.setattr(sys, "stderr", terminal)
         stages._write("compiling")
-        show(["holds", *["word " * 12] * 20], terminal)
+        present(CommandResult(Status.HOLDS, "holds", "", ["word " * 12] * 20), list, terminal)
         terminal.flush()
         written = b""
         while written.count(b"\n") < 21:

@@ -25,7 +25,7 @@ OK = 200, {"ok": True}
 def validated(folder, lines):
     (log := folder / "all.ndjson").write_text("".join(f"{json.dumps(one)}\n" for one in lines))
     model, settings = select_layer(find("raft"), None, None, None)
-    return validate_log(str(log), model, settings, options=Options("served"), json=None)
+    return validate_log(str(log), model, settings, options=Options("served"), json=None).status
 
 
 def fill(node, keys):

@@ -22,6 +22,7 @@ from .....language.declare.processes import move_of
 from .....language.instance import Instance
 from .....language.values.labels import Label
 from .....support.limits import Deadline
+from .....support.omissions import OmissionKind
 from .....support.processes import ProcessPool
 from .....traces.differences import FieldDiff, state_differences
 from .....traces.display.events import SYSTEM
@@ -88,7 +89,8 @@ class OverlapTester:
             or len(fair) < len(chosen)
             or found.schedules < len(self.cases)
         ):
-            found = replace(found, hindrances=(*found.hindrances, "the time limit was reached"))
+            late = OmissionKind.STOPPED.of("the time limit was reached")
+            found = replace(found, omissions=(*found.omissions, late))
         ran = [one for one in self.cases[: found.schedules] if len(one.lanes) > 1]
         pairs = [one for one in ran if len(one.steps) == 2]
         never = {one.actions for one in pairs} - {one.actions for one in pairs if not one.is_blind}
