@@ -55,7 +55,7 @@ class TlcTimeoutError(UsageError):
 
 
 def _output(module: TlaModule, configuration: str, command: Sequence[str], seconds: float) -> str:
-    """Run TLC on a module. Raises TooSlowError."""
+    """Run TLC on a module. Raises TlcTimeoutError."""
     with tempfile.TemporaryDirectory(prefix="quorate-tlc-") as name:
         folder = Path(name)
         for one in (*module.abstract, module):

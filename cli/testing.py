@@ -60,7 +60,7 @@ def checked(
     trace_dir: Path,
     doubted: Doubted = lambda _: None,
 ) -> CheckResult:
-    """Explore an instance: everything holds, or `violates` is violated. Raises NotAsExpected.
+    """Explore an instance: everything holds, or `violates` is violated. Raises UnexpectedResult.
 
     The other arguments are the options of `quorate check`. Raises UsageError, SpecErrors.
     """
@@ -92,8 +92,8 @@ def conformed(
 ) -> Conformance:
     """Drive an implementation through a state graph and require agreement after every step.
 
-    The other arguments are the options of `quorate conform`. Raises NotAsExpected where it differs,
-    or not all was driven; UsageError, SpecErrors.
+    The other arguments are the options of `quorate conform`. Raises UnexpectedResult where it
+    differs, or not all was driven; UsageError, SpecErrors.
     """
     named = find(spec) if isinstance(spec, str) else from_class(spec)
     model, settings = select_layer(named, instance, assignments(parameters), flaws)
@@ -149,7 +149,7 @@ def _violation(report: CheckReport, violation: Violation) -> Iterator[str]:
 def judged_as_expected(
     case: SpecCheckJob, limits: CheckLimits, trace_dir: Path, doubted: Doubted = lambda _: None
 ) -> JobResult:
-    """Judge an instance of a manifest. Raises NotAsExpected."""
+    """Judge an instance of a manifest. Raises UnexpectedResult."""
     judged = judge(case, limits, trace_dir)
     doubted(judged.omissions)
     lines: list[str] = []
@@ -171,7 +171,7 @@ def replayed(
     fixed: bool = False,
     doubted: Doubted = lambda _: None,
 ) -> int:
-    """Replay traces and return their number. Raises NotAsExpected for an unexpected outcome.
+    """Replay traces and return their number. Raises UnexpectedResult for an unexpected outcome.
 
     With `fixed`, the implementation must have none of the mistakes that they show.
     """
@@ -208,7 +208,7 @@ def interleaved(
 ) -> str:
     """Run an async test under many schedules. Return the reason if it skips itself.
 
-    Raises NotAsExpected if it fails or cannot be scheduled, and saves a failure in the folder.
+    Raises UnexpectedResult if it fails or cannot be scheduled, and saves a failure in the folder.
     """
     from ..checkers.code.interleaving import interleave
     from ..checkers.code.interleaving.result import SavedSchedule
@@ -254,7 +254,7 @@ def linearized(
     options: Mapping[str, Any],
     doubted: Doubted = lambda _: None,
 ) -> Judgement:
-    """Check a history. Raises NotAsExpected unless it holds, and leaves a page in the folder."""
+    """Check a history. Raises UnexpectedResult unless it holds, and leaves a page in the folder."""
     from ..checkers.code.histories import Recorder, check_history
     from ..checkers.code.histories.models import MODELS
     from ..reports.histories import drawing, render

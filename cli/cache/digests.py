@@ -152,7 +152,7 @@ class _DigestCollector:
             self._trusted = outer
 
     def told(self, value: Any) -> str:
-        """Represent a value so that equal values give equal text. Raises _Unsure."""
+        """Represent a value so that equal values give equal text. Raises _UndigestableValue."""
         if isinstance(value, enum.Enum):
             return f"{self.value(type(value))}.{value.name or value.value}"
         if type(value) in _PLAIN:
@@ -264,9 +264,7 @@ def _attributes(value: Any) -> dict[str, Any]:
 
 
 def _function(function: FunctionType) -> Iterator[Any]:
-    """Yield a function's bytecode and stored values. Raises _Unsure if they may not determine
-    it.
-    """
+    """Yield a function's bytecode and stored values. Raises _UndigestableValue if it needs more."""
     home = sys.modules[function.__globals__["__name__"]]
     if written_in(function.__code__.co_filename) != home.__file__ or reads_outside(function):
         raise _UndigestableValue

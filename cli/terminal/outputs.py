@@ -124,7 +124,7 @@ def require_trace_dir(folder: Path | None) -> None:
 
 
 def require_writable(folder: Path, what: str, *, create: bool = False) -> None:
-    """Raise UsageError for a path that is not a folder, Unwritable for one that takes no files.
+    """Raise UsageError for a path that is not a folder, UnwritablePath for one that takes no files.
 
     With `create`, the nearest existing parent is tested.
     """

@@ -129,7 +129,7 @@ def first_value(text: str) -> Any:
 
 
 def events(lines: Iterable[str]) -> Iterator[tuple[int, Any]]:
-    """The forms of a file, or of lists around them, each with its first line. Raises LineError."""
+    """The forms of a file or of lists around them, with their first lines. Raises BadLineError."""
     parser, simple = _EdnParser(), _EdnAtomCache().__getitem__
     stack, text = parser.open, list[str]()  # `text` is a string that goes on in the next line
     level = 1  # of the stack between two events

@@ -63,7 +63,7 @@ class SequentialModel:
         return nullcontext()
 
     def admit(self, one: Operation) -> None:
-        """Raise WrongOperation unless this is an operation of the model."""
+        """Raise BadOperation unless this is an operation of the model."""
         if one.f not in self.names:
             allowed = ", ".join(self.names)
             raise BadOperation(f"{self.name} has no operation {named(one.f)} (allowed: {allowed})")

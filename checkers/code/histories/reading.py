@@ -70,7 +70,7 @@ class _LineReader:
         """The number of the last line, once it is read, if it has no end."""
 
     def blocks(self) -> Iterator[list[str]]:
-        """The lines, without their ends. Raises LineError."""
+        """The lines, without their ends. Raises BadLineError."""
         rest, done = list[str](), 0
         while block := self._file.read(_BLOCK):
             self._budget.check(2 * _BLOCK * len(rest))

@@ -45,7 +45,7 @@ class UntranslatableExpression(Exception):
 
 
 class PredicateWriter(PythonWriter):
-    """Writes predicates over observed states. Raises NotPython.
+    """Writes predicates over observed states. Raises UntranslatableExpression.
 
     State variables are the locals `now_x` and `before_x`, which the caller must set. A map over
     nodes is a list, indexed by the node's index.

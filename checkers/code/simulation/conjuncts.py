@@ -66,7 +66,7 @@ class VerifiedPrefixes:
 
 @dataclass
 class IncrementalPredicate:
-    """The code of a property. Raises NotPython where it cannot be written."""
+    """The code of a property. Raises UntranslatableExpression where it cannot be written."""
 
     item: Property
     universe: Universe

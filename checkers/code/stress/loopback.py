@@ -32,7 +32,7 @@ class NonLoopbackAddress(UsageError):
 
 
 def require_host(host: str, where: str) -> None:
-    """Raise NotLoopback unless the host is this machine's loopback. No name is looked up."""
+    """Raise NonLoopbackAddress unless the host is this machine's loopback. No name is looked up."""
     try:
         allowed = ipaddress.ip_address(host).is_loopback
     except ValueError:
@@ -44,14 +44,14 @@ def require_host(host: str, where: str) -> None:
 
 
 def require_loopback_text(text: str, where: str) -> None:
-    """Raise NotLoopback if a command or a file names another host."""
+    """Raise NonLoopbackAddress if a command or a file names another host."""
     for found in _HOSTS.finditer(text):
         require_host(next(filter(None, found.groups())), where)
 
 
 @contextmanager
 def confined() -> Iterator[None]:
-    """Make this thread's sockets raise NotLoopback before they send to another host."""
+    """Make this thread's sockets raise NonLoopbackAddress before they send to another host."""
     _listen()
     _thread.confined = True
     try:

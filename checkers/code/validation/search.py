@@ -96,7 +96,7 @@ class LogMatchSearch(LogStepper):
         return f"no event was moved by more than {counted(self.limits.window, 'other')}"
 
     def _abreast(self) -> Event | None:
-        """The way of all possible states at once. Raises _TooManyError."""
+        """The way of all possible states at once. Raises _TooManyStatesError."""
         while True:
             self._afresh()
             self.watch()

@@ -32,7 +32,7 @@ _OF_TWO = ctypes.CFUNCTYPE(ctypes.c_uint64, *[ctypes.c_int64] * 2)
 
 
 def require_symmetry_held(compiled: CompiledCheck, search: BreadthFirstSearch) -> None:
-    """Raise Doubt where a search met states in which a loop that is watched tells nodes apart."""
+    """Raise SymmetryUnsound if a watched loop tells nodes apart in a state of the search."""
     if compiled.reduction is not None:
         for finding in search.findings:
             if finding.kind in TRAPS:

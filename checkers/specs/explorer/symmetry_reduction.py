@@ -91,7 +91,7 @@ class SymmetryReduction:
         return cls(ir, loops, tuple(_each_once(reasons)))
 
     def require_held(self, trap: Trap) -> None:
-        """Raise Doubt for the trap of a loop that is watched."""
+        """Raise SymmetryUnsound for the trap of a loop that is watched."""
         if trap.subject in self.watched:
             raise SymmetryUnsound(self.watched[trap.subject])
 

@@ -240,7 +240,7 @@ def require_time_passes(chain: MarkovChain, process: MarkovProcess) -> None:
 
 
 def computed(chain: MarkovChain, ir: SpecIR, question: MeasureQuery) -> MeasureResult:
-    """The answers. Raises UsageError, Unsolved, LimitReached."""
+    """The answers. Raises UsageError, UnsolvableChain, LimitReached."""
     process = chain.process()
     require_time_passes(chain, process)
     answers = _figures(chain, process, ir, question)

@@ -210,7 +210,7 @@ class CompilerCrossCheck:
                 raise SemanticsMismatch(f"in {refinement.abstract.name}, {differs}") from None
 
     def _agreed(self, name: str, own: Callable[[], Any], theirs: Any) -> Any:
-        """The value that both sides give, or None if both fail. Raises Differs."""
+        """The value that both sides give, or None if both fail. Raises SemanticsMismatch."""
         try:
             ours = own()
         except Trapped as trapped:

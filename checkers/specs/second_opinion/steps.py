@@ -38,7 +38,7 @@ class CrossCheckUnavailable(Exception):
 
 
 class StepComparer:
-    """One spec, compiled and under CPython. Its methods raise Differs and NoOpinion."""
+    """One spec, compiled and under CPython. Raises SemanticsMismatch, CrossCheckUnavailable."""
 
     def __init__(self, machine: SpecMachine, compiled: MemoizedEvaluator) -> None:
         self.machine, self.compiled = machine, compiled
@@ -159,7 +159,7 @@ class AbstractStepComparer:
         self._waiting: dict[Numbers, list[StatePair]] = {}
 
     def compare(self, image: State) -> None:
-        """Take up the values that a mapping has given. Raises Differs."""
+        """Take up the values that a mapping has given. Raises SemanticsMismatch."""
         state = self.comparer.compiled.numbered(image)
         if state in self._mapped:
             return

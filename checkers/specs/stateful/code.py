@@ -23,7 +23,7 @@ class CompiledCodeTrapped(Exception):
 class NativeCalls:
     """Calls the functions of one compiled spec. Not thread-safe.
 
-    Every method raises Valueless on a trap.
+    Every method raises CompiledCodeTrapped on a trap.
     """
 
     def __init__(self, native: NativeSpec) -> None:

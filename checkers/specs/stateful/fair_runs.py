@@ -150,7 +150,7 @@ class _LivenessClaim:
         return frozenset(found)
 
     def moves(self, state: int) -> list[_StateChange] | None:
-        """The steps out of a state; None outside the constraint. Raises Valueless."""
+        """The steps out of a state; None outside the constraint. Raises CompiledCodeTrapped."""
         stepper = self.walker.stepper
         if not stepper.allowed(state):
             return None

@@ -129,15 +129,15 @@ class CompiledStepper:
 
     @cached_property
     def initial(self) -> list[int]:
-        """The initial states. Raises Valueless where one cannot be made."""
+        """The initial states. Raises CompiledCodeTrapped where one cannot be made."""
         return [state & self._plain for state in self._code.initial()]
 
     def expand(self, state: int, action: int) -> list[int]:
-        """The successors by an action, with their notes: see `arrive`. Raises Valueless."""
+        """The successors by an action, with notes: see `arrive`. Raises CompiledCodeTrapped."""
         return self._code.expand(state, self._names[action])
 
     def sample(self, state: int, random: Callable[[], float]) -> tuple[int, int] | None:
-        """Draw one of all successors: its action, and the state with notes. Raises Valueless."""
+        """Draw a successor: its action, and the state with notes. Raises CompiledCodeTrapped."""
         return self._code.sample(state, random)
 
     def arrive(self, noted_state: int) -> int:
@@ -165,7 +165,7 @@ class CompiledStepper:
     # Judgement
 
     def allowed(self, state: int) -> bool:
-        """Return True if the state satisfies the constraint. Raises Valueless."""
+        """Return True if the state satisfies the constraint. Raises CompiledCodeTrapped."""
         return self.ir.constraint is None or bool(self._code.judged("constraint", state))
 
     def abstract(self, state: int, refinement: int = -1) -> int:
@@ -174,13 +174,13 @@ class CompiledStepper:
         return self._code.abstract(f"abstract_{number}", state, self._refined[number].size)
 
     def in_state(self, state: int) -> Observed:
-        """Evaluate the state properties. Raises Valueless."""
+        """Evaluate the state properties. Raises CompiledCodeTrapped."""
         if not self._states.properties:
             return ()
         return self._states[self._code.judged("predicates", state)]
 
     def on_step(self, state: int, after: int) -> Observed:
-        """Evaluate the step properties and refinements. Raises Valueless."""
+        """Evaluate the step properties and refinements. Raises CompiledCodeTrapped."""
         found: Observed = ()
         if self._steps.properties:
             found = self._steps[self._code.judged("steps", state, after)]

@@ -92,7 +92,7 @@ class LassoSearch:
     def longer(self) -> Iterator[Violation]:
         """Yield a lasso with one more state for each claim that has one.
 
-        Raises LimitReached, GaveUp and InternalDisagreement.
+        Raises LimitReached, SolverGaveUp and InternalDisagreement.
         """
         if self.exhausted:
             return

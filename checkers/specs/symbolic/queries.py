@@ -124,7 +124,7 @@ class SmtSolver:
         return answer
 
     def finds(self, purpose: str, *assumptions: z3.BoolRef) -> bool:
-        """`ask`, where only a clear answer will do. Raises GaveUp too."""
+        """`ask`, where only a clear answer will do. Raises SolverGaveUp too."""
         answer = self.ask(purpose, *assumptions)
         if answer is SolverAnswer.UNKNOWN:
             raise SolverGaveUp(self.why_unknown())

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-SPEC = '''
+SPEC = """
 from typing import Annotated
 
 from quorate.language import Spec, action, between, constraint, invariant, require, witness
@@ -32,7 +32,7 @@ class Count(Spec):
     @witness
     def interrupted_once(self) -> bool:
         return self.n == 3
-'''
+"""
 
 
 @pytest.fixture

@@ -25,7 +25,7 @@ class ActorResources(NamedTuple):
 
 
 class ShardHosts(Protocol):
-    """Hosts of parts. Calls raise LostError, and what the hosts raise."""
+    """Hosts of parts. Calls raise ActorLostError, and what the hosts raise."""
 
     size: int
 

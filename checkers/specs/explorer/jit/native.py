@@ -142,7 +142,7 @@ def compile_instance(
     """The machine code of a spec, from the cache or new.
 
     `optimise` is the level (`codegen.py`). Raises LayoutError for a type that is too large and
-    NativeError for too many properties.
+    NativeCompileError for too many properties.
     """
     source = _CompilationInput.of(ir, universe, cache_dir, subsets)
     return source.kept(optimise) or source.compiled(optimise)

@@ -39,7 +39,7 @@ class PropertyJudge:
         self._reporter = ViolationReporter(compiled, search, witness, self.verdicts)
 
     def judge(self, reason: SearchEnd) -> None:
-        """Give each property its verdict. Raises SpecErrors, OutOfCapacity, Doubt, StoreError."""
+        """Decide all. Raises SpecErrors, OutOfCapacity, SymmetryUnsound, StateStoreError."""
         require_set_capacity(self.compiled, self.search)
         require_symmetry_held(self.compiled, self.search)
         if reason not in (SearchEnd.INTERRUPTED, SearchEnd.STORE) and not self.search.findings:

@@ -7,8 +7,8 @@ stops waiting. A case fails if it waits in a fair loop, or stop, with a state th
 NOTE(blurred): under symmetry, an obligation that names a node has no identity from one
 representative to the next. Such obligations are ignored in loops, which can only add loops: if
 there is none, there is none in the full graph. A stop is exact, since "no obligation is enabled"
-names no node. An answer that would rest on such a loop raises Doubt, and the search begins again
-without renaming those nodes.
+names no node. An answer that would rest on such a loop raises SymmetryUnsound, and the search
+begins again without renaming those nodes.
 """
 
 from __future__ import annotations
@@ -54,7 +54,7 @@ class LivenessFinding:
 
 
 class LivenessBatchCheck:
-    """The judging of a batch. Raises Doubt, and all that the graph does."""
+    """The judging of a batch. Raises SymmetryUnsound, and all that the graph does."""
 
     def __init__(
         self, graph: StoredGraph, compiled: CompiledCheck, number: int, batch: Batch
@@ -158,7 +158,7 @@ class LivenessBatchCheck:
         return found
 
     def _require_sharp(self, claim: Property) -> None:
-        """Raise Doubt if the claim's loops may be unfair: NOTE(blurred)."""
+        """Raise SymmetryUnsound if the claim's loops may be unfair: NOTE(blurred)."""
         for role in self._blurred(claim):
             assert role.fairness is not None
             raise SymmetryUnsound(role.fairness)

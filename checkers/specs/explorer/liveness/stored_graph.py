@@ -229,7 +229,7 @@ class StoredGraph:
     def survey(self, batch: int, *, ascending: bool) -> bool:
         """Mark all states for a batch. True if `ascending` has decided it (see the kernel).
 
-        Raises ValuelessError.
+        Raises UndefinedConditionError.
         """
         found = (f.FOUND_STAY, f.FOUND_LOOP, f.FOUND_CUT, f.FOUND_ASKED)
         self._batch, self[f.ASCENDING] = batch, int(ascending)

@@ -42,7 +42,7 @@ class LivenessAnswer(NamedTuple):
 def judge_graph_properties(
     compiled: CompiledCheck, search: BreadthFirstSearch, witness: TraceBuilder
 ) -> Iterator[LivenessAnswer]:
-    """Yield an answer for each such property. Raises Doubt, ValuelessError."""
+    """Yield an answer for each such property. Raises SymmetryUnsound, UndefinedConditionError."""
     spec = compiled.native.spec
     left = [item.name for item in spec.properties if item.kind.of_runs]
     for item in spec.properties:
@@ -100,7 +100,8 @@ def violated_properties(
 ) -> Iterator[str]:
     """Yield the named properties that are violated, without the cost of a trace.
 
-    `every` are the spec's `batches`. Raises Doubt, ValuelessError, and all that the graph does.
+    `every` are the spec's `batches`. Raises SymmetryUnsound, UndefinedConditionError, and all that
+    the graph does.
     """
     spec = compiled.native.spec
     with closing(StoredGraph(search, roles(spec))) as graph:

@@ -37,7 +37,7 @@ def write_at(descriptor: int, data: bytes, offset: int) -> None:
 
 @contextmanager
 def blaming(folder: Path) -> Iterator[None]:
-    """Turn an OSError into a StoreError."""
+    """Turn an OSError into a StateStoreError."""
     try:
         yield
     except OSError as error:
@@ -53,7 +53,7 @@ class SpillFile:
         self._size = 0
 
     def append(self, data: bytes) -> int:
-        """Write bytes, and return their offset. Raises StoreError."""
+        """Write bytes, and return their offset. Raises StateStoreError."""
         import tempfile  # slow to import, and seldom needed
 
         with blaming(self.folder):
@@ -65,7 +65,7 @@ class SpillFile:
         return self._size - len(data)
 
     def read(self, offset: int, length: int) -> bytes:
-        """Read bytes that were appended. Raises StoreError."""
+        """Read bytes that were appended. Raises StateStoreError."""
         assert self._file is not None
         with blaming(self.folder):
             data = os.pread(self._file.fileno(), length, offset)

@@ -63,7 +63,8 @@ class StateStoreError(Exception):
 class StateStore(Protocol):
     """The states of a search. They are numbered level by level; levels count from 1.
 
-    Methods that add states raise MemoryError and StoreError. `most` is the limit of all states.
+    Methods that add states raise MemoryError and StateStoreError. `most` is the limit of all
+    states.
     """
 
     parts: int

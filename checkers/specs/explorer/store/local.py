@@ -319,7 +319,7 @@ class LocalStateStore:
         return [self.resume(levels, counters)]
 
     def take_in(self, records: Iterable[SavedStateBlock]) -> None:
-        """Restore the next records. Raises MemoryError, StoreError."""
+        """Restore the next records. Raises MemoryError, StateStoreError."""
         for record in records:
             self._stored.restore(record)
             if self._memory.available() < -self._memory.budget // 4:

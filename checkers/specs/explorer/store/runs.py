@@ -73,7 +73,7 @@ class SortedKeyRuns:
             self.bytes += segment.size
 
     def spill(self, most: int) -> None:
-        """Move the oldest segments to disk, until so many bytes stay. Raises StoreError."""
+        """Move the oldest segments to disk, until so many bytes stay. Raises StateStoreError."""
         while self._resident and self.bytes > most:
             segment = next(iter(self._resident))
             segment.offset = segment.home.append(segment.read())

@@ -34,7 +34,7 @@ class SortedKeySegment:
     offset: int = -1
 
     def read(self) -> bytes:
-        """The packed keys. Raises StoreError."""
+        """The packed keys. Raises StateStoreError."""
         return self.data or self.home.read(self.offset, self.size)
 
 
@@ -115,7 +115,7 @@ class KeySorter:
     def subtract(
         self, worker: SearchWorker, keys: SortedKeyRange, runs: Iterable[Sequence[SortedKeySegment]]
     ) -> None:
-        """Remove the keys that are in some runs. Raises StoreError."""
+        """Remove the keys that are in some runs. Raises StateStoreError."""
         mark, view, buffer = self.kernels["mark"], keys.view(), self._buffer(worker)
         for run in runs if keys.count else ():
             for segment in run[bisect_left(run, view[0], key=lambda one: one.last) :]:
@@ -149,7 +149,7 @@ class KeySorter:
         return [segment for segments in made for segment in segments]
 
     def unpack(self, segment: SortedKeySegment, address: int) -> KeyArray:
-        """Write the keys of a segment to room for them and PADDING more. Raises StoreError."""
+        """Write the keys of a segment to room for them and PADDING more. Raises StateStoreError."""
         data = segment.read()
         return KeyArray(address, self.kernels["unpack"](address_of(data), address))
 

@@ -178,7 +178,7 @@ class ReducedSystem:
 
 
 def exactly(rates: Matrix, leak: Floats) -> ReducedSystem:
-    """A system that is solved by elimination alone. Raises Unsolved."""
+    """A system that is solved by elimination alone. Raises UnsolvableChain."""
     reduced = ReducedSystem(rates, leak, 6e6)
     if not reduced.exact:
         raise UnsolvableChain(f"{len(leak):,} states are too densely connected to be eliminated")

@@ -61,7 +61,7 @@ class FirstPassageTime:
         self._curves: dict[tuple[float, int], _Curve] = {}
 
     def by(self, time: float) -> list[ValueBounds]:
-        """The probability of having arrived at each end by a time. Raises Unsolved."""
+        """The probability of having arrived at each end by a time. Raises UnsolvableChain."""
         for steps in (256, 2048):
             values, errors = self._curve(time, steps)(time)
             if (errors <= 1e-7 * values).all():
@@ -70,7 +70,7 @@ class FirstPassageTime:
         return [ValueBounds(max(value - error, 0), min(value + error, 1)) for value, error in both]
 
     def quantile(self, share: float, guess: float, doubt: float) -> ValueBounds:
-        """The time by which a share of the runs has arrived at the first end. Raises Unsolved.
+        """The time by which a share of the runs has reached the first end. Raises UnsolvableChain.
 
         `doubt` is the error of the start's probabilities.
         """

@@ -120,7 +120,7 @@ class MarkovProcess:
 
     @cached_property
     def steady(self) -> StationaryDistribution:
-        """The long run of the one lasting part, without open choices. Raises Unsolved."""
+        """The long run of the one lasting part, without open choices. Raises UnsolvableChain."""
         return self._steady(self.lasting)
 
     def _steady(self, nodes: Flags) -> StationaryDistribution:
@@ -138,7 +138,7 @@ class MarkovProcess:
     def ratio(
         self, gain: RewardStructure, per: RewardStructure, signs: tuple[int, ...] = (-1, 1)
     ) -> ValueBounds:
-        """One reward for each unit of another in the long run. Raises Undecided, Unsolved.
+        """The long-run ratio of two rewards. Raises UndefinedRatio, UnsolvableChain.
 
         The process must have one lasting part. `signs` has -1 for the lowest and 1 for the highest.
         """

@@ -138,7 +138,7 @@ def _steps(rates: Matrix) -> tuple[Matrix, Floats]:
 
 
 def stationary(rates: Matrix) -> StationaryDistribution:
-    """Solve an irreducible chain. Raises Unsolved."""
+    """Solve an irreducible chain. Raises UnsolvableChain."""
     if rates.shape[0] == 1:
         return StationaryDistribution(np.ones(1), np.zeros(1), 0)
     steps, out = _steps(rates)

@@ -40,7 +40,7 @@ def second_opinion(
 ) -> tuple[OtherSizeCheck, ...]:
     """Explore instances of other sizes: the invariants of these `names` are proved to hold there.
 
-    Raises InternalDisagreement where one does not, Raised, and KeyboardInterrupt.
+    Raises InternalDisagreement where one does not, CrossCheckCrashed, and KeyboardInterrupt.
     """
     found: list[OtherSizeCheck] = []
     own = Deadline(SECONDS)
@@ -61,7 +61,7 @@ def second_opinion(
 
 
 def _told(instance: Instance, sizes: Mapping[str, int], result: CheckResult) -> OtherSizeCheck:
-    """Summarise a search. Raises InternalDisagreement if it contradicts the proof, and Raised."""
+    """Summarise a search. Raises CrossCheckCrashed, and InternalDisagreement against the proof."""
     if raised := exceptions(instance, result):
         raise CrossCheckCrashed(raised)
     broken = [violation for violation in result.violations if violation.kind != "bounds"]

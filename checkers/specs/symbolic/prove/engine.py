@@ -84,8 +84,8 @@ def prove(
     The verdict is HOLDS where all is proved, VIOLATED where an instance breaks a conjunct, ERROR
     where a run of one raises, else INCONCLUSIVE: the reason names conjunct and action.
 
-    Raises UsageError for properties that are no invariants, NotGeneric for a spec that depends on
-    its sizes, and where an invariant or an action cannot be said in first-order logic;
+    Raises UsageError for properties that are no invariants, SizeDependentSpec for a spec that
+    depends on its sizes, and where an invariant or an action cannot be said in first-order logic;
     InternalDisagreement where the explorer breaks in some size what is proved for all.
     """
     ranked = provable(instance.ir, properties)

@@ -90,7 +90,7 @@ class _ResizedSpec:
 def generalize_sizes(
     instance: Instance, build: Build, properties: Sequence[str] | None = None
 ) -> SizeGenericSpec:
-    """Forget the sizes of an instance; raises NotGeneric where the spec depends on them.
+    """Forget the sizes of an instance; raises SizeDependentSpec where the spec depends on them.
 
     Only the named properties are considered; None selects all.
     """

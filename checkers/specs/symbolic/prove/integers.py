@@ -25,7 +25,7 @@ OPERATORS: dict[Op, Callable[..., z3.ArithRef]] = {
 
 
 def term_of(value: Meaning) -> z3.ArithRef:
-    """The term of an integer or a known number. Raises Outside."""
+    """The term of an integer or a known number. Raises NotFirstOrder."""
     if isinstance(value, UnboundedInt):
         return value.term
     if isinstance(value, KnownInt):
@@ -34,7 +34,7 @@ def term_of(value: Meaning) -> z3.ArithRef:
 
 
 def computed(op: Op, args: Sequence[Meaning]) -> UnboundedInt:
-    """Apply one of `OPERATORS`. Raises Outside."""
+    """Apply one of `OPERATORS`. Raises NotFirstOrder."""
     # Z3 rounds as Python does only for a positive divisor.
     if op in (Op.FLOORDIV, Op.MOD) and not (isinstance(args[1], KnownInt) and args[1].value > 0):
         raise NotFirstOrder("a division by anything but a positive constant")

@@ -73,7 +73,7 @@ class FreshValueFactory(ABC):
     def within(self, kind: OrderedIntType, term: z3.ExprRef, *, exactly: bool = False) -> Bit:
         """The formula that a point is in its type. The upper bound applies only if `exactly`.
 
-        Raises Outside where exactly that cannot be said.
+        Raises NotFirstOrder where exactly that cannot be said.
         """
         extent, name = self.extents[kind.parameter], kind.parameter
         parts: list[Bit] = []
