@@ -147,8 +147,8 @@ class SecondOpinion:
     def doubts(self) -> list[Omission]:
         """The reasons why compiled code may still differ from CPython."""
         cut = [self.summary] * bool(self.obstacle and not (self.whole or self.difference))
-        shared = OmissionKind.SHARED_OBJECT.each(self.unconfirmed)
-        return [*OmissionKind.UNCONFIRMED.each(cut), *shared]
+        shared = OmissionKind.SHARED_IN_OTHER_SIZES if self.whole else OmissionKind.SHARED_OBJECT
+        return [*OmissionKind.UNCONFIRMED.each(cut), *shared.each(self.unconfirmed)]
 
 
 MAY_LIE_BEYOND = "a `within` leaves out steps on the way from there: the goal may lie beyond it"

@@ -56,7 +56,12 @@ class OmissionKind(Enum):
     SHARED_OBJECT = (
         _DOUBT,
         "objects that Python may share or keep in another class: {}",
-        "store copies, or check with --confirm all",
+        "store copies, or confirm every state with QUORATE_CONFIRM=all",
+    )
+    SHARED_IN_OTHER_SIZES = (
+        _DOUBT,
+        "objects that Python may share in other sizes: {}",
+        "store copies",
     )
     UNCONFIRMED = _DOUBT, "{}", "check with --engine python"
 
@@ -230,6 +235,11 @@ def merged(omissions: Iterable[Omission]) -> list[Omission]:
         replace(key, subject=", ".join(one.subject for one in some)) if some[1:] else some[0]
         for key, some in groups.items()
     ]
+
+
+def limits_among(omissions: Iterable[Omission]) -> list[Omission]:
+    """The limits, merged for display."""
+    return merged(one for one in omissions if not one.is_doubt)
 
 
 def sentences(omissions: Iterable[Omission]) -> tuple[str, ...]:

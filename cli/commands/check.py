@@ -1,4 +1,4 @@
-"""`quorate check`: a model and settings in; a verdict, traces, JSON and an exit status out."""
+"""`quorate check`: the options of a check. `running/check.py` runs it."""
 
 from __future__ import annotations
 
@@ -16,7 +16,6 @@ from ..catalog.layers import layer_implementation, select_layer
 from ..catalog.registry import find
 from ..running.check import run
 from ..running.engines import CheckLimits, require_options
-from ..running.present import check_details, check_result
 from ..running.results import CheckReport
 from ..running.saving import say_unsaved
 from ..terminal.options import (
@@ -38,7 +37,6 @@ from ..terminal.options import (
     text_option,
 )
 from ..terminal.outputs import JsonOutput, require_trace_dir
-from ..terminal.screen import publish
 from ..terminal.status import guarded
 
 _ENGINE_HELP = (
@@ -129,16 +127,17 @@ def command(
     against = against and layer_implementation(against, named, found)
     limits = CheckLimits(workers or 1, max_states, max_depth, time_limit, k, runs, seed, against)
     limits = replace(limits, confirm=confirm, cluster=cluster, seeds=seeds, actors=actors)
-    limits = replace(limits, memory_bytes=max_memory, all_cores=workers is None)
-    limits = replace(
-        limits, checkpoint=checkpoint, checkpoint_every=checkpoint_every, resume=resume
-    )
+    limits = replace(limits, memory_bytes=max_memory, all_cores=workers is None, resume=resume)
+    limits = replace(limits, checkpoint=checkpoint, checkpoint_every=checkpoint_every)
     require_options(engine, settings, limits)
     output = JsonOutput(json)
     require_trace_dir(trace_dir)
     report = run(
         found, settings, engine=engine, limits=limits, trace_dir=trace_dir, quiet=output.on_stdout
     )
+    from ..running.present import check_details, check_result  # `--help` does without rich
+    from ..terminal.screen import publish
+
     result = publish(check_result(report), output, check_details, CheckReport.document)
     say_unsaved(report.unsaved, trace_dir)
     return result

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from rich.text import Text
 
-from ...support.omissions import Omission, merged
+from ...support.omissions import limits_among
 from ...support.plurals import counted
 from ...support.results import CommandResult, Status
 from ...traces.display.changes import contrast
@@ -56,7 +56,7 @@ def conformance_details(report: ConformanceReport) -> Iterator[ScreenSection]:
     else:
         yield _coverage(result)
         yield from _overlapped(result.overlaps)
-        yield f"not checked: {'; '.join(one.brief for one in _limits(report))}"
+        yield f"not checked: {'; '.join(map(str, limits_among(report.omissions)))}"
         yield from more("the figures of each action and variable")
 
 
@@ -176,7 +176,7 @@ def _everything(report: ConformanceReport) -> Iterator[Line]:
     yield _coverage(result)
     yield from _overlapped(result.overlaps)
     yield from _figures(result)
-    yield from (f"not checked: {one}" for one in _limits(report))
+    yield from (f"not checked: {one}" for one in limits_among(report.omissions))
     yield from _actions(result)
     for number in range(len(result.groups)):
         yield from _group(report, number)
@@ -208,10 +208,6 @@ def _left_out(report: ConformanceReport) -> str:
     larger = f"other instances (--instance {told})" if others else "other parameters (--set)"
     beyond = "" if report.asked.beyond else "; steps that the spec does not allow (--beyond)"
     return f"left out: {larger}{beyond}"
-
-
-def _limits(report: ConformanceReport) -> list[Omission]:
-    return merged(one for one in report.omissions if not one.is_doubt)
 
 
 def _figures(result: Conformance) -> Iterator[str]:

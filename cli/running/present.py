@@ -19,7 +19,7 @@ from ...checkers.result import (
 )
 from ...checkers.specs.growth import growth_note
 from ...support.memory import size
-from ...support.omissions import Omission, merged, sentences
+from ...support.omissions import limits_among, sentences
 from ...support.plurals import counted
 from ...support.results import CommandResult
 from ...traces.claims.verification import variables_read
@@ -250,7 +250,9 @@ def _brief_verdicts(report: CheckReport) -> Iterator[ScreenSection]:
     rows["assumes"] = "; ".join(assumed)
     doubts = sentences(one for one in report.omissions if one.is_doubt)
     rows["evidence"] = "\n".join(one for one in result.assumptions if one not in doubts)
-    rows["not checked"] = "; ".join(dict.fromkeys(one.brief for one in _limits(report)))
+    rows["not checked"] = "; ".join(
+        dict.fromkeys(one.brief for one in limits_among(report.omissions))
+    )
     rows = {name: text for name, text in rows.items() if text}
     width = max(map(len, rows), default=0)
     yield ""
@@ -266,10 +268,6 @@ def _brief_verdicts(report: CheckReport) -> Iterator[ScreenSection]:
     yield from more("each property, the steps taken, and these limits in full")
 
 
-def _limits(report: CheckReport) -> list[Omission]:
-    return merged(one for one in report.omissions if not one.is_doubt)
-
-
 def _everything(report: CheckReport) -> Iterator[Line]:
     result = report.result
     yield from _properties(report)
@@ -281,7 +279,7 @@ def _everything(report: CheckReport) -> Iterator[Line]:
         yield from (f"  {one}" for one in result.assumptions)
     for violation in (*result.unproved, *result.violations):
         yield from _counterexample(report, violation)
-    if limits := _limits(report):
+    if limits := limits_among(report.omissions):
         yield heading("not checked")
         yield from (f"  {one}" for one in limits)
 

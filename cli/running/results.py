@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from ...checkers.result import PYTHON, CheckResult, PropertyVerdict, Verdict, Violation
+from ...checkers.result import PYTHON, CheckResult, Verdict, Violation
 from ...language.declare.temporal import left_out_of
 from ...language.instance import Instance
 from ...language.progress import progress_assumptions
@@ -240,5 +240,6 @@ def _doubts(result: CheckResult) -> Iterator[Omission]:
     yield from idle.each(result.never_taken())
     if reach := result.reach or result.walked:
         yield from OmissionKind.POOR_SAMPLE.each(reach.warnings)
-    holding = [n for n in result.assumed if result.properties[n] is PropertyVerdict.HOLDS]
-    yield from OmissionKind.UNKNOWN_FAIR_RUN.each(n for n in holding if not result.fair_runs.get(n))
+    yield from OmissionKind.UNKNOWN_FAIR_RUN.each(
+        n for n in result.assumed if n not in result.fair_runs
+    )

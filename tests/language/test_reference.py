@@ -71,7 +71,7 @@ def test_a_guard_is_no_bound() -> None:
 
 def test_a_result_says_that_its_counterexample_differs_under_cpython() -> None:
     def notes(instance: Instance) -> list[str]:
-        return [one for one in explore(instance).not_checked if "under CPython" in one]
+        return [one for one in explore(instance).not_checked if "not confirmed by CPython" in one]
 
     assert notes(instance_of(SOURCE)) == []
     wrong = instance_of(SOURCE.replace("+= 1", "+= 2"))

@@ -5,6 +5,7 @@ from __future__ import annotations
 from html.parser import HTMLParser
 from pathlib import Path
 
+from quorate.checkers.result import EVERY_STATE, CheckResult, PropertyVerdict, Verdict
 from quorate.cli.catalog.built_in import CORPUS
 from quorate.cli.catalog.manifest import load
 from quorate.cli.judging.implementations import code_cases, judge_code
@@ -21,6 +22,7 @@ from quorate.reports.contents import (
 )
 from quorate.reports.counterexample import counterexample
 from quorate.reports.judged import JobResult
+from quorate.reports.summaries import CheckSummary, RunInputs
 from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST, write
 
 IMPLEMENTED = """
@@ -48,6 +50,14 @@ def lock(
     return protocol_of(described, judged, ReportLimits(trials=0))
 
 
+def job_result(model, instance, verdict, answers, covered=EVERY_STATE, violates=None):
+    """The result of a check that has not run."""
+    properties = {name: PropertyVerdict(answer) for name, answer in answers.items()}
+    result = CheckResult("explore", verdict, "", 1, 0.0, 0, properties, (), 90, covered=covered)
+    about = model, model.title(), "", instance, "explore", verdict.value, violates, ()
+    return JobResult(*about, CheckSummary(RunInputs(model), result, ()), verdict)
+
+
 def commit() -> ProtocolReport:
     """Two-phase commit with a crash, messages, and code that parts from the flawed design."""
     loaded = replay.load(CORPUS / "two-phase-commit-system" / "C07-yes-not-forced.itf.json")
@@ -64,10 +74,7 @@ def commit() -> ProtocolReport:
         {FLAWED: flawed, CORRECT: correct},
         readings,
     )
-    document = {"verdict": "violated", "properties": {"AC1": "violated"}, "distinct_states": 90}
-    judged = JobResult(
-        "commit", "Commit", "", "C07", "explore", "violated", "AC1", (), document=document
-    )
+    judged = job_result("commit", "C07", Verdict.VIOLATED, {"AC1": "violated"}, violates="AC1")
     flaw = FlawDescription("C07", "yes_not_forced", "YES is sent too early", "")
     case, glossary = (
         ReportedInstance(judged, (flaw,), shown=shown),

@@ -205,12 +205,12 @@ def test_another_engine_answers_for_itself(tmp_path: Path, monkeypatch: pytest.M
 
 def test_a_damaged_entry_is_none(tmp_path: Path, own_cache: Path) -> None:
     before = judged(tmp_path)
-    entries = {path: path.read_bytes() for path in own_cache.glob("*.json")}
+    entries = {path: path.read_bytes() for path in own_cache.glob("*.verdict")}
     assert len(entries) == 4  # a verdict and a meaning each
     damages = (
         lambda content: b"",
         lambda content: content[: len(content) // 2],
-        lambda content: content.replace(b"4", b"5"),
+        lambda content: content[:-2] + bytes([content[-2] ^ 1]) + content[-1:],
         lambda content: next(other for other in entries.values() if other != content),
     )
     for damage in damages:

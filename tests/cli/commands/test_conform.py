@@ -50,10 +50,10 @@ class Watching(Adapter):
 """
     against = f"{write(tmp_path, 'watching.py', source)}:Watching"
     ran = quorate("conform", lock, "--against", against, "--json", "out.json")
-    verdict, _, _, overlap, pending, *_ = ran.out.splitlines()
+    verdict, pending, _, _, limits, *_ = ran.out.splitlines()
     assert verdict.startswith("conforms")
-    assert overlap.startswith("steps never overlapped")
-    assert pending.startswith("still pending at the end of a step: task watch (watching.py:")
+    assert "races: steps never overlapped" in limits
+    assert pending.startswith("doubt: still pending at the end of a step: task watch (watching.py:")
     document = json.loads(Path("out.json").read_text())
     assert document["steps_overlapped"] is False
     assert document["pending"][0].startswith("task watch")

@@ -232,7 +232,7 @@ def test_wrong_usage(
 def test_what_the_adapter_hides_proves_nothing(quorate: Quorate, stolen: Path) -> None:
     """The second client is not seen, and what correct code refuses is swallowed."""
     hides = ADAPTER.replace("raise StepRefused", "return  # ").replace(
-        "from quorate.traces import", "from quorate.traces import IGNORE,"
+        "from quorate.harness import", "from quorate.harness import IGNORE,"
     )
     hides = hides.replace("in self.lock.holders", "in self.lock.holders if not c.index else IGNORE")
     write(stolen.parent, "lock_adapter.py", hides)

@@ -71,7 +71,7 @@ def test_an_invariant_is_proved(quorate: Quorate, lock: str) -> None:
         ("take", "proved"),
         ("release", "proved"),
     ]
-    assert "properties other than invariants: held" in found["not_checked"]
+    assert "properties that this engine cannot judge: held" in found["not_checked"]
 
 
 # The lock looks at a flag that says what `holds` says; nothing says that it does.

@@ -134,7 +134,7 @@ def test_a_local_typed_dict_keeps_to_its_bounds(quorate, name: str) -> None:
 def test_the_strings_that_were_tried_are_listed(quorate, engine: str) -> None:
     found = quorate("check", "limits.py:Names", "--engine", engine, "--json", "-").json
     notes = [note for note in found["not_checked"] if "strings" in note]
-    assert notes == ["strings other than 'term' in join(name)"]
+    assert notes == ["join(name): strings other than 'term' were not tried"]
 
 
 def test_a_proof_does_not_skip_an_assertion_about_sizes(quorate) -> None:

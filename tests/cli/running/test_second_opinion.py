@@ -146,7 +146,7 @@ step go(): require(self.n < {}); self.n += 1
 @refines(Same)
 def same(self): return Same(xs=[0] if self.n == 1 else [0, 0] if self.n else [], ys=[0] if self.n else [])"""
     harmless = check(body.format(1), "--confirm", "none", before=abstract)
-    assert (harmless.status, "a store into Same.xs, Same.ys may" in harmless.out) == (0, True)
+    assert (harmless.status, "another class: Same.xs, Same.ys" in harmless.out) == (0, True)
     found = check(body.format(2), "--json", "-", before=abstract).json
     assert "in Same, after go" in found["second_opinion"]["difference"]
     assert [one["length"] for one in found["violations"]] == [3]
@@ -196,7 +196,7 @@ claim: all(one in self.x for one in self.y)"""
     ran = check(body.format("True"), "--engine", "prove")
     assert (ran.status, "nothing is proved" in ran.out) == (3, True)
     with_three = "any(c != a and c != b for c in self.nodes) and a != b"
-    assert "copies, in other sizes" in check(body.format(with_three), "--engine", "prove").out
+    assert "may share in other sizes" in check(body.format(with_three), "--engine", "prove").out
 
 
 def test_values_without_a_form_in_traces_are_compared_and_shown(check, quorate):
@@ -233,10 +233,10 @@ claim: None not in self.d"""
 def test_the_verdict_says_how_far_it_is_confirmed(check):
     copied = SHARED.format("list(self.log[b])")
     assert check(copied).out.splitlines()[2] == "confirmed by CPython on all 3 states"
-    doubt = "a store into log may share a mutable object or change its class"
+    doubt = "doubt: objects that Python may share or keep in another class: log"
     lines = check(SHARED.format("self.log[b]"), "--confirm", "none").out.splitlines()
-    assert lines[2] == "not confirmed by CPython"
-    assert lines[3].startswith(doubt)
+    assert lines[3] == "not confirmed by CPython"
+    assert lines[1].startswith(doubt)
     values = copied.replace("log: dict[", "log: Map[").replace("list[", "Seq[")
     assert "may share" not in check(values, "--confirm", "none").out
     assert check(copied, "--confirm", "much").status == 2
@@ -316,7 +316,7 @@ def test_a_sequence_from_a_set_keeps_its_hash_when_it_grows(check):
 
 def test_initial_values_that_share_an_object_are_a_doubt(check):
     body = "a: list[int] = []\nb: list[int] = a\nclaim: self.a == self.b"
-    assert "a store into a, b may share" in check(body, "--confirm", "none").out
+    assert "another class: a, b" in check(body, "--confirm", "none").out
 
 
 @pytest.mark.parametrize("engine", ["explore", "python"])

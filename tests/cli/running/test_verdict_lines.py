@@ -6,11 +6,11 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.result import EVERY_STATE
+from quorate.checkers.result import EVERY_STATE, Verdict
 from quorate.cli.testing import checked
-from quorate.reports.judged import JobResult
 from quorate.reports.markdown import headline
 from quorate.tests.cli.conftest import Quorate
+from quorate.tests.reports.pages import job_result
 
 COUNTER = """
 from typing import Annotated
@@ -144,8 +144,7 @@ def test_a_test_that_claims_nothing_warns(tmp_path: Path) -> None:
 def test_reports_say_what_an_answer_rests_on(
     properties: dict[str, str], covered: str, shown: str, told: bool
 ) -> None:
-    document = {"verdict": "holds", "properties": properties, "covered": covered}
-    judged = JobResult("lock", "", "", "one", "explore", "holds", None, (), document=document)
+    judged = job_result("lock", "one", Verdict.HOLDS, properties, covered)
     assert judged.covered == shown
     assert ("1 without a property that was judged" in headline([judged])) is told
 
@@ -221,9 +220,7 @@ def test_what_a_manifest_leaves_out_of_an_extended_model_is_said(quorate: Quorat
     assert left == set(model["properties"]) - set(ours["properties"])
 
 
-def test_a_long_note_is_shortened_to_words_that_still_name_the_limit(
-    quorate: Quorate, tmp_path: Path
-) -> None:
+def test_strings_that_were_guessed_are_a_doubt(quorate: Quorate, tmp_path: Path) -> None:
     source = f"""{COUNTER}
 class Named(Cut):
     @action
@@ -232,4 +229,4 @@ class Named(Cut):
 """
     (tmp_path / "named.py").write_text(source, encoding="utf-8")
     ran = quorate("check", f"{tmp_path}/named.py:Named", "--engine", "python")
-    assert "strings other than those that the spec names in greet" in " ".join(ran.out.split())
+    assert "doubt: greet(name): strings other than those that the spec names" in ran.out

@@ -71,7 +71,7 @@ def test_json_in_a_file_is_complete_or_not_there(tmp_path: Path) -> None:
         output.write({"cannot be written": object()})
     assert list(tmp_path.iterdir()) == []
     output.write({"a": 1})
-    assert json.loads(path.read_text()) == {"a": 1}
+    assert json.loads(path.read_text()) == {"a": 1, "doubts": [], "limits": []}
     assert path.stat().st_mode & 0o777 == 0o666 & ~_umask()
     assert list(tmp_path.iterdir()) == [path]
 

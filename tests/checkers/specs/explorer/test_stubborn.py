@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from quorate.benchmarks.partial_order import findings
-from quorate.checkers.result import BEYOND_CONSTRAINT, EVERY_STATE, Verdict
+from quorate.checkers.result import EVERY_STATE, Verdict
 from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.explorer.partial_order import formulas
 from quorate.cli.catalog import registry
@@ -137,9 +137,8 @@ def test_nothing_is_said_about_all_states():
     )
     assert result.covered.endswith("to find any violation inside the constraint")
     assert not result.proposed_bounds
-    assert {BEYOND_CONSTRAINT, "more: steps may be left out in skipped states"} < {
-        *result.not_checked
-    }
+    constraint = "what follows states outside the constraint"
+    assert {constraint, "more: steps may be left out in skipped states"} < {*result.not_checked}
 
 
 def test_an_empty_set_is_no_deadlock():
