@@ -13,7 +13,7 @@ from ...cli.catalog.registry import from_class
 from ...cli.catalog.settings import resolve_settings
 from ...cli.running.measure import MeasureLimits, run
 from ...language import Spec
-from .qcomp import Cluster, Kanban, Polling
+from .qcomp import KanbanSystem, PollingServer, WorkstationCluster
 
 
 class PublishedResult(NamedTuple):
@@ -42,14 +42,24 @@ _WAITING = MeasureEntry("s1", share="first_waits")
 _THROUGHPUT = MeasureEntry("throughput", per="second")
 
 SMALL = (
-    PublishedResult(Cluster, "size=4", _PREMIUM, "share", 0.9999212408513793, 1e-15, 820),
-    PublishedResult(Cluster, "size=2", _QOS, "reach_probability", 0.001158395575, 1e-12, 276),
-    PublishedResult(Polling, "stations=5", _WAITING, "share", 0.14492709367584383, 1e-15, 240),
     PublishedResult(
-        Kanban, "cards=1", _THROUGHPUT, "cost.throughput", 0.0925846346333826, 1e-15, 160
+        WorkstationCluster, "size=4", _PREMIUM, "share", 0.9999212408513793, 1e-15, 820
+    ),
+    PublishedResult(
+        WorkstationCluster, "size=2", _QOS, "reach_probability", 0.001158395575, 1e-12, 276
+    ),
+    PublishedResult(
+        PollingServer, "stations=5", _WAITING, "share", 0.14492709367584383, 1e-15, 240
+    ),
+    PublishedResult(
+        KanbanSystem, "cards=1", _THROUGHPUT, "cost.throughput", 0.0925846346333826, 1e-15, 160
     ),
 )
-LARGE = (PublishedResult(Cluster, "size=128", _PREMIUM, "share", 0.9979378911, 1e-10, 597_012),)
+LARGE = (
+    PublishedResult(
+        WorkstationCluster, "size=128", _PREMIUM, "share", 0.9979378911, 1e-10, 597_012
+    ),
+)
 
 
 def main() -> None:

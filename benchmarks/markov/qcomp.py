@@ -24,7 +24,7 @@ class RepairUnit(Enum):
 Count = Annotated[int, between(0, "size")]
 
 
-class Cluster(Spec):
+class WorkstationCluster(Spec):
     """Two groups of workstations, their switches and a backbone share one technician.
 
     Haverkort, Hermanns and Katoen (2000).
@@ -84,7 +84,7 @@ class Cluster(Spec):
 Station = Annotated[int, between(0, "stations - 1")]
 
 
-class Polling(Spec):
+class PollingServer(Spec):
     """A server goes round stations that hold one job each. Ibe and Trivedi (1990)."""
 
     stations: int = parameter(3, at_least=2)
@@ -123,7 +123,7 @@ Cell = Annotated[int, between(0, 3)]
 Parts = Annotated[int, between(0, "cards")]
 
 
-class Kanban(Spec):
+class KanbanSystem(Spec):
     """Parts pass cell 0, then 1 and 2 together, then 3. Ciardo and Tilgner (1996)."""
 
     cards: int = parameter(1, at_least=1)  # the parts that a cell may hold
