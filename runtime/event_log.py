@@ -18,8 +18,6 @@ from collections.abc import Set as AbstractSet
 from enum import Enum
 from typing import Any, Protocol
 
-from ..support.omissions import OmissionKind, omit
-
 Clock = Mapping[str, int]
 
 
@@ -51,31 +49,6 @@ class EventLog:
         line = {"node": self.node, "event": event, **told, "clock": self.clock}
         self._stream.write(json.dumps(as_json(line), separators=(",", ":")) + "\n")
         return dict(self.clock)
-
-
-def consistent_cut(lines: Iterable[tuple[int, dict[str, Any]]]) -> list[tuple[int, dict[str, Any]]]:
-    """The numbered lines of served nodes, up to the first that depends on a missing line.
-
-    Lines are missing once an event log is full, or if it was copied while its node ran. The rest
-    is reported as an omission. Raises ValueError if a whole log is missing.
-    """
-    found = list(lines)
-    last: dict[str, int] = {}
-    for number, line in found:
-        node, time = line.get("node"), line.get("time")
-        if not isinstance(node, str) or not isinstance(time, int) or "event" not in line:
-            raise ValueError(f"line {number} is not an event of a served node")
-        last[node] = max(time, last.get(node, 0))
-    heard = [(line["time"], *line["heard"]) for _, line in found if "heard" in line]
-    if absent := sorted({sender for _, sender, _ in heard} - last.keys()):
-        raise ValueError(f"the events of {', '.join(absent)} are missing")
-    ends = [time for time, sender, sent in heard if sent > last[sender]]
-    # After a cut, a missing line may reach others through a node that logs nothing of it.
-    end = min([*ends, *(x["time"] + 1 for _, x in found if x["event"] == "Cut")], default=None)
-    kept = [one for one in found if end is None or one[1]["time"] < end]
-    if len(kept) < len(found) or any(line["event"] == "Cut" for _, line in found):
-        omit(OmissionKind.CUT_LOG.of(f"{len(kept):,}"))
-    return kept
 
 
 def distinct_runs(

@@ -118,7 +118,7 @@ class OmissionKind(Enum):
 
     # Of runs under faults
     UNSTRUCK_FAULT = _DOUBT, "faults that never struck: {}", "run longer, or with other seeds"
-    UNJUDGED_RUN = _DOUBT, "{}", "judge it with the command below, or raise the limits"
+    UNJUDGED_RUN = _DOUBT, "{}", "raise the limits, or run `histories` or `validate` on its files"
     UNFINISHED_READS = _DOUBT, "{}", "raise --time-limit, or --set patience"
     NODE_EXIT = _DOUBT, "{}", "read the node's log"
 

@@ -68,11 +68,13 @@ class MutationReport:
         }
 
 
-def _on_interrupt(model: str, against: str | None, json: str | None, **_: Any) -> None:
-    interrupted(model, against, json)
+def interrupted(model: str, against: str | None, json: str | None, **_: Any) -> None:
+    """Write the JSON object of a run that was interrupted before it judged anything."""
+    report = MutationReport(model, against, interrupted=True)
+    JsonOutput(json).write(report.document(), [INTERRUPTION])
 
 
-@guarded(interrupted=_on_interrupt, doing="testing mutants")
+@guarded(interrupted=interrupted, doing="testing mutants")
 def command(
     model: ModelArgument,
     instance: Annotated[
@@ -132,12 +134,6 @@ def mutate(
     if stopped:
         say("interrupted: inconclusive")
     return result
-
-
-def interrupted(model: str, against: str | None, json: str | None) -> None:
-    """Write the JSON object of a run that was interrupted before it judged anything."""
-    report = MutationReport(model, against, interrupted=True)
-    JsonOutput(json).write(report.document(), [INTERRUPTION])
 
 
 def _result(report: MutationReport, omissions: list[Omission]) -> CommandResult[MutationReport]:

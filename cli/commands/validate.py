@@ -96,11 +96,13 @@ class ValidationReport:
         return stored(self.instance.parameters)
 
 
-def _on_interrupt(log: str, model: str, json: str | None = None, **_: Any) -> None:
-    interrupted(log, model, json)
+def interrupted(log: str, model: str, json: str | None, **_: Any) -> None:
+    """Write the JSON object of a validation that was interrupted."""
+    about = {"log": log, "model": model, "verdict": Verdict.INCONCLUSIVE.value}
+    JsonOutput(json).write(about | {"limit": "interrupted"}, [INTERRUPTION])
 
 
-@guarded(interrupted=_on_interrupt, doing="validating the log")
+@guarded(interrupted=interrupted, doing="validating the log")
 def command(
     log: Annotated[str, typer.Argument(metavar="LOG", help=_LOG_HELP)],
     model: ModelOption,
@@ -200,12 +202,6 @@ def order_named(name: str | None) -> Order | None:
     if name not in known:
         raise unknown("order", name, known)
     return known[name]
-
-
-def interrupted(log: str, model: str, json: str | None) -> None:
-    """Write the JSON object of a validation that was interrupted."""
-    about = {"log": log, "model": model, "verdict": Verdict.INCONCLUSIVE.value}
-    JsonOutput(json).write(about | {"limit": "interrupted"}, [INTERRUPTION])
 
 
 def document(report: ValidationReport) -> dict[str, Any]:

@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
 
-from ...harness.log_map import Line, LogMap, Numbered
-from ...runtime.event_log import consistent_cut, distinct_runs
+from ...harness.log_map import Line, LogMap, Numbered, consistent_cut
+from ...runtime.event_log import distinct_runs
 from ...traces.trace import Setting
 
 _ACTIONS = {"Prepared": "prepare", "Committed": "decide_commit", "Aborted": "decide_abort"}

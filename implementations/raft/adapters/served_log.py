@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from ....harness.log_map import Line, LogMap, Numbered
-from ....runtime.event_log import consistent_cut
+from ....harness.log_map import Line, LogMap, Numbered, consistent_cut
 from ....traces.trace import Setting
 
 _COMMANDS = 8

@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from ....harness.log_map import Line, LogMap, Numbered
-from ....runtime.event_log import consistent_cut
+from ....harness.log_map import Line, LogMap, Numbered, consistent_cut
 from ....traces.trace import Setting
 
 _ACTIONS = {

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from quorate.runtime.event_log import consistent_cut
+from quorate.harness.log_map import consistent_cut
 from quorate.runtime.node.events import NodeEventLog
 
 
