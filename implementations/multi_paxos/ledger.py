@@ -11,14 +11,7 @@ from ..paxos.messages import Ballot, is_above
 from .effects import Effect, Execute, Repeated, Restore
 from .messages import Command, Snapshot, Value, Vote
 from .options import Flaw
-from .records import (
-    CheckpointRecord,
-    ChosenRecord,
-    PromiseRecord,
-    Record,
-    VoteRecord,
-    VotingRecord,
-)
+from .records import CheckpointRecord, ChosenRecord, PromiseRecord, Record, VoteRecord, VotingRecord
 
 T = TypeVar("T")
 

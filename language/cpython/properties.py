@@ -12,10 +12,7 @@ from .failures import trap_of
 from .program import SpecProgram
 from .rules import Function, only_asserts
 from .runner import SpecCodeRunner
-from .snapshots import (
-    Snapshot,
-    SnapshotReader,
-)
+from .snapshots import Snapshot, SnapshotReader
 
 R = TypeVar("R")
 

@@ -24,10 +24,7 @@ from .objects import StateRestorer
 from .program import SpecProgram
 from .reachable_code import ReachableCode
 from .rules import ActionRule, Function, SpecRules
-from .snapshots import (
-    Snapshot,
-    SnapshotReader,
-)
+from .snapshots import Snapshot, SnapshotReader
 
 R = TypeVar("R")
 

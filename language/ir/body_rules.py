@@ -29,14 +29,7 @@ from .nodes import (
     Stmt,
     Var,
 )
-from .signatures import (
-    IllTypedError,
-    check_apply,
-    check_change,
-    check_fold,
-    element_type,
-    fits,
-)
+from .signatures import IllTypedError, check_apply, check_change, check_fold, element_type, fits
 from .type_text import shown
 from .types import BOOL, BoolType, EnumType, IntType, MapType, NodeType, OptionType, SeqType, Type
 

@@ -10,13 +10,7 @@ from collections.abc import Iterable, Iterator
 from typing import Any, ClassVar, NoReturn, Self, SupportsIndex, TypeVar, cast
 
 from ..base.kinds import TrapKind
-from ..values.core import (
-    FrozenMap,
-    PlusInfinity,
-    Text,
-    Value,
-    order_key,
-)
+from ..values.core import FrozenMap, PlusInfinity, Text, Value, order_key
 from ..values.frozen_dicts import OrderedItems
 from ..values.labels import Trap, Trapped
 from ..values.mutable_records import TWINS

@@ -2,10 +2,7 @@
 
 from __future__ import annotations
 
-from ...language import (
-    Node,
-    flaw,
-)
+from ...language import Node, flaw
 from .transaction import RmState, TransactionCommit
 from .two_phase import TwoPhaseCommit
 

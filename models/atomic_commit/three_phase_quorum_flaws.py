@@ -2,12 +2,7 @@
 
 from __future__ import annotations
 
-from ...language import (
-    Node,
-    Set,
-    flaw,
-    is_quorum,
-)
+from ...language import Node, Set, flaw, is_quorum
 from .three_phase_late import LateQuorumCommit, Packet
 from .three_phase_quorum import QuorumThreePhaseCommit
 from .three_phase_sites import Accept, Attempt, QuorumCommit, State

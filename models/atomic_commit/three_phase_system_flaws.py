@@ -2,11 +2,7 @@
 
 from __future__ import annotations
 
-from ...language import (
-    Node,
-    Set,
-    flaw,
-)
+from ...language import Node, Set, flaw
 from .three_phase_system import Decision, State, ThreePhaseCommitSystem
 
 

@@ -4,15 +4,7 @@ from __future__ import annotations
 
 from enum import Enum
 
-from ...language import (
-    Node,
-    Set,
-    deliver,
-    empty,
-    record,
-    require,
-    timeout,
-)
+from ...language import Node, Set, deliver, empty, record, require, timeout
 from .two_phase_system import Decision, DecisionNotice, State, TwoPhaseCommitSystem
 
 

@@ -2,13 +2,7 @@
 
 from __future__ import annotations
 
-from ...language import (
-    Node,
-    Set,
-    deliver,
-    invariant,
-    weak_fairness,
-)
+from ...language import Node, Set, deliver, invariant, weak_fairness
 from .transaction import RmState
 from .two_phase import Prepared, TmState, TwoPhaseCommit
 

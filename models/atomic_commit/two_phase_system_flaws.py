@@ -2,16 +2,7 @@
 
 from __future__ import annotations
 
-from ...language import (
-    Node,
-    Set,
-    action,
-    deliver,
-    empty,
-    flaw,
-    require,
-    timeout,
-)
+from ...language import Node, Set, action, deliver, empty, flaw, require, timeout
 from .two_phase_backup import BackupState, TwoPhaseCommitBackup, UncertainReport
 from .two_phase_forgetting import TwoPhaseCommitForgetting
 from .two_phase_forwarding import TwoPhaseCommitForwarding

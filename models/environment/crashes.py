@@ -4,17 +4,7 @@ from __future__ import annotations
 
 from typing import Annotated, Generic
 
-from ...language import (
-    Map,
-    Spec,
-    between,
-    crash,
-    each,
-    parameter,
-    require,
-    restart,
-    within,
-)
+from ...language import Map, Spec, between, crash, each, parameter, require, restart, within
 from .nodes import N
 
 

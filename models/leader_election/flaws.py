@@ -2,13 +2,7 @@
 
 from __future__ import annotations
 
-from ...language import (
-    Map,
-    Node,
-    flaw,
-    require,
-    timeout,
-)
+from ...language import Map, Node, flaw, require, timeout
 from .bully import Bully, Status
 from .bully_messages import Coordinator
 from .chang_roberts import ChangRoberts

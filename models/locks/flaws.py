@@ -2,12 +2,7 @@
 
 from __future__ import annotations
 
-from ...language import (
-    Node,
-    action,
-    flaw,
-    restart,
-)
+from ...language import Node, action, flaw, restart
 from .distributed import DistributedLock, Epoch, Transfer
 from .service import Lease, LockService, Write
 

@@ -2,11 +2,7 @@
 
 from __future__ import annotations
 
-from ...language import (
-    Set,
-    flaw,
-    is_quorum,
-)
+from ...language import Set, flaw, is_quorum
 from .consensus import Value
 from .spec import Paxos, Promise
 from .voting import Acceptor, Voting

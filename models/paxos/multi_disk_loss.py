@@ -4,17 +4,7 @@ from __future__ import annotations
 
 from typing import Annotated
 
-from ...language import (
-    Map,
-    between,
-    crash,
-    deliver,
-    each,
-    parameter,
-    require,
-    within,
-    witness,
-)
+from ...language import Map, between, crash, deliver, each, parameter, require, within, witness
 from .multi import Accept, MultiPaxos, Prepare
 from .voting import Acceptor
 

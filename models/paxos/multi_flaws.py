@@ -4,14 +4,7 @@ from __future__ import annotations
 
 from typing import Annotated
 
-from ...language import (
-    Set,
-    action,
-    at_most,
-    empty,
-    flaw,
-    require,
-)
+from ...language import Set, action, at_most, empty, flaw, require
 from .multi import Accept, MultiPaxos, Promise, Replica, Vote
 from .multi_disk_loss import MultiPaxosDiskLoss
 from .voting import Acceptor

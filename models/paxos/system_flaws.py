@@ -4,17 +4,7 @@ from __future__ import annotations
 
 from typing import Annotated
 
-from ...language import (
-    Map,
-    Set,
-    between,
-    crash,
-    each,
-    flaw,
-    require,
-    timeout,
-    volatile,
-)
+from ...language import Map, Set, between, crash, each, flaw, require, timeout, volatile
 from .consensus import Value
 from .system import Learner, PaxosSystem, Phase, Promise, Proposer
 from .voting import Acceptor, Vote

@@ -2,10 +2,7 @@
 
 from __future__ import annotations
 
-from ...language import (
-    Node,
-    flaw,
-)
+from ...language import Node, flaw
 from .spec import AppendEntries, NextNodeIdx, PySyncObj
 
 

@@ -7,10 +7,12 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
 import typer
 
 from quorate import moved
 from quorate.cli.catalog import registry
+from quorate.cli.catalog.targets import find_target
 from quorate.language import Node, Spec
 from quorate.language.declare.flaws import with_flaws
 from quorate.support.installation import ROOT
@@ -33,11 +35,12 @@ def works(found, entry):
     return not parameters or {*parameters.split(",")} <= {*inspect.signature(found).parameters}
 
 
-def test_every_old_name_works():
+@pytest.mark.parametrize("release", ["names.txt", "names-f48bcdc6.txt"])
+def test_every_old_name_works(release):
     retired = {f"{module} {name}" for module, *names in listed("retired.txt") for name in names}
     assert not [one for one in retired if "*" in one]
     lost = set()
-    for place, *entries in listed("names.txt"):
+    for place, *entries in listed(release):
         module = importlib.import_module(f"quorate.{place}")
         lost |= {f"{place} {entry}" for entry in entries if not works(module, entry)}
     assert not lost - retired, "\n".join(sorted(lost - retired))
@@ -93,3 +96,16 @@ def test_a_spec_is_found_in_a_module_that_has_no_file_now():
 def test_no_module_has_the_name_of_an_old_one():
     names = [f"quorate.{module_name(ROOT, path)}" for path in python_files(ROOT)]
     assert [name for name in names if moved.current(name) != name] == []
+
+
+def test_stored_files_that_name_old_modules_still_load(tmp_path):
+    target = (ROOT / "integrations/etcd/stress.toml").read_text()
+    (tmp_path / "old.toml").write_text(target.replace(".integrations.", ".implementations."))
+    assert "quorate.implementations.etcd.stress:" in (tmp_path / "old.toml").read_text()
+    old, new = (find_target(one, None, None) for one in (str(tmp_path / "old.toml"), "etcd"))
+    assert old.nodes == new.nodes
+    spark = registry.find("batch-spark")
+    assert (
+        spark.log_map("quorate.implementations.pyspark.log_map:log_map")[0]
+        is spark.log_map("spark")[0]
+    )

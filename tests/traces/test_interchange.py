@@ -27,12 +27,7 @@ from quorate.language.ir.walk import types_of
 from quorate.language.values.core import FrozenBag
 from quorate.models.atomic_commit.two_phase import TwoPhaseCommit
 from quorate.tests.traces.shop import Ballot, Bully, NoOp, Probe, Renamed, Reply, Shop
-from quorate.tests.traces.support import (
-    TYPES,
-    disagreement,
-    universe_of,
-    values,
-)
+from quorate.tests.traces.support import TYPES, disagreement, universe_of, values
 from quorate.traces import Trace, TraceError, TraceMeta
 from quorate.traces.interchange.matching import match_trace
 from quorate.traces.interchange.reading import read_foreign

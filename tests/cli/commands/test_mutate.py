@@ -83,7 +83,8 @@ def test_what_survives_in_our_specs_is_still_written_there(manifest: Manifest) -
 def _functions(manifest: Manifest) -> Iterator[tuple[str, str]]:
     """The functions of a model's folder, of the environment and of code, on one line each."""
     root = manifest.path.parent.parent.parent
-    folders = (manifest.path.parent, root / "models" / "environment", root / "implementations")
+    code = root / "implementations", root / "integrations"
+    folders = (manifest.path.parent, root / "models" / "environment", *code)
     for file in (file for folder in folders for file in folder.rglob("*.py")):
         lines = file.read_text(encoding="utf-8").splitlines()
         for name, first, last in functions_of(str(file)):

@@ -6,12 +6,8 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from typing import Any
 
-from quorate.implementations.raft import (
-    Flaw,
-)
-from quorate.tests.implementations.raft.cluster import (
-    Cluster,
-)
+from quorate.implementations.raft import Flaw
+from quorate.tests.implementations.raft.cluster import Cluster
 
 
 @dataclass(frozen=True)

@@ -2,17 +2,8 @@
 
 from __future__ import annotations
 
-from quorate.implementations.raft import (
-    Flaw,
-    Role,
-    Timer,
-)
-from quorate.tests.implementations.raft.cluster import (
-    APPENDS,
-    ASKS,
-    VOTES,
-    Cluster,
-)
+from quorate.implementations.raft import Flaw, Role, Timer
+from quorate.tests.implementations.raft.cluster import APPENDS, ASKS, VOTES, Cluster
 from quorate.tests.implementations.raft.flaw_cases import shows
 
 

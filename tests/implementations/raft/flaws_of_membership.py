@@ -14,9 +14,7 @@ from quorate.implementations.raft import (
     RemoveServer,
     Role,
 )
-from quorate.tests.implementations.raft.cluster import (
-    Cluster,
-)
+from quorate.tests.implementations.raft.cluster import Cluster
 from quorate.tests.implementations.raft.flaw_cases import shows
 
 SINGLE = {"membership": Membership.SINGLE}

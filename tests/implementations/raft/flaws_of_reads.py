@@ -2,19 +2,8 @@
 
 from __future__ import annotations
 
-from quorate.implementations.raft import (
-    Flaw,
-    ReadReady,
-    ReadRequest,
-    Reads,
-    Timer,
-)
-from quorate.tests.implementations.raft.cluster import (
-    ACKS,
-    APPENDS,
-    ASKS,
-    Cluster,
-)
+from quorate.implementations.raft import Flaw, ReadReady, ReadRequest, Reads, Timer
+from quorate.tests.implementations.raft.cluster import ACKS, APPENDS, ASKS, Cluster
 from quorate.tests.implementations.raft.flaw_cases import shows
 
 READ_INDEX = {"reads": Reads.READ_INDEX}

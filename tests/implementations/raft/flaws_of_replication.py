@@ -2,19 +2,8 @@
 
 from __future__ import annotations
 
-from quorate.implementations.raft import (
-    AlreadyApplied,
-    Apply,
-    ClientRequest,
-    Flaw,
-)
-from quorate.tests.implementations.raft.cluster import (
-    ACKS,
-    APPENDS,
-    ASKS,
-    VOTES,
-    Cluster,
-)
+from quorate.implementations.raft import AlreadyApplied, Apply, ClientRequest, Flaw
+from quorate.tests.implementations.raft.cluster import ACKS, APPENDS, ASKS, VOTES, Cluster
 from quorate.tests.implementations.raft.flaw_cases import shows
 
 

@@ -28,12 +28,7 @@ from quorate.tests.implementations.raft import (
     flaws_of_replication,
     flaws_of_snapshots,
 )
-from quorate.tests.implementations.raft.cluster import (
-    APPENDS,
-    Cluster,
-    entry,
-    leader,
-)
+from quorate.tests.implementations.raft.cluster import APPENDS, Cluster, entry, leader
 from quorate.tests.implementations.raft.flaw_cases import CASES, Case, play
 from quorate.tests.implementations.raft.flaws_of_snapshots import install
 

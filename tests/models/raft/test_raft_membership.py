@@ -9,9 +9,7 @@ import pytest
 from quorate.language import Node
 from quorate.language.base.failures import ActionDisabled
 from quorate.models.raft.membership import Membership, RaftMembership
-from quorate.models.raft.spec import (
-    Role,
-)
+from quorate.models.raft.spec import Role
 from quorate.tests.models.raft.steps import campaign, replicate
 
 

@@ -10,12 +10,7 @@ import pytest
 from quorate.language import Node
 from quorate.language.base.failures import ActionDisabled
 from quorate.models.raft.snapshots import InstallSnapshot, InstallSnapshotReply, RaftSnapshots
-from quorate.models.raft.spec import (
-    AppendEntries,
-    AppendEntriesReply,
-    Entry,
-    Role,
-)
+from quorate.models.raft.spec import AppendEntries, AppendEntriesReply, Entry, Role
 from quorate.tests.models.raft.steps import elect, in_flight, replicate
 
 

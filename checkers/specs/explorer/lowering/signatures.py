@@ -33,16 +33,7 @@ from ..states.layout import (
     layout_of,
 )
 from . import collections, shapes
-from .access import (
-    LlvmValue,
-    argument,
-    code,
-    item_of,
-    length_of,
-    parameter,
-    part_named,
-    read,
-)
+from .access import LlvmValue, argument, code, item_of, length_of, parameter, part_named, read
 from .context import state_places
 from .llvm_builder import LlvmFunction, Word, signed
 from .order import from_ordinal

@@ -22,12 +22,7 @@ from .....language.values.core import State
 from .....language.values.labels import Label, Trap, Trapped
 from ....errors import SpecProblem
 from ..bfs.expansion import BatchExpander, Numbers, Rows, states_found_by
-from ..bfs.search import (
-    BreadthFirstSearch,
-    HitKind,
-    SearchEnd,
-    initial_states,
-)
+from ..bfs.search import BreadthFirstSearch, HitKind, SearchEnd, initial_states
 from ..compiled import CompiledCheck
 from ..jit.native import NativeSpec
 from .labelled import LabelledStepper

@@ -14,11 +14,7 @@ from dataclasses import dataclass
 
 import z3
 
-from ..terms import (
-    joined,
-    operands_of,
-    operator_of,
-)
+from ..terms import joined, operands_of, operator_of
 
 MOST = 64
 """The most clauses that one `or` is distributed into. The rest stays nested."""

@@ -14,10 +14,7 @@ from dataclasses import dataclass
 import networkx
 import z3
 
-from ..terms import (
-    operands_of,
-    operator_of,
-)
+from ..terms import operands_of, operator_of
 from ..unrolling import unknowns
 from .clauses import opened
 

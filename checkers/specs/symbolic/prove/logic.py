@@ -17,11 +17,7 @@ import z3
 from .....language.ir.types import EnumType
 from .. import bits
 from ..bits import Bit
-from ..terms import (
-    contains,
-    operands_of,
-    operator_of,
-)
+from ..terms import contains, operands_of, operator_of
 
 
 @dataclass(frozen=True)

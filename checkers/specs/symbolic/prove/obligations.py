@@ -13,9 +13,7 @@ from .....language.ir.types import BOOL
 from .. import bits
 from ..bits import Bit
 from ..conjuncts import PropertyConjunct
-from ..terms import (
-    applications,
-)
+from ..terms import applications
 from .clauses import clauses
 from .relational import RelationalEncoder
 from .theory import LogicTransition, LogicTransitionSystem

@@ -16,14 +16,7 @@ from dataclasses import dataclass, field
 
 import z3
 
-from ..terms import (
-    applications,
-    innermost_function,
-    joined,
-    negated,
-    operands_of,
-    operator_of,
-)
+from ..terms import applications, innermost_function, joined, negated, operands_of, operator_of
 from .logic import occurs
 
 
