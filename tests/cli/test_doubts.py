@@ -11,6 +11,7 @@ from xml.etree import ElementTree
 import pytest
 
 from quorate.checkers.code.stress.run import StressRunResult
+from quorate.checkers.specs.review.result import ClaimRating, ClaimStrength, ReviewResult
 from quorate.cli.catalog.registry import find
 from quorate.cli.commands.bisect import Tried
 from quorate.cli.commands.table import COMMANDS, load_command
@@ -311,6 +312,20 @@ def test_explore_shows_every_doubt_on_its_page_and_in_the_terminal(quorate, monk
     session = ExploreSession(ExploreOptions("shelf.py", None, (), (), None, Path(), 600))
     page = session.answer(PageRequest("view", whole=True))["note"]
     assert (ran.status, unshown(SHARED, ran.err), unshown(SHARED, page)) == (0, set(), set())
+
+
+def test_the_first_screen_of_a_report_has_the_doubts_of_figures_and_review(quorate, monkeypatch):
+    write_project(None)
+    rating = ClaimRating("saved_is_older", "small", ClaimStrength.UNDECIDED, "no time")
+    undecided = ReviewResult("shelf", ("small",), ratings=(rating,))
+    monkeypatch.setattr("quorate.checkers.specs.review.engine.review", lambda *_, **__: undecided)
+    some_rates()
+    measure = '[[measures]]\nname = "soon"\nreach = "saved_is_older"\n'
+    Path("manifest.toml").write_text(MANIFEST + measure + Path("rates.toml").read_text())
+    quorate("report", "--out", "page")
+    page = of_page(Path("page").read_text())
+    assert "doubt: shelf, measure soon: objects that Python may share" in page
+    assert "doubt: review of shelf: claims that may be empty: saved_is_older" in page
 
 
 def test_a_doubt_names_its_line_and_what_would_close_it(quorate):

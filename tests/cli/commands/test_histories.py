@@ -49,6 +49,19 @@ def test_not_decided(quorate: Quorate) -> None:
     assert "0 configurations" not in ran.out
 
 
+def test_a_guessed_order_is_a_doubt_even_beside_a_violation(quorate: Quorate) -> None:
+    events = map(json.loads, Path(save("h", 1, 2)).read_text().splitlines())
+    timed = [json.dumps(one | {"time": at}) + "\n" for at, one in enumerate(events)]
+    Path("h").write_text("".join([*timed[-2:], *timed[:-2]]))
+    words = "histories", "h", "--model", "register", "--json", "-"
+    guessed, chosen = quorate(*words), quorate(*words, "--order", "time")
+    assert (guessed.status, [one["kind"] for one in guessed.json["doubts"]]) == (
+        1,
+        ["guessed_order"],
+    )
+    assert (chosen.status, chosen.json["doubts"]) == (1, [])
+
+
 def test_text_stays_text(quorate: Quorate) -> None:
     ran = quorate("histories", save("h", NASTY, None, NASTY), "--model", "register", "--html", "p")
     assert ran.status == 1

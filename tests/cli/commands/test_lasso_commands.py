@@ -107,7 +107,10 @@ def test_a_remembered_verdict_does_not_outlive_its_fairness(quorate):
 def test_an_export_says_that_tlc_has_to_run_again(quorate):
     command = ("export", MODEL, "--to", "tla", "--property", "arrives")
     assert "-config" not in quorate(*command).err
-    assert "-config Courier_surely.cfg" in quorate(*command, "--property", "surely").err
+    assert (
+        "Courier_surely.cfg; run TLC with each as -config"
+        in quorate(*command, "--property", "surely").err
+    )
 
 
 def test_setting_a_variable_says_how_to_declare_a_parameter(quorate):

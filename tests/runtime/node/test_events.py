@@ -6,6 +6,7 @@ import pytest
 
 from quorate.harness.log_map import consistent_cut
 from quorate.runtime.node.events import NodeEventLog
+from quorate.support.omissions import OmissionKind, collected
 
 
 def names(folder):
@@ -58,6 +59,9 @@ def test_events_that_depend_on_missing_lines_are_left_out(capsys):
     ]
     assert [number for number, _ in consistent_cut(enumerate(lines))] == [0, 1]
     assert "only the first 2 lines" in capsys.readouterr().err
+    with collected() as omitted:
+        consistent_cut(enumerate(lines))
+    assert (omitted, capsys.readouterr().err) == ([OmissionKind.CUT_LOG.of("2")], "")
     with pytest.raises(ValueError, match="events of a are missing"):
         consistent_cut(enumerate(lines[1:]))
 
