@@ -38,7 +38,7 @@ class BisectVerdict(VerdictEnum):
 
 
 @dataclass(frozen=True)
-class Tried:
+class VersionResult:
     """The result for one version. `bad` is True if it reproduces the trace, None if unknown."""
 
     bad: bool | None
@@ -48,12 +48,12 @@ class Tried:
 
 
 @dataclass
-class Search:
+class VersionBisection:
     """A binary search over versions, oldest first, that remembers each result."""
 
     versions: tuple[str, ...]
-    attempt: Callable[[str], Tried]
-    tried: dict[int, Tried] = field(default_factory=dict)
+    attempt: Callable[[str], VersionResult]
+    tried: dict[int, VersionResult] = field(default_factory=dict)
 
     def bad(self, index: int) -> bool:
         """Return True if the version reproduces the trace."""
@@ -137,7 +137,7 @@ def command(
     bad: Annotated[str | None, text_option("VERSION", "A version with the bug.")] = None,
     model: TracedOption = None,
     json: JsonOption = None,
-) -> CommandResult[Search]:
+) -> CommandResult[VersionBisection]:
     """Find the versions of a package that introduced and fixed the bug in a trace."""
     return bisect(trace, package=package, good=good, bad=bad, json=json, model=model)
 
@@ -150,7 +150,7 @@ def bisect(
     bad: str | None,
     json: str | None,
     model: str | None = None,
-) -> CommandResult[Search]:
+) -> CommandResult[VersionBisection]:
     """Name the first version in which a trace is reproduced, and the first in which it is not.
 
     `good` and `bad` are versions known to be so. With both, only what is between them is searched.
@@ -163,11 +163,11 @@ def bisect(
 
     progress = ProgressDisplay(quiet=output.on_stdout)
 
-    def attempt(version: str) -> Tried:
+    def attempt(version: str) -> VersionResult:
         progress.say(f"trying {package} {version}")
         return _attempt(loaded, f"{implementation}@{version}")
 
-    search = Search(known, attempt)
+    search = VersionBisection(known, attempt)
     try:
         with progress:
             first_bad, first_good, high = _borders(search, package, good, bad)
@@ -191,17 +191,19 @@ def bisect(
 
 
 def interrupted(
-    path: Path, package: str, json: str | None, search: Search | None = None
-) -> CommandResult[Search]:
+    path: Path, package: str, json: str | None, search: VersionBisection | None = None
+) -> CommandResult[VersionBisection]:
     """Write the JSON object of an interrupted search, which may not have begun."""
-    search = search or Search((), lambda version: Tried(None, Outcome.INCONCLUSIVE, ""))
+    search = search or VersionBisection(
+        (), lambda version: VersionResult(None, Outcome.INCONCLUSIVE, "")
+    )
     word, omissions = BisectVerdict.INCONCLUSIVE, (*search.omissions(), INTERRUPTION)
     JsonOutput(json).write(_document(path, package, search, word, reason=INTERRUPTED), omissions)
     return CommandResult(word.status, word.value, INTERRUPTED, search, omissions=omissions)
 
 
 def _borders(
-    search: Search, package: str, good: str | None, bad: str | None
+    search: VersionBisection, package: str, good: str | None, bad: str | None
 ) -> tuple[str | None, str | None, str]:
     """The first bad version, the first good one after it, and the last that was searched."""
     low, high = _range(search, package, good, bad)
@@ -219,7 +221,7 @@ def _borders(
 def _document(
     path: Path,
     package: str,
-    search: Search,
+    search: VersionBisection,
     verdict: BisectVerdict,
     first_bad: str | None = None,
     first_good: str | None = None,
@@ -240,7 +242,9 @@ def _document(
     }
 
 
-def _range(search: Search, package: str, good: str | None, bad: str | None) -> tuple[int, int]:
+def _range(
+    search: VersionBisection, package: str, good: str | None, bad: str | None
+) -> tuple[int, int]:
     """Return the index range to search, after verifying `--good` and `--bad`."""
     given = []
     for version, wanted in ((good, False), (bad, True)):
@@ -263,21 +267,21 @@ def _implementation(loaded: LoadedTrace, package: str) -> str:
     return names[package]
 
 
-def _attempt(loaded: LoadedTrace, against: str) -> Tried:
+def _attempt(loaded: LoadedTrace, against: str) -> VersionResult:
     """Replay on one version. The result is unknown if it cannot be installed or driven."""
     try:
         result = run(loaded, against)
     except UsageError as error:
-        return Tried(None, Outcome.ADAPTER_ERROR, f": {str(error).splitlines()[0]}")
+        return VersionResult(None, Outcome.ADAPTER_ERROR, f": {str(error).splitlines()[0]}")
     if result.on == SPEC:
         raise UsageError(f"{loaded.path}: not a run of its spec: {result.reason}")
     if result.outcome in _UNDECIDED:
-        return Tried(None, result.outcome, f": {result.reason}")
+        return VersionResult(None, result.outcome, f": {result.reason}")
     place = f" at step {result.step}" + (f", {step_text(result.label)}" if result.label else "")
     omissions = located(loaded.model, result.omissions)
-    return Tried(result.outcome is Outcome.REPRODUCED, result.outcome, place, omissions)
+    return VersionResult(result.outcome is Outcome.REPRODUCED, result.outcome, place, omissions)
 
 
-def _versions(search: Search) -> Iterator[str]:
+def _versions(search: VersionBisection) -> Iterator[str]:
     for index, one in sorted(search.tried.items()):
         yield f"  {search.versions[index]:8} {one.outcome.words}{one.reason}"

@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 
 
 @dataclass(frozen=True)
-class OfCode:
+class CodeMutationOptions:
     """Options for mutating an implementation."""
 
     against: str
@@ -98,12 +98,14 @@ def command(
         if len(found.adapters) != 1 or not (most or tests):
             raise UsageError("--most, --tests and --workers apply to code only: add --against")
         against = found.only_implementation()
-    of_code = None if against is None else OfCode(against, most, tuple(tests or ()), workers)
+    of_code = (
+        None if against is None else CodeMutationOptions(against, most, tuple(tests or ()), workers)
+    )
     return mutate(found, instances=instance or (), of_code=of_code, json=json)
 
 
 def mutate(
-    model: Model, *, instances: Sequence[str], of_code: OfCode | None, json: str | None
+    model: Model, *, instances: Sequence[str], of_code: CodeMutationOptions | None, json: str | None
 ) -> CommandResult[MutationReport]:
     """Test the mutants and print the score. It is VIOLATED if one survives unexplained.
 
@@ -175,7 +177,9 @@ def _in_spec(
     return judge_mutants(expected, elsewhere=inherited_files(model), progress=progress.say)
 
 
-def _in_code(model: Model, of_code: OfCode, progress: ProgressDisplay) -> Iterator[MutantVerdict]:
+def _in_code(
+    model: Model, of_code: CodeMutationOptions, progress: ProgressDisplay
+) -> Iterator[MutantVerdict]:
     """Mistakes in an implementation and its adapters."""
     from ...checkers.code.mutation.trials import judge_code_mutants
     from ..judging.code_mutation import code_of

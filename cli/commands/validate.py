@@ -70,7 +70,7 @@ _ORDER_HELP = (
 
 
 @dataclass(frozen=True)
-class Options:
+class ValidationOptions:
     """The options besides the log and the model."""
 
     log_map: str | None = None
@@ -127,12 +127,12 @@ def command(
     """Check that an implementation's log corresponds to a run of the spec."""
     found, settings = select_layer(find(model), instance, set_, flaw)
     limits = Limits(max_states, max_unlogged, window=window, seconds=time_limit)
-    options = Options(map_, tuple(unlogged or ()), order_named(order), limits)
+    options = ValidationOptions(map_, tuple(unlogged or ()), order_named(order), limits)
     return validate_log(log, found, settings, options=options, json=json)
 
 
 def validate_log(
-    log: str, model: Model, settings: CheckSettings, *, options: Options, json: str | None
+    log: str, model: Model, settings: CheckSettings, *, options: ValidationOptions, json: str | None
 ) -> CommandResult[ValidationReport]:
     """Validate a log, `-` for stdin; print or write the answer. Raises UsageError, SpecErrors."""
     output = JsonOutput(json)

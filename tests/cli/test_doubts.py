@@ -13,7 +13,7 @@ import pytest
 from quorate.checkers.code.stress.run import StressRunResult
 from quorate.checkers.specs.review.result import ClaimRating, ClaimStrength, ReviewResult
 from quorate.cli.catalog.registry import find
-from quorate.cli.commands.bisect import Tried
+from quorate.cli.commands.bisect import VersionResult
 from quorate.cli.commands.table import COMMANDS, load_command
 from quorate.cli.explore_server.questions import ExploreOptions, PageRequest
 from quorate.cli.explore_server.server import ExploreServer
@@ -139,8 +139,8 @@ def a_version_without_a_result():
     a_run()
     Path("manifest.toml").write_text(f'{MANIFEST}package = "shelves"\n')
     tried = {
-        "code@1": Tried(None, Outcome.ADAPTER_ERROR, ""),
-        "code@2": Tried(True, Outcome.REPRODUCED, ""),
+        "code@1": VersionResult(None, Outcome.ADAPTER_ERROR, ""),
+        "code@2": VersionResult(True, Outcome.REPRODUCED, ""),
     }
     return {
         "quorate.cli.commands.bisect.versions": lambda _: ("1", "2"),

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from quorate.cli.catalog import packages
-from quorate.cli.commands.bisect import Search, Tried
+from quorate.cli.commands.bisect import VersionBisection, VersionResult
 from quorate.support.errors import UsageError
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.goldens import assert_golden
@@ -176,14 +176,14 @@ def test_a_library_that_is_not_installed_can_be_had_by_version(
     assert "`shop@VERSION` installs one" in ran.err
 
 
-def search(told: str) -> Search:
+def search(told: str) -> VersionBisection:
     """A search of versions that are `b`ad, `g`ood, or `?`."""
 
-    def attempt(version: str) -> Tried:
+    def attempt(version: str) -> VersionResult:
         bad = {"b": True, "g": False, "?": None}[told[int(version)]]
-        return Tried(bad, Outcome.REPRODUCED, "")
+        return VersionResult(bad, Outcome.REPRODUCED, "")
 
-    return Search(tuple(map(str, range(len(told)))), attempt)
+    return VersionBisection(tuple(map(str, range(len(told)))), attempt)
 
 
 @pytest.mark.parametrize(
@@ -231,9 +231,9 @@ def test_versions_that_alternate_are_noticed() -> None:
 def test_an_interrupt_is_answered_with_what_was_tried(
     trace: Path, quorate: Quorate, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    attempts = iter([Tried(False, Outcome.STATE_MISMATCH, "")])
+    attempts = iter([VersionResult(False, Outcome.STATE_MISMATCH, "")])
 
-    def attempt(loaded: object, against: str) -> Tried:
+    def attempt(loaded: object, against: str) -> VersionResult:
         for one in attempts:
             return one
         raise KeyboardInterrupt
