@@ -43,14 +43,14 @@ def code_of(model: Model, name: str, tests: Sequence[str] = ()) -> MutationTarge
         if not Path(path.partition("::")[0]).exists():
             raise UsageError(f"--tests {path}: there is no such file or folder")
     modules: dict[str, None] = {}
-    course: list[MutantCheck] = []
+    checks: list[MutantCheck] = []
     for other, called in together(model, name):
         modules |= dict.fromkeys(_modules(other.adapter_module(called)))
-        course += _parts(other, called)
-    course.sort(key=lambda part: isinstance(part, ConformanceSample))
+        checks += _parts(other, called)
+    checks.sort(key=lambda part: isinstance(part, ConformanceSample))
     kept = frozenset(spec_modules(model.spec) - {model.adapter_module(name).__name__})
     mutated = tuple(one for one in modules if one not in kept)
-    return MutationTarget(mutated, tuple(course), tuple(tests), kept)
+    return MutationTarget(mutated, tuple(checks), tuple(tests), kept)
 
 
 def together(model: Model, name: str) -> Iterator[tuple[Model, str]]:

@@ -94,7 +94,7 @@ class WalkResults:
     steps: int = 0
     sessions: int = 0
     attempts: int = 0
-    tears: int = 0
+    torn_steps: int = 0
     refused: Counter[str] = field(default_factory=Counter)
     excused: Counter[str] = field(default_factory=Counter)
     compared: ComparisonCoverage = field(default_factory=ComparisonCoverage)
@@ -109,7 +109,7 @@ class WalkResults:
         self.steps += other.steps
         self.sessions += other.sessions
         self.attempts += other.attempts
-        self.tears += other.tears
+        self.torn_steps += other.torn_steps
         self.refused += other.refused
         self.excused += other.excused
         self.compared.add(other.compared)
@@ -185,7 +185,7 @@ class WalkDriver:
             try:
                 run.step(self.spec.label(move), before, after)
                 if not done.covered[move]:
-                    done.tears += self._tear(run, int(moves.state[moves.source[move]]))
+                    done.torn_steps += self._tear(run, int(moves.state[moves.source[move]]))
             except ReplayStopped as stopped:
                 done.failing[move] = True
                 done.failures.append(WalkFailure.of(walk, taken, stopped))

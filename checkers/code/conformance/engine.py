@@ -298,7 +298,7 @@ class _ConformanceEngine:
                 *([str(OmissionKind.CONSTRAINT.of())] if ir.constraint else []),
             ),
             overlooked=tuple(sorted(n for n, seen in done.compared.effects.items() if not seen)),
-            tears=done.tears,
+            tears=done.torn_steps,
             unjudged=tuple(finite_runs_note(ir)),
             halfway=done.compared.halfway,
             pending=tuple(sorted(done.compared.pending)),

@@ -32,7 +32,7 @@ class HistoryBudget:
             memory, in_all = min(free // 2, USUAL_MEMORY), False
         self._base = 0 if in_all else used
         self._ceiling = min(self._base + memory, used + free * 9 // 10)
-        self._deadline, self._next_look = Deadline(seconds), Deadline(0)
+        self._deadline, self._next_check = Deadline(seconds), Deadline(0)
         self.steps = 0
         """The work of all searches so far. Unlike time, it is the same in every run."""
         self.most_steps = math.inf
@@ -40,13 +40,13 @@ class HistoryBudget:
 
     def check(self, more: int = 0) -> None:
         """Raise LimitReached at a limit, or if `more` bytes would exceed that of memory."""
-        if more > 1 << 18 or self._next_look.is_over:
+        if more > 1 << 18 or self._next_check.is_over:
             if self._deadline.is_over:
                 raise LimitReached(f"the time limit of {self._deadline.seconds:g} s was reached")
             if resident_memory() + more > self._ceiling:
                 size = (self._ceiling - self._base) / 2**20
                 raise LimitReached(f"the memory limit of {size:,.0f} MiB was reached", Limit.MEMORY)
-            self._next_look = self._deadline.within(0.005)
+            self._next_check = self._deadline.within(0.005)
 
     @property
     def is_over(self) -> bool:

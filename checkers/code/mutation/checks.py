@@ -38,7 +38,7 @@ STEP = 2.0
 
 
 class MutantCheck(Protocol):
-    """One check of a course."""
+    """One check that a mutant must pass."""
 
     @property
     def spec(self) -> str:
@@ -208,27 +208,27 @@ class RecordedReplay:
         return result.outcome, result.step
 
 
-def turns(course: Sequence[MutantCheck], breadth: Sequence[int]) -> dict[int, int]:
-    """Rank the slow parts of a course: index -> rank.
+def turns(checks: Sequence[MutantCheck], breadth: Sequence[int]) -> dict[int, int]:
+    """Rank the slow checks: index -> rank.
 
     Specs take turns. Within a spec, parts that execute more lines come first.
     """
     taken: Counter[str] = Counter()
     rounds = {}
-    slow = [number for number, part in enumerate(course) if not part.quick]
+    slow = [number for number, part in enumerate(checks) if not part.quick]
     for number in sorted(slow, key=lambda one: -breadth[one]):
-        rounds[number] = taken[course[number].spec]
-        taken[course[number].spec] += 1
+        rounds[number] = taken[checks[number].spec]
+        taken[checks[number].spec] += 1
     order = sorted(rounds, key=lambda one: (rounds[one], one))
     return {number: place for place, number in enumerate(order)}
 
 
 def select(
-    course: Sequence[MutantCheck], parts: Sequence[int], order: Mapping[int, int]
+    checks: Sequence[MutantCheck], parts: Sequence[int], order: Mapping[int, int]
 ) -> list[MutantCheck]:
     """Choose all quick parts that reach a line, and up to `RUNS` slow ones."""
-    slow = sorted((one for one in parts if not course[one].quick), key=order.__getitem__)
-    return [course[one] for one in (*(p for p in parts if course[p].quick), *slow[:RUNS])]
+    slow = sorted((one for one in parts if not checks[one].quick), key=order.__getitem__)
+    return [checks[one] for one in (*(p for p in parts if checks[p].quick), *slow[:RUNS])]
 
 
 def _spread(moves: CoverageGraph) -> Iterator[list[int]]:

@@ -40,12 +40,12 @@ PATIENCE = 10.0
 class MutationTarget:
     """The modules to mutate and the checks they must pass.
 
-    `tests` are pytest paths, run on mutants that survive the course. `kept` are modules that are
+    `tests` are pytest paths, run on mutants that survive the checks. `kept` are modules that are
     never imported again; see `spec_modules`.
     """
 
     modules: tuple[str, ...]
-    course: tuple[MutantCheck, ...]
+    checks: tuple[MutantCheck, ...]
     tests: tuple[str, ...] = ()
     kept: frozenset[str] = frozenset()
 
@@ -160,14 +160,14 @@ def judge_code_mutants(
     """
     say = progress or (lambda _: None)
     tests = UnitTestCheck.of(code.tests, PATIENCE)
-    for number, part in enumerate(code.course, 1):
-        say(f"part {number} of {len(code.course)} of the course")
+    for number, part in enumerate(code.checks, 1):
+        say(f"part {number} of {len(code.checks)} of the course")
         part.prepare()
     say("the unmutated code")
     reached = _reached(code)
     stale = with_importers(code.modules) - code.kept
     started = time.perf_counter()
-    passed = _tried(stale, code.course, None, math.inf)
+    passed = _tried(stale, code.checks, None, math.inf)
     if passed:
         raise ValueError(f"the implementation is not deterministic: {passed}")
     patience = PATIENCE + 10 * (time.perf_counter() - started)
@@ -216,7 +216,7 @@ def _reached(code: MutationTarget) -> dict[tuple[str, int], list[MutantCheck]]:
     threading.settrace(trace)
     sys.settrace(trace)
     try:
-        for number, part in enumerate(code.course):
+        for number, part in enumerate(code.checks):
             found.clear()
             part.require()
             breadth.append(len(found))
@@ -225,8 +225,8 @@ def _reached(code: MutationTarget) -> dict[tuple[str, int], list[MutantCheck]]:
     finally:
         sys.settrace(before)
         threading.settrace(None)
-    order = turns(code.course, breadth)
-    return {line: select(code.course, parts, order) for line, parts in reached.items()}
+    order = turns(code.checks, breadth)
+    return {line: select(code.checks, parts, order) for line, parts in reached.items()}
 
 
 def _tried(

@@ -187,9 +187,9 @@ class ClientPool:
         self, nodes: Sequence[NodeProcess], calls: Iterable[Call], until: Deadline
     ) -> RetriedCalls:
         """Start repeating each call at one of the nodes until it succeeds."""
-        errand, session = RetriedCalls(), _ClientSession(self, next(self._numbers), nodes)
-        self._spawn(self._repeat, session, list(calls), until, errand)
-        return errand
+        retried, session = RetriedCalls(), _ClientSession(self, next(self._numbers), nodes)
+        self._spawn(self._repeat, session, list(calls), until, retried)
+        return retried
 
     def _spawn(self, work: Callable[..., None], session: _ClientSession, *given: Any) -> None:
         def guarded() -> None:
@@ -230,15 +230,15 @@ class ClientPool:
                 session.move()
 
     def _repeat(
-        self, session: _ClientSession, calls: list[Call], until: Deadline, errand: RetriedCalls
+        self, session: _ClientSession, calls: list[Call], until: Deadline, retried: RetriedCalls
     ) -> None:
         while calls and not until.is_over and not self._over.is_set():
             if session.connected():
                 position = session.perform(calls[0])
                 if calls[0].outcome == "ok":
-                    errand.positions.append(position)
+                    retried.positions.append(position)
                     del calls[0]
-        errand.complete = not calls
+        retried.complete = not calls
 
 
 class RetriedCalls:

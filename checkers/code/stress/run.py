@@ -75,7 +75,7 @@ class StressRunResult:
     """The reason why the run has shown nothing."""
     unread: list[Omission] = field(default_factory=list)
     """The checks at the end that could not be made."""
-    unstruck: Sequence[str] = ()
+    never_injected: Sequence[str] = ()
     """The kinds of fault that were drawn from, but did not come up."""
     interrupted: bool = False
     window: tuple[float, float] = (0.0, 0.0)
@@ -140,10 +140,10 @@ class StressRunResult:
         found += [INTERRUPTION] * self.interrupted
         if self.violated:
             return as_limits(found)
-        return *found, *OmissionKind.UNSTRUCK_FAULT.each(self.unstruck)
+        return *found, *OmissionKind.UNSTRUCK_FAULT.each(self.never_injected)
 
     @property
-    def struck(self) -> Counter[str]:
+    def fault_counts(self) -> Counter[str]:
         """The number of faults of each kind."""
         kinds = Counter(one.kind for one in {one.fault for one in self.injected})
         return kinds + Counter(torn=sum(one.torn for one in self.injected))
@@ -262,13 +262,13 @@ class _StressRun:
             how = "listen" if self._target.connect else "answer init"
             self._found.nothing = f"{late.place.name} did not {how} in time{late.last_words()}"
             return False
-        errand = self._clients.insist(self._cluster.served, self._workload.first(), until)
-        self._nemesis.wait(lambda: errand.complete is not None, until)
-        if not errand.complete:
+        retried = self._clients.insist(self._cluster.served, self._workload.first(), until)
+        self._nemesis.wait(lambda: retried.complete is not None, until)
+        if not retried.complete:
             self._found.nothing = "the first operations did not succeed in time"
             if any("HTTP 404" in one for one in self._journal.errors):
                 self._found.nothing += "; if 404 means no such key, write `missing = [404]`"
-        return bool(errand.complete)
+        return bool(retried.complete)
 
     def _recover(self, until: Deadline) -> None:
         """End the faults, and read at every node until all is settled or patience has run out."""

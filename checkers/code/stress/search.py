@@ -46,7 +46,9 @@ def search(
     found = StressSearchResult(run(setup, _schedule(setup), folder))
     if not found.first.nothing:
         wanted = (kind for kind, rate in setup.target.rates.items() if rate)
-        found.first.unstruck = [kind for kind in wanted if kind not in found.first.struck]
+        found.first.never_injected = [
+            kind for kind in wanted if kind not in found.first.fault_counts
+        ]
     if found.first.violated:
         found.faults = _before_failure(found.first)
         with suppress(LimitReached, KeyboardInterrupt):

@@ -35,7 +35,9 @@ def facts(outcome: StressRunResult, target: StressTarget) -> Iterator[tuple[str,
     if latency := outcome.latency:
         yield "latency", ", ".join(f"{name} {x * 1000:,.1f} ms" for name, x in latency.items())
     shares = {one.fault.kind: one.fault.amount for one in outcome.injected if not one.fault.nodes}
-    injected = [f"{n} {kind}" for kind, n in sorted(outcome.struck.items()) if kind not in shares]
+    injected = [
+        f"{n} {kind}" for kind, n in sorted(outcome.fault_counts.items()) if kind not in shares
+    ]
     injected += [f"{100 * share:g}% {kind}" for kind, share in sorted(shares.items())]
     yield "faults", ", ".join(injected) or "none"
     if (

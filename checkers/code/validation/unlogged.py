@@ -39,7 +39,7 @@ from .patterns import SubsetPattern
 _TAKES = (Change.DISCARD, Change.REMOVE)
 
 
-def rooms(ir: SpecIR, events: Sequence[Event]) -> dict[str, float]:
+def capacities(ir: SpecIR, events: Sequence[Event]) -> dict[str, float]:
     """The sets that may keep what is taken out of them: whatever is possible stays so.
 
     Each with the number of elements from which on they may keep others out.

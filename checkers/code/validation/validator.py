@@ -12,7 +12,7 @@ from ....language.instance import Instance
 from ....language.ir.capacity import is_open
 from ....language.ir.nodes import Action
 from ....language.ir.types import cardinality
-from ....language.retries import growing as with_more_room
+from ....language.retries import growing as with_more_capacity
 from ....language.values.core import State
 from ....language.values.domains import values_of
 from ....language.values.universe import Universe
@@ -28,7 +28,7 @@ from .patterns import ExactPattern
 from .reasons import Reason, reasons
 from .search import LogMatchSearch
 from .steps import CompiledActions
-from .unlogged import keeping, needless, rooms
+from .unlogged import capacities, keeping, needless
 
 FEW = 64
 """Bindings of an unlogged action that are told apart beforehand, at most."""
@@ -76,7 +76,7 @@ class Validation:
         return *orders, *(as_limits(hidden) if self.verdict is Verdict.INVALID else hidden)
 
 
-@with_more_room
+@with_more_capacity
 def validate(
     instance: Instance,
     events: Sequence[Event],
@@ -122,7 +122,7 @@ def _validate_run(
             Verdict.INVALID, len(events), 0, starts, runs.order, (), (), limits.window, never,
             (Reason(why),),
         )  # fmt: skip
-    growing = rooms(instance.ir, events)
+    growing = capacities(instance.ir, events)
     search, stuck, limit = _searched(instance, log_map, runs, limits, growing, deadline)
     if stuck is not None and search.crowded:  # by what may have been lost
         search, stuck, limit = _searched(instance, log_map, runs, limits, {}, deadline)

@@ -73,7 +73,7 @@ def check(
     under_way = _InterpretedCheck(
         search, meta, names, [name for name in known if name not in names]
     )
-    search.on_look = lambda: under_way.report(progress, announce)
+    search.on_tick = lambda: under_way.report(progress, announce)
     with machine.entered():
         return under_way.result()
 
@@ -90,17 +90,17 @@ class _InterpretedCheck:
         self._open: dict[str, str] = {}
         self._empty: dict[str, str] = {}
         self._fair_runs: dict[str, bool] = {}
-        self._next_look = 3.0
+        self._next_check = 3.0
 
     def report(self, progress: Callable[[str], None], announce: Callable[[str], None]) -> None:
         """Show the figures so far and, once, the variables that keep growing."""
         search = self._search
         seconds = search.deadline.elapsed
-        if seconds > self._next_look and search.expanded < len(search.states):
-            self._next_look *= 2
+        if seconds > self._next_check and search.expanded < len(search.states):
+            self._next_check *= 2
             if found := self._growing():
                 announce(growth.growth_note(found, found))
-                self._next_look = float("inf")
+                self._next_check = float("inf")
         rate = f"{len(search.states) / seconds:,.0f}/s"
         progress(f"{len(search.states):,} states, depth {len(search.levels)}, {rate} under CPython")
 

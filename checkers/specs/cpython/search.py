@@ -24,7 +24,7 @@ OUTSIDE = -1
 NO_MEMORY = "the memory limit was reached"
 
 _RESERVE = 128 << 20  # bytes that are left for the result
-_LOOK_EVERY = 0.2  # seconds between looks at the memory
+_CHECK_EVERY = 0.2  # seconds between looks at the memory
 
 
 Images = tuple[Image, ...]
@@ -98,8 +98,8 @@ class InterpretedSearch:
         self.left_out: Counter[str] = Counter()
         self.failures: dict[str, DecidingRun] = {}
         self.witnesses: dict[str, DecidingRun] = {}
-        self.on_look: Callable[[], None] = lambda: None
-        self.deadline, self._next_look = Deadline(limits.seconds), Deadline(_LOOK_EVERY)
+        self.on_tick: Callable[[], None] = lambda: None
+        self.deadline, self._next_check = Deadline(limits.seconds), Deadline(_CHECK_EVERY)
         self._numbers: dict[Snapshot | tuple[Snapshot, Images], int] = {}
         self._parents: list[int | None] = []
         self._labels: list[Label | None] = []
@@ -140,13 +140,13 @@ class InterpretedSearch:
             raise LimitReached(reason, Limit.STATES)
         if limits.seconds is not None and self.deadline.is_over:
             raise LimitReached(f"the limit of {counted(limits.seconds, 'second')} was reached")
-        if self._next_look.is_over:
-            self._next_look, free = Deadline(_LOOK_EVERY), free_memory()
+        if self._next_check.is_over:
+            self._next_check, free = Deadline(_CHECK_EVERY), free_memory()
             if free < min(_RESERVE, self._free / 2) or self._free - free > (
                 limits.memory or 0.8 * self._free
             ):
                 raise LimitReached(f"{NO_MEMORY} at {peak_memory() >> 20:,} MiB", Limit.MEMORY)
-            self.on_look()
+            self.on_tick()
 
     def _start(self) -> None:
         cuts: list[PrunedStep] = []

@@ -48,7 +48,7 @@ class ClaimStrengthReview:
 
     session: ReviewScheduler
     case: ReviewedInstance
-    lessons: SharedReviewHints
+    hints: SharedReviewHints
     base: BaselineCheck = field(default_factory=lambda: BaselineCheck(reason=NO_TIME))
     tested: dict[str, Version] = field(default_factory=dict)
     empty: dict[str, tuple[FindingKind, str]] = field(default_factory=dict)
@@ -142,7 +142,7 @@ class ClaimStrengthReview:
         return 2 * self.base.states + _GLANCE
 
     def _is_new(self, name: str) -> bool:
-        return name not in self.lessons.hints and name not in self.case.accepted
+        return name not in self.hints.hints and name not in self.case.accepted
 
     def _round(self, limit: int) -> Iterator[None]:
         """Search all versions that are not done, and conclude what follows."""
@@ -165,7 +165,7 @@ class ClaimStrengthReview:
 
     def _follow_hints(self, limit: int, *, costly: bool = False) -> Iterator[None]:
         """Try the versions that have violated a claim elsewhere, each on such claims only."""
-        hints = self.lessons.hints
+        hints = self.hints.hints
         for name in self._open():
             for version in list(hints.get(name, ())):
                 if name in self._open() and version in (
@@ -176,7 +176,7 @@ class ClaimStrengthReview:
 
     def _answer(self, question: Callable[[InstanceReviewer, str], R | None], name: str) -> R | None:
         """Ask the solver about a claim, unless that was in vain in another instance."""
-        vain = self.lessons.vain.setdefault(question, {})
+        vain = self.hints.vain.setdefault(question, {})
         if not self.base.compiled or name in vain or sum(vain.values()) > _WASTED:
             return None
         begun = time.monotonic()
@@ -236,21 +236,23 @@ class ClaimStrengthReview:
                     InstanceReviewer.changes, self.case, version
                 )
             effort = self.session.effort(limit)
-            catch = self.session.ask(InstanceReviewer.hunt, self.case, version, left, effort)
+            killed = self.session.ask(
+                InstanceReviewer.find_violations, self.case, version, left, effort
+            )
             # A search that had to be ended by force is not begun again.
-            self._searched |= {(version, name): limit if catch else 1 << 62 for name in left}
-            self._note(version, catch)
+            self._searched |= {(version, name): limit if killed else 1 << 62 for name in left}
+            self._note(version, killed)
             yield
 
-    def _note(self, version: Version, catch: KillReport | None) -> None:
-        if catch is None:
+    def _note(self, version: Version, killed: KillReport | None) -> None:
+        if killed is None:
             return
-        self._kept.setdefault(version, set()).update(catch.kept)
-        for name in catch.violated:
+        self._kept.setdefault(version, set()).update(killed.kept)
+        for name in killed.violated:
             self.tested[name] = version
             self._caught.add((name, version))
-            others = (one for one in self.lessons.hints.get(name, ()) if one != version)
-            self.lessons.hints[name] = [version, *others]
+            others = (one for one in self.hints.hints.get(name, ()) if one != version)
+            self.hints.hints[name] = [version, *others]
 
     def _open(self) -> list[str]:
         """The claims that hold and are not decided. The manifest's word saves a long search."""

@@ -31,8 +31,8 @@ def review(
     """
     begun, interrupted = time.monotonic(), False
     session = ReviewScheduler(subject, time_limit, workers)
-    lessons = SharedReviewHints()
-    claims = [ClaimStrengthReview(session, case, lessons) for case in subject.cases]
+    hints = SharedReviewHints()
+    claims = [ClaimStrengthReview(session, case, hints) for case in subject.cases]
     usage = UnusedPartFinder(session, sorted(claims, key=lambda one: one.case.states))
     parts = [
         ReviewTask(one.case.name, one.run(), min(rank, _LEAD) + one.case.states / _RATE, one.weight)

@@ -123,11 +123,11 @@ class InstanceReviewer:
     def _woven(self) -> Instance:
         return self._instance.edited(lambda _: self._schema.ir)
 
-    def _hunter(self, kind: type[ViolationFinder]) -> ViolationFinder | None:
+    def _finder(self, kind: type[ViolationFinder]) -> ViolationFinder | None:
         if kind not in self._hunters:
             self._hunters[kind] = None
             with suppress(SpecErrors):
-                claims = self._by_hunter(self._case.claims)[kind]
+                claims = self._by_finder(self._case.claims)[kind]
                 self._hunters[kind] = self._made(kind, self._woven, claims)
         return self._hunters[kind]
 
@@ -136,7 +136,7 @@ class InstanceReviewer:
     ) -> ViolationFinder:
         return kind(instance, claims, symmetry=self._case.symmetry, any_order=self.base.symmetric)
 
-    def _by_hunter(self, claims: Sequence[str]) -> dict[type[ViolationFinder], list[str]]:
+    def _by_finder(self, claims: Sequence[str]) -> dict[type[ViolationFinder], list[str]]:
         safety, found = safety_claims(self._instance.ir), dict[type[ViolationFinder], list[str]]()
         for name in claims:
             found.setdefault(SafetyBugFinder if name in safety else LivenessBugFinder, []).append(
@@ -226,19 +226,21 @@ class InstanceReviewer:
         """True if a flaw can be switched on, and then makes a difference to the code."""
         return self._version(flaw) is not None
 
-    def hunt(self, version: Version, claims: Sequence[str], effort: CheckBudget) -> KillReport:
+    def find_violations(
+        self, version: Version, claims: Sequence[str], effort: CheckBudget
+    ) -> KillReport:
         """Search a version for violations of claims."""
-        catch = KillReport()
-        for kind, some in self._by_hunter(claims).items():
+        killed = KillReport()
+        for kind, some in self._by_finder(claims).items():
             try:
-                catch |= self._hunt(kind, version, some, effort)
+                killed |= self._find(kind, version, some, effort)
             except LimitReached:
                 pass
             except (SpecErrors, SpecProblem):  # a version that is refused violates nothing
-                catch |= KillReport(kept=frozenset(some))
-        return catch
+                killed |= KillReport(kept=frozenset(some))
+        return killed
 
-    def _hunt(
+    def _find(
         self,
         kind: type[ViolationFinder],
         version: Version,
@@ -248,19 +250,21 @@ class InstanceReviewer:
         number = isinstance(version, MutantName) and self._schema.numbers.get(
             self._mistakes[version]
         )
-        if number and (hunter := self._hunter(kind)):
+        if number and (finder := self._finder(kind)):
             with suppress(OutOfCapacity):  # then it gets room of its own
-                return hunter.hunt(claims, effort, number)
+                return finder.find_violations(claims, effort, number)
         wrong = self._version(version)
         if wrong is None:
             return KillReport(kept=frozenset(claims))
         if not wrong.compiled:
-            return self._hunt_under_python(wrong, claims, effort)
+            return self._find_under_python(wrong, claims, effort)
         return with_capacity(
-            wrong, lambda: self._made(kind, wrong, claims).hunt(claims, effort), effort.seconds
+            wrong,
+            lambda: self._made(kind, wrong, claims).find_violations(claims, effort),
+            effort.seconds,
         )
 
-    def _hunt_under_python(
+    def _find_under_python(
         self, wrong: Instance, claims: Sequence[str], effort: CheckBudget
     ) -> KillReport:
         verdicts = self._checked(wrong, claims, effort).properties
@@ -270,7 +274,7 @@ class InstanceReviewer:
         )
         hidden = [name for name in claims if name not in violated | kept]
         more = (
-            self._hunt_under_python(wrong, hidden, effort) if violated and hidden else KillReport()
+            self._find_under_python(wrong, hidden, effort) if violated and hidden else KillReport()
         )
         return KillReport(violated, kept) | more
 

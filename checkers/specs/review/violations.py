@@ -110,7 +110,9 @@ class ViolationFinder(ABC):
         )
 
     @abstractmethod
-    def hunt(self, claims: Sequence[str], effort: CheckBudget, mutant: int = 0) -> KillReport:
+    def find_violations(
+        self, claims: Sequence[str], effort: CheckBudget, mutant: int = 0
+    ) -> KillReport:
         """Search until each claim is violated, or to the end. Raises OutOfCapacity."""
 
     @contextmanager
@@ -146,7 +148,9 @@ class SafetyBugFinder(ViolationFinder):
 
     _lenient = True
 
-    def hunt(self, claims: Sequence[str], effort: CheckBudget, mutant: int = 0) -> KillReport:
+    def find_violations(
+        self, claims: Sequence[str], effort: CheckBudget, mutant: int = 0
+    ) -> KillReport:
         """See `ViolationFinder`."""
         left, violated = list(claims), set[str]()
         while left:
@@ -235,7 +239,9 @@ class LivenessBugFinder(ViolationFinder):
     def _unbounded(self) -> NativeSpec:
         return compile_quickly(without_bounds(self._code.native.spec), once=self._once)
 
-    def hunt(self, claims: Sequence[str], effort: CheckBudget, mutant: int = 0) -> KillReport:
+    def find_violations(
+        self, claims: Sequence[str], effort: CheckBudget, mutant: int = 0
+    ) -> KillReport:
         """See `ViolationFinder`."""
         try:
             return self._judged(frozenset(claims), effort, mutant)
@@ -244,7 +250,7 @@ class LivenessBugFinder(ViolationFinder):
             self._code = self._compiled([one.name for one in self._code.properties])
             vars(self).pop("_batches", None)
             vars(self).pop("_unbounded", None)
-            return self.hunt(claims, effort, mutant)
+            return self.find_violations(claims, effort, mutant)
         except Limit.TIME.reached():
             return KillReport()
         except (UndefinedConditionError, StateStoreError):

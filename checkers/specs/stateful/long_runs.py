@@ -62,7 +62,7 @@ class _LongRandomWalks(RandomSearch):
         try:
             self._extend(drawn, self.walker.length)
         finally:  # an interrupted walk counts too
-            self.atlas.count(drawn)
+            self.coverage.count(drawn)
         return drawn
 
     def _begin(self) -> RandomWalk:
@@ -108,7 +108,10 @@ class _LongRandomWalks(RandomSearch):
             return reason
         if self._asked and self._unanswered() == list(self._asked):
             return f"random walks do not show {', '.join(self._asked)}"
-        steps, walks = counted(self.atlas.steps, "step"), counted(self.atlas.runs, "random walk")
+        steps, walks = (
+            counted(self.coverage.steps, "step"),
+            counted(self.coverage.runs, "random walk"),
+        )
         return f"nothing found in {steps} of {walks}"
 
     def _result(self, stop: str) -> CheckResult:
@@ -116,4 +119,4 @@ class _LongRandomWalks(RandomSearch):
         depth = sum(len(one.trace) for one in self.violations if one.trace is not None)
         seconds = self._found_after or result.seconds
         result = replace(result, reach=None, walked=result.reach)
-        return replace(result, events=self.atlas.steps, depth=depth, seconds=seconds)
+        return replace(result, events=self.coverage.steps, depth=depth, seconds=seconds)

@@ -101,7 +101,7 @@ class RandomSearch:
         self.runs = budget.runs or (RUNS if against is None else RUNS_AGAINST)
         self.stepper = CompiledStepper(instance, self.ir)
         self.walker = RandomWalker(self.stepper, budget.length or LENGTH)
-        self.atlas = AbstractStateCoverage(self.stepper)
+        self.coverage = AbstractStateCoverage(self.stepper)
         self.findings = FailureShrinker(instance, self.ir, self.walker, against, self.engine)
         claims = [
             item for item in restricted_to(instance.ir, properties).properties if item.kind.of_runs
@@ -129,7 +129,7 @@ class RandomSearch:
         if not self._starts():
             return NO_START
         limit = self.budget.time_limit
-        while self.atlas.runs < self.runs:
+        while self.coverage.runs < self.runs:
             if limit is not None and self.deadline.is_over:
                 return f"the limit of {counted(limit, 'second')} was reached"
             walk = self._draw()
@@ -139,18 +139,18 @@ class RandomSearch:
             elif self.against is not None and (reason := self._compared(walk)):
                 return reason
             if not self.violations:
-                found = self.fair.go_on(walk, self.atlas.steps, self.deadline)
+                found = self.fair.go_on(walk, self.coverage.steps, self.deadline)
                 self.violations += [found] if found else []
             if self.violations or self._all_shown():
                 return ""
         return f"the limit of {counted(self.runs, 'run')} was reached"
 
     def _draw(self) -> RandomWalk:
-        """Draw the next run, and enter it in the atlas."""
-        begun = self.atlas.begin(self.chance)
+        """Draw the next run, and record its coverage."""
+        begun = self.coverage.begin(self.chance)
         known = 0 if begun is None else len(begun.steps)
         walk = self.walker.run(self.chance, begun)
-        self.atlas.note(walk, known)
+        self.coverage.note(walk, known)
         return walk
 
     def _violation(self, walk: RandomWalk, finding: PropertyHit) -> Violation:
@@ -170,9 +170,9 @@ class RandomSearch:
         self.longest = max(self.longest, len(walk.states))
         for finding, length in walk.witnesses.items():
             self.witnesses[finding] = min(length, self.witnesses.get(finding, length))
-        if self.progress is not None and self.atlas.runs % _SAY_EVERY == 0:
+        if self.progress is not None and self.coverage.runs % _SAY_EVERY == 0:
             seconds = self.deadline.elapsed
-            runs, steps = counted(self.atlas.runs, "run"), counted(self.atlas.steps, "step")
+            runs, steps = counted(self.coverage.runs, "run"), counted(self.coverage.steps, "step")
             self.progress(f"{runs}, {steps}, {seconds:.0f} s")
 
     def _all_shown(self) -> bool:
@@ -204,7 +204,7 @@ class RandomSearch:
         if self.violations:
             (verdict, reason), remarks = conclusion(self.violations), ()
         names = [action.name for action in self.ir.actions]
-        reach = self.atlas.reach()
+        reach = self.coverage.reach()
         return CheckResult(
             engine=self.engine,
             verdict=verdict,
@@ -216,12 +216,12 @@ class RandomSearch:
             peak_memory_bytes=peak_memory(),
             properties=answers,
             violations=tuple(self.violations),
-            coverage={name: self.atlas.taken[number] for number, name in enumerate(names)},
+            coverage={name: self.coverage.taken[number] for number, name in enumerate(names)},
             omissions=tuple(self._omissions()),
             witnesses={finding.name: length for finding, length in self.witnesses.items()},
             covered=WITNESSES_REACHED
             if verdict is Verdict.HOLDS
-            else counted(self.atlas.steps, "step was judged", "steps were judged"),
+            else counted(self.coverage.steps, "step was judged", "steps were judged"),
             reach=replace(reach, warnings=()) if self.violations else reach,
             assumptions=remark_lines(remarks),
             remarks=remarks,
@@ -230,7 +230,9 @@ class RandomSearch:
 
     def _explained(self, reason: str) -> str:
         """Extend the reason for stopping to the reason for an inconclusive verdict."""
-        found = f": nothing found in {counted(self.atlas.runs, 'run')}" * bool(self.atlas.runs)
+        found = f": nothing found in {counted(self.coverage.runs, 'run')}" * bool(
+            self.coverage.runs
+        )
         return f"{self._stuck_at}{reason}{found}"
 
     def _verdicts(self) -> dict[str, PropertyVerdict]:

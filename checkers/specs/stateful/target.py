@@ -59,7 +59,7 @@ class HypothesisTarget:
         self.instance = instance
         self.stepper = CompiledStepper(instance, ir)
         self.walker = RandomWalker(self.stepper, LENGTH)
-        self.atlas = AbstractStateCoverage(self.stepper)
+        self.coverage = AbstractStateCoverage(self.stepper)
         self._findings = FailureShrinker(instance, ir, self.walker, against)
         self._against = against
         self._folder = folder
@@ -77,7 +77,7 @@ class HypothesisTarget:
 
         Raises Found on a divergence, and UsageError if the adapter fails.
         """
-        self.atlas.note(walk, 0)
+        self.coverage.note(walk, 0)
         if self._against is None:
             return
         result = self._findings.followed(walk)
@@ -90,9 +90,9 @@ class HypothesisTarget:
 
     def reach(self) -> RandomCoverage:
         """Summarise the coverage, without the advice to take more runs."""
-        reach = self.atlas.reach()
+        reach = self.coverage.reach()
         names = [action.name for action in self.instance.ir.actions]
-        idle = [name for number, name in enumerate(names) if not self.atlas.taken[number]]
+        idle = [name for number, name in enumerate(names) if not self.coverage.taken[number]]
         told = [*poor_sample(reach, more_runs=False), *never_taken(reach.missed, reach.branches)]
         told += [f"not checked: {note}" for note in finite_runs_note(self.instance.ir)]
         if idle:

@@ -85,18 +85,18 @@ class PathCondition:
 
 
 class ExpressionEncoder:
-    """Translates expressions; `troubles` collects their traps in the order of evaluation."""
+    """Translates expressions; `failures` collects their traps in the order of evaluation."""
 
     def __init__(self, types: TypeEncoder) -> None:
         self.types = types
         self.path = PathCondition()
-        self.troubles: list[ConditionalTrap] = []
+        self.failures: list[ConditionalTrap] = []
         self.operators = OperatorEncoder(types, self.trap)
 
     def trap(self, kind: TrapKind, node: Apply | Comprehension | Assign | Mutate, bad: Bit) -> None:
         """Note a trap that is run into where `bad` holds and this place is reached."""
         if bad is not False and (condition := self.path.holds(bad)) is not False:
-            self.troubles.append(ConditionalTrap(condition, trap_at(kind, node)))
+            self.failures.append(ConditionalTrap(condition, trap_at(kind, node)))
 
     def value(self, expr: Expr, frame: SmtScope) -> Symbolic:
         """The value of an expression; raises LimitReached."""

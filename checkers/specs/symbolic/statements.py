@@ -114,12 +114,12 @@ class StatementEncoder:
 
     def _settle(self, made: SmtActionEffect) -> None:
         """Take over the traps noted since: each ends the body where it is run into."""
-        for trouble in self._expressions.troubles:
-            condition = bits.both(made.enabled, trouble.condition)
+        for failure in self._expressions.failures:
+            condition = bits.both(made.enabled, failure.condition)
             if condition is not False:
-                made.endings.append(ActionTrap(condition, trouble.trap, len(made.choices)))
-                made.enabled = bits.both(made.enabled, bits.negation(trouble.condition))
-        self._expressions.troubles.clear()
+                made.endings.append(ActionTrap(condition, failure.trap, len(made.choices)))
+                made.enabled = bits.both(made.enabled, bits.negation(failure.condition))
+        self._expressions.failures.clear()
 
     def _require(self, condition: Bit, made: SmtActionEffect) -> None:
         path = self._expressions.path.holds()

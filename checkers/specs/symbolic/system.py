@@ -92,10 +92,10 @@ class SmtTransitionSystem:
         expressions = ExpressionEncoder(self.types)
         frame = SmtScope({}, None, {})
         variables = {v.name: expressions.value(v.initial, frame) for v in self.ir.variables}
-        troubles = tuple((t.condition, t.trap) for t in expressions.troubles)
+        failures = tuple((t.condition, t.trap) for t in expressions.failures)
         body = StatementEncoder(self.types, name).run(self.ir.start, SmtScope(variables, None, {}))
-        made = self._step(None, {}, body, bits.every(bits.negation(c) for c, _ in troubles))
-        return replace(made, endings=(*troubles, *made.endings))
+        made = self._step(None, {}, body, bits.every(bits.negation(c) for c, _ in failures))
+        return replace(made, endings=(*failures, *made.endings))
 
     def step(self, action: Action, before: SymbolicState, name: str) -> SmtTransition:
         """An action out of a state; names of its unknowns begin with `name`."""
@@ -124,7 +124,7 @@ class SmtTransitionSystem:
         expressions = ExpressionEncoder(self.types)
         later = None if after is None else dict(after.variables)
         holds = expressions.bit(expr, SmtScope(dict(before.variables), later, {}))
-        traps = tuple((trouble.condition, trouble.trap) for trouble in expressions.troubles)
+        traps = tuple((failure.condition, failure.trap) for failure in expressions.failures)
         return SmtPredicate(holds, traps)
 
     def is_state(self, target: Mapping[str, Symbolic], state: SymbolicState) -> Bit:

@@ -140,9 +140,9 @@ def test_tests_are_asked_where_no_run_notices(
 
 
 def test_several_processes_find_what_one_finds(code: MutationTarget) -> None:
-    (stretch,) = code.course
+    (stretch,) = code.checks
     assert isinstance(stretch, ConformanceSample)
-    anew = replace(code, course=(replace(stretch),))
+    anew = replace(code, checks=(replace(stretch),))
     alone = list(judge_code_mutants(anew, most=5))
     assert list(judge_code_mutants(code, most=5, workers=2)) == alone
     assert len(alone) > 2
@@ -166,9 +166,9 @@ def test_flaws_register_again_with_the_mutant(code: MutationTarget, tmp_path: Pa
     (tmp_path / "polling/flaws.py").write_text("import ballot_box as b\nb.Flawed = b.Adapter\n")
     importlib.invalidate_caches()
     importlib.import_module("polling.flaws")
-    part = replace(code.course[0], adapter=lambda: importlib.import_module("ballot_box").Flawed())
+    part = replace(code.checks[0], adapter=lambda: importlib.import_module("ballot_box").Flawed())
     try:
-        assert list(judge_code_mutants(replace(code, course=(part,)), most=1))
+        assert list(judge_code_mutants(replace(code, checks=(part,)), most=1))
     finally:
         del sys.modules["polling.flaws"]
 
@@ -216,7 +216,7 @@ def test_code_that_does_not_follow_its_spec_is_refused(code: MutationTarget) -> 
 def test_sessions_that_cannot_be_copied_get_forbidden_steps_too(code: MutationTarget) -> None:
     box = importlib.import_module("ballot_box")
     del box.Box.fork
-    (stretch,) = code.course
+    (stretch,) = code.checks
     stretch.prepare()
     stretch.require()
     assert stretch.apart() == ""
@@ -231,7 +231,7 @@ def test_code_that_blocks_on_forbidden_steps_is_mutated_without_them(
     del box.Box.fork
     box.StepRefused = lambda reason: released.wait() and ValueError(reason)
     monkeypatch.setattr("quorate.checkers.code.mutation.checks.STEP", 0.1)
-    (stretch,) = code.course
+    (stretch,) = code.checks
     try:
         stretch.require()
         assert stretch.apart() == ""
@@ -251,7 +251,7 @@ def test_modules_that_are_reached_through_their_package_are_mutated(
     (tmp_path / "urn/box.py").write_text(BOX)
     (tmp_path / "urn_adapter.py").write_text(f"{statement}\nmade = lambda: urn.box.Adapter()\n")
     importlib.invalidate_caches()
-    part = replace(code.course[0], adapter=lambda: importlib.import_module("urn_adapter").made())
+    part = replace(code.checks[0], adapter=lambda: importlib.import_module("urn_adapter").made())
     with forgetting(tmp_path):
         modules = implementation_modules(importlib.import_module("urn_adapter"))
         (first,) = judge_code_mutants(MutationTarget(modules, (part,)), most=1)

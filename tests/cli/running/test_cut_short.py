@@ -53,7 +53,7 @@ both_engines = pytest.mark.parametrize("engine", ["explore", "python"])
 def _spec(quorate: Quorate, monkeypatch: pytest.MonkeyPatch) -> None:
     Path("far.py").write_text(SPEC, encoding="utf-8")
     monkeypatch.setattr(search, "_EVERY", -1.0)
-    monkeypatch.setattr(plain_search, "_LOOK_EVERY", -1.0)
+    monkeypatch.setattr(plain_search, "_CHECK_EVERY", -1.0)
 
 
 def checked(quorate: Quorate, engine: str, *words: object) -> Ran:

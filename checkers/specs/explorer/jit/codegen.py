@@ -67,7 +67,7 @@ def linked(code: bytes, names: Sequence[str], library: str) -> LinkedCode | None
 
 
 def start_object_code(text: str) -> SubprocessCall:
-    """`object_code` of level FAST, as an errand. Raises OSError."""
+    """`object_code` of level FAST, in another process. Raises OSError."""
     return SubprocessCall(f"{__name__}:_fast", text.encode())
 
 

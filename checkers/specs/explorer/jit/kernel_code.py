@@ -76,9 +76,9 @@ class BackgroundKernelBuild:
         self._family = _family(wide)
         self._bitcode = _bitcode(self._family)
         try:
-            self._errand: SubprocessCall | None = SubprocessCall(f"{__name__}:fast", self._bitcode)
+            self._call: SubprocessCall | None = SubprocessCall(f"{__name__}:fast", self._bitcode)
         except OSError:
-            self._errand = None
+            self._call = None
 
     @staticmethod
     def wanted(wide: bool) -> bool:
@@ -88,17 +88,17 @@ class BackgroundKernelBuild:
 
     def done(self) -> bool:
         """True if no compilation is pending."""
-        return self._errand is None or self._errand.done()
+        return self._call is None or self._call.done()
 
     def finish(self) -> None:
         """Have `load_kernels` give the fast ones from now on, in later processes too."""
-        code = None if self._errand is None else self._errand.answer()
+        code = None if self._call is None else self._call.answer()
         _ready[self._family] = _new(self._family, FAST, code or fast(self._bitcode))
 
     def give_up(self) -> None:
         """Do without."""
-        if self._errand is not None:
-            self._errand.give_up()
+        if self._call is not None:
+            self._call.give_up()
 
 
 def fast(bitcode: bytes) -> bytes:

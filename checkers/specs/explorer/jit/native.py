@@ -182,7 +182,7 @@ class BackgroundSpecBuild:
 
     spec: NativeSpec
     text: LlvmModuleText
-    errand: SubprocessCall | None  # None where no process could be started
+    call: SubprocessCall | None  # None where no process could be started
 
     @classmethod
     def start(cls, spec: NativeSpec) -> BackgroundSpecBuild:
@@ -195,11 +195,11 @@ class BackgroundSpecBuild:
 
     def done(self) -> bool:
         """True if no compilation is pending."""
-        return self.errand is None or self.errand.done()
+        return self.call is None or self.call.done()
 
     def finish(self) -> NativeSpec:
         """Wait for the fast code, cache it, and return the spec that uses it."""
-        code = None if self.errand is None else self.errand.answer()
+        code = None if self.call is None else self.call.answer()
         if code is None:
             code = object_code(self.text.text, FAST)
         return self.spec.source.linked(
@@ -208,8 +208,8 @@ class BackgroundSpecBuild:
 
     def give_up(self) -> None:
         """Do without."""
-        if self.errand is not None:
-            self.errand.give_up()
+        if self.call is not None:
+            self.call.give_up()
 
 
 # Compiling

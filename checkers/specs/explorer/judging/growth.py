@@ -18,7 +18,7 @@ from ..compiled import CompiledCheck
 if TYPE_CHECKING:
     pass
 
-LOOK_AFTER = 3.0
+CHECK_AFTER = 3.0
 """Seconds of a search before it first looks for values that keep growing."""
 
 _LONG_RUN = 16
@@ -55,7 +55,7 @@ class GrowthMonitor:
         self.growing: dict[str, str] = {}
         self.proposed: dict[str, str] = {}
         self._measures = measures
-        self._next_look = LOOK_AFTER
+        self._next_check = CHECK_AFTER
         functions = search.functions
         each, budget = 8 * functions.words, search.budget
         self._endless_from = math.inf if may_be_huge else max(_ENDLESS, budget // (each + 16))
@@ -83,14 +83,14 @@ class GrowthMonitor:
 
     def with_growth(self, figures: Progress) -> Progress:
         """A report of progress with the growing variables, measured at doubling intervals."""
-        if figures.seconds > self._next_look and not figures.stage:
-            self._next_look = 2 * figures.seconds
+        if figures.seconds > self._next_check and not figures.stage:
+            self._next_check = 2 * figures.seconds
             self.measure(complete=False)
         return replace(figures, growing=tuple(sorted(self.growing)), growth_limits=self.growing)
 
     def out_of_capacity(self, short: OutOfCapacity) -> None:
         """Tell of a long search that has to begin anew, and measure a deep one."""
-        if self.search.figures.seconds > LOOK_AFTER:
+        if self.search.figures.seconds > CHECK_AFTER:
             told = "%s: the search has to begin anew with more room, which a bound would avoid"
             logging.getLogger("quorate").info(told, short)
         if self.search.figures.depth > _LONG_RUN:  # this may be the last attempt

@@ -104,10 +104,10 @@ def _defined(expr: Apply, facts: Facts) -> bool:
             return is_subtype(source.type, expr.type) and not rebuilt
         case Op.AT | Op.CHECK:
             return False
-    return _has_room(expr.type)
+    return _cannot_overflow(expr.type)
 
 
-def _has_room(kind: Type) -> bool:
+def _cannot_overflow(kind: Type) -> bool:
     """True if building a collection of this type cannot overflow."""
     match kind:
         case SetType(_, capacity):
@@ -137,4 +137,4 @@ def _fold_safe(expr: Comprehension, binders: tuple[Binder, ...], facts: Facts) -
     if expr.fold in (Fold.MIN, Fold.MAX) and expr.default is None:
         return False
     given = expr.default is None or cannot_trap(expr.default, facts)
-    return given and cannot_trap(expr.body, facts) and _has_room(expr.type)
+    return given and cannot_trap(expr.body, facts) and _cannot_overflow(expr.type)

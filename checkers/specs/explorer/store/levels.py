@@ -190,12 +190,12 @@ class ClosedLevels:
         """Let `count` workers search a level for a step to `target`, which becomes a finding."""
         pool, pieces = self._pool, list(self.pieces(level, level))
 
-        def look(worker: SearchWorker) -> bool:
+        def scan(worker: SearchWorker) -> bool:
             worker.put(c.TARGET, target)
             kernel, own = pool.kernels["predecessor"], self.opened(pieces[worker.number :: count])
             return all(kernel(worker.address, *keys) != c.OVERFULL for keys in own)
 
-        while not all(pool.each(look, count)):  # a limit has kept some states from being expanded
+        while not all(pool.each(scan, count)):  # a limit has kept some states from being expanded
             pool.reserve_successors(4 * pool[c.RAW_LIMIT])
 
     # Another tree

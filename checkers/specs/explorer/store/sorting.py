@@ -95,8 +95,8 @@ class KeySorter:
 
         copy(0)
         counts = [sum(column) for column in zip(*(one.words for one in places), strict=True)]
-        rooms = [count + -count % 8 + c.PADDING for count in counts]
-        starts = list(accumulate(rooms, initial=0))
+        sizes = [count + -count % 8 + c.PADDING for count in counts]
+        starts = list(accumulate(sizes, initial=0))
         for part, start in enumerate(starts[:-1]):
             for one in places:
                 one.words[part], start = start, start + one.words[part]

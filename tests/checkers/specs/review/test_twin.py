@@ -119,13 +119,13 @@ def twins(request, tmp_path):
 def test_the_schema_the_solver_and_the_verdicts_agree_with_plain_searches(twins):
     subject, expected = twins
     (case,) = subject.cases
-    bench, effort = InstanceReviewer(subject, case), CheckBudget(10_000, Deadline())
-    assert len(bench.baseline(effort).cheap) > len(expected) * 0.8
+    reviewer, effort = InstanceReviewer(subject, case), CheckBudget(10_000, Deadline())
+    assert len(reviewer.baseline(effort).cheap) > len(expected) * 0.8
     for mutant, broken in expected.items():
-        catch = bench.hunt(mutant, case.claims, effort)
-        assert (catch.violated, catch.kept) == (broken, set(case.claims) - broken), mutant
+        killed = reviewer.find_violations(mutant, case.claims, effort)
+        assert (killed.violated, killed.kept) == (broken, set(case.claims) - broken), mutant
     for name in case.claims:
-        assert not any(name in expected.get(one, ()) for one in bench.keeping(name) or ())
+        assert not any(name in expected.get(one, ()) for one in reviewer.keeping(name) or ())
     tested = set().union(*expected.values())
     found = {one.claim: one.worth for one in review(subject, time_limit=600).ratings}
     assert found == {
@@ -161,8 +161,8 @@ def test_the_schema_judges_progress_and_deadlock_as_a_check_of_each_mutant(seed,
         subject = subject_of(find(str(tmp_path / "drawn.py")), set_=["nodes=2"])
         claims = ("rises", "moves", "returns", "deadlock")
         case = replace(subject.cases[0], claims=claims, symmetry=bool(seed % 2))
-        instance, bench = subject.build(case.parameters, ()), InstanceReviewer(subject, case)
-        bench.baseline(CheckBudget(10_000, Deadline()))
+        instance, reviewer = subject.build(case.parameters, ()), InstanceReviewer(subject, case)
+        reviewer.baseline(CheckBudget(10_000, Deadline()))
         seen = set()
         possible = [one for one in mutations(instance.ir) if one.made_in(instance.ir)]
         for one in possible[:: by_depth(4, 1)]:
@@ -173,9 +173,9 @@ def test_the_schema_judges_progress_and_deadlock_as_a_check_of_each_mutant(seed,
             ]
             verdicts = results[0].properties | results[1].properties
             broken = {name for name in claims if verdicts[name] is PropertyVerdict.VIOLATED}
-            catch = bench.hunt(
+            killed = reviewer.find_violations(
                 MutantName(one.kind, one.span), claims, CheckBudget(10_000, Deadline())
             )
-            assert (catch.violated, catch.kept) == (broken, set(claims) - broken), one
+            assert (killed.violated, killed.kept) == (broken, set(claims) - broken), one
             seen.add(frozenset(broken))
         assert len(seen) > by_depth(1, 0)

@@ -142,10 +142,10 @@ class Log(Spec):
 
 def test_a_long_search_says_why_it_begins_anew(monkeypatch, caplog):
     caplog.set_level("INFO", "quorate")
-    monkeypatch.setattr("quorate.checkers.specs.explorer.judging.growth.LOOK_AFTER", 1e9)
+    monkeypatch.setattr("quorate.checkers.specs.explorer.judging.growth.CHECK_AFTER", 1e9)
     explore(instantiate(Log), max_depth=7)
     assert not caplog.messages
-    monkeypatch.setattr("quorate.checkers.specs.explorer.judging.growth.LOOK_AFTER", -1.0)
+    monkeypatch.setattr("quorate.checkers.specs.explorer.judging.growth.CHECK_AFTER", -1.0)
     explore(instantiate(Log), max_depth=7)
     assert "entries grows to 5 elements: the search has to begin anew" in caplog.text
 
