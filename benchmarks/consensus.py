@@ -10,16 +10,16 @@ of one worker, over those of one worker on two-phase commit with nine resource m
 from __future__ import annotations
 
 import argparse
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, field
-from typing import Any
 
 from ..checkers.result import CheckResult
-from ..language import Instance, Spec, instantiate
+from ..language import Instance, instantiate
 from ..models.atomic_commit.two_phase import TwoPhaseCommit
 from ..models.paxos.spec import Paxos
 from ..models.raft.calibration import RaftCore, Variant
-from .measure import KnownStateCounts, explored, prepare
+from .measure import StateCounts, explored, prepare
+from .two_phase_commit import KNOWN
 
 WORKERS = (1, 2)
 STANDARD = "two-phase-commit rms=9"
@@ -31,7 +31,7 @@ class ConsensusBenchmark:
 
     name: str
     instance: Instance
-    known: KnownStateCounts
+    known: StateCounts
     best: dict[int, CheckResult] = field(default_factory=dict)
 
     def run(self, workers: int) -> None:
@@ -50,37 +50,27 @@ def cases() -> list[ConsensusBenchmark]:
     """All that is measured. Known figures: TLC's for raft-core, an independent search's for
     two-phase commit; Paxos is beyond both, its figures are those of other layouts and workers.
     """
-    raft: dict[str, Any] = {"servers": 3, "values": 1, "max_term": 2}
-    raft |= {"max_messages": 1, "max_copies": 1}
     return [
-        _case(STANDARD, TwoPhaseCommit, {"rms": 9}, KnownStateCounts(10_340_352, 123_558_402, 29)),
-        _paxos(1, 3, KnownStateCounts(68_921, 497_494, 25)),
-        _paxos(2, 3, KnownStateCounts(185_369, 1_361_380, 25)),
-        _paxos(2, 4, KnownStateCounts(8_220_065, 70_696_917, 33)),
-        _raft("proto", raft | {"max_log": 0}, KnownStateCounts(61_805, 528_679, 40)),
-        _raft("proto", raft | {"max_log": 1}, KnownStateCounts(341_387, 2_690_854, 48)),
-        _raft("full", raft | {"max_log": 0}, KnownStateCounts(617_361, 7_680_091, 39)),
+        ConsensusBenchmark(STANDARD, instantiate(TwoPhaseCommit, {"rms": 9}), KNOWN[9]),
+        _paxos(1, 3, StateCounts(68_921, 497_494, 25)),
+        _paxos(2, 3, StateCounts(185_369, 1_361_380, 25)),
+        _paxos(2, 4, StateCounts(8_220_065, 70_696_917, 33)),
+        _raft("proto", 0, StateCounts(61_805, 528_679, 40)),
+        _raft("proto", 1, StateCounts(341_387, 2_690_854, 48)),
+        _raft("full", 0, StateCounts(617_361, 7_680_091, 39)),
     ]
 
 
-def _paxos(values: int, ballots: int, known: KnownStateCounts) -> ConsensusBenchmark:
+def _paxos(values: int, ballots: int, known: StateCounts) -> ConsensusBenchmark:
     parameters = {"acceptors": 3, "values": values, "ballots": ballots}
-    return _case(
-        f"paxos, 3 acceptors, values={values}, ballots={ballots}", Paxos, parameters, known
-    )
+    name = f"paxos, 3 acceptors, values={values}, ballots={ballots}"
+    return ConsensusBenchmark(name, instantiate(Paxos, parameters), known)
 
 
-def _raft(
-    variant: str, parameters: Mapping[str, Any], known: KnownStateCounts
-) -> ConsensusBenchmark:
-    name = f"raft-core {variant}, 3 servers, max_log={parameters['max_log']}"
-    return _case(name, RaftCore, {**parameters, "variant": Variant(variant)}, known)
-
-
-def _case(
-    name: str, spec: type[Spec], parameters: Mapping[str, Any], known: KnownStateCounts
-) -> ConsensusBenchmark:
-    return ConsensusBenchmark(name, instantiate(spec, parameters), known)
+def _raft(variant: str, max_log: int, known: StateCounts) -> ConsensusBenchmark:
+    sizes = {"servers": 3, "values": 1, "max_term": 2, "max_messages": 1, "max_copies": 1}
+    instance = instantiate(RaftCore, {**sizes, "max_log": max_log, "variant": Variant(variant)})
+    return ConsensusBenchmark(f"raft-core {variant}, 3 servers, max_log={max_log}", instance, known)
 
 
 def main(arguments: Sequence[str] | None = None) -> None:

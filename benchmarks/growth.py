@@ -17,7 +17,7 @@ from typing import NamedTuple
 from ..checkers.result import Verdict
 from ..checkers.specs.explorer import explore
 from ..cli.catalog.registry import find
-from ..cli.catalog.settings import CheckSettings, resolve_settings
+from ..cli.catalog.settings import CheckSettings, assignments, resolve_settings
 from ..cli.running.instances import build
 from .measure import prepare
 from .peers import commit, paxos
@@ -41,17 +41,15 @@ def sizes(name: str, most: int) -> Iterator[SizedInstance]:
     cases = [*map(commit, range(7, most + 1)), paxos(3), paxos(4)]
     if own := [case for case in cases if case.model == name]:
         for case in own:
-            given = [f"{parameter}={value}" for parameter, value in case.parameters.items()]
-            yield SizedInstance(
-                name, given[-1], resolve_settings(model, set_=given, symmetry=False), case.states
-            )
+            given = assignments(case.parameters)
+            settings = resolve_settings(model, set_=given, symmetry=False)
+            yield SizedInstance(name, given[-1], settings, case.states)
         return
     for entry in sorted(model.instances, key=lambda entry: entry.distinct or 0):
         if entry.distinct and entry.distinct >= _FEWEST and entry.expected == "holds":
             title = entry.name + (", symmetry" if entry.symmetry else "")
-            yield SizedInstance(
-                name, title, resolve_settings(model, instance=entry.name), entry.distinct
-            )
+            settings = resolve_settings(model, instance=entry.name)
+            yield SizedInstance(name, title, settings, entry.distinct)
 
 
 def search(size: SizedInstance, workers: int) -> tuple[float, int, int]:

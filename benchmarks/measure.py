@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from typing import NamedTuple
 
 from ..checkers.result import CheckResult, Verdict
 from ..checkers.specs.explorer import explore
@@ -13,13 +13,17 @@ from ..checkers.specs.explorer.jit.native import compile_instance
 from ..language import Instance
 
 
-@dataclass(frozen=True)
-class KnownStateCounts:
-    """Independently known counts, so that an incorrect search is never timed."""
+class StateCounts(NamedTuple):
+    """The state counts and depth of a search."""
 
     distinct: int
     generated: int
     depth: int
+
+    @classmethod
+    def of(cls, result: CheckResult) -> StateCounts:
+        """The counts of a result."""
+        return cls(result.distinct_states or 0, result.generated_states or 0, result.depth)
 
 
 def prepare(instance: Instance, properties: Sequence[str] | None) -> None:
@@ -34,13 +38,11 @@ def prepare(instance: Instance, properties: Sequence[str] | None) -> None:
 
 
 def explored(
-    instance: Instance, known: KnownStateCounts, properties: Sequence[str] | None, workers: int
+    instance: Instance, known: StateCounts, properties: Sequence[str] | None, workers: int
 ) -> CheckResult:
-    """Run one search. Raises AssertionError if its counts are wrong."""
+    """Run one search. Raises AssertionError unless it has the independently `known` counts."""
     result = explore(instance, properties=properties, workers=workers)
     assert result.verdict is Verdict.HOLDS
-    found = KnownStateCounts(
-        result.distinct_states or 0, result.generated_states or 0, result.depth
-    )
+    found = StateCounts.of(result)
     assert found == known, f"{instance.name}: {found}, and not {known}"
     return result

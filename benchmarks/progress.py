@@ -20,7 +20,7 @@ from ..checkers.specs.explorer.counterexamples import TraceBuilder
 from ..checkers.specs.explorer.jit.codegen import FAST
 from ..checkers.specs.explorer.jit.kernel_code import kernels_of
 from ..checkers.specs.explorer.liveness.verdicts import judge_graph_properties
-from ..cli.catalog.registry import from_manifest, manifests
+from ..cli.catalog.registry import find
 from ..cli.running.instances import build
 from ..invariants.zab import quorum_delivers_all
 from ..language import (
@@ -43,6 +43,8 @@ from ..language import (
 from ..models.atomic_commit.two_phase import TwoPhaseCommit
 from ..models.zab.spec import Zab
 from .measure import prepare
+
+_THREE_PHASES = "three-phase-commit-system"
 
 
 class FairCommit(TwoPhaseCommit):
@@ -114,18 +116,13 @@ def rows() -> Iterator[tuple[str, Instance, list[str]]]:
     possible = {"can_deliver": can_deliver, "can_recover": can_recover}
     sizes = {"servers": 3, "max_joins": 3, "max_transactions": 1, "max_crashes": 1}
     yield "Zab, 3 servers", instantiate(Zab, sizes, (), possible), list(possible)
-    known = manifests()
-    for model, name, choices in (
-        ("raft-progress", "restart", (["elects"], ["elects", "leader_stays"])),
-        (
-            "three-phase-commit-system",
-            "four-participants-crash-stop",
-            (["AC4-reached", "AC5", "non-blocking"],),
-        ),
+    for name, entry, names in (
+        ("raft-progress", "restart", ["elects"]),
+        ("raft-progress", "restart", ["elects", "leader_stays"]),
+        (_THREE_PHASES, "four-participants-crash-stop", ["AC4-reached", "AC5", "non-blocking"]),
     ):
-        entry = next(one for one in known[model].instances if one.name == name)
-        instance = build(from_manifest(known[model]), entry.parameters, ())
-        yield from ((f"{model} {name}", instance, names) for names in choices)
+        model = find(name)
+        yield f"{name} {entry}", build(model, model.instance(entry).parameters, ()), names
 
 
 def measured(compiled: CompiledCheck) -> tuple[float, float, int, int]:

@@ -18,7 +18,6 @@ import tempfile
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
-from typing import NamedTuple
 
 from ..checkers.result import Verdict
 from ..checkers.specs.explorer import explore
@@ -29,16 +28,9 @@ from ..cli.running.instances import build
 from ..language.ir.nodes import PropertyKind
 from ..language.tla.module import TlaModule
 from ..support.errors import UsageError
+from .measure import StateCounts
 
 HOW = "TLC is not here: set QUORATE_TLC to tla2tools.jar, or have a command `tlc`"
-
-
-class StateCounts(NamedTuple):
-    """The state counts and depth of a search."""
-
-    distinct: int
-    generated: int
-    depth: int
 
 
 def tlc_command() -> list[str] | None:
@@ -120,11 +112,7 @@ def counted(model: Model, settings: CheckSettings, most: int) -> StateCounts | N
     """The explorer's counts; None if there are more than `most` states."""
     instance = build(model, settings.parameters, settings.flaws)
     found = explore(instance, properties=[], max_states=most)
-    if found.verdict is not Verdict.HOLDS:
-        return None
-    assert found.distinct_states is not None
-    assert found.generated_states is not None
-    return StateCounts(found.distinct_states, found.generated_states, found.depth)
+    return StateCounts.of(found) if found.verdict is Verdict.HOLDS else None
 
 
 def main(arguments: Sequence[str] | None = None) -> int:

@@ -15,19 +15,19 @@ import os
 import subprocess
 import sys
 from collections.abc import Sequence
-from statistics import median
+from statistics import mean, median
 
 from ..checkers.specs.explorer import explore
 from ..language import instantiate
 from ..models.atomic_commit.two_phase import TwoPhaseCommit
 from ..support.programs import SupervisedProcess
 from .baselines import yardstick
-from .measure import KnownStateCounts, explored, prepare
+from .measure import StateCounts, explored, prepare
 
 KNOWN = {
-    3: KnownStateCounts(288, 1146, 11),
-    5: KnownStateCounts(8832, 58146, 17),
-    9: KnownStateCounts(10_340_352, 123_558_402, 29),
+    3: StateCounts(288, 1146, 11),
+    5: StateCounts(8832, 58146, 17),
+    9: StateCounts(10_340_352, 123_558_402, 29),
 }
 """Distinct and generated states and depth, by resource managers: TLC's (rms=9: an independent
 search's)."""
@@ -53,7 +53,7 @@ def search(rms: int, rounds: int) -> None:
     seconds: dict[str, list[float]] = {"yardstick": [], "one": [], "two": [], "checked": []}
     for _ in range(rounds):
         by_hand = yardstick.run(rms, KNOWN[rms].distinct)
-        assert KnownStateCounts(by_hand.distinct, by_hand.generated, by_hand.depth) == KNOWN[rms]
+        assert StateCounts(by_hand.distinct, by_hand.generated, by_hand.depth) == KNOWN[rms]
         seconds["yardstick"].append(by_hand.seconds)
         for name, workers in (("one", 1), ("two", 2)):
             seconds[name].append(explored(instance, KNOWN[rms], [], workers).seconds)
@@ -93,25 +93,20 @@ def seconds_apart(rms: int, workers: int) -> tuple[float]:
     return (explored(instance, KNOWN[rms], [], workers).seconds,)
 
 
+def _command(function: str, *numbers: int) -> list[str]:
+    """The command that calls a function of this module, and prints the tuple that it returns."""
+    module = "quorate.benchmarks.two_phase_commit"
+    return [sys.executable, "-c", f"from {module} import {function}; print(*{function}{numbers})"]
+
+
 def _apart(function: str, *numbers: int) -> list[str]:
     """Call a function of this module in a fresh process."""
-    script = (
-        f"from quorate.benchmarks.two_phase_commit import {function}\n"
-        "import sys\n"
-        f"print(*{function}(*map(int, sys.argv[1:])))\n"
-    )
-    command = [sys.executable, "-c", script, *map(str, numbers)]
-    return subprocess.run(command, capture_output=True, text=True, check=True).stdout.split()
+    return subprocess.check_output(_command(function, *numbers), text=True).split()
 
 
 def machine(rms: int, rounds: int) -> None:
     """Measure the speed-up of two independent processes: the upper bound for two workers."""
-    script = (
-        "from quorate.benchmarks.two_phase_commit import seconds_of_one\n"
-        "import sys\n"
-        "print(seconds_of_one(int(sys.argv[1]), int(sys.argv[2])))\n"
-    )
-    command = [sys.executable, "-c", script, str(rms), str(rounds)]
+    command = _command("seconds_of_one", rms, rounds)
 
     def at_once(count: int) -> float:
         running = [
@@ -123,11 +118,11 @@ def machine(rms: int, rounds: int) -> None:
     print(f"  two processes at once     {2 * alone / both:.2f} times the work of one")
 
 
-def seconds_of_one(rms: int, rounds: int) -> float:
+def seconds_of_one(rms: int, rounds: int) -> tuple[float]:
     """The mean of some searches with one worker: for `machine`, which runs several at once."""
     instance = instantiate(TwoPhaseCommit, {"rms": rms})
     prepare(instance, [])
-    return sum(explored(instance, KNOWN[rms], [], 1).seconds for _ in range(rounds)) / rounds
+    return (mean(explored(instance, KNOWN[rms], [], 1).seconds for _ in range(rounds)),)
 
 
 def memory(rms: int) -> None:

@@ -197,7 +197,11 @@ class SymmetryObstacle(NamedTuple):
 WITNESSES_REACHED = "a run to each witness was found"
 """The value of `covered` when a random search answers "holds"."""
 
-EVERY_STATE = "every reachable state was checked"
+REACHABLE = "every reachable state was", ""
+CONSTRAINED = "every state inside the constraint was", "; the constraint cut the search"
+"""Arguments of `searched`."""
+
+EVERY_STATE = f"{REACHABLE[0]} checked"
 """The value of `covered` after an exhaustive search."""
 
 NOTHING_CLAIMED = "nothing was claimed"
@@ -357,6 +361,13 @@ def unreached(name: str, *, of_steps: bool) -> Violation:
     """The violation of a witness that a complete search has not reached."""
     message = f"no reachable {'step' if of_steps else 'state'} is a witness of {name}"
     return Violation(name, "sometimes", None, message)
+
+
+def searched(states: str, remark: str = "", *, claimed: bool) -> str:
+    """The value of `covered` after a complete search: `states`, a participle and a `remark`."""
+    if claimed:
+        return f"{states} checked{remark}"
+    return f"{NOTHING_CLAIMED}: no property was judged ({states} visited{remark})"
 
 
 def bound_felt(bound: str, steps: int, *, at_least: bool = False) -> Omission:

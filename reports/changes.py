@@ -48,12 +48,8 @@ def _facts(protocol: ProtocolReport) -> Iterator[tuple[str, str, str, str]]:
     for case in protocol.cases:
         judged, name = case.judged, case.judged.instance
         if not case.is_proof:
-            yield (
-                "Verdict",
-                f"instance {name}",
-                judged.verdict.value if judged.verdict else "error",
-                name,
-            )
+            word = judged.verdict.value if judged.verdict else "error"
+            yield "Verdict", f"instance {name}", word, name
             yield from _asked(case)
         # The count of a search that a limit has ended differs from run to run.
         if (count := states(case)) and judged.ci_verdict is not CiVerdict.INCONCLUSIVE:
@@ -79,12 +75,8 @@ def _asked(case: ReportedInstance) -> Iterator[tuple[str, str, str, str]]:
         given = [f"{key}={value}".lower() for key, value in sorted(check.inputs.parameters.items())]
         given += sorted(f"+{one.switch}" for one in case.flaws)
         yield "Assumption", f"parameters of {name}", " ".join(given) or "none", name
-        yield (
-            "Claim",
-            f"checked in {name}",
-            ", ".join(sorted(check.result.properties)) or "none",
-            name,
-        )
+        checked = ", ".join(sorted(check.result.properties))
+        yield "Claim", f"checked in {name}", checked or "none", name
 
 
 def _run(shown: CounterexampleView) -> str:

@@ -183,10 +183,8 @@ class ProtocolReport:
 
     def count(self, ci_verdict: CiVerdict) -> int:
         """The number of instances and implementations with this verdict."""
-        stand = [one.judged.ci_verdict for one in self.cases] + [
-            one.ci_verdict for one in self.code
-        ]
-        return stand.count(ci_verdict)
+        specs = sum(one.judged.ci_verdict is ci_verdict for one in self.cases)
+        return specs + sum(one.ci_verdict is ci_verdict for one in self.code)
 
     @property
     def ci_verdict(self) -> CiVerdict:

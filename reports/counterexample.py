@@ -23,7 +23,6 @@ from ..traces.trace import Outcome, Trace
 
 TRUE, FALSE, NONE = "+", "-", "."
 """Characters that encode a property's value in a row."""
-"""Begins the list of pending tasks at the end of a reason, which a reviewer does not need."""
 
 
 @dataclass(frozen=True)

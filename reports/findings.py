@@ -70,17 +70,19 @@ def findings(judged: Iterable[JobResult]) -> Iterator[ReportedFinding]:
     judged = list(judged)
     broken = {one.model for one in judged if is_broken(one)}
     for one in judged:
-        if one.implementation:
-            yield from _of_code(one, [SPEC_FIRST] * (one.model in broken))
-            continue
+        about = one.implementation or INSTANCE
         match one.ci_verdict:
             case CiVerdict.FAILED:
-                yield ReportedFinding(one, INSTANCE, f"cannot be judged: {one.problem}", one.place)
+                yield ReportedFinding(one, about, f"cannot be judged: {one.problem}", one.place)
             case CiVerdict.INCONCLUSIVE:
                 reason = f"inconclusive: {one.reason}"
                 if names := one.result.growing:
                     reason += f"\n{growth_note(names, one.result.growth_limits)}"
-                yield ReportedFinding(one, INSTANCE, reason, _place(one, one.violates), open=True)
+                place = one.place if one.implementation else _place(one, one.violates)
+                yield ReportedFinding(one, about, reason, place, open=True)
+            case CiVerdict.SURPRISING if one.implementation:
+                lines = *one.surprises, *_cause(one), *[SPEC_FIRST] * (one.model in broken)
+                yield _shown_by(about, ReportedFinding(one, about, "\n".join(lines), one.place))
             case CiVerdict.SURPRISING:
                 yield from _surprising(one)
 
@@ -88,20 +90,6 @@ def findings(judged: Iterable[JobResult]) -> Iterator[ReportedFinding]:
 def is_broken(judged: JobResult) -> bool:
     """True if a spec violates a claim in an instance that should hold."""
     return judged.expected == "holds" and judged.verdict is Verdict.VIOLATED
-
-
-def _of_code(judged: JobResult, advice: list[str]) -> Iterator[ReportedFinding]:
-    """At most one for an implementation on an instance."""
-    name = judged.implementation
-    match judged.ci_verdict:
-        case CiVerdict.FAILED:
-            yield ReportedFinding(judged, name, f"cannot be judged: {judged.problem}", judged.place)
-        case CiVerdict.INCONCLUSIVE:
-            reason = f"inconclusive: {judged.reason}"
-            yield ReportedFinding(judged, name, reason, judged.place, open=True)
-        case CiVerdict.SURPRISING:
-            told = "\n".join([*judged.surprises, *_cause(judged), *advice])
-            yield _shown_by(name, ReportedFinding(judged, name, told, judged.place))
 
 
 def _cause(judged: JobResult) -> Iterator[str]:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
-from itertools import groupby
 from xml.etree import ElementTree
 
 from ..checkers.result import PropertyVerdict
@@ -23,19 +22,13 @@ def junit(judged: Sequence[JobResult]) -> str:
     violation are omitted. The doubts of an instance are the output of each of its cases.
     """
     root = ElementTree.Element("testsuites", name="quorate")
-    for model, instances in groupby(sorted(judged, key=_model), _model):
+    for model in sorted({one.model for one in judged}):
         suite = ElementTree.SubElement(root, "testsuite", name=model)
-        for one in instances:
-            for case in _cases(one):
-                suite.append(case)
+        suite.extend(case for one in judged if one.model == model for case in _cases(one))
         _count(suite)
     _count(root)
     ElementTree.indent(root)
     return '<?xml version="1.0" encoding="UTF-8"?>\n' + ElementTree.tostring(root, "unicode") + "\n"
-
-
-def _model(judged: JobResult) -> str:
-    return judged.model
 
 
 def _cases(judged: JobResult) -> list[ElementTree.Element]:

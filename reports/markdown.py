@@ -46,9 +46,8 @@ _OPEN = {CiVerdict.FAILED: "could not be checked", CiVerdict.INCONCLUSIVE: "inco
 
 def _head(judged: Sequence[JobResult]) -> Iterator[str]:
     doubts = doubt_lines(omissions_of(judged))
-    yield f"## Quorate: {headline(judged)}" + f", with {counted(len(doubts), 'doubt')}" * bool(
-        doubts
-    )
+    also = f", with {counted(len(doubts), 'doubt')}" if doubts else ""
+    yield f"## Quorate: {headline(judged)}{also}"
     yield ""
     yield from (f"- {_plain(' '.join(one.splitlines()))}" for one in doubts)
     yield from [""] * bool(doubts)

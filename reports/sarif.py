@@ -46,28 +46,18 @@ def sarif(judged: Sequence[JobResult]) -> str:
     same: dict[str, list[ReportedFinding]] = {}
     for finding in wrong:
         same.setdefault(_fingerprint(finding, finding.trace()), []).append(finding)
-    driver = {
-        "name": "quorate",
-        "version": VERSION,
-        "rules": list(rules.values()),
+    invocation = {
+        "executionSuccessful": all(one.ci_verdict is not CiVerdict.FAILED for one in judged),
+        "toolExecutionNotifications": [_notification(finding) for finding in others],
     }
+    results = [
+        *(_result(one, more, key, numbers[_rule_name(one)]) for key, (one, *more) in same.items()),
+        *(_doubt(one, numbers[_doubt_name(one)]) for one in doubts),
+    ]
     run = {
-        "tool": {"driver": driver},
-        "invocations": [
-            {
-                "executionSuccessful": not any(
-                    one.ci_verdict is CiVerdict.FAILED for one in judged
-                ),
-                "toolExecutionNotifications": [_notification(finding) for finding in others],
-            }
-        ],
-        "results": [
-            *(
-                _result(one, more, key, numbers[_rule_name(one)])
-                for key, (one, *more) in same.items()
-            ),
-            *(_doubt(one, numbers[_doubt_name(one)]) for one in doubts),
-        ],
+        "tool": {"driver": {"name": "quorate", "version": VERSION, "rules": list(rules.values())}},
+        "invocations": [invocation],
+        "results": results,
         "columnKind": "unicodeCodePoints",
     }
     return json.dumps({"$schema": _SCHEMA, "version": "2.1.0", "runs": [run]}, indent=2) + "\n"
@@ -105,7 +95,7 @@ def _result(
         "ruleIndex": rule,
         "level": "error",
         "message": {"text": "\n".join(lines)},
-        "locations": _locations(finding),
+        "locations": [_location(_shown(finding))],
         "partialFingerprints": _fingerprints(fingerprint),
     }
     if trace is not None and len(trace) > 1:
@@ -149,7 +139,7 @@ def _notification(finding: ReportedFinding) -> Json:
     return {
         "level": "error" if failed else "warning",
         "message": {"text": f"{finding.title}\n{finding.text}"},
-        "locations": _locations(finding),
+        "locations": [_location(_shown(finding))],
     }
 
 
@@ -194,10 +184,6 @@ def _step(finding: ReportedFinding, trace: Trace, number: int, text: str) -> Ite
             "executionOrder": number,
             "nestingLevel": 1,
         }
-
-
-def _locations(finding: ReportedFinding) -> list[Json]:
-    return [_location(_shown(finding))]
 
 
 def _shown(finding: ReportedFinding) -> SourceLine:

@@ -179,17 +179,13 @@ def store_digests(question: VerdictCacheQuery, meaning: SpecDigests, source: str
 
 def _for_present_model(question: VerdictCacheQuery, result: CheckResult) -> CheckSummary:
     """Summarise a cached `holds`, with the omissions of the model as it is now."""
-    model, asked, unasked = (
-        question.model,
-        question.settings.properties,
-        OmissionKind.UNASKED_PROPERTY,
-    )
+    model, asked = question.model, question.settings.properties
+    unasked = OmissionKind.UNASKED_PROPERTY
     left = unasked.each(n for n in model.properties if asked is not None and n not in asked)
     own = (one for one in result.omissions if one.kind is not unasked)
     result, inputs = replace(result, omissions=(*left, *own)), question.inputs()
-    return CheckSummary(
-        inputs, result, omissions_of(model, question.settings, inputs.parameters, result)
-    )
+    omissions = omissions_of(model, question.settings, inputs.parameters, result)
+    return CheckSummary(inputs, result, omissions)
 
 
 # Entries: the key and a digest of the content, then the content. It is pickled, since the key

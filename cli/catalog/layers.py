@@ -246,9 +246,8 @@ def _examples(
                 for n, v in changed.items()
             )
             cost = not entry.fast, len(others)
-            rated.append(
-                (on, shrunk, cost, FlawBounds(entry, "" if model is layer else model.name))
-            )
+            bounds = FlawBounds(entry, "" if model is layer else model.name)
+            rated.append((on, shrunk, cost, bounds))
     found, left = [], set(options)
     while useful := [one for one in rated if one[0] & left]:
         on, *_, bounds = min(useful, key=lambda one: (one[1], len(left - one[0]), one[2]))
@@ -268,11 +267,8 @@ def _flaw_bounds(
             model = _having(below, flaws)[0]
             bounds = bounds_of(model, flaws, settings.given.properties)
             if bounds and set(flaws) <= set(bounds.entry.flaws):
-                found.append(
-                    bounds
-                    if model is layer or bounds.model
-                    else FlawBounds(bounds.entry, model.name)
-                )
+                is_named = model is layer or bounds.model
+                found.append(bounds if is_named else FlawBounds(bounds.entry, model.name))
     return found
 
 

@@ -1,6 +1,6 @@
 """Runs an adapter in a subprocess with its own import path.
 
-One run can thus use several versions of a library. Calls to `serving` are pickled, one at a time.
+One run can thus use several versions of a library. Calls are pickled, one at a time.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ class RemoteAdapter:
         """Start the process. Modules in `folder` take precedence over installed ones."""
         path = os.pathsep.join(filter(None, (str(folder), os.environ.get("PYTHONPATH"))))
         self._process = SupervisedProcess(
-            [sys.executable, "-m", "quorate.cli.catalog.serving", model, name],
+            [sys.executable, "-m", "quorate.cli.catalog.remote_server", model, name],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             env={**os.environ, "PYTHONPATH": path},

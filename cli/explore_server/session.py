@@ -199,7 +199,8 @@ class _OpenedInstance:
         if self.recorded is None:
             return _OpenedInstance(model, instance)
         document = itf.encode(self.recorded, self.instance.ir, self.instance.universe)
-        return _OpenedInstance(model, instance, _decoded(document, instance))
+        recorded = replay.decoded(document_of(document, "the trace"), instance)
+        return _OpenedInstance(model, instance, recorded)
 
     def shortest(self, here: NamedPath | None, goal: str, seconds: float) -> NamedPath | None:
         """A shortest path on from `here` or any initial state. See `StateNavigator.shortest`."""
@@ -232,8 +233,3 @@ class _OpenedInstance:
         if any(traces.values()):  # A failing step has ended the search, which Python goes past.
             return self.navigator.shortest(self.navigator.initial, goal, seconds)
         return None
-
-
-def _decoded(document: dict[str, Any], instance: Instance) -> Trace:
-    read = document_of(document, "the trace")
-    return with_capacity(instance, lambda: itf.decode(read, instance.ir, instance.universe))

@@ -54,10 +54,8 @@ class SpecProcess:
             number, stamps = self._loaded
             if changed := changed_files(stamps):
                 self.close()
-                number, stamps = self._loaded = (
-                    number + 1,
-                    {path: file_stamp(path) for path in stamps},
-                )
+                number, stamps = number + 1, {path: file_stamp(path) for path in stamps}
+                self._loaded = number, stamps
                 drop_bytecode(changed)
             answer, files = self._exchange(question)
             self._loaded = number, files | stamps

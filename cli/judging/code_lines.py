@@ -19,31 +19,21 @@ if TYPE_CHECKING:
 _MOST = 12
 """Maximum functions per step, to keep reports readable."""
 
-
-def code_lines(
-    model: Model,
-    implementation: str,
-    instance: Instance,
-    trace: Trace,
-    *,
-    flaws: tuple[str, ...] | None = None,
-) -> tuple[tuple[SourceLine, ...], ...]:
-    """List the functions called in each step, in order.
-
-    `flaws` defaults to those of the trace. Empty if the code cannot be loaded.
-    """
-    chosen = trace.meta.flaws if flaws is None else flaws
-    return lines_in(cause_of(model, implementation, instance, trace, chosen))
+StepLines = tuple[tuple[SourceLine, ...], ...]
+"""Lines of code for each step of a trace."""
 
 
-def lines_in(cause: DivergenceCause) -> tuple[tuple[SourceLine, ...], ...]:
+def code_lines(model: Model, implementation: str, instance: Instance, trace: Trace) -> StepLines:
+    """List the functions called in each step, in order. Empty if the code cannot be loaded."""
+    return lines_in(cause_of(model, implementation, instance, trace, trace.meta.flaws))
+
+
+def lines_in(cause: DivergenceCause) -> StepLines:
     """The functions of each step, as places."""
     return tuple(tuple(SourceLine(x.file, x.line) for x in step[:_MOST]) for step in cause.steps)
 
 
-def raced_lines(
-    race: Interleaving, trace: Trace, adapter: ModuleType
-) -> tuple[tuple[SourceLine, ...], ...]:
+def raced_lines(race: Interleaving, trace: Trace, adapter: ModuleType) -> StepLines:
     """List for each step the lines at which its client ran, while the steps overlapped.
 
     Those of the module `adapter` count only if there are no others.

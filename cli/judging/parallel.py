@@ -73,7 +73,8 @@ def judge_all(
     run = _JobScheduler(budget or CiLimits(), workers, _folders(waiting, trace_dir), cluster)
     if cache:
         groups, waiting = _by_manifest(waiting), []
-        for group in run.all(_recalled, groups, _prepare_cache):
+        # The version is cached here, so that it describes the code that the workers inherit.
+        for group in run.all(_recalled, groups, engine_version):
             for case, judged in zip_longest(group.task, group.value or ()):
                 if judged is None:
                     waiting.append(case)
@@ -101,10 +102,6 @@ def _folders(cases: Iterable[AnyCase], trace_dir: Path) -> dict[Path, Path]:
                 found[manifest.path] = trace_dir / re.sub(r"[^\w=-]+", "-", manifest.name)
             called.add(key)
     return found
-
-
-def _prepare_cache() -> None:
-    engine_version()  # cached here, so that it describes the code the workers inherit
 
 
 @functools.cache
@@ -153,9 +150,7 @@ def _judged(cases: _Group, limits: CheckLimits, trace_dir: Path, *, cache: bool)
     ]
 
 
-def _recalled(
-    cases: Sequence[AnyCase], limits: CheckLimits, trace_dir: Path
-) -> list[JobResult | None]:
+def _recalled(cases: _Group, limits: CheckLimits, trace_dir: Path) -> _Answers:
     specs = [case for case in cases if isinstance(case, SpecCheckJob)]
     if specs:
         return recalled(specs, limits, trace_dir)
@@ -209,7 +204,7 @@ class _JobScheduler:
         )
 
     def all(
-        self, work: _Work, groups: Iterable[_Group], prepare: Callable[[], None] = _prepare_cache
+        self, work: _Work, groups: Iterable[_Group], prepare: Callable[[], object]
     ) -> Iterator[FinishedTask[_Group, _Answers]]:
         """Apply `work` to each group in its own process."""
         opened = functools.partial(_opened, work, self._limits)

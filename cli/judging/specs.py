@@ -188,9 +188,8 @@ def recalled(
 
 def _question(case: SpecCheckJob, limits: CheckLimits) -> VerdictCacheQuery:
     model = from_manifest(case.manifest)
-    return VerdictCacheQuery(
-        model, resolve_settings(model, instance=case.entry.name), case.entry, limits
-    )
+    settings = resolve_settings(model, instance=case.entry.name)
+    return VerdictCacheQuery(model, settings, case.entry, limits)
 
 
 def _told(

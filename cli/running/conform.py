@@ -222,7 +222,7 @@ def _named(group: Group) -> str:
         "overlap" if group.race is not None else "beyond" if first.beyond else first.outcome.value
     )
     action = first.label.action if first.label else "start"
-    return re.sub(r"_", "-", ".".join([action, what, *first.fields]))
+    return ".".join([action, what, *first.fields]).replace("_", "-")
 
 
 def _command(

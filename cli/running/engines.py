@@ -57,10 +57,16 @@ class CheckLimits:
     checkpoint_every: float | None = None
     resume: Path | None = None
 
-    def of_stores(self) -> dict[str, bool]:
-        """The options that only the native explorer's stores can follow, and which are given."""
-        names = ("actors", "checkpoint", "checkpoint_every", "resume")
-        return {f"--{name.replace('_', '-')}": getattr(self, name) is not None for name in names}
+    def given(self, *names: str) -> dict[str, object]:
+        """The values of those of these fields that are set, by the names of their options."""
+        values = {f"--{name.replace('_', '-')}": getattr(self, name) for name in names}
+        return {option: value for option, value in values.items() if value is not None}
+
+
+OF_SEARCH = "max_states", "max_depth", "time_limit", "k", "runs", "seed", "seeds", "against"
+"""The limits on which a verdict depends."""
+OF_STORES = "actors", "checkpoint", "checkpoint_every", "resume"
+"""The limits that only the native explorer's stores can follow."""
 
 
 def require_options(engine: str, settings: CheckSettings, limits: CheckLimits) -> None:
@@ -72,23 +78,15 @@ def require_options(engine: str, settings: CheckSettings, limits: CheckLimits) -
         "--symmetry": settings.given.symmetry,
         "--partial-order": settings.given.partial_order,
     }
-    given = {
-        "--workers": limits.workers > 1,
-        **{option: value is not None for option, value in switches.items()},
-        "--max-states": limits.max_states is not None,
-        "--max-depth": limits.max_depth is not None,
-        "--time-limit": limits.time_limit is not None,
-        "--k": limits.k is not None,
-        "--runs": limits.runs is not None,
-        "--seed": limits.seed is not None,
-        "--seeds": limits.seeds is not None,
-        "--against": limits.against is not None,
-        "--cluster": limits.cluster is not None,
-        "--max-memory": limits.memory_bytes is not None,
-        **limits.of_stores(),
-    }
-    for option, is_given in given.items():
-        if is_given and option not in accepted:
+    given = [
+        *["--workers"] * (limits.workers > 1),
+        *(option for option, value in switches.items() if value is not None),
+        *limits.given(*OF_SEARCH, "cluster"),
+        *["--max-memory"] * (limits.memory_bytes is not None),
+        *limits.given(*OF_STORES),
+    ]
+    for option in given:
+        if option not in accepted:
             shown = f"--no-{option[2:]}" if switches.get(option) is False else option
             there = ", ".join(accepted)
             raise UsageError(f"--engine {engine} has no {shown}; it has: {there}")
@@ -124,6 +122,9 @@ class _EngineInputs:
     def named(self) -> tuple[str, ...]:
         """The properties that the command names, without `assertions`: those are always checked."""
         return tuple(n for n in self.settings.given.properties if n in self.model.properties)
+
+
+_Engine = Callable[[_EngineInputs], CheckResult]
 
 
 def _explore(job: _EngineInputs) -> CheckResult:
@@ -233,9 +234,7 @@ def _walk(job: _EngineInputs) -> CheckResult:
     )
 
 
-def _for_each_seed(
-    job: _EngineInputs, search: Callable[[_EngineInputs], CheckResult]
-) -> CheckResult:
+def _for_each_seed(job: _EngineInputs, search: _Engine) -> CheckResult:
     """Run a random search once for each seed. A search is sequential: its runs depend on others."""
     limits = job.limits
     if limits.seeds is None and limits.cluster is None:
@@ -263,17 +262,12 @@ def _for_each_seed(
 
 
 def _with_seed(
-    search: Callable[[_EngineInputs], CheckResult],
-    model: Model,
-    settings: CheckSettings,
-    limits: CheckLimits,
-    seed: int,
+    search: _Engine, model: Model, settings: CheckSettings, limits: CheckLimits, seed: int
 ) -> CheckResult:
     instance = build(model, settings.parameters, settings.flaws)
+    limits = replace(limits, seed=seed)
     with ProgressDisplay(quiet=True) as progress:
-        return search(
-            _EngineInputs(model, instance, settings, replace(limits, seed=seed), progress)
-        )
+        return search(_EngineInputs(model, instance, settings, limits, progress))
 
 
 def _bmc(job: _EngineInputs) -> CheckResult:
@@ -329,7 +323,7 @@ def _prove(job: _EngineInputs) -> CheckResult:
 class _EngineEntry(NamedTuple):
     """An engine's entry point and the options that it accepts."""
 
-    start: Callable[[_EngineInputs], CheckResult]
+    start: _Engine
     options: str
 
 

@@ -82,7 +82,7 @@ def load(
         )
     except UsageError as error:
         raise TraceError(f"{path}: {error}") from None
-    trace = _decode(document, instance)
+    trace = decoded(document, instance)
     trace = replace(trace, meta=replace(trace.meta, roles=roles_of(known.spec)))
     return LoadedTrace(path, known, instance, trace)
 
@@ -317,5 +317,6 @@ def files_of(given: Iterable[Path]) -> Iterator[Path]:
         yield from found
 
 
-def _decode(document: ItfDocument, instance: Instance) -> Trace:
+def decoded(document: ItfDocument, instance: Instance) -> Trace:
+    """The trace of a document, for which the instance gets enough capacity."""
     return with_capacity(instance, lambda: itf.decode(document, instance.ir, instance.universe))

@@ -24,7 +24,7 @@ from ..catalog.locations import located
 from ..catalog.registry import Model
 from ..catalog.settings import CheckSettings, assignments, instance_options, stored
 from ..terminal.outputs import DEFAULT_TRACE_DIR
-from .engines import EXPLORE, CheckLimits
+from .engines import EXPLORE, OF_SEARCH, CheckLimits
 from .instances import build
 from .saving import file_name, save
 
@@ -136,11 +136,7 @@ def sign(
     command: str,
 ) -> Trace:
     """Record a trace's origin in its metadata: model, instance, command and versions."""
-    versions = {
-        **trace.meta.versions,
-        "quorate": VERSION,
-        "python": platform.python_version(),
-    }
+    versions = {**trace.meta.versions, "quorate": VERSION, "python": platform.python_version()}
     meta = dataclasses.replace(
         trace.meta,
         model=model.name,
@@ -172,24 +168,10 @@ def command_line(
         words.append("--symmetry" if settings.symmetry else "--no-symmetry")
     if given.partial_order is not None:
         words.append("--partial-order" if given.partial_order else "--no-partial-order")
-    for option in (
-        "max_states",
-        "max_depth",
-        "time_limit",
-        "k",
-        "runs",
-        "seed",
-        "seeds",
-        "against",
-    ):
-        limit = getattr(limits, option)
-        if limit is not None:
-            words += ["--" + option.replace("_", "-"), str(limit)]
-    if limits.confirm is not None:
-        words += [
-            "--confirm",
-            {math.inf: "all", 0: "none"}.get(limits.confirm, str(limits.confirm)),
-        ]
+    for option, value in limits.given(*OF_SEARCH).items():
+        words += [option, str(value)]
+    if (seconds := limits.confirm) is not None:
+        words += ["--confirm", {math.inf: "all", 0: "none"}.get(seconds, str(seconds))]
     return shlex.join(words)
 
 

@@ -60,11 +60,8 @@ class MultiSeedSearch:
         except KeyboardInterrupt:
             if not results:
                 raise
-            return replace(
-                self._merged(results, time.perf_counter() - began),
-                reason=INTERRUPTED,
-                stopped_by=INTERRUPTED,
-            )
+            merged = self._merged(results, time.perf_counter() - began)
+            return replace(merged, reason=INTERRUPTED, stopped_by=INTERRUPTED)
         if last.verdict in (Verdict.HOLDS, Verdict.INCONCLUSIVE):
             return last
         progress(f"seed {one.task} finds a violation: repeating its search")

@@ -23,7 +23,7 @@ from ..catalog.registry import Model
 from ..catalog.settings import CheckSettings
 from ..terminal.options import parse_confirm
 from ..terminal.stages import doing
-from .engines import EXPLORE, PROVE, CheckLimits, answer
+from .engines import EXPLORE, OF_STORES, PROVE, CheckLimits, answer
 from .instances import runnable, under_python
 
 _BEYOND = 5
@@ -34,10 +34,8 @@ _UNASKED = 60.0
 
 def budget(given: float | None = None) -> float:
     """The seconds of a second opinion: as given, or as the environment says, or one."""
-    return given if given is not None else _of_environment()
-
-
-def _of_environment() -> float:
+    if given is not None:
+        return given
     try:
         return parse_confirm(os.environ.get("QUORATE_CONFIRM") or "1")
     except typer.BadParameter as error:
@@ -59,12 +57,9 @@ def decided(
     """
     python = partial(under_python, model, settings.parameters, settings.flaws)
     if not instance.compiled:
-        stores = {"--cluster": limits.cluster is not None, **limits.of_stores()}
-        if engine == EXPLORE and (given := [name for name in stores if stores[name]]):
-            raise UsageError(
-                f"{given[0]} needs a compiled spec. Leave it out, or change what is "
-                f"{instance.refusal}"
-            )
+        if engine == EXPLORE and (given := list(limits.given("cluster", *OF_STORES))):
+            advice = f"Leave it out, or change what is {instance.refusal}"
+            raise UsageError(f"{given[0]} needs a compiled spec. {advice}")
         return instance, answer(PYTHON, model, instance, settings, limits, quiet=quiet)
     if limits.against is not None:  # The verdict is about code.
         return instance, answer(engine, model, instance, settings, limits, quiet=quiet)
@@ -134,8 +129,6 @@ def confirmed_instance(model: Model, settings: CheckSettings) -> tuple[Instance,
 
 def remarks_on(instance: Instance, opinion: SecondOpinion) -> list[str]:
     """The lines that say why an instance from `confirmed_instance` is not compiled."""
-    return (
-        [opinion.summary]
-        if opinion.difference
-        else [instance.not_compiled] * (not instance.compiled)
-    )
+    if opinion.difference:
+        return [opinion.summary]
+    return [] if instance.compiled else [instance.not_compiled]

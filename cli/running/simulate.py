@@ -44,7 +44,7 @@ from .instances import build
 from .seeds import SeedResult, SimulatedSystem, clients_saw, judged, simulate_in_parallel
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Generator, Iterator
+    from collections.abc import Callable, Iterator
 
     from ...harness.adapter import Adapter
     from ...support.processes import ProcessPool
@@ -110,8 +110,13 @@ class SimulationRunner:
         enough = math.inf if count else RUNS * length
         done, reason = SimulationTotals(seed), ""
         violations: tuple[Violation, ...] = ()
+        if pool is None:
+            tries = (cluster.tried(seed, length, time_limit) for seed in seeds)
+        else:
+            about = self.model, self.settings, self.against, seeds
+            tries = simulate_in_parallel(*about, events=length, time_limit=time_limit, pool=pool)
         try:
-            with closing(self._tried(cluster, seeds, length, time_limit, pool)) as tries:
+            with closing(tries):
                 for one in tries:
                     done.add(one)
                     cluster.judge.not_judged.update(one.not_judged)
@@ -136,26 +141,6 @@ class SimulationRunner:
                 _unsettled(cluster, run) if stuck else self._violation(run, cluster.adapter),
             )
         return self._result(cluster, done, reason, violations)
-
-    def _tried(
-        self,
-        cluster: SimulatedSystem,
-        seeds: Iterator[int],
-        events: int,
-        time_limit: float | None,
-        pool: ProcessPool | None,
-    ) -> Generator[SeedResult]:
-        if pool is None:
-            return (cluster.tried(seed, events, time_limit) for seed in seeds)
-        return simulate_in_parallel(
-            self.model,
-            self.settings,
-            self.against,
-            seeds,
-            events=events,
-            time_limit=time_limit,
-            pool=pool,
-        )
 
     def _built(self, parameters: Mapping[str, Any]) -> Instance:
         """The instance with other parameters."""

@@ -18,11 +18,11 @@ from ....support.omissions import Omission, OmissionKind
 from ....support.plurals import counted
 from ....traces.trace import Trace, TraceMeta, TrapStep
 from ...result import (
-    EVERY_STATE,
+    CONSTRAINED,
     NO_START,
     NOT_EXPANDED,
-    NOTHING_CLAIMED,
     PYTHON,
+    REACHABLE,
     CheckResult,
     PropertyVerdict,
     Verdict,
@@ -30,6 +30,7 @@ from ...result import (
     bound_felt,
     conclusion,
     remark_lines,
+    searched,
     unreached,
 )
 from .. import growth
@@ -212,13 +213,8 @@ class _InterpretedCheck:
         search = self._search
         if not complete:
             return counted(len(search.states), "state was visited", "states were visited")
-        cut = "every state inside the constraint was checked; the constraint cut the search"
-        covered = cut if search.outside else EVERY_STATE
-        if self._verdicts:
-            return covered
-        return (
-            f"{NOTHING_CLAIMED}: no property was judged ({covered.replace('checked', 'visited')})"
-        )
+        scope = CONSTRAINED if search.outside else REACHABLE
+        return searched(*scope, claimed=bool(self._verdicts))
 
     def _omissions(self) -> Iterator[Omission]:
         search = self._search

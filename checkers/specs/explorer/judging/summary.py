@@ -13,16 +13,17 @@ from .....support.memory import peak_memory, size
 from .....support.omissions import Omission, OmissionKind
 from .....support.plurals import counted
 from ....result import (
-    EVERY_STATE,
+    CONSTRAINED,
     INTERRUPTED,
     NO_START,
-    NOTHING_CLAIMED,
+    REACHABLE,
     CheckResult,
     SymmetryObstacle,
     Verdict,
     bound_felt,
     conclusion,
     remark_lines,
+    searched,
 )
 from ...string_coverage import untried_strings
 from ..bfs.search import BreadthFirstSearch, SearchEnd
@@ -142,18 +143,15 @@ def _covered(
     figures = search.figures
     if reason is not SearchEnd.COMPLETE:
         return counted(figures.distinct, "state was visited", "states were visited")
-    covered = EVERY_STATE
+    scope = REACHABLE
     if figures.skipped:
         inside = "" if compiled.instance.ir.constraint is None else " inside the constraint"
-        covered = f"enough states were checked to find any violation{inside}"
+        scope = "enough states were", f" to find any violation{inside}"
     elif figures.cut and figures.distinct:
-        covered = "every state inside the constraint was checked; the constraint cut the search"
+        scope = CONSTRAINED
     elif figures.cut:
-        covered = "the initial states were checked; all are outside the constraint"
-    if verdicts.properties:
-        return covered
-    visited = covered.replace("checked", "visited")
-    return f"{NOTHING_CLAIMED}: no property was judged ({visited})"
+        scope = "the initial states were", "; all are outside the constraint"
+    return searched(*scope, claimed=bool(verdicts.properties))
 
 
 def _left_out(compiled: CompiledCheck, search: BreadthFirstSearch) -> dict[str, int]:
