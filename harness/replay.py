@@ -71,7 +71,7 @@ class ReplayResult:
     `shown` has the states of an implementation that agreed to the end; `blind` explains why that
     proves nothing (see `unproven`). With `lifted`, steps are those of that run. `omissions` are
     the doubts that hidden state and unfinished work leave; `notes` has them in words too.
-    `parts` are those of `reason`, if the code has stopped the replay.
+    `reason_parts` are those of `reason`, if the code has stopped the replay.
     """
 
     outcome: Outcome
@@ -93,7 +93,7 @@ class ReplayResult:
     )
     lifted: LiftedTrace | None = field(default=None, repr=False, compare=False)
     omissions: tuple[Omission, ...] = ()
-    parts: ReasonParts | None = field(default=None, repr=False, compare=False)
+    reason_parts: ReasonParts | None = field(default=None, repr=False, compare=False)
 
     @property
     def as_expected(self) -> bool:
@@ -460,11 +460,11 @@ class _CodeReplay:
         return changed(self._ended(outcome, last, reason), steps=last)
 
     def _stopped(self, index: int, stopped: ReplayStopped, when: str = "") -> ReplayResult:
-        parts = stopped.parts
+        parts = stopped.reason_parts
         if when:
             parts = parts._replace(happened=when + parts.happened, only_states=False)
         ended = self._ended(stopped.outcome, index, str(parts))
-        return changed(ended, differences=stopped.differences, parts=parts)
+        return changed(ended, differences=stopped.differences, reason_parts=parts)
 
     def _ended(self, outcome: Outcome, index: int, reason: str) -> ReplayResult:
         return ReplayResult(

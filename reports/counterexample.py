@@ -232,12 +232,13 @@ def _nodes(state: Named) -> Iterator[str]:
 
 def _lane(title: str, result: ReplayResult, told: ReplayVerdict | None) -> ReplayLane:
     parted = result.on == IMPLEMENTATION and result.outcome in PARTED
+    why = result.reason_parts
     return ReplayLane(
         title=title,
         outcome=result.outcome,
         agreed=result.steps if result.on == IMPLEMENTATION else 0,
         parts=result.step if parted else None,
-        reason=result.parts.happened if result.parts and result.differences else result.reason,
+        reason=why.happened if why and result.differences else result.reason,
         differences=result.differences,
         notes=result.notes,
         reading=told,

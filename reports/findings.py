@@ -39,11 +39,14 @@ class ReportedFinding:
     in_memory: ItfDocument | None = None
 
     @property
+    def scope(self) -> str:
+        """The model and, unless the finding is about all of it, the instance."""
+        return "/".join(filter(None, (self.judged.model, self.judged.instance)))
+
+    @property
     def title(self) -> str:
         """The model, instance and subject."""
-        about = "" if self.about == INSTANCE else f": {self.about}"
-        instance = f"/{self.judged.instance}" if self.judged.instance else ""  # else all of it
-        return f"{self.judged.model}{instance}{about}"
+        return self.scope if self.about == INSTANCE else f"{self.scope}: {self.about}"
 
     @property
     def places(self) -> tuple[SourceLine, ...]:

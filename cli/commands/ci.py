@@ -185,7 +185,7 @@ def _result(judged: Sequence[JobResult], seconds: float) -> CommandResult[Sequen
         others = f"; and {counted(len(found) - 1, 'more finding')}" * (len(found) > 1)
         first = found[0].judged.reason if found[0].open else found[0].text
         first = first.partition("\n")[0]
-        where = found[0].title.removesuffix(f": {found[0].about}" * (found[0].about in first))
+        where = found[0].scope if found[0].about in first else found[0].title
         word, reason = "inconclusive" if found[0].open else "failed", f"{where}: {first}{others}"
     status = gravest([one.ci_verdict.status for one in judged])
     return CommandResult(status, word, reason, judged, covered, omissions_of(judged))

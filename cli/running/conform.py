@@ -129,7 +129,7 @@ class ConformanceReport:
             length=len(group.trace),
             trace=None if path is None else str(path),
             replay=self.replayed(number),
-            happened=first.parts.happened if first.parts else first.reason,
+            happened=first.reason_parts.happened if first.reason_parts else first.reason,
         )
 
     def replayed(self, number: int) -> str | None:

@@ -125,7 +125,7 @@ def _values(group: Group, said: str, *, brief: bool = False) -> Iterator[str]:
 
 def difference_lines(end: Divergence | ReplayResult, *, said: bool, brief: bool) -> Iterator[str]:
     """The fields in which the code differs, and a reason if it says more than they do."""
-    parts = end.parts if end.parts and end.parts.only_states else None
+    parts = end.reason_parts if end.reason_parts and end.reason_parts.only_states else None
     if end.reason and not (said or parts):
         yield end.reason
     yield from contrast(end.differences, "the spec", "the code")

@@ -99,7 +99,7 @@ class ReplayStopped(Exception):
     ) -> None:
         super().__init__(str(reason))
         self.outcome = outcome
-        self.parts = ReasonParts(reason) if isinstance(reason, str) else reason
+        self.reason_parts = ReasonParts(reason) if isinstance(reason, str) else reason
         self.reason = str(reason)
         self.differences = differences
         self.partly = partly
@@ -537,7 +537,7 @@ class SessionRun:
             late = self._wait(SHORT_WAIT, lambda: not state_differences(expected, self.project()))
             self._require_sound()
             if not late:
-                parts = stopped.parts._replace(running=running)
+                parts = stopped.reason_parts._replace(running=running)
                 raise ReplayStopped(stopped.outcome, parts, found) from None
         advice = "await that work in `apply`, or give the session a method `quiet`"
         parts = ReasonParts("the states agreed only some time after the step", running, advice)

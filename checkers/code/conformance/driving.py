@@ -61,7 +61,7 @@ class WalkFailure:
     differences: tuple[FieldDiff, ...] = ()
     beyond: int | None = None
     late: bool = False
-    parts: ReasonParts | None = None
+    reason_parts: ReasonParts | None = None
 
     @classmethod
     def of(
@@ -69,7 +69,7 @@ class WalkFailure:
     ) -> WalkFailure:
         """The failure of a run that was stopped."""
         about = stopped.outcome, stopped.reason, stopped.differences
-        return cls(walk, taken, *about, beyond, parts=stopped.parts)
+        return cls(walk, taken, *about, beyond, reason_parts=stopped.reason_parts)
 
     @property
     def move(self) -> int | None:

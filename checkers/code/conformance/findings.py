@@ -50,7 +50,7 @@ class DivergenceCollector:
             failure.reason,
             failure.differences,
             failure.beyond is not None,
-            failure.parts,
+            failure.reason_parts,
         )
 
     def groups(self, failures: Sequence[WalkFailure]) -> tuple[Group, ...]:

@@ -56,7 +56,7 @@ class Divergence:
 
     1. `label` is the step out of `state`, None where they differ at the start.
     2. With `beyond`, the spec has no such step there; the implementation takes one all the same.
-    3. `parts` are those of `reason`, if it has several.
+    3. `reason_parts` are those of `reason`, if it has several.
     """
 
     state: State
@@ -65,7 +65,7 @@ class Divergence:
     reason: str
     differences: tuple[FieldDiff, ...] = ()
     beyond: bool = False
-    parts: ReasonParts | None = None
+    reason_parts: ReasonParts | None = None
 
     @property
     def is_untried(self) -> bool:

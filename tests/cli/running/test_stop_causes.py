@@ -53,3 +53,9 @@ def test_long_walks_name_the_branches_that_they_missed(quorate, spec, seeds):
     found = quorate("check", spec, *options, "--json", "-").json
     assert sum("1 of 2 branches never taken" in one["text"] for one in found["doubts"]) == 1
     assert found["reach"] is None
+
+
+def test_seeds_that_stop_alike_give_one_reason(quorate, spec):
+    options = "--engine", "stateful", "--runs", "5", "--seeds", "3"
+    reason = quorate("check", spec, *options, "--json", "-").json["reason"]
+    assert reason.endswith("; seed 0: the limit of 5 runs was reached: nothing found in 5 runs")
