@@ -211,10 +211,8 @@ def _wrong_code(protocol: ProtocolReport, judged: JobResult, subject: str) -> Pr
         told = f"{subject} does not do what the design says{_parting(shown)}."
         if names := [promise(protocol, name) for name in judged.breaks]:
             told += f" That breaks the promise {' and '.join(names)}."
-        if (
-            isinstance(judged.evidence, ConformanceSummary)
-            and (race := judged.evidence.race) is not None
-        ):
+        test = judged.evidence
+        if isinstance(test, ConformanceSummary) and (race := test.race) is not None:
             told = f"{subject} has a race: {race.reason}."
         told += f" {SPEC_FIRST}" * any(is_broken(case.judged) for case in protocol.cases)
         link = f"{protocol.name}/code/{judged.implementation}"

@@ -78,7 +78,8 @@ def renewed(text: str, results: Iterable[MutationReport]) -> str:
     """The document with the rows of these results."""
     head = text[: text.index(_line(_COLUMNS))]
     found = rows(text) | dict(map(row, results))
-    table = [head + _line(_COLUMNS), _line(["---"] * len(_COLUMNS)), *_ordered(found), ""]
+    names = sorted(found, key=lambda one: (_AGAINST in one, one))  # specs, then implementations
+    table = [head + _line(_COLUMNS), _line(["---"] * len(_COLUMNS)), *(found[n] for n in names), ""]
     left = [f"`{name}`" for name in _missing(found)]
     if left:
         table += [f"Not in the table: {', '.join(left)}.", ""]
@@ -93,12 +94,6 @@ def _missing(found: Mapping[str, str]) -> Iterator[str]:
     yield from (manifest.name for manifest in every if manifest.name not in found)
     names = dict.fromkeys(entry.name for manifest in every for entry in manifest.implementations)
     yield from (f"{_AGAINST}{name}".strip() for name in names if name not in judged)
-
-
-def _ordered(found: Mapping[str, str]) -> Iterator[str]:
-    """Specs first, then implementations."""
-    for name in sorted(found, key=lambda one: (_AGAINST in one, one)):
-        yield found[name]
 
 
 def _line(cells: Iterable[str]) -> str:

@@ -21,9 +21,8 @@ def installed(package: str, version: str) -> Path:
 
     The folder appears atomically, so concurrent calls are safe. Raises UsageError if pip fails.
     """
-    from ...checkers.specs.explorer.jit.cache import (
-        cache_directory,  # its package is slow to import
-    )
+    # The explorer's package is slow to import.
+    from ...checkers.specs.explorer.jit.cache import cache_directory
 
     if not _NAME.fullmatch(version):
         raise UsageError(f"{version!r} is not a version of {package}")

@@ -17,12 +17,9 @@ from ...language.base.diagnostics import SpecErrors
 from ...language.declare.assumptions import Assumption
 from ...language.declare.declarations import assume
 from ...language.declare.flaws import GENERATED
-from ...language.declare.members import DeclarationErrors
-from ...language.implicit_parameters import with_parameters
 from ...language.instance import Instance
 from ...language.ir.nodes import Kind
 from ...language.progress import NO_FAIRNESS, ProgressAssumption, without_assumption
-from ...language.schema.shape import shape_of
 from ...language.spec import Spec
 from ...reports.contents import ModelAssumption, ReportedInstance, states
 from ...reports.counterexample import counterexample
@@ -30,10 +27,11 @@ from ...support.errors import UsageError
 from ...support.limits import Deadline, LimitReached
 from ...traces.display.glossary import roles_of
 from ..catalog.registry import Model
-from ..catalog.settings import assignments, resolve_settings, typed_parameters
+from ..catalog.settings import assignments, resolve_settings
 from ..running.check import run
 from ..running.engines import CheckLimits
 from ..running.instances import runnable
+from .reviewing import accepts
 
 MOST_STATES = 1_000_000
 """States of one search without an assumption."""
@@ -252,16 +250,8 @@ def _falsifying(model: Model, waived: Model, parameters: Mapping[str, Any]) -> I
                 others = [*(kind if isinstance(kind, tuple) else [not value])] * (distance == 1)
             for other in others:
                 changed = {**parameters, name: other}
-                if not _accepts(model, changed) and _accepts(waived, changed):
+                if not accepts(model, changed) and accepts(waived, changed):
                     yield assignments({name: other})[0]
-
-
-def _accepts(model: Model, parameters: Mapping[str, Any]) -> bool:
-    try:
-        shape_of(with_parameters(model.spec, parameters), typed_parameters(model, parameters))
-    except (UsageError, DeclarationErrors):
-        return False
-    return True
 
 
 def _changed(

@@ -44,18 +44,15 @@ def subject_of(
             raise UsageError(f"{model.name} has only slow instances: add --slow")
     settled = [resolve_settings(model, instance=name, set_=set_) for name in names or [None]]
     cases = tuple(_case(model, one) for one in settled)
-    unflawed = (one for one in model.instances if not one.flaws)
-    settings = [
-        with_defaults(model, resolve_settings(model, instance=one.name).parameters)
-        for one in unflawed
-    ]
+    unflawed = (resolve_settings(model, instance=e.name) for e in model.instances if not e.flaws)
+    settings = [with_defaults(model, one.parameters) for one in unflawed]
     environment = frozenset(map(str, (ROOT / "models" / "environment").glob("*.py")))
     inherited = inherited_files(model)
     bases = [one for manifest in extended(model) for one in manifest.instances]
     return ReviewedModel(
         name=model.name,
         build=partial(runnable, model),
-        allows=partial(_allows, model),
+        allows=partial(accepts, model),
         cases=cases,
         flaws=dict.fromkeys(model.flaws, frozenset[str]())
         | _broken(model, [*model.instances, *bases]),
@@ -73,7 +70,8 @@ def _place(model: Model, claim: str) -> tuple[str, int]:
     return place.file, place.line
 
 
-def _allows(model: Model, parameters: Parameters) -> bool:
+def accepts(model: Model, parameters: Parameters) -> bool:
+    """True if a model has an instance with these parameters."""
     try:
         shape_of(with_parameters(model.spec, parameters), typed_parameters(model, parameters))
     except (UsageError, DeclarationError, DeclarationErrors):

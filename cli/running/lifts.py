@@ -70,18 +70,16 @@ class RefinementLift:
         )
         if ended.outcome is not Outcome.REPRODUCED:
             return False
-        correct = RefinementChain(
-            concrete, without_flaws(self.abstract, chain.abstract), chain.names
-        )
+        abstract = without_flaws(self.abstract, chain.abstract)
+        correct = RefinementChain(concrete, abstract, chain.names)
         return not replace(lifting, chain=correct).is_shown_by(run)
 
     def _parameters(self, instance: Instance) -> dict[str, Setting]:
         known = stored(instance.parameters)
         shared = {name: value for name, value in known.items() if name in self.target.parameters}
         named = {n: known.get(str(v), v) for n, v in self.entry.parameters.items()}
-        typed_parameters(
-            self.target, named
-        )  # Report a misspelt name before the one that it leaves unset.
+        # Report a misspelt name before the one that it leaves unset.
+        typed_parameters(self.target, named)
         given = shared | named
         for name, parameter in self.target.parameters.items():
             if parameter.default is None and name not in given:
