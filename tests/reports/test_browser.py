@@ -14,6 +14,10 @@ import pytest
 from playwright.sync_api import expect
 
 from quorate.checkers.code.histories import check_history
+from quorate.checkers.code.stress.nemesis import InjectedFault
+from quorate.checkers.code.stress.run import StressRunResult
+from quorate.checkers.code.stress.schedule import ScheduledFault
+from quorate.cli.catalog.targets import find_target, with_settings
 from quorate.reports import histories, timeline
 from quorate.reports.html import render
 from quorate.tests.checkers.code.histories.generated import history
@@ -278,15 +282,20 @@ def test_a_fault_run_is_drawn_by_time(page: Any, tmp_path: Any) -> None:
         for kind, time in (("invoke", 1.0), ("ok", 3.0))
     ]
     (file := tmp_path / "history.jsonl").write_text("".join(f"{json.dumps(x)}\n" for x in lines))
-    fault = {"number": 1, "kind": "crash", "text": "<img src=x>", "nodes": ["n1"]}
-    run = {"history": file, "verdict": "no violation found", "complaints": []}
-    run |= {"faults": [fault | {"start": 1, "end": 2}], "usage": {"n1": [[1, 9, 0], [2, None, 1]]}}
-    drawn = timeline.timeline("a run", run, [], check_history(file, "register"))
-    (tmp_path / "run.html").write_text(timeline.page([drawn]))
+    target = with_settings(find_target("raft", None, None), ["nodes=1"], ())
+    (node,) = target.nodes
+    fault = InjectedFault(ScheduledFault(1, "<img src=x>", 1, 1, (node,)), 1, 2)
+    usage, exits = [(1, [(9, 0)]), (2, [(None, 1)])], [(1, "n1", "with <img src=x>")]
+    judged = check_history(file, "register")
+    run = StressRunResult(tmp_path, judged, injected=[fault], exits=exits, usage=usage)
+    drawn = timeline.timeline("a run", run, target)
+    (tmp_path / "run.html").write_text(timeline.page([drawn], run.omissions))
     page.goto((tmp_path / "run.html").as_uri())
+    doubts = page.locator("#headline + #doubts").inner_text()
+    assert "doubt: n1 ended by itself 1 time, first with <img src=x>" in doubts
     assert page.evaluate("whole.operations[0].slice(0, 2)") == [1000, 3000]
     page.locator("#chart").hover(position={"x": page.evaluate("chart.clientWidth / 2"), "y": 8})
-    assert page.locator("#detail").inner_text() == "fault 1: <img src=x>, 1.00 to 2.00 s"
+    assert page.locator("#detail").inner_text() == f"fault 1: <img src=x> {node}, 1.00 to 2.00 s"
     picture = page.evaluate("chart.toDataURL()")
     page.locator("#closer").click()
     assert page.evaluate("chart.toDataURL()") != picture
