@@ -294,7 +294,7 @@ def test_a_fault_run_is_drawn_by_time(page: Any, tmp_path: Any) -> None:
     doubts = page.locator("#headline + #doubts").inner_text()
     assert "doubt: n1 ended by itself 1 time, first with <img src=x>" in doubts
     assert page.evaluate("whole.operations[0].slice(0, 2)") == [1000, 3000]
-    page.locator("#chart").hover(position={"x": page.evaluate("chart.clientWidth / 2"), "y": 8})
+    page.locator("#chart").hover(position={"x": page.evaluate("chart.clientWidth / 2"), "y": 22})
     assert page.locator("#detail").inner_text() == f"fault 1: <img src=x> {node}, 1.00 to 2.00 s"
     picture = page.evaluate("chart.toDataURL()")
     page.locator("#closer").click()
