@@ -95,9 +95,8 @@ class BatchSession(sessions.CoreSession[sessions.UnorderedNetwork]):
             return FetchFailed(attempt, first if first in dead else min(dead))
         data = {split for one in run.inputs for split in self.private[one].data}
         if not run.inputs:
-            data.add(
-                InputSplit(attempt.task, None if self.parameters["deterministic"] else attempt)
-            )
+            execution = None if self.parameters["deterministic"] else attempt
+            data.add(InputSplit(attempt.task, execution))
         self.private[attempt] = OutputFile(attempt, frozenset(data))
         if run.shared:
             self.shared.add(attempt)

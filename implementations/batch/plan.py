@@ -17,6 +17,7 @@ from queue import SimpleQueue
 from threading import Lock, Thread
 
 from ...runtime.contract import Received, Send
+from ...runtime.storage.file import sync_folder
 from .core import MASTER
 from .executor import Executor
 from .jobs import Job, Pair, part
@@ -86,11 +87,7 @@ class JobPlan:
     def _publish(self, attempt: Attempt) -> None:
         self._result(attempt).replace(part(self.output, attempt.task.partition))
         # The name must be durable before the master's log says that it exists.
-        folder = os.open(self.output, os.O_RDONLY)
-        try:
-            os.fsync(folder)
-        finally:
-            os.close(folder)
+        sync_folder(self.output)
 
     def _map(self, attempt: Attempt) -> Finished:
         task = attempt.task

@@ -74,9 +74,8 @@ class WorkerPool:
         name = f"worker{len(self.workers) + len(self.master.lost) + 1}"
         (self.plan.scratch / name).mkdir(exist_ok=True)
         ours, theirs = multiprocessing.Pipe()
-        process = multiprocessing.get_context("spawn").Process(
-            target=self.plan.serve, args=[theirs], daemon=True
-        )
+        context = multiprocessing.get_context("spawn")
+        process = context.Process(target=self.plan.serve, args=[theirs], daemon=True)
         process.start()
         theirs.close()
         self._senders[name] = ThreadPoolExecutor(1)  # a full pipe must not stop the master

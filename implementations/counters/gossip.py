@@ -61,9 +61,8 @@ class PNCounter:
 
     def add(self, identity: str, amount: int = 1) -> PNCounter:
         """Add an amount of either sign."""
-        return PNCounter(
-            self.p.add(identity, max(amount, 0)), self.n.add(identity, max(-amount, 0))
-        )
+        up, down = max(amount, 0), max(-amount, 0)
+        return PNCounter(self.p.add(identity, up), self.n.add(identity, down))
 
     def merge(self, other: PNCounter) -> PNCounter:
         """The least upper bound."""

@@ -101,11 +101,8 @@ class Master(BaseCore[object]):
 
     def report(self) -> dict[str, Any]:
         """The numbers of files and chunks, and the live chunkservers."""
-        return {
-            "files": len(self._last),
-            "chunks": len(self.chunks),
-            "alive": sorted(self._alive()),
-        }
+        alive = sorted(self._alive())
+        return {"files": len(self._last), "chunks": len(self.chunks), "alive": alive}
 
     @classmethod
     def _open(cls, setup: Setup, records: Sequence[Entry]) -> tuple[Self, Sequence[object]]:

@@ -36,12 +36,7 @@ class FileService(Service):
             raise ConfigError("each node needs the first two nodes as peers, and no join")
         master, backup, *_ = *node.founders, node.founders[0]
         places = {"master": f"{master}/master", "backup": f"{backup}/backup"}
-        options = {
-            **_DEFAULTS,
-            "min_replicas": min(2, len(node.founders)),
-            **node.options,
-            **places,
-        }
+        options = {**_DEFAULTS, "min_replicas": min(2, len(node.founders)), **node.options} | places
         self._server = node.host(Chunkserver, options=options)
         self._server.on_effect = self._on_effect
         self._client = node.host(Client, part="client", options=options)

@@ -135,12 +135,8 @@ class Elector(BaseCore[object]):
     def report(self) -> dict[str, Any]:
         """The role, and the result once there is one."""
         role = "leader" if self.coordinator == self.name else self.status.value
-        return {
-            "role": role,
-            "leader": self.coordinator,
-            "epoch": self.epoch,
-            "members": sorted(self.members),
-        }
+        members = sorted(self.members)
+        return {"role": role, "leader": self.coordinator, "epoch": self.epoch, "members": members}
 
     @classmethod
     def _open(cls, setup: Setup, records: Sequence[Life]) -> tuple[Self, Sequence[object]]:

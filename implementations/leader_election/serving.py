@@ -31,8 +31,7 @@ class _LoggingElector(HeartbeatElector):
         effects = super()._tell(event)
         if isinstance(event, Start | Received | TimedOut) or elector.suspected != suspected:
             name = type(getattr(event, "message", event)).__name__
-            state = {
-                **elector.report(),
+            state = elector.report() | {
                 "status": elector.status,
                 "incarnation": elector.incarnation,
             }

@@ -120,9 +120,8 @@ class Client(BaseCore[object]):
                 raise LocalError(f"the session's lease on the lock {lock!r} has run out")
             case Unlock(lock) | Put(lock):
                 raise LocalError(f"the session does not hold the lock {lock!r}")
-        raise LocalError(
-            f"cannot handle {event!r}: {self.status.value}, holding {sorted(self.held)}"
-        )
+        held = sorted(self.held)
+        raise LocalError(f"cannot handle {event!r}: {self.status.value}, holding {held}")
 
     def _awaits(self, request: object, effects: Sequence[object]) -> Hashable | None:
         match request:
@@ -171,9 +170,8 @@ class Client(BaseCore[object]):
             self._masters = self.cell
         self._calls += 1
         self.requested_until = self.now + self._trusted_ticks()
-        call = (
-            KeepAlive(self.session, self._calls) if self.session else Open(self._nonce, self._calls)
-        )
+        session = self.session
+        call = KeepAlive(session, self._calls) if session else Open(self._nonce, self._calls)
         return [*self._send(call), SetTimer(Timer.KEEP_ALIVE)]
 
     def _answered(self, master: str) -> list[object]:

@@ -110,9 +110,8 @@ class Master(BaseCore[object]):
         del self.deadlines[timer]
         if isinstance(timer, LockDelayTimer):
             return self._update([replace(self.database.lock(timer.lock), delayed=False)])
-        return self._update(
-            [self._without(one, timer) for one in self.database.locks_of(timer)], timer
-        )
+        locks = [self._without(one, timer) for one in self.database.locks_of(timer)]
+        return self._update(locks, timer)
 
     def _without(self, lock: LockState, expired: Session) -> LockState:
         if lock.holder == expired:

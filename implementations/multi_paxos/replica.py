@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Hashable, Iterable, Sequence
+from dataclasses import replace
 from enum import Enum
 from typing import Any, Self, assert_never
 
@@ -122,10 +123,7 @@ class Replica(BaseCore[Effect]):
             core._ledger.voting = False
             effects = (*effects, Persist(VotingRecord(voting=False), forced=True))
         if not core._ledger.voting:
-            gate = core._gate
-            core._gate = EventValidator(
-                gate.name, gate.members, gate.acceptors, trusts_numbers=False
-            )
+            core._gate = replace(core._gate, trusts_numbers=False)
         return core, (*effects, *core._wait_for_leader())
 
     @property
@@ -261,12 +259,9 @@ class Replica(BaseCore[Effect]):
             if self._leader is None:
                 return (Unavailable(command),)
             return (Send(self._leader, Forward(command)),)
-        under_way = (
-            *self._waiting,
-            *self._leadership.proposals.values(),
-            *self._leadership.chosen_ahead(self._ledger),
-        )
-        if command not in under_way:
+        leading = self._leadership
+        proposed = *leading.proposals.values(), *leading.chosen_ahead(self._ledger)
+        if command not in self._waiting and command not in proposed:
             self._waiting.append(command)
         return self._propose_waiting()
 

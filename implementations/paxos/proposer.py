@@ -231,10 +231,8 @@ class Proposer(PaxosRole[ProposerInstance, ProposerEvent]):
 
     def _phase_2a(self, name: str, state: ProposerInstance) -> _Step:
         """Section 2.2, phase 2 (a): ask the acceptors to vote."""
-        value = self._safe_value(state)
-        after = ProposerInstance(
-            state.tried, Phase.PROPOSING, state.wanted, value, above=state.above
-        )
+        value, above = self._safe_value(state), state.above
+        after = ProposerInstance(state.tried, Phase.PROPOSING, state.wanted, value, above=above)
         return after, self._accept_requests(name, after)
 
     def _accept_requests(self, name: str, state: ProposerInstance) -> tuple[Effect, ...]:

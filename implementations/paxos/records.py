@@ -28,10 +28,7 @@ class AcceptorRecord:
 
 Record: TypeAlias = BallotRecord | AcceptorRecord
 
-_KINDS: dict[str, type[Record]] = {
-    "ballot": BallotRecord,
-    "acceptor": AcceptorRecord,
-}
+_KINDS: dict[str, type[Record]] = {"ballot": BallotRecord, "acceptor": AcceptorRecord}
 CODEC = JsonCodec(_KINDS, key=lambda record: record.instance)
 encode, decode = CODEC.encode, CODEC.decode
 persist, load = CODEC.persist, CODEC.load

@@ -47,10 +47,8 @@ class RaftSession(sessions.CoreSession[sessions.UnorderedNetwork]):
     def recover(self, name: str, log: Log) -> tuple[core.Raft, tuple[core.Effect, ...]]:
         """Recover a server from its log. Its clock keeps running through a crash."""
         members = self.members or self.names
-        records = core.Journal(log).load()
-        return core.Raft.recover(
-            name, members, records, self.options(), now=self.clocks.shows(name)
-        )
+        records, now = core.Journal(log).load(), self.clocks.shows(name)
+        return core.Raft.recover(name, members, records, self.options(), now=now)
 
     def options(self) -> core.Options:
         """The variant that all servers run."""

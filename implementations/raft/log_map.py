@@ -77,15 +77,7 @@ _RECEIVED = {
     "AppendEntries": "receive_append_entries",
     "AppendEntriesReply": "receive_append_entries_reply",
 }
-_FIELDS = {
-    one.__name__: tuple(one.__annotations__)
-    for one in (
-        spec.RequestVote,
-        spec.RequestVoteReply,
-        spec.AppendEntries,
-        spec.AppendEntriesReply,
-    )
-}
+_FIELDS = {name: tuple(getattr(spec, name).__annotations__) for name in _RECEIVED}
 
 log_map = LogMap(
     events={

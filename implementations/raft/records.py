@@ -127,24 +127,15 @@ def decode(entry: bytes) -> Record:
         fields: dict[str, Any] = json.loads(entry)
         match fields["record"]:
             case "term":
-                return TermRecord(
-                    _number(fields["term"]),
-                    _name(fields["voted_for"]),
-                    _number(fields["commit"]),
-                    _part(fields),
-                )
+                term, vote = _number(fields["term"]), _name(fields["voted_for"])
+                return TermRecord(term, vote, _number(fields["commit"]), _part(fields))
             case "entries":
-                return EntriesRecord(
-                    _number(fields["first"]), _entries(fields["entries"]), _part(fields)
-                )
+                first, entries = _number(fields["first"]), _entries(fields["entries"])
+                return EntriesRecord(first, entries, _part(fields))
             case "checkpoint":
-                return CheckpointRecord(
-                    _number(fields["term"]),
-                    _name(fields["voted_for"]),
-                    _read_snapshot(fields["snapshot"]),
-                    _entries(fields["entries"]),
-                    _number(fields["commit"]),
-                )
+                term, vote = _number(fields["term"]), _name(fields["voted_for"])
+                snapshot, entries = _read_snapshot(fields["snapshot"]), _entries(fields["entries"])
+                return CheckpointRecord(term, vote, snapshot, entries, _number(fields["commit"]))
             case other:
                 raise ValueError(f"unknown kind {other!r}")
 
@@ -191,9 +182,7 @@ def _payload(fields: dict[str, Any]) -> Payload:
 
 
 def _read_configuration(fields: dict[str, Any]) -> Configuration:
-    return Configuration(
-        _names(fields["voters"]), _names(fields["outgoing"]), _names(fields["retired"])
-    )
+    return Configuration(*(_names(fields[key]) for key in ("voters", "outgoing", "retired")))
 
 
 def _read_snapshot(fields: dict[str, Any]) -> Snapshot:

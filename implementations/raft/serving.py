@@ -173,9 +173,8 @@ class RaftStore(KeyValue):
     async def stop(self) -> None:
         """Hand leadership over, so that the others need not wait for a timeout."""
         known = self.core.match_index
-        if successor := max(
-            filter(self.node.peers.is_up, known), key=known.__getitem__, default=""
-        ):
+        reachable = filter(self.node.peers.is_up, known)
+        if successor := max(reachable, key=known.__getitem__, default=""):
             self.hosted.call(TransferLeadership(successor), lambda _: None)
             deadline = monotonic() + self.node.config.timeout
             while self.leader in (None, self.node.name) and monotonic() < deadline:

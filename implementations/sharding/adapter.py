@@ -45,11 +45,8 @@ class ShardingSession(sessions.CoreSession[sessions.UnorderedNetwork]):
 
     def writes(self) -> int:
         """Count the writes that a crash would leave."""
-        return sum(
-            isinstance(one, Put)
-            for site in self.sites.values()
-            for one in site.surviving(CODEC.load)
-        )
+        records = (one for site in self.sites.values() for one in site.surviving(CODEC.load))
+        return sum(isinstance(one, Put) for one in records)
 
     def state(self) -> dict[str, Any]:
         """Show each running core, or the one that its log would give."""

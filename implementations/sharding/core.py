@@ -102,11 +102,8 @@ class Shard(BaseCore[object]):
 
     def report(self) -> dict[str, Any]:
         """The role, the epoch and the number of keys."""
-        return {
-            "role": "owner" if self.owns else "idle",
-            "epoch": self.epoch,
-            "keys": len(self.data),
-        }
+        role = "owner" if self.owns else "idle"
+        return {"role": role, "epoch": self.epoch, "keys": len(self.data)}
 
     @classmethod
     def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:

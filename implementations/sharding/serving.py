@@ -118,11 +118,9 @@ class ShardedStore(Service):
         return await directory.ask(Inspect())
 
     def _ring(self, members: set[str], last: Ring | None) -> Ring:
-        sizes = self._settings
+        sizes, flaws = self._settings, self.node.config.flaws
         arcs, copies = (len(last.arcs), last.copies) if last else (sizes.arcs, sizes.copies)
-        tokens = TokenPlacement.hashed(
-            members, arcs=arcs, copies=copies, flaws=self.node.config.flaws
-        )
+        tokens = TokenPlacement.hashed(members, arcs=arcs, copies=copies, flaws=flaws)
         return tokens.ring(members, last.version + 1 if last else 0)
 
     def _describe(self, event: Any, effects: Sequence[Any]) -> Iterator[Line]:

@@ -150,14 +150,12 @@ class Coordinator(BaseCore[Effect]):
                 step = self._presume_down(name, known, known.awaited)
                 return self._enter(name, step, fired=True)
             case SiteDown(site):
-                return tuple(
-                    effect
-                    for name, known in list(self._transactions.items())
-                    if site in known.awaited and not known.recovering
-                    for effect in self._enter(
-                        name, self._presume_down(name, known, frozenset({site}))
-                    )
-                )
+                effects: list[Effect] = []
+                for name, known in list(self._transactions.items()):
+                    if site in known.awaited and not known.recovering:
+                        step = self._presume_down(name, known, frozenset({site}))
+                        effects += self._enter(name, step)
+                return tuple(effects)
             case Forget(name):
                 return forget(self._transactions, name)
             case _:

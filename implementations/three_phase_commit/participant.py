@@ -388,13 +388,10 @@ class Participant(BaseCore[Effect]):
     def _collect(
         self, sender: str, name: str, known: ParticipantTransaction, state: State
     ) -> _Step:
-        if not _waits(known):
+        role = known.role
+        if not (_waits(known) and isinstance(role, Polling) and sender in role.awaited):
             return known, ()
-        match known.role:
-            case Polling(awaited, reports) if sender in awaited:
-                return self._polled(name, known, awaited - {sender}, {**reports, sender: state})
-            case _:
-                return known, ()
+        return self._polled(name, known, role.awaited - {sender}, {**role.reports, sender: state})
 
     def _polled(
         self,

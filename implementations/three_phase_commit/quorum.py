@@ -125,10 +125,7 @@ QUORUM_FLAWS = {
 
 _Step = tuple[QuorumTransaction, tuple[QuorumEffect, ...]]
 _UNKNOWN = QuorumTransaction((), QuorumState.INITIAL, Follower(None))
-DECIDED = {
-    QuorumState.COMMITTED: Decision.COMMIT,
-    QuorumState.ABORTED: Decision.ABORT,
-}
+DECIDED = {QuorumState.COMMITTED: Decision.COMMIT, QuorumState.ABORTED: Decision.ABORT}
 
 
 class QuorumSite(BaseCore[QuorumEffect]):
@@ -157,13 +154,9 @@ class QuorumSite(BaseCore[QuorumEffect]):
     ) -> tuple[Self, tuple[QuorumEffect, ...]]:
         """The core after a crash. It waits for the next election."""
         core = cls(site, flaws=flaws)
-        for record in records:
-            core._transactions[record.transaction] = QuorumTransaction(
-                record.sites,
-                record.state,
-                Follower(None),
-                record.last_elected,
-                record.last_attempt,
+        for one in records:
+            core._transactions[one.transaction] = QuorumTransaction(
+                one.sites, one.state, Follower(None), one.last_elected, one.last_attempt
             )
         decided = (
             Notify(name, DECIDED[known.state])
@@ -456,11 +449,8 @@ def enhanced_rule(reports: Iterable[Report], sites: int) -> QuorumState | None:
     if not _is_quorum(len(known), sites):
         return None
     latest = max(report.last_attempt for report in known)
-    committable = all(
-        report.state is QuorumState.PRE_COMMITTED
-        for report in known
-        if report.last_attempt == latest
-    )
+    states = {report.state for report in known if report.last_attempt == latest}
+    committable = states == {QuorumState.PRE_COMMITTED}
     return QuorumState.PRE_COMMITTED if committable else QuorumState.PRE_ABORTED
 
 

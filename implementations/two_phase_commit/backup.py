@@ -47,7 +47,8 @@ class BackupTransaction:
     decision: Decision | None = None
 
 
-_Step = tuple[BackupTransaction | None, tuple[Effect, ...]]
+_State = BackupTransaction | None
+_Step = tuple[_State, tuple[Effect, ...]]
 
 
 class BackupCoordinator(BaseCore[Effect]):
@@ -94,7 +95,7 @@ class BackupCoordinator(BaseCore[Effect]):
     def _answers(self, effect: object) -> tuple[Hashable, object] | None:
         return (effect.transaction, effect) if isinstance(effect, Decided) else None
 
-    def _step(self, transaction: str, state: BackupTransaction | None, event: BackupEvent) -> _Step:
+    def _step(self, transaction: str, state: _State, event: BackupEvent) -> _Step:
         match event:
             case TakeOver(participants=participants):
                 if state is not None:
@@ -114,9 +115,7 @@ class BackupCoordinator(BaseCore[Effect]):
             case _:
                 assert_never(event)
 
-    def _receive(
-        self, transaction: str, state: BackupTransaction | None, event: Received[Message]
-    ) -> _Step:
+    def _receive(self, transaction: str, state: _State, event: Received[Message]) -> _Step:
         match event.message:
             case DecisionNotice(decision=decision):
                 if state is None or state.decision is decision:
@@ -138,7 +137,7 @@ class BackupCoordinator(BaseCore[Effect]):
             case _:
                 assert_never(event.message)
 
-    def _report(self, transaction: str, state: BackupTransaction | None, sender: str) -> _Step:
+    def _report(self, transaction: str, state: _State, sender: str) -> _Step:
         if state is None or state.decision is not None:
             return state, ()
         if sender not in state.participants:
@@ -149,7 +148,7 @@ class BackupCoordinator(BaseCore[Effect]):
         """Even if all participants are uncertain, the coordinator may have decided either way."""
         return state, ()
 
-    def _time_out(self, transaction: str, state: BackupTransaction | None) -> _Step:
+    def _time_out(self, transaction: str, state: _State) -> _Step:
         if state is None or state.decision is not None:
             raise LocalError(f"no timer is set for {transaction!r}")
         return self._ask_again(transaction, state)

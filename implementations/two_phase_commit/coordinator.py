@@ -72,7 +72,8 @@ class CoordinatorTransaction:
     decision: Decision | None = None
 
 
-_Step = tuple[CoordinatorTransaction | None, tuple[Effect, ...]]
+_State = CoordinatorTransaction | None
+_Step = tuple[_State, tuple[Effect, ...]]
 
 
 class Coordinator(BaseCore[Effect]):
@@ -140,20 +141,18 @@ class Coordinator(BaseCore[Effect]):
     def _answers(self, effect: object) -> tuple[Hashable, object] | None:
         return (effect.transaction, effect) if isinstance(effect, Decided) else None
 
-    def _store(self, transaction: str, state: CoordinatorTransaction | None) -> None:
+    def _store(self, transaction: str, state: _State) -> None:
         if state is None:
             self._transactions.pop(transaction, None)
         else:
             self._transactions[transaction] = state
 
-    def _step(
-        self, transaction: str, state: CoordinatorTransaction | None, event: CoordinatorEvent
-    ) -> _Step:
+    def _step(self, transaction: str, state: _State, event: CoordinatorEvent) -> _Step:
         match event:
             case Request(participants=participants):
                 return self._request(transaction, state, participants)
-            case Received(sender=sender):
-                return self._receive(transaction, state, sender, event)
+            case Received():
+                return self._receive(transaction, state, event)
             case Decide():
                 return self._decide(transaction, state)
             case TimedOut():
@@ -163,12 +162,7 @@ class Coordinator(BaseCore[Effect]):
             case _:
                 assert_never(event)
 
-    def _request(
-        self,
-        transaction: str,
-        state: CoordinatorTransaction | None,
-        participants: tuple[str, ...],
-    ) -> _Step:
+    def _request(self, transaction: str, state: _State, participants: tuple[str, ...]) -> _Step:
         """BHG 7.4, first step: start record, then VOTE-REQ to all participants."""
         if state is not None:
             raise LocalError(f"transaction {transaction!r} is under way: use a new identifier")
@@ -182,13 +176,8 @@ class Coordinator(BaseCore[Effect]):
         effects.append(SetTimer(transaction, Wait.VOTES))
         return CoordinatorTransaction(participants), tuple(effects)
 
-    def _receive(
-        self,
-        transaction: str,
-        state: CoordinatorTransaction | None,
-        sender: str,
-        event: Received[Message],
-    ) -> _Step:
+    def _receive(self, transaction: str, state: _State, event: Received[Message]) -> _Step:
+        sender = event.sender
         match event.message:
             case VoteReply(vote=vote):
                 return self._vote(transaction, state, sender, vote)
@@ -205,9 +194,7 @@ class Coordinator(BaseCore[Effect]):
             case _:
                 assert_never(event.message)
 
-    def _vote(
-        self, transaction: str, state: CoordinatorTransaction | None, sender: str, vote: Vote
-    ) -> _Step:
+    def _vote(self, transaction: str, state: _State, sender: str, vote: Vote) -> _Step:
         """Record a vote. Votes for a decided or forgotten transaction come late: ignored."""
         if state is None:
             return None, ()
@@ -231,7 +218,7 @@ class Coordinator(BaseCore[Effect]):
     def _ready(self, state: CoordinatorTransaction) -> bool:
         return self._all_voted_yes(state) or bool(state.no)
 
-    def _decide(self, transaction: str, state: CoordinatorTransaction | None) -> _Step:
+    def _decide(self, transaction: str, state: _State) -> _Step:
         """BHG 7.4, third step: Commit if all votes are Yes, Abort if one is No."""
         if state is None or state.phase is not CoordinatorPhase.COLLECTING:
             raise LocalError(f"no votes are being collected for {transaction!r}")
@@ -240,7 +227,7 @@ class Coordinator(BaseCore[Effect]):
         decision = Decision.COMMIT if self._all_voted_yes(state) else Decision.ABORT
         return self._conclude(transaction, state, decision)
 
-    def _time_out(self, transaction: str, state: CoordinatorTransaction | None) -> _Step:
+    def _time_out(self, transaction: str, state: _State) -> _Step:
         if state is None:
             raise LocalError(f"no timer is set for {transaction!r}")
         again = SetTimer(transaction, Wait.ACKNOWLEDGEMENTS)
@@ -280,11 +267,13 @@ class Coordinator(BaseCore[Effect]):
         """BHG 7.4: the decision is in the DT log before any participant hears of it."""
         return (*record, *notices)
 
-    def _proceed(self, transaction: str, state: CoordinatorTransaction | None) -> _Step:
+    def _proceed(self, transaction: str, state: _State) -> _Step:
         """FORWARDING: everybody is told, so the coordinator may decide itself."""
-        if state is None or state.decision is None:
-            raise LocalError(f"nothing is being forwarded for {transaction!r}")
-        if state.phase is not CoordinatorPhase.FORWARDING:
+        if (
+            state is None
+            or state.decision is None
+            or state.phase is not CoordinatorPhase.FORWARDING
+        ):
             raise LocalError(f"nothing is being forwarded for {transaction!r}")
         after = replace(state, phase=CoordinatorPhase.DECIDED)
         logged = state.decision is Decision.ABORT
@@ -319,9 +308,7 @@ class Coordinator(BaseCore[Effect]):
         end = Persist(EndRecord(transaction), forced=False)
         return (end, CancelTimer(transaction), Ended(transaction))
 
-    def _acknowledge(
-        self, transaction: str, state: CoordinatorTransaction | None, sender: str
-    ) -> _Step:
+    def _acknowledge(self, transaction: str, state: _State, sender: str) -> _Step:
         if state is None:
             return None, ()  # a late copy: the transaction has ended
         _expect_participant(transaction, state, sender)
@@ -332,7 +319,7 @@ class Coordinator(BaseCore[Effect]):
             return None, self._ending(transaction)
         return after, ()
 
-    def _answer(self, transaction: str, state: CoordinatorTransaction | None, sender: str) -> _Step:
+    def _answer(self, transaction: str, state: _State, sender: str) -> _Step:
         """Answer a DECISION-REQ: from memory, or by presumption; not at all while undecided."""
         if state is None:
             return None, (Send(sender, DecisionNotice(transaction, self._options.presumed)),)
@@ -340,13 +327,7 @@ class Coordinator(BaseCore[Effect]):
             return state, ()
         return state, (Send(sender, DecisionNotice(transaction, state.decision)),)
 
-    def _notice(
-        self,
-        transaction: str,
-        state: CoordinatorTransaction | None,
-        sender: str,
-        decision: Decision,
-    ) -> _Step:
+    def _notice(self, transaction: str, state: _State, sender: str, decision: Decision) -> _Step:
         """A decision that comes back to the coordinator: news only if it is asking."""
         if state is None:
             return None, ()
@@ -358,9 +339,7 @@ class Coordinator(BaseCore[Effect]):
             )
         return state, ()
 
-    def _stranded(
-        self, transaction: str, state: CoordinatorTransaction | None, sender: str
-    ) -> _Step:
+    def _stranded(self, transaction: str, state: _State, sender: str) -> _Step:
         """FORWARDING: commit once every participant has recovered without a decision.
 
         NOTE(total-failure): all have voted Yes then, and none will abort alone. Nobody has aborted
@@ -391,9 +370,7 @@ class Coordinator(BaseCore[Effect]):
                     assert_never(record)
         if decision is None:
             return self._recovered_undecided(transaction, CoordinatorTransaction(participants))
-        state = CoordinatorTransaction(
-            participants, phase=CoordinatorPhase.DECIDED, decision=decision
-        )
+        state = CoordinatorTransaction(participants, CoordinatorPhase.DECIDED, decision=decision)
         after, last = self._await_acknowledgements(transaction, state)
         notices = _notices(transaction, state) if after is not None else ()
         return after, (*notices, Decided(transaction, decision), *last)
@@ -410,19 +387,14 @@ class Coordinator(BaseCore[Effect]):
 def _notices(transaction: str, state: CoordinatorTransaction) -> tuple[Effect, ...]:
     assert state.decision is not None
     notice = DecisionNotice(transaction, state.decision)
-    return tuple(
-        Send(participant, notice)
-        for participant in state.participants
-        if participant not in state.acknowledged
-    )
+    waiting = (one for one in state.participants if one not in state.acknowledged)
+    return tuple(Send(participant, notice) for participant in waiting)
 
 
 def _inquiries(transaction: str, state: CoordinatorTransaction) -> tuple[Effect, ...]:
     ask = DecisionRequest(transaction)
-    return (
-        *(Send(participant, ask) for participant in state.participants),
-        SetTimer(transaction, Wait.DECISION),
-    )
+    sends = tuple(Send(participant, ask) for participant in state.participants)
+    return (*sends, SetTimer(transaction, Wait.DECISION))
 
 
 def _expect_participant(transaction: str, state: CoordinatorTransaction, sender: str) -> None:

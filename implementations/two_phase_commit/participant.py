@@ -76,7 +76,9 @@ class ParticipantTransaction:
     """Used by `flaws.py` only."""
 
 
-_Step = tuple[ParticipantTransaction | None, tuple[Effect, ...]]
+_State = ParticipantTransaction | None
+_Step = tuple[_State, tuple[Effect, ...]]
+_KnownStep = tuple[ParticipantTransaction, tuple[Effect, ...]]
 
 
 class Participant(BaseCore[Effect]):
@@ -176,9 +178,7 @@ class Participant(BaseCore[Effect]):
     def _answers(self, effect: object) -> tuple[Hashable, object] | None:
         return (effect.transaction, effect) if isinstance(effect, Decided) else None
 
-    def _step(
-        self, transaction: str, state: ParticipantTransaction | None, event: ParticipantEvent
-    ) -> _Step:
+    def _step(self, transaction: str, state: _State, event: ParticipantEvent) -> _Step:
         match event:
             case Received():
                 return self._receive(transaction, state, event)
@@ -195,9 +195,7 @@ class Participant(BaseCore[Effect]):
             case _:
                 assert_never(event)
 
-    def _forget(
-        self, transaction: str, state: ParticipantTransaction | None, *, copies: bool
-    ) -> _Step:
+    def _forget(self, transaction: str, state: _State, *, copies: bool) -> _Step:
         """Keep only the outcome, durably; or nothing, once no message can arrive."""
         if state is None or state.phase is not ParticipantPhase.DECIDED:
             raise LocalError(f"transaction {transaction!r} is not decided here")
@@ -212,9 +210,7 @@ class Participant(BaseCore[Effect]):
         # A crash would make us uncertain again, and a peer that kept nothing would answer Abort.
         return outcome, (Persist(DecisionRecord(transaction, state.decision), forced=True),)
 
-    def _enlist(
-        self, transaction: str, state: ParticipantTransaction | None, coordinator: str
-    ) -> _Step:
+    def _enlist(self, transaction: str, state: _State, coordinator: str) -> _Step:
         if state is None:
             working = ParticipantTransaction(ParticipantPhase.WORKING, coordinator)
             return working, (SetTimer(transaction, Wait.VOTE_REQUEST),)
@@ -222,9 +218,7 @@ class Participant(BaseCore[Effect]):
             return state, (Decided(transaction, Decision.ABORT),)  # the work comes too late
         raise LocalError(f"transaction {transaction!r} is known already")
 
-    def _receive(
-        self, transaction: str, state: ParticipantTransaction | None, event: Received[Message]
-    ) -> _Step:
+    def _receive(self, transaction: str, state: _State, event: Received[Message]) -> _Step:
         match event.message:
             case VoteRequest(participants=participants):
                 return self._vote_request(transaction, state, event.sender, participants)
@@ -242,11 +236,7 @@ class Participant(BaseCore[Effect]):
                 assert_never(event.message)
 
     def _vote_request(
-        self,
-        transaction: str,
-        state: ParticipantTransaction | None,
-        sender: str,
-        participants: tuple[str, ...],
+        self, transaction: str, state: _State, sender: str, participants: tuple[str, ...]
     ) -> _Step:
         """VOTE-REQ: ask the application, once. A repeated request gets the same vote again."""
         if self._name not in participants:
@@ -271,13 +261,10 @@ class Participant(BaseCore[Effect]):
             case _:
                 assert_never(state.phase)
 
-    def _cast_vote(
-        self, transaction: str, state: ParticipantTransaction | None, vote: Vote
-    ) -> _Step:
+    def _cast_vote(self, transaction: str, state: _State, vote: Vote) -> _Step:
         """BHG 7.4, second step: the yes record before YES; or abort, and NO."""
-        if state is None or state.coordinator is None:
-            raise LocalError(f"no vote on {transaction!r} was asked for")
-        if state.phase not in (ParticipantPhase.VOTING, ParticipantPhase.DECIDED):
+        asked = ParticipantPhase.VOTING, ParticipantPhase.DECIDED
+        if state is None or state.coordinator is None or state.phase not in asked:
             raise LocalError(f"no vote on {transaction!r} was asked for")
         if state.phase is ParticipantPhase.DECIDED:
             if state.vote is Vote.YES:
@@ -296,7 +283,7 @@ class Participant(BaseCore[Effect]):
         """A Yes vote binds the participant across crashes."""
         return Persist(record, forced=True)
 
-    def _time_out(self, transaction: str, state: ParticipantTransaction | None) -> _Step:
+    def _time_out(self, transaction: str, state: _State) -> _Step:
         if state is None:
             raise LocalError(f"no timer is set for {transaction!r}")
         match state.phase:
@@ -321,16 +308,13 @@ class Participant(BaseCore[Effect]):
         """Cooperative termination: DECISION-REQ to the coordinator and to every peer."""
         assert state.coordinator is not None
         ask = DecisionRequest(transaction)
-        return (
-            Send(state.coordinator, ask),
-            *(Send(peer, ask) for peer in self._peers(state)),
-            SetTimer(transaction, Wait.DECISION),
-        )
+        sends = (Send(site, ask) for site in (state.coordinator, *self._peers(state)))
+        return (*sends, SetTimer(transaction, Wait.DECISION))
 
     def _peers(self, state: ParticipantTransaction) -> tuple[str, ...]:
         return tuple(name for name in state.participants if name != self._name)
 
-    def _answer(self, transaction: str, state: ParticipantTransaction | None, sender: str) -> _Step:
+    def _answer(self, transaction: str, state: _State, sender: str) -> _Step:
         """Answer a DECISION-REQ with the decision or Uncertain; abort first if not yet voted."""
         if state is None:
             after, effects = self._refuse_unknown(transaction)
@@ -348,17 +332,11 @@ class Participant(BaseCore[Effect]):
             case _:
                 assert_never(state.phase)
 
-    def _uncertain_peer(self, transaction: str, state: ParticipantTransaction | None) -> _Step:
+    def _uncertain_peer(self, transaction: str, state: _State) -> _Step:
         """A peer cannot help. (It may be uncertain while others have committed.)"""
         return state, ()
 
-    def _notice(
-        self,
-        transaction: str,
-        state: ParticipantTransaction | None,
-        sender: str,
-        decision: Decision,
-    ) -> _Step:
+    def _notice(self, transaction: str, state: _State, sender: str, decision: Decision) -> _Step:
         """COMMIT or ABORT arrives."""
         if state is None:
             return self._notice_of_unknown(transaction, sender, decision)
@@ -397,9 +375,7 @@ class Participant(BaseCore[Effect]):
         after, effects = self._refuse_unknown(transaction)
         return after, (*effects, *acknowledgement)
 
-    def _refuse_unknown(
-        self, transaction: str
-    ) -> tuple[ParticipantTransaction, tuple[Effect, ...]]:
+    def _refuse_unknown(self, transaction: str) -> _KnownStep:
         """Record an abort, so that a vote request that was overtaken is not answered Yes."""
         refused = ParticipantTransaction(ParticipantPhase.DECIDED, decision=Decision.ABORT)
         record = DecisionRecord(transaction, Decision.ABORT)
@@ -407,7 +383,7 @@ class Participant(BaseCore[Effect]):
 
     def _acknowledging(
         self, transaction: str, state: ParticipantTransaction, sender: str, decision: Decision
-    ) -> tuple[ParticipantTransaction, tuple[Effect, ...]]:
+    ) -> _KnownStep:
         after, effects = self._decided(transaction, state, decision)
         acknowledgement = self._acknowledgement(transaction, state, sender, decision)
         return after, (*effects, *acknowledgement)
@@ -425,11 +401,8 @@ class Participant(BaseCore[Effect]):
     ) -> _Step:
         """FORWARDING: everybody is told before anybody decides (Babaoglu and Toueg 1993)."""
         knowing = replace(state, phase=ParticipantPhase.FORWARDING, decision=decision)
-        return knowing, (
-            CancelTimer(transaction),
-            *self._forwards(transaction, state, decision),
-            ProceedWhenSent(transaction),
-        )
+        sends = self._forwards(transaction, state, decision)
+        return knowing, (CancelTimer(transaction), *sends, ProceedWhenSent(transaction))
 
     def _forwards(
         self, transaction: str, state: ParticipantTransaction, decision: Decision
@@ -437,7 +410,7 @@ class Participant(BaseCore[Effect]):
         notice = DecisionNotice(transaction, decision)
         return tuple(Send(peer, notice) for peer in self._peers(state))
 
-    def _proceed(self, transaction: str, state: ParticipantTransaction | None) -> _Step:
+    def _proceed(self, transaction: str, state: _State) -> _Step:
         """FORWARDING: the peers have been told, so this participant may decide."""
         if state is None or state.phase is not ParticipantPhase.FORWARDING:
             raise LocalError(f"nothing is being forwarded for {transaction!r}")
@@ -445,9 +418,7 @@ class Participant(BaseCore[Effect]):
         assert state.decision is not None
         return self._acknowledging(transaction, state, state.coordinator, state.decision)
 
-    def _abort_alone(
-        self, transaction: str, state: ParticipantTransaction
-    ) -> tuple[ParticipantTransaction, tuple[Effect, ...]]:
+    def _abort_alone(self, transaction: str, state: ParticipantTransaction) -> _KnownStep:
         """Unilateral abort, in effect a No vote. Only before a Yes."""
         return self._decided(transaction, replace(state, vote=Vote.NO), Decision.ABORT)
 
@@ -461,7 +432,7 @@ class Participant(BaseCore[Effect]):
 
     def _decided(
         self, transaction: str, state: ParticipantTransaction, decision: Decision
-    ) -> tuple[ParticipantTransaction, tuple[Effect, ...]]:
+    ) -> _KnownStep:
         after = replace(state, phase=ParticipantPhase.DECIDED, decision=decision)
         return after, (
             Persist(DecisionRecord(transaction, decision), self._forces(state, decision)),
@@ -469,20 +440,13 @@ class Participant(BaseCore[Effect]):
             Decided(transaction, decision),
         )
 
-    def _recovered(
-        self, transaction: str, records: list[Record]
-    ) -> tuple[ParticipantTransaction, tuple[Effect, ...]]:
+    def _recovered(self, transaction: str, records: list[Record]) -> _KnownStep:
         state = ParticipantTransaction(ParticipantPhase.WORKING, recovered=True)
         for record in records:
             match record:
                 case YesRecord(coordinator=coordinator, participants=participants):
-                    state = replace(
-                        state,
-                        phase=ParticipantPhase.UNCERTAIN,
-                        coordinator=coordinator,
-                        participants=participants,
-                        vote=Vote.YES,
-                    )
+                    state = replace(state, coordinator=coordinator, participants=participants)
+                    state = replace(state, phase=ParticipantPhase.UNCERTAIN, vote=Vote.YES)
                 case DecisionRecord(decision=decision):
                     state = replace(state, phase=ParticipantPhase.DECIDED, decision=decision)
                 case StartRecord() | EndRecord():
@@ -493,8 +457,6 @@ class Participant(BaseCore[Effect]):
             return state, (Decided(transaction, state.decision),)
         return self._recover_uncertain(transaction, state)
 
-    def _recover_uncertain(
-        self, transaction: str, state: ParticipantTransaction
-    ) -> tuple[ParticipantTransaction, tuple[Effect, ...]]:
+    def _recover_uncertain(self, transaction: str, state: ParticipantTransaction) -> _KnownStep:
         """BHG 7.4: there is no independent recovery from the uncertainty period."""
         return state, self._inquiries(transaction, state)

@@ -39,9 +39,8 @@ class TwoPhaseService(TransactionService):
     def stage(record: Any, node: str, part: str) -> CommitStage | None:
         """See `TransactionService`."""
         if isinstance(record, DecisionRecord):
-            return (
-                CommitStage.COMMITTED if record.decision is Decision.COMMIT else CommitStage.ABORTED
-            )
+            commits = record.decision is Decision.COMMIT
+            return CommitStage.COMMITTED if commits else CommitStage.ABORTED
         return {StartRecord: CommitStage.BEGUN, YesRecord: CommitStage.PREPARED}.get(type(record))
 
     async def begin(self, name: TransactionName, participants: tuple[str, ...]) -> None:

@@ -97,9 +97,8 @@ class ChunkLogMap(ServedLogMap):
                 lengths[version] = lengths[node]
             elif current is not None and node not in current:
                 self.unmodelled = "a replica that is reported while its round is under way"
-            return self.step(
-                "new_version", node, message={**message, "leads": line["leads"]}, state=message
-            )
+            told = {**message, "leads": line["leads"]}
+            return self.step("new_version", node, message=told, state=message)
         if event == "Grant":
             return self.step("become_primary", node, message=message)
         if event == "Append":

@@ -29,9 +29,8 @@ class ChangRobertsSession(sessions.CoreSession[sessions.UnorderedNetwork]):
     def recover(self, name: str, log: Log) -> tuple[core.Process, tuple[()]]:
         """A process stores nothing."""
         place, stands = self.names.index(name), name not in self.relays
-        return core.Process(
-            name, place, self.names[place - 1], initiator=stands, flaws=self.flaws
-        ), ()
+        successor = self.names[place - 1]
+        return core.Process(name, place, successor, initiator=stands, flaws=self.flaws), ()
 
     def feed(self, name: str, event: Any) -> None:
         """The driver starts a process once, and reads the network only afterwards."""

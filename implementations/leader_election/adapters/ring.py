@@ -32,10 +32,9 @@ class RingSession(sessions.CoreSession[sessions.GrowingNetwork]):
     def number(self, numbers: Mapping[Any, int]) -> None:
         """Configure the ring."""
         for node, number in numbers.items():
-            successor = self.names[(self.names.index(node.name) + 1) % len(self.names)]
-            self.sites[node.name].core = core.Process(
-                node.name, number, successor, flaws=self.flaws
-            )
+            name = node.name
+            successor = self.names[(self.names.index(name) + 1) % len(self.names)]
+            self.sites[name].core = core.Process(name, number, successor, flaws=self.flaws)
 
     def stand(self, name: str) -> None:
         """Start an election."""

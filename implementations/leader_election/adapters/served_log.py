@@ -66,9 +66,7 @@ class RingLogMap(ServedLogMap):
             action, told = "resend", {}
         else:
             return
-        sent = [
-            self._message(one["message"]) | {"to": self.names[one["to"]]} for one in line["sent"]
-        ]
+        sent = [self._message(x["message"]) | {"to": self.names[x["to"]]} for x in line["sent"]]
         state = {"leader": self.names.get(line["state"]["leader"])}
         yield self.step(action, node, {"network": {"includes": sent}}, state=state, **told)
 

@@ -71,9 +71,8 @@ class ChubbyLogMap(ServedLogMap):
         state = {"phase": "expired" if event == "Expired" else phase}
         if event in ("Renewed", "Lease"):
             token = line["token"] if event == "Lease" else line["tokens"].get(lock, 0)
-            return self.step(
-                f"receive_{event.lower()}", client, message={"token": token}, state=state
-            )
+            action = f"receive_{event.lower()}"
+            return self.step(action, client, message={"token": token}, state=state)
         return self.step((_AT_CLIENT | _REQUESTS)[event], client, state=state)
 
     def _at_master(self, line: Line) -> Iterator[Line]:
@@ -108,9 +107,8 @@ class ChubbyLogMap(ServedLogMap):
         fields = {"client": self.names[client]}
         if event == "Release":
             return self.step("receive_release", message={**fields, "token": message["token"]})
-        return self.step(
-            "receive_acquire" if event == "Acquire" else "receive_keep_alive", message=fields
-        )
+        action = "receive_acquire" if event == "Acquire" else "receive_keep_alive"
+        return self.step(action, message=fields)
 
     def _is_known(self, number: int, client: str) -> bool:
         """False for other clients, and for the sessions that copies of an Open have begun."""

@@ -16,9 +16,8 @@ from ..adapter import RaftSession
 
 def request(sender: Node, to: Node, message: core.RequestVote) -> Any:
     """Translate RequestVote. The spec has a separate message for a pre-vote."""
-    asked = raft.RequestVote(
-        sender, to, message.term, message.last_log_index, message.last_log_term
-    )
+    last_entry = message.last_log_index, message.last_log_term
+    asked = raft.RequestVote(sender, to, message.term, *last_entry)
     return spec.PreVote(asked) if message.pre_vote else asked
 
 

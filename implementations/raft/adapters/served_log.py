@@ -110,9 +110,8 @@ class _SpecNames:
             sender = self._servers[line["sender"]]
             step["message"] = self._message(sender, node, line["message"])
             if reply := line.get("reply"):
-                step["global"] = _adds(
-                    reply["event"], self._message(node, sender, reply["message"])
-                )
+                answer = self._message(node, sender, reply["message"])
+                step["global"] = _adds(reply["event"], answer)
         if "state" in line:
             step["state"] = self._state(line["state"])
         return {**step, "parameters": given}

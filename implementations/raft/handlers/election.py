@@ -91,11 +91,8 @@ class ElectionRules(ReplicationRules):
             # from the next AppendEntries and its reply.
             return
         self.see_term(request.term)
-        granted = (
-            self.is_current(request)
-            and self.voted_for in (None, sender)
-            and self.is_up_to_date(request)
-        )
+        is_free = self.voted_for in (None, sender)
+        granted = self.is_current(request) and is_free and self.is_up_to_date(request)
         if granted:
             self.record_vote(sender)
             self.set_timer(Timer.ELECTION)

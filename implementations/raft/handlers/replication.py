@@ -62,13 +62,9 @@ class ReplicationRules(CommitRules, SnapshotSending, LeadershipTransfer):
             return
         previous = progress.next_index - 1
         new = self.log.slice(progress.next_index, self.options.max_batch if entries else 0)
+        term = self.log.term_at(previous) or 0
         message = AppendEntries(
-            self.current_term,
-            previous,
-            self.log.term_at(previous) or 0,
-            new,
-            self.commit_index,
-            self.round_to_send(),
+            self.current_term, previous, term, new, self.commit_index, self.round_to_send()
         )
         if new:
             last = previous + len(new)

@@ -158,19 +158,16 @@ class StoreSession(sessions.CoreSession[sessions.UnorderedNetwork]):
     def share(self, site: sessions.NodeUnderTest) -> dict[str, Any]:
         """Show a node's replicas. Of one that is down, show those that its log gives."""
         node = site.running or StoreNode(site.name, STORE_CODEC.load(site.log))
+        copies = {one.arc: one.copy for one in node.replicas}
         return {
             "known": len(node.views) - 1,
             "copy": {
-                one.arc: spec.Copy(
-                    one.copy.last.epoch, one.copy.last.serial, _number(one.copy.data)
-                )
-                for one in node.replicas
+                arc: spec.Copy(one.last.epoch, one.last.serial, _number(one.data))
+                for arc, one in copies.items()
             },
             "source": {one.arc: one.source for one in node.replicas},
             "waiting": {one.arc: one.waiting for one in node.replicas},
-            "asked": dict(
-                self.asked[done.request] for one in node.replicas for done in one.answers
-            ),
+            "asked": dict(self.asked[x.request] for one in node.replicas for x in one.answers),
         }
 
     def _views(self) -> list[SimpleNamespace]:

@@ -55,9 +55,8 @@ class BroadcastSession(sessions.CoreSession[sessions.FifoNetwork]):
         try:
             self.feed(name, core.Broadcast(value))
         finally:
-            self.common["broadcasts"] += tuple(
-                core.Transaction(one.zxid, value) for one in memory[known:]
-            )
+            added = tuple(core.Transaction(one.zxid, value) for one in memory[known:])
+            self.common["broadcasts"] += added
 
     def carry_out_one(self, site: sessions.NodeUnderTest, effect: Any) -> None:
         """Record the effects that are meant for the application."""
@@ -66,10 +65,8 @@ class BroadcastSession(sessions.CoreSession[sessions.FifoNetwork]):
             case core.Deliver(transaction):
                 self.delivered[name] += (transaction,)
             case core.Ready(epoch):
-                initial = tuple(self.replica(name).memory)
-                self.common["primaries"] += (
-                    PrimaryRecord(name, epoch, initial, self.delivered[name]),
-                )
+                initial, delivered = tuple(self.replica(name).memory), self.delivered[name]
+                self.common["primaries"] += (PrimaryRecord(name, epoch, initial, delivered),)
             case core.Rejected():
                 self.common["rejected"] = True
             case _:
