@@ -164,9 +164,8 @@ def main(words: Sequence[str]) -> Status:
                 limits = {"max_depth": options.max_depth, "seconds": options.seconds}
                 told = str(compare(instance, properties, **limits))
             elif claims := claims_of(instance, properties):
-                told = f"\n{'':<57}".join(
-                    compare_with_tlc(instance, claims, command, options.seconds)
-                )
+                answers = compare_with_tlc(instance, claims, command, options.seconds)
+                told = f"\n{'':<57}".join(answers)
             else:
                 continue
         except UsageError as error:

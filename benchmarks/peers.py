@@ -95,9 +95,8 @@ def by_spin(command: Sequence[str]) -> SearchTiming:
         return float(found[1])
 
     seconds = max(figure("elapsed time # seconds"), 0.01)  # its clock has hundredths
-    return SearchTiming(
-        int(figure("# states, stored")), seconds, figure(r"#\s+memory usage") * 2**20
-    )
+    memory = figure(r"#\s+memory usage") * 2**20
+    return SearchTiming(int(figure("# states, stored")), seconds, memory)
 
 
 def by_tlc(module: TlaModule, command: Sequence[str]) -> SearchTiming:

@@ -47,16 +47,10 @@ def measure(model: Model, entry: InstanceEntry, seeds: int, runs: int) -> None:
     """Look for the flaw of an instance, with several seeds."""
     instance, _ = instance_of(model, entry)
     assert entry.violates is not None
+    claims = [entry.violates]
     try:
-        results = [
-            search(
-                instance,
-                properties=[entry.violates],
-                named=[entry.violates],
-                budget=RandomSearchLimits(runs=runs, seed=seed),
-            )
-            for seed in range(seeds)
-        ]
+        budgets = (RandomSearchLimits(runs=runs, seed=seed) for seed in range(seeds))
+        results = [search(instance, properties=claims, named=claims, budget=one) for one in budgets]
     except UsageError:
         return  # no run can show it: a deadlock, or what is always possible
     found = [result for result in results if result.violations]

@@ -31,16 +31,15 @@ def main(models: Sequence[str]) -> int:
         ran = subprocess.run(command, capture_output=True, text=True, check=False)
         seconds = time.perf_counter() - begun
         review = json.loads(ran.stdout or '{"ratings": [], "findings": []}')
-        own = Counter(one["worth"] for one in review["ratings"])
+        ratings = review["ratings"]
+        own = Counter(one["worth"] for one in ratings)
         print(f"{name:<30} status {ran.returncode} {seconds:3.0f} s  {_told(own)}")
         for one in review["findings"]:
             kinds[one["kind"]] += 1
             if one["kind"] not in (FindingKind.ACCEPTED, FindingKind.BLIND):
                 print("   ", one["kind"], one["subject"], one["text"], *one["instances"])
-        known = {
-            one["claim"] for one in review["ratings"] if one["worth"] != ClaimStrength.UNDECIDED
-        }
-        for claim in sorted({one["claim"] for one in review["ratings"]} - known):
+        known = {one["claim"] for one in ratings if one["worth"] != ClaimStrength.UNDECIDED}
+        for claim in sorted({one["claim"] for one in ratings} - known):
             print("    unknown", claim)
         sys.stdout.flush()
         statuses[f"with status {ran.returncode}"] += 1

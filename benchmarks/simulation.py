@@ -21,6 +21,7 @@ import time
 from collections.abc import Sequence
 from contextlib import closing
 from dataclasses import dataclass, replace
+from functools import partial
 
 from ..checkers.code.simulation import Judge
 from ..cli.catalog.registry import find
@@ -54,20 +55,14 @@ class SimulationTiming:
     def rate(self, length: int, *, judged: bool) -> float:
         """Events a second, over runs of this length."""
         judge = Judge(self.instance.ir, self.instance.universe) if judged else None
+        play = partial(simulate, self.instance, self.adapter, faults=self.faults, watch=judge)
         seed = taken = 0
         seconds = 0.0
         while taken < self.events:
             best, count = math.inf, 0
             for _ in range(self.rounds):
                 began = time.process_time()
-                run = simulate(
-                    self.instance,
-                    self.adapter,
-                    seed=seed,
-                    events=length,
-                    faults=self.faults,
-                    watch=judge,
-                )
+                run = play(seed=seed, events=length)
                 best, count = min(best, time.process_time() - began), len(run.steps)
                 assert run.violated is None, (self.instance.name, seed, run.violated, run.raised)
             seed, taken, seconds = seed + 1, taken + count, seconds + best
@@ -79,10 +74,8 @@ def by_the_clock(workers: int, events: int, length: int) -> float:
     name, against, parameters, _ = CLUSTERS[0]
     model = find(name)
     settings = resolve_settings(model, set_=[f"{key}={value}" for key, value in parameters.items()])
-    seeds = itertools.count()
-    runs = simulate_in_parallel(
-        model, settings, against, seeds, events=length, pool=ProcessPool(workers)
-    )
+    seeds, pool = itertools.count(), ProcessPool(workers)
+    runs = simulate_in_parallel(model, settings, against, seeds, events=length, pool=pool)
     with closing(runs):
         for _ in itertools.islice(runs, 4 * workers):  # warm up
             pass

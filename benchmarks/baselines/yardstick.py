@@ -172,13 +172,7 @@ def run(rms: int, states: int) -> YardstickTiming:
     started = time.perf_counter()
     table = MemoryRegion(64 * (buckets + 1024), large_pages=True)
     arena = MemoryRegion(8 * (states + 1), large_pages=True)
-    count = search.ctypes(
-        table.address,
-        buckets,
-        arena.address,
-        ctypes.addressof(filter_),
-        ctypes.addressof(hashes),
-        ctypes.addressof(figures),
-    )
+    buffers = map(ctypes.addressof, (filter_, hashes, figures))
+    count = search.ctypes(table.address, buckets, arena.address, *buffers)
     seconds = time.perf_counter() - started
     return YardstickTiming(count, figures[0], figures[1], seconds, 64 * buckets + 8 * states)

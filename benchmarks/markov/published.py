@@ -41,25 +41,16 @@ _QOS = MeasureEntry("qos1", reach="not minimum", by="2000 h")
 _WAITING = MeasureEntry("s1", share="first_waits")
 _THROUGHPUT = MeasureEntry("throughput", per="second")
 
+_CLUSTER, _POLLING, _KANBAN = WorkstationCluster, PollingServer, KanbanSystem
 SMALL = (
+    PublishedResult(_CLUSTER, "size=4", _PREMIUM, "share", 0.9999212408513793, 1e-15, 820),
+    PublishedResult(_CLUSTER, "size=2", _QOS, "reach_probability", 0.001158395575, 1e-12, 276),
+    PublishedResult(_POLLING, "stations=5", _WAITING, "share", 0.14492709367584383, 1e-15, 240),
     PublishedResult(
-        WorkstationCluster, "size=4", _PREMIUM, "share", 0.9999212408513793, 1e-15, 820
-    ),
-    PublishedResult(
-        WorkstationCluster, "size=2", _QOS, "reach_probability", 0.001158395575, 1e-12, 276
-    ),
-    PublishedResult(
-        PollingServer, "stations=5", _WAITING, "share", 0.14492709367584383, 1e-15, 240
-    ),
-    PublishedResult(
-        KanbanSystem, "cards=1", _THROUGHPUT, "cost.throughput", 0.0925846346333826, 1e-15, 160
+        _KANBAN, "cards=1", _THROUGHPUT, "cost.throughput", 0.0925846346333826, 1e-15, 160
     ),
 )
-LARGE = (
-    PublishedResult(
-        WorkstationCluster, "size=128", _PREMIUM, "share", 0.9979378911, 1e-10, 597_012
-    ),
-)
+LARGE = (PublishedResult(_CLUSTER, "size=128", _PREMIUM, "share", 0.9979378911, 1e-10, 597_012),)
 
 
 def main() -> None:

@@ -43,11 +43,8 @@ def predicted(start_up: float) -> list[float]:
     with tempfile.TemporaryDirectory() as folder:
         rates = Path(folder, "rates.toml")
         rates.write_text(RATES.format(restart=1 + start_up))
-        figures = (
-            run(model, resolve_settings(model), asked, rates, MeasureLimits())
-            .points[0]
-            .found.figures
-        )
+        found = run(model, resolve_settings(model), asked, rates, MeasureLimits())
+    figures = found.points[0].found.figures
     times = [figures[f"recovery_{name}"].high for name in ("mean", "p50", "p90")]
     return [figures["share"].high, 60 * figures["unavailability"].high / times[0], *times]
 

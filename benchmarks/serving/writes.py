@@ -100,9 +100,8 @@ def peer(program: str) -> Iterator[BenchmarkedCluster]:
     """Three members of etcd with its defaults, which sync each write."""
     with etcd.cluster(program) as members:
         port = etcd.leader_of(members).port
-        yield BenchmarkedCluster(
-            [one.process.program_pid for one in members], lambda stack: _grpc_client(stack, port)
-        )
+        pids = [one.process.program_pid for one in members]
+        yield BenchmarkedCluster(pids, lambda stack: _grpc_client(stack, port))
 
 
 async def _grpc_client(stack: AsyncExitStack, port: int) -> Write:

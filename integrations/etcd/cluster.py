@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import socket
 import subprocess
 import time
 from base64 import b64encode
@@ -13,6 +12,7 @@ from dataclasses import dataclass
 from http.client import HTTPConnection, HTTPException
 from typing import Any
 
+from ...runtime.node.cluster import free_ports
 from ...support.limits import Deadline
 from ...support.programs import SupervisedProcess, scratch_folder
 
@@ -96,10 +96,7 @@ def leader_of(members: list[EtcdMember]) -> EtcdMember:
 @contextmanager
 def cluster(program: str) -> Iterator[list[EtcdMember]]:
     """Start the members in a temporary folder, and stop them at the end."""
-    with ExitStack() as stack:
-        ports = [
-            stack.enter_context(socket.create_server((HOST, 0))).getsockname()[1] for _ in range(6)
-        ]
+    ports = free_ports(6)
     peers = {f"m{at}": ports[3 + at] for at in range(3)}
     with scratch_folder("quorate-etcd-") as folder, ExitStack() as stack:
         members = []

@@ -60,9 +60,8 @@ _AUDIT = (
 
 def programs() -> Path | None:
     """The folder of `initdb` and `postgres`. Debian keeps it off the path."""
-    found = shutil.which("initdb") or max(
-        Path("/usr/lib/postgresql").glob("*/bin/initdb"), default=None
-    )
+    debian = Path("/usr/lib/postgresql").glob("*/bin/initdb")
+    found = shutil.which("initdb") or max(debian, default=None)
     return Path(found).resolve().parent if found else None
 
 

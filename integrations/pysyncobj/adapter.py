@@ -63,9 +63,7 @@ class PySyncObjSession(sessions.ConnectedSession):
         return {
             "current_term": self.each(lambda site: site.core.known("raftCurrentTerm")),
             "voted_for": self.each(lambda site: site.core.known("votedForNodeId")),
-            "log": self.each(
-                lambda site: IGNORE if site.core.log is None else wire.log(site.core.log)
-            ),
+            "log": self.each(lambda s: IGNORE if s.core.log is None else wire.log(s.core.log)),
             "commit_index": self.each(lambda site: site.core.known("raftCommitIndex") - 1),
             "dumped": self.each(lambda site: site.core.dumped - 1 if site.core.dumped else 0),
             "role": self.each(lambda site: site.core.role),

@@ -75,16 +75,8 @@ class Killed:
     """The process ends, a second after its last event; its files stay."""
 
 
-Event = (
-    ElectionTimeout
-    | Replicate
-    | Command
-    | Compact
-    | Connected
-    | Disconnected
-    | Received[Any]
-    | Killed
-)
+_LinkEvent = Connected | Disconnected | Received[Any]
+Event = ElectionTimeout | Replicate | Command | Compact | _LinkEvent | Killed
 
 
 class Send(NamedTuple):
@@ -149,10 +141,8 @@ class Server:
         """The results of clients' commands, as members of the library's `FAIL_REASON`."""
         self._now = _clock.now = 0.0
         self._wires = _RecordingTransport()
-        others = [Node(one) for one in names if one != name]
-        self._machine = _NoOpStateMachine(
-            Node(name), others, self._settings(batch), transport=self._wires
-        )
+        others, settings = [Node(one) for one in names if one != name], self._settings(batch)
+        self._machine = _NoOpStateMachine(Node(name), others, settings, transport=self._wires)
         weakref.finalize(self, shutil.rmtree, self._folder, ignore_errors=True)
         self._end = weakref.finalize(self, self._machine.destroy)
         self._dropped: list[Any] = []

@@ -5,13 +5,13 @@ from __future__ import annotations
 import os
 import shutil
 import signal
-import socket
 import subprocess
 import time
 from collections.abc import Callable, Mapping
-from contextlib import ExitStack, closing
+from contextlib import closing
 from pathlib import Path
 
+from ...runtime.node.cluster import free_ports
 from ...support.limits import Deadline
 from ...support.programs import SupervisedProcess
 from .client import HOST, ZooKeeperClient, mode
@@ -73,7 +73,7 @@ class Ensemble:
     def __init__(self, folder: Path) -> None:
         self._folder = folder
         self._running: dict[int, SupervisedProcess] = {}
-        ports = _free_ports(3 * len(SERVERS))
+        ports = free_ports(3 * len(SERVERS))
         self.ports = {server: ports.pop() for server in SERVERS}
         members = {one: (ports.pop(), ports.pop()) for one in SERVERS}
         times = "tickTime=1000", "initLimit=30", "syncLimit=30", "maxSessionTimeout=600000"
@@ -174,9 +174,3 @@ def _strand(ensemble: Ensemble, leader: int, followers: list[int], path: str) ->
             "the leader to log a proposal",
         )
         ensemble.kill(leader, *followers)
-
-
-def _free_ports(count: int) -> list[int]:
-    with ExitStack() as held:
-        sockets = [held.enter_context(socket.create_server((HOST, 0))) for _ in range(count)]
-        return [one.getsockname()[1] for one in sockets]

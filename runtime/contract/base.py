@@ -117,12 +117,10 @@ class BaseCore(Generic[E_co]):
             raise LocalError(str(error)) from error
         if unknown := sorted(setup.options.keys() - setup.known):
             known = sorted(setup.known)
-            hint = "".join(
-                f" (did you mean {x!r}?)" for x in get_close_matches(unknown[0], known, 1)
-            )
-            raise LocalError(
-                f"no option {unknown[0]!r}{hint}: there are {', '.join(known) or 'none'}"
-            )
+            close = get_close_matches(unknown[0], known, 1)
+            hint = f" (did you mean {close[0]!r}?)" if close else ""
+            listed = ", ".join(known) or "none"
+            raise LocalError(f"no option {unknown[0]!r}{hint}: there are {listed}")
         core.__first, core.__running, core.__time = first, False, setup.now
         return core
 

@@ -190,9 +190,7 @@ class Node:
                 request.fail(504, "no answer in time: the request may still take effect")
                 if task is not None:
                     task.cancel()
-        self._forwarded = {
-            number: one for number, one in self._forwarded.items() if not one[1].done
-        }
+        self._forwarded = {key: one for key, one in self._forwarded.items() if not one[1].done}
 
     def _find(self, request: Request) -> tuple[Handler, list[str]]:
         path = request.path.partition("?")[0]

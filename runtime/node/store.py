@@ -87,9 +87,8 @@ class KeyValueStore:
 
     def snapshot(self) -> bytes:
         """The whole state."""
-        return _encode(
-            _StoreSnapshot(self.values, [*self.sessions.items()], self._opened, self.addresses)
-        )
+        state = _StoreSnapshot(self.values, [*self.sessions.items()], self._opened, self.addresses)
+        return _encode(state)
 
     def restore(self, data: bytes) -> None:
         """Replace the state by a snapshot. Raises DamagedRecordError."""

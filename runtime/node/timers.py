@@ -35,9 +35,8 @@ class TimerTable(Generic[K]):
             running.due = due
         else:
             self.cancel(key)
-            self._running[key] = _PendingTimer(
-                self._loop.call_later(seconds, self._ring, key), due, due
-            )
+            handle = self._loop.call_later(seconds, self._ring, key)
+            self._running[key] = _PendingTimer(handle, due, due)
 
     def cancel(self, key: K) -> None:
         """Stop a timer, if it is running."""

@@ -73,17 +73,12 @@ async def resolve(
             for number, address in enumerate(addresses, 1):
                 databases.append(PostgresDatabase(address, _SECONDS, _SECONDS))
                 names = {gid: TransactionName.of_gid(gid) for gid in await databases[-1].prepared()}
-                found += [
-                    InDoubtTransaction(number, g, *judge(one, logs))
-                    for g, one in names.items()
-                    if one
-                ]
+                judged = ((gid, *judge(name, logs)) for gid, name in names.items() if name)
+                found += [InDoubtTransaction(number, *one) for one in judged]
             for one in () if dry_run else found:
                 if one.outcome in (Resolution.COMMIT, Resolution.ABORT):
-                    number = one.database
-                    await databases[number - 1].finish(
-                        one.gid, commit=one.outcome is Resolution.COMMIT
-                    )
+                    number, commit = one.database, one.outcome is Resolution.COMMIT
+                    await databases[number - 1].finish(one.gid, commit=commit)
         except DatabaseError as error:
             raise ConfigError(f"database {number}: {error}") from None
         finally:
@@ -110,10 +105,8 @@ def judge(name: TransactionName, logs: Mapping[str, TransactionLog]) -> tuple[Re
         me = log.identity
         if me.log in name.participants and log.stage("", name) is None:
             return Resolution.ABORT, f"{me.node} has not voted"
-        if (
-            me.log == name.coordinator
-            and log.stage(me.coordinator, name) is not CommitStage.PREPARED
-        ):
+        is_prepared = log.stage(me.coordinator, name) is CommitStage.PREPARED
+        if me.log == name.coordinator and not is_prepared:
             return Resolution.ABORT, f"the coordinator {me.node} has not begun to commit"
     if missing := sorted(name.logs - logs.keys()):
         said = [one + " (the coordinator's)" * (one == name.coordinator) for one in missing]

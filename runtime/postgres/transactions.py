@@ -200,9 +200,8 @@ class TransactionService(Service):
             for peer, statements in orders.items():
                 asked.append(peer)
                 answers[peer] = await self._order(peer, work, statements)
-            name = TransactionName(
-                work, self.identity.log, tuple(one["log"] for one in answers.values())
-            )
+            logs = tuple(one["log"] for one in answers.values())
+            name = TransactionName(work, self.identity.log, logs)
             commit = await self._decision(name, tuple(orders))
         finally:
             ended = self.node.driver.spawn(self._ask_all(asked, f"/peer/jobs/{work}/end"))
@@ -310,9 +309,8 @@ class TransactionService(Service):
         if work:
             work.is_busy = True
         with self._warning():
-            await self._database.finish(
-                name.gid(self.identity.log), commit=stage is CommitStage.COMMITTED
-            )
+            gid = name.gid(self.identity.log)
+            await self._database.finish(gid, commit=stage is CommitStage.COMMITTED)
         if work := self._works.pop(name.work, None):
             work.finished.set()
 
@@ -372,10 +370,8 @@ class TransactionService(Service):
                 yield {"event": stage.value, "transaction": str(name), "participant": place}
 
     def _note(self, part: str, record: Any) -> tuple[TransactionName, CommitStage] | None:
-        name, stage = (
-            TransactionName.parse(record.transaction),
-            self.stage(record, self.node.name, part),
-        )
+        name = TransactionName.parse(record.transaction)
+        stage = self.stage(record, self.node.name, part)
         if name is None or stage is None:
             return None
         self.stages.setdefault(name, {})[part] = stage
@@ -396,9 +392,8 @@ class TransactionService(Service):
 
     def _store(self, identity: LogIdentity) -> None:
         self.identity = identity
-        LogPartition(self.node.driver.disk, OWN).append(
-            "identity", msgspec.json.encode(identity), forced=True
-        )
+        partition = LogPartition(self.node.driver.disk, OWN)
+        partition.append("identity", msgspec.json.encode(identity), forced=True)
 
     @contextmanager
     def _warning(self) -> Iterator[None]:

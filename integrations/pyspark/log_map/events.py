@@ -113,10 +113,8 @@ def _event(line: Line) -> Event | None:
         case "JobEnd" if line["Job Result"]["Result"] == "JobSucceeded":
             return JobEnd(job)
         case "StageSubmitted" | "StageCompleted" as name:
-            info = line["Stage Info"]
-            return StageEvent(
-                StageInfo.of(info), name == "StageCompleted", "Failure Reason" in info
-            )
+            info, ended = line["Stage Info"], name == "StageCompleted"
+            return StageEvent(StageInfo.of(info), ended, "Failure Reason" in info)
         case "ExecutorAdded" | "ExecutorRemoved" as name:
             time = _time(line.get("Timestamp"))
             return ExecutorEvent(str(line["Executor ID"]), name == "ExecutorRemoved", time)

@@ -93,13 +93,11 @@ class _SparkApplication:
     def parameters(self) -> dict[str, Setting]:
         """The smallest instance that has all steps so far."""
         stages = self._stages.known.values()
+        widest = max(self._widest, 1, *(max(one.size, one.needed or 0) for one in stages))
         return {
             "workers": max(self._count, 1),
             "stages": _modelled(max((one.number + 1 for one in stages), default=1), "stages"),
-            "partitions": _modelled(
-                max(self._widest, 1, *(max(one.size, one.needed or 0) for one in stages)),
-                "partitions",
-            ),
+            "partitions": _modelled(widest, "partitions"),
             "task_sets": max(len(self._sets), 1),
             "attempts": max(self._attempts, 1),
             "shuffle_service": self._service or self._elsewhere,
