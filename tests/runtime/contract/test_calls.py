@@ -159,7 +159,8 @@ before = set(sys.modules)
 import {", ".join(modules)}
 new = set(sys.modules) - before
 allowed = (*sys.stdlib_module_names, "quorate")
-print([x for x in new if x.partition(".")[0] not in allowed or "runtime" in x or "language" in x])
+barred = ("quorate.runtime.node", "quorate.runtime.postgres", "quorate.language")
+print([x for x in new if x.partition(".")[0] not in allowed or x.startswith(barred)])
 """
     ended = subprocess.run([sys.executable, "-c", program], capture_output=True, check=True)
     assert ended.stdout.strip() == b"[]"
