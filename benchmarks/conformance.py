@@ -13,7 +13,7 @@ import argparse
 import time
 from collections.abc import Sequence
 
-from ..checkers.code.conformance import Agreement, conform
+from ..checkers.code.conformance import ConformanceVerdict, conform
 from ..checkers.code.conformance.moves import edge_coverage
 from ..checkers.code.conformance.planning import ShortestPathTree, least_steps, plan_walks
 from ..checkers.specs.explorer.queries.graph import graph_of
@@ -47,7 +47,7 @@ def measured(model_name: str, entry: str, against: str, seconds: float, workers:
         f"plan {longer:.2f}  {found.steps / found.seconds:>7,.0f} steps/s",
         flush=True,
     )
-    return found.agreement in (Agreement.CONFORMS, Agreement.INCONCLUSIVE)
+    return found.agreement in (ConformanceVerdict.CONFORMS, ConformanceVerdict.INCONCLUSIVE)
 
 
 def main(arguments: Sequence[str] | None = None) -> int:

@@ -23,7 +23,7 @@ from contextlib import closing
 from dataclasses import dataclass, replace
 from functools import partial
 
-from ..checkers.code.simulation import Judge
+from ..checkers.code.simulation import InvariantMonitor
 from ..cli.catalog.registry import find
 from ..cli.catalog.settings import resolve_settings
 from ..cli.running.instances import build
@@ -54,7 +54,7 @@ class SimulationTiming:
 
     def rate(self, length: int, *, judged: bool) -> float:
         """Events a second, over runs of this length."""
-        judge = Judge(self.instance.ir, self.instance.universe) if judged else None
+        judge = InvariantMonitor(self.instance.ir, self.instance.universe) if judged else None
         play = partial(simulate, self.instance, self.adapter, faults=self.faults, watch=judge)
         seed = taken = 0
         seconds = 0.0

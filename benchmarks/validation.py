@@ -14,7 +14,7 @@ import time
 from collections import Counter
 from collections.abc import Sequence
 
-from ..checkers.code.validation import Order, Verdict, read_log, validate
+from ..checkers.code.validation import EventOrder, Verdict, read_log, validate
 from ..cli.catalog.registry import find
 from ..cli.running.instances import build
 from ..tests.implementations.raft.logged import event_log
@@ -27,13 +27,13 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser = argparse.ArgumentParser(description="Validation of logs of three Raft servers")
     parser.add_argument("--events", type=int, nargs="+", default=LENGTHS)
     parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("--order", choices=[order.value for order in Order])
+    parser.add_argument("--order", choices=[order.value for order in EventOrder])
     given = parser.parse_args(arguments)
     model = find("raft")
     log_map, parameters = model.log_map("raft")
     instance = build(model, parameters, ())
     lines = event_log(given.seed, max(given.events))
-    order = None if given.order is None else Order(given.order)
+    order = None if given.order is None else EventOrder(given.order)
     wrong, first = 0, 0.0
     print(f"{'events':>7} {'crashes':>7} {'read':>8} {'run':>8} {'events/s':>9} {'growth':>7}")
     for length in given.events:

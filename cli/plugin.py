@@ -16,7 +16,7 @@ import pytest
 
 if TYPE_CHECKING:
     from ..checkers.code.conformance import Conformance
-    from ..checkers.code.histories import Judgement, Recorder
+    from ..checkers.code.histories import HistoryResult, Recorder
     from ..checkers.result import CheckResult
     from ..language.spec import Spec
     from ..reports.judged import JobResult
@@ -229,14 +229,14 @@ def history_recorder() -> Recorder:
 
 
 @pytest.fixture
-def check_history(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..., Judgement]:
+def check_history(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..., HistoryResult]:
     """`check_history(HISTORY, MODEL, ...)` fails unless the history is shown to be linearizable.
 
     It takes what the function of that name takes, and also `path/to/file.py:Class` as the model.
     """
     from .testing import linearized
 
-    def check(history: Any, model: Any, **options: Any) -> Judgement:
+    def check(history: Any, model: Any, **options: Any) -> HistoryResult:
         history = (
             _from_root(request.config, history) if isinstance(history, str | Path) else history
         )

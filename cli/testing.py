@@ -37,7 +37,7 @@ from .running.instances import CORRECT
 from .running.results import CheckReport
 
 if TYPE_CHECKING:
-    from ..checkers.code.histories import Judgement
+    from ..checkers.code.histories import HistoryResult
 
 
 Doubted = Callable[[Iterable[Omission]], None]
@@ -253,7 +253,7 @@ def linearized(
     folder: Path,
     options: Mapping[str, Any],
     doubted: Doubted = lambda _: None,
-) -> Judgement:
+) -> HistoryResult:
     """Check a history. Raises UnexpectedResult unless it holds, and leaves a page in the folder."""
     from ..checkers.code.histories import Recorder, check_history
     from ..checkers.code.histories.models import MODELS

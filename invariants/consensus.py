@@ -15,7 +15,7 @@ from ..language import Node, Set, always_possible, invariant, named, step_proper
 from ..models.paxos.consensus import Value
 
 
-class Choosing(Protocol):
+class ConsensusSpec(Protocol):
     """A spec in which values are proposed, and one is chosen."""
 
     def choosable(self) -> Set[Value]:
@@ -28,7 +28,7 @@ class Choosing(Protocol):
         """The value has been chosen."""
 
 
-class Learning(Choosing, Protocol):
+class SpecWithLearners(ConsensusSpec, Protocol):
     """A consensus spec with learners and failures."""
 
     def listeners(self) -> Set[Node]:
@@ -43,7 +43,7 @@ class Learning(Choosing, Protocol):
 
 @named("Agreement")
 @invariant
-def agreement(spec: Choosing) -> bool:
+def agreement(spec: ConsensusSpec) -> bool:
     """Agreement: only a single value is chosen."""
     return all(
         value == other or not (spec.is_chosen(value) and spec.is_chosen(other))
@@ -54,21 +54,21 @@ def agreement(spec: Choosing) -> bool:
 
 @named("Validity")
 @invariant
-def validity(spec: Choosing) -> bool:
+def validity(spec: ConsensusSpec) -> bool:
     """Validity: only a value that has been proposed is chosen."""
     return all(spec.proposed(value) or not spec.is_chosen(value) for value in spec.choosable())
 
 
 @named("Integrity")
 @step_property
-def integrity(spec: Choosing, after: Choosing) -> bool:
+def integrity(spec: ConsensusSpec, after: ConsensusSpec) -> bool:
     """Integrity: a chosen value stays chosen."""
     return all(after.is_chosen(value) or not spec.is_chosen(value) for value in spec.choosable())
 
 
 @named("learners-agree")
 @invariant
-def learners_agree(spec: Learning) -> bool:
+def learners_agree(spec: SpecWithLearners) -> bool:
     """Agreement among learners: only a single value is ever learned."""
     return all(
         value == other
@@ -81,7 +81,7 @@ def learners_agree(spec: Learning) -> bool:
 
 @named("learned-is-chosen")
 @invariant
-def learned_is_chosen(spec: Learning) -> bool:
+def learned_is_chosen(spec: SpecWithLearners) -> bool:
     """A process never learns that a value has been chosen unless it actually has been."""
     return all(
         spec.is_chosen(value)
@@ -92,14 +92,14 @@ def learned_is_chosen(spec: Learning) -> bool:
 
 @named("can-choose")
 @always_possible()
-def can_choose(spec: Choosing) -> bool:
+def can_choose(spec: ConsensusSpec) -> bool:
     """A value can still be chosen."""
     return any(spec.is_chosen(value) for value in spec.choosable())
 
 
 @named("can-learn")
 @always_possible()
-def can_learn(spec: Learning) -> bool:
+def can_learn(spec: SpecWithLearners) -> bool:
     """All learners can still learn a value, as long as proposers have numbers left."""
     return spec.given_up() or all(
         any(spec.learned(listener, value) for value in spec.choosable())
@@ -108,21 +108,21 @@ def can_learn(spec: Learning) -> bool:
 
 
 @always_possible()
-def can_choose_unless_given_up(spec: Learning) -> bool:
+def can_choose_unless_given_up(spec: SpecWithLearners) -> bool:
     """A value can still be chosen, as long as proposers have numbers left."""
     return spec.given_up() or any(spec.is_chosen(value) for value in spec.choosable())
 
 
 @named("some-chosen")
 @witness
-def some_chosen(spec: Choosing) -> bool:
+def some_chosen(spec: ConsensusSpec) -> bool:
     """A value is chosen."""
     return any(spec.is_chosen(value) for value in spec.choosable())
 
 
 @named("all-learn")
 @witness
-def all_learn(spec: Learning) -> bool:
+def all_learn(spec: SpecWithLearners) -> bool:
     """All learners have learned a value."""
     return all(
         any(spec.learned(listener, value) for value in spec.choosable())

@@ -22,7 +22,7 @@ from ..language import (
 from ..models.locks.distributed import Locked, Message, Transfer
 
 
-class Handing(Protocol):
+class LockHandoverSpec(Protocol):
     """A spec in which nodes hand a lock to each other, by messages with epochs."""
 
     nodes: Nodes
@@ -31,24 +31,24 @@ class Handing(Protocol):
     messages: Set[Message]
 
 
-def transfers(spec: Handing) -> Set[Transfer]:
+def transfers(spec: LockHandoverSpec) -> Set[Transfer]:
     """All transfers that were ever sent."""
     return {message for message in spec.messages if isinstance(message, Transfer)}
 
 
-def holdings(spec: Handing) -> Set[Locked]:
+def holdings(spec: LockHandoverSpec) -> Set[Locked]:
     """The history: which node has held the lock in which epoch."""
     return {message for message in spec.messages if isinstance(message, Locked)}
 
 
-def is_under_way(spec: Handing, transfer: Transfer) -> bool:
+def is_under_way(spec: LockHandoverSpec, transfer: Transfer) -> bool:
     """The lock is in this message: its node has not taken it yet."""
     return transfer.epoch > spec.epoch[transfer.to]
 
 
 @named("MutualExclusion")
 @invariant
-def mutual_exclusion(spec: Handing) -> bool:
+def mutual_exclusion(spec: LockHandoverSpec) -> bool:
     """At most one node holds the lock."""
     return all(
         node == other
@@ -61,7 +61,7 @@ def mutual_exclusion(spec: Handing) -> bool:
 
 @named("OneHolderPerEpoch")
 @invariant
-def one_holder_per_epoch(spec: Handing) -> bool:
+def one_holder_per_epoch(spec: LockHandoverSpec) -> bool:
     """No two nodes ever hold the lock in the same epoch."""
     return all(
         one.node == other.node
@@ -73,7 +73,7 @@ def one_holder_per_epoch(spec: Handing) -> bool:
 
 @named("HistoryGrows")
 @step_property
-def history_grows_at_its_end(spec: Handing, after: Handing) -> bool:
+def history_grows_at_its_end(spec: LockHandoverSpec, after: LockHandoverSpec) -> bool:
     """A node takes the lock in an epoch above all in which it was held before."""
     return all(
         new in spec.messages or all(old.epoch < new.epoch for old in holdings(spec))
@@ -83,7 +83,7 @@ def history_grows_at_its_end(spec: Handing, after: Handing) -> bool:
 
 @named("holder-is-ahead-of-nodes")
 @invariant
-def holder_is_ahead_of_nodes(spec: Handing) -> bool:
+def holder_is_ahead_of_nodes(spec: LockHandoverSpec) -> bool:
     """No node has an epoch above the holder's."""
     return all(
         spec.epoch[other] <= spec.epoch[node]
@@ -95,7 +95,7 @@ def holder_is_ahead_of_nodes(spec: Handing) -> bool:
 
 @named("holder-is-ahead-of-transfers")
 @invariant
-def holder_is_ahead_of_transfers(spec: Handing) -> bool:
+def holder_is_ahead_of_transfers(spec: LockHandoverSpec) -> bool:
     """While a node holds the lock, no transfer has an epoch above its own: all are taken."""
     return all(
         transfer.epoch <= spec.epoch[node]
@@ -107,7 +107,7 @@ def holder_is_ahead_of_transfers(spec: Handing) -> bool:
 
 @named("held-or-under-way")
 @invariant
-def held_or_under_way(spec: Handing) -> bool:
+def held_or_under_way(spec: LockHandoverSpec) -> bool:
     """While the lock is under way, nobody holds it."""
     return not any(is_under_way(spec, transfer) for transfer in transfers(spec)) or not any(
         spec.held[node] for node in spec.nodes
@@ -116,7 +116,7 @@ def held_or_under_way(spec: Handing) -> bool:
 
 @named("transfer-is-ahead-of-nodes")
 @invariant
-def transfer_is_ahead_of_nodes(spec: Handing) -> bool:
+def transfer_is_ahead_of_nodes(spec: LockHandoverSpec) -> bool:
     """The epoch of a transfer that is under way is above that of every node."""
     return all(
         spec.epoch[node] < transfer.epoch
@@ -128,7 +128,7 @@ def transfer_is_ahead_of_nodes(spec: Handing) -> bool:
 
 @named("transfer-is-ahead-of-transfers")
 @invariant
-def transfer_is_ahead_of_transfers(spec: Handing) -> bool:
+def transfer_is_ahead_of_transfers(spec: LockHandoverSpec) -> bool:
     """The epoch of a transfer that is under way is above that of every other transfer."""
     return all(
         other == transfer or other.epoch < transfer.epoch
@@ -140,21 +140,21 @@ def transfer_is_ahead_of_transfers(spec: Handing) -> bool:
 
 @named("holders-know-their-epoch")
 @invariant
-def holders_know_their_epoch(spec: Handing) -> bool:
+def holders_know_their_epoch(spec: LockHandoverSpec) -> bool:
     """A node's epoch is at least as high as any in which it has held the lock."""
     return all(locked.epoch <= spec.epoch[locked.node] for locked in holdings(spec))
 
 
 @named("can-be-held")
 @always_possible()
-def can_be_held(spec: Handing) -> bool:
+def can_be_held(spec: LockHandoverSpec) -> bool:
     """Some node can still hold the lock: it is held, or under way."""
     return any(spec.held[node] for node in spec.nodes)
 
 
 @named("handed-back")
 @witness
-def handed_back(spec: Handing) -> bool:
+def handed_back(spec: LockHandoverSpec) -> bool:
     """The lock is with a node that has held it before, and others in between."""
     return any(
         spec.held[first.node] and first.epoch < between.epoch < spec.epoch[first.node]
@@ -166,6 +166,6 @@ def handed_back(spec: Handing) -> bool:
 
 @named("old-transfer-is-refused")
 @witness
-def old_transfer_is_refused(spec: Handing) -> bool:
+def old_transfer_is_refused(spec: LockHandoverSpec) -> bool:
     """A transfer is stale: its receiver has a higher epoch."""
     return any(transfer.epoch < spec.epoch[transfer.to] for transfer in transfers(spec))

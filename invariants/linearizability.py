@@ -26,7 +26,7 @@ from typing import Protocol
 from ..language import invariant, named
 
 
-class Answer(Protocol):
+class ReadResult(Protocol):
     """The result of a read."""
 
     @property
@@ -42,7 +42,7 @@ class AnsweredReads(Protocol):
     """A spec that keeps the last read that was answered."""
 
     @property
-    def answer(self) -> Answer | None:
+    def answer(self) -> ReadResult | None:
         """That read; None before the first."""
 
 

@@ -13,7 +13,7 @@ from ..language import Map, Nodes, Set, invariant, named, step_property, witness
 from ..models.locks.service import Client, Lease, Message, Release, Write
 
 
-class Fencing(Protocol):
+class FencedLockSpec(Protocol):
     """A spec in which a service leases a lock to clients, and a storage accepts their writes."""
 
     clients: Nodes[Client]
@@ -26,28 +26,28 @@ class Fencing(Protocol):
     messages: Set[Message]
 
 
-def granted(spec: Fencing) -> Set[Lease]:
+def granted(spec: FencedLockSpec) -> Set[Lease]:
     """All leases that were ever granted."""
     return {message for message in spec.messages if isinstance(message, Lease)}
 
 
 @named("Fencing")
 @invariant
-def fencing(spec: Fencing) -> bool:
+def fencing(spec: FencedLockSpec) -> bool:
     """Fencing: the storage's last write has the newest token of all that it has accepted."""
     return all(write.token <= spec.last for write in spec.accepted)
 
 
 @named("TokensRise")
 @step_property
-def tokens_rise(spec: Fencing, after: Fencing) -> bool:
+def tokens_rise(spec: FencedLockSpec, after: FencedLockSpec) -> bool:
     """Fencing, step by step: the token of the last accepted write never decreases."""
     return spec.last <= after.last
 
 
 @named("OneWriterPerToken")
 @invariant
-def one_writer_per_token(spec: Fencing) -> bool:
+def one_writer_per_token(spec: FencedLockSpec) -> bool:
     """Fencing, for equal tokens: all accepted writes with the same token are of one client."""
     return all(
         write.client == other.client
@@ -59,7 +59,7 @@ def one_writer_per_token(spec: Fencing) -> bool:
 
 @named("TokensAreGivenOnce")
 @invariant
-def tokens_are_given_once(spec: Fencing) -> bool:
+def tokens_are_given_once(spec: FencedLockSpec) -> bool:
     """No token is given to two clients."""
     return all(
         lease.to == other.to
@@ -71,28 +71,28 @@ def tokens_are_given_once(spec: Fencing) -> bool:
 
 @named("OneLease")
 @invariant
-def one_lease(spec: Fencing) -> bool:
+def one_lease(spec: FencedLockSpec) -> bool:
     """Mutual exclusion at the service: at most one lease is active."""
     return all(lease == other for lease in spec.leases for other in spec.leases)
 
 
 @named("leases-lock")
 @invariant
-def leases_lock(spec: Fencing) -> bool:
+def leases_lock(spec: FencedLockSpec) -> bool:
     """While a lease is active, the service considers the lock held."""
     return spec.locked or len(spec.leases) == 0
 
 
 @named("given-tokens-are-known")
 @invariant
-def given_tokens_are_known(spec: Fencing) -> bool:
+def given_tokens_are_known(spec: FencedLockSpec) -> bool:
     """No client was told of a token above the newest that the service knows."""
     return all(lease.token <= spec.newest for lease in granted(spec))
 
 
 @named("leases-were-granted")
 @invariant
-def leases_were_granted(spec: Fencing) -> bool:
+def leases_were_granted(spec: FencedLockSpec) -> bool:
     """A client holds only a token that it was granted."""
     return all(
         spec.believed[client] == 0 or Lease(spec.believed[client], client) in spec.messages
@@ -102,7 +102,7 @@ def leases_were_granted(spec: Fencing) -> bool:
 
 @named("writers-had-leases")
 @invariant
-def writers_had_leases(spec: Fencing) -> bool:
+def writers_had_leases(spec: FencedLockSpec) -> bool:
     """A client shows the storage only tokens that it was given."""
     return all(
         Lease(message.token, message.client) in spec.messages
@@ -113,14 +113,14 @@ def writers_had_leases(spec: Fencing) -> bool:
 
 @named("accepted-were-sent")
 @invariant
-def accepted_were_sent(spec: Fencing) -> bool:
+def accepted_were_sent(spec: FencedLockSpec) -> bool:
     """The storage accepts only writes that a client has sent."""
     return all(write in spec.messages for write in spec.accepted)
 
 
 @named("two-believe")
 @witness
-def two_believe(spec: Fencing) -> bool:
+def two_believe(spec: FencedLockSpec) -> bool:
     """Two clients believe that they hold the lock at the same time."""
     return any(
         spec.believed[client] > 0 and spec.believed[other] > 0 and client != other
@@ -131,14 +131,14 @@ def two_believe(spec: Fencing) -> bool:
 
 @named("two-have-written")
 @witness
-def two_have_written(spec: Fencing) -> bool:
+def two_have_written(spec: FencedLockSpec) -> bool:
     """The storage has accepted writes of two clients."""
     return any(write.client != other.client for write in spec.accepted for other in spec.accepted)
 
 
 @named("stale-write-waits")
 @witness
-def stale_write_waits(spec: Fencing) -> bool:
+def stale_write_waits(spec: FencedLockSpec) -> bool:
     """A write is on its way that the storage will refuse: it has accepted a newer token."""
     return any(
         isinstance(message, Write) and message.token < spec.last for message in spec.messages
@@ -147,7 +147,7 @@ def stale_write_waits(spec: Fencing) -> bool:
 
 @named("released-in-time")
 @witness
-def released_in_time(spec: Fencing) -> bool:
+def released_in_time(spec: FencedLockSpec) -> bool:
     """A client gives the lock back while its lease still runs."""
     return any(
         isinstance(message, Release) and Lease(message.token, message.client) in spec.leases

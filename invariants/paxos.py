@@ -1,9 +1,9 @@
 """Invariants of Paxos about acceptors, votes and messages.
 
 These are the conjuncts of `Inv` in the modules Paxos and Voting of tlaplus/Examples, kept apart so
-that a failure names the one that broke. Those of Voting need the methods of `Voters`; those of
-Paxos need `Messengers`. The language checks type correctness. Quorums are the majorities. Votes and
-messages are history: they are never removed.
+that a failure names the one that broke. Those of Voting need the methods of `VotingSpec`; those of
+Paxos need `PaxosMessagesSpec`. The language checks type correctness. Quorums are the majorities.
+Votes and messages are history: they are never removed.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from ..models.paxos.consensus import Value
 from ..models.paxos.voting import Acceptor
 
 
-class Voters(Protocol):
+class VotingSpec(Protocol):
     """A spec in which acceptors vote for values in ballots 0, 1, ... `ballots - 1`."""
 
     acceptors: Set[Acceptor]
@@ -29,7 +29,7 @@ class Voters(Protocol):
         """The acceptor has promised a higher ballot."""
 
 
-class Messengers(Voters, Protocol):
+class PaxosMessagesSpec(VotingSpec, Protocol):
     """A voting spec in which leaders and acceptors exchange messages."""
 
     def asked_for(self, ballot: int, value: Value) -> bool:
@@ -54,22 +54,22 @@ class Messengers(Voters, Protocol):
         """The acceptor's promise for the ballot reports no vote in `first` or later."""
 
 
-def voted_at(spec: Voters, acceptor: Acceptor, ballot: int) -> bool:
+def voted_at(spec: VotingSpec, acceptor: Acceptor, ballot: int) -> bool:
     """The acceptor has voted in the ballot."""
     return any(spec.voted_for(acceptor, ballot, value) for value in spec.values)
 
 
-def voters_for(spec: Voters, ballot: int, value: Value) -> Set[Acceptor]:
+def voters_for(spec: VotingSpec, ballot: int, value: Value) -> Set[Acceptor]:
     """The acceptors that have voted for the value in the ballot."""
     return {a for a in spec.acceptors if spec.voted_for(a, ballot, value)}
 
 
-def chosen_at(spec: Voters, ballot: int, value: Value) -> bool:
+def chosen_at(spec: VotingSpec, ballot: int, value: Value) -> bool:
     """ChosenAt: a quorum has voted for the value in the ballot."""
     return is_quorum(voters_for(spec, ballot, value), spec.acceptors)
 
 
-def none_other_choosable_at(spec: Voters, ballot: int, value: Value) -> bool:
+def none_other_choosable_at(spec: VotingSpec, ballot: int, value: Value) -> bool:
     """NoneOtherChoosableAt: a quorum voted for the value in the ballot or will not vote in it."""
     return is_quorum(
         {
@@ -82,12 +82,12 @@ def none_other_choosable_at(spec: Voters, ballot: int, value: Value) -> bool:
     )
 
 
-def safe_at(spec: Voters, ballot: int, value: Value) -> bool:
+def safe_at(spec: VotingSpec, ballot: int, value: Value) -> bool:
     """SafeAt: no other value has been or will be chosen below the ballot."""
     return all(none_other_choosable_at(spec, earlier, value) for earlier in range(ballot))
 
 
-def silent_since(spec: Voters, last: int, ballot: int) -> Set[Acceptor]:
+def silent_since(spec: VotingSpec, last: int, ballot: int) -> Set[Acceptor]:
     """The acceptors that cast no vote between `last` and `ballot`, and never will."""
     return {
         a
@@ -97,14 +97,14 @@ def silent_since(spec: Voters, last: int, ballot: int) -> Set[Acceptor]:
     }
 
 
-def shown_safe_by(spec: Voters, quorum: Set[Acceptor], last: int, value: Value) -> bool:
+def shown_safe_by(spec: VotingSpec, quorum: Set[Acceptor], last: int, value: Value) -> bool:
     """The set is a quorum, and a member voted for the value in `last`, unless that is -1."""
     return is_quorum(quorum, spec.acceptors) and (
         last == -1 or any(spec.voted_for(a, last, value) for a in quorum)
     )
 
 
-def shows_safe_at(spec: Voters, ballot: int, value: Value) -> bool:
+def shows_safe_at(spec: VotingSpec, ballot: int, value: Value) -> bool:
     """ShowsSafeAt, of some quorum: its last votes below the ballot were for the value, or none."""
     return any(
         shown_safe_by(spec, silent_since(spec, last, ballot), last, value)
@@ -114,7 +114,7 @@ def shows_safe_at(spec: Voters, ballot: int, value: Value) -> bool:
 
 @named("VotesSafe")
 @invariant
-def votes_safe(spec: Voters) -> bool:
+def votes_safe(spec: VotingSpec) -> bool:
     """VotesSafe: a value that is voted for in a ballot is safe at that ballot."""
     return all(
         safe_at(spec, ballot, value) or len(voters_for(spec, ballot, value)) == 0
@@ -125,7 +125,7 @@ def votes_safe(spec: Voters) -> bool:
 
 @named("OneValuePerBallot")
 @invariant
-def one_value_per_ballot(spec: Voters) -> bool:
+def one_value_per_ballot(spec: VotingSpec) -> bool:
     """OneValuePerBallot: all votes of a ballot are for the same value."""
     return all(
         value == other
@@ -139,7 +139,7 @@ def one_value_per_ballot(spec: Voters) -> bool:
 
 @named("P1a")
 @step_property
-def votes_are_kept(spec: Voters, after: Voters) -> bool:
+def votes_are_kept(spec: VotingSpec, after: VotingSpec) -> bool:
     """P1a: an acceptor never votes in a ballot below its promise."""
     return all(
         spec.voted_for(a, ballot, value)
@@ -152,7 +152,7 @@ def votes_are_kept(spec: Voters, after: Voters) -> bool:
 
 @named("last-vote-was-cast")
 @invariant
-def last_vote_was_cast(spec: Messengers) -> bool:
+def last_vote_was_cast(spec: PaxosMessagesSpec) -> bool:
     """An acceptor's stored vote is one that it has cast."""
     return all(
         spec.voted_for(a, ballot, value) or not spec.last_vote(a, ballot, value)
@@ -164,7 +164,7 @@ def last_vote_was_cast(spec: Messengers) -> bool:
 
 @named("promises-are-kept")
 @invariant
-def promises_are_kept(spec: Messengers) -> bool:
+def promises_are_kept(spec: PaxosMessagesSpec) -> bool:
     """An acceptor that has sent a promise no longer takes part in lower ballots."""
     return all(
         not spec.promised(a, ballot)
@@ -176,7 +176,7 @@ def promises_are_kept(spec: Messengers) -> bool:
 
 @named("reported-votes-were-cast")
 @invariant
-def reported_votes_were_cast(spec: Messengers) -> bool:
+def reported_votes_were_cast(spec: PaxosMessagesSpec) -> bool:
     """A vote that a promise reports has been cast."""
     return all(
         spec.voted_for(a, ballot, value) or not spec.reported(a, ballot, value)
@@ -188,7 +188,7 @@ def reported_votes_were_cast(spec: Messengers) -> bool:
 
 @named("P2c")
 @invariant
-def requests_are_shown_safe(spec: Messengers) -> bool:
+def requests_are_shown_safe(spec: PaxosMessagesSpec) -> bool:
     """P2c: some quorum shows that the value of each accept request is safe."""
     return all(
         shows_safe_at(spec, ballot, value) or not spec.asked_for(ballot, value)
@@ -199,7 +199,7 @@ def requests_are_shown_safe(spec: Messengers) -> bool:
 
 @named("one-request-per-ballot")
 @invariant
-def one_request_per_ballot(spec: Messengers) -> bool:
+def one_request_per_ballot(spec: PaxosMessagesSpec) -> bool:
     """All accept requests of a ballot are for the same value."""
     return all(
         value == other or not (spec.asked_for(ballot, value) and spec.asked_for(ballot, other))
@@ -211,7 +211,7 @@ def one_request_per_ballot(spec: Messengers) -> bool:
 
 @named("votes-were-asked-for")
 @invariant
-def votes_were_asked_for(spec: Messengers) -> bool:
+def votes_were_asked_for(spec: PaxosMessagesSpec) -> bool:
     """Every vote matches an accept request of its ballot."""
     return all(
         spec.asked_for(ballot, value) or len(voters_for(spec, ballot, value)) == 0
@@ -222,7 +222,7 @@ def votes_were_asked_for(spec: Messengers) -> bool:
 
 @named("voters-take-part")
 @invariant
-def voters_take_part(spec: Messengers) -> bool:
+def voters_take_part(spec: PaxosMessagesSpec) -> bool:
     """An acceptor that has voted in a ballot takes part in no lower one."""
     return all(
         spec.takes_part(a, ballot) or not spec.voted_for(a, ballot, value)
@@ -234,7 +234,7 @@ def voters_take_part(spec: Messengers) -> bool:
 
 @named("no-vote-is-forgotten")
 @invariant
-def no_vote_is_forgotten(spec: Messengers) -> bool:
+def no_vote_is_forgotten(spec: PaxosMessagesSpec) -> bool:
     """An acceptor has cast no vote later than its stored one."""
     return all(
         spec.voted_since(a, ballot) or not spec.voted_for(a, ballot, value)
@@ -246,7 +246,7 @@ def no_vote_is_forgotten(spec: Messengers) -> bool:
 
 @named("promises-report-the-last-vote")
 @invariant
-def promises_report_the_last_vote(spec: Messengers) -> bool:
+def promises_report_the_last_vote(spec: PaxosMessagesSpec) -> bool:
     """Between the vote that a promise names and the ballot promised, the acceptor did not vote."""
     return all(
         not (spec.reported_none_from(a, ballot, earlier) and spec.voted_for(a, earlier, value))
@@ -259,7 +259,7 @@ def promises_report_the_last_vote(spec: Messengers) -> bool:
 
 @named("no-other-is-choosable")
 @invariant
-def no_other_is_choosable(spec: Messengers) -> bool:
+def no_other_is_choosable(spec: PaxosMessagesSpec) -> bool:
     """Below a ballot with an accept request, no quorum voted, or still may, for another value.
 
     This stable consequence of P2c makes agreement inductive without naming the quorum that showed
@@ -276,7 +276,7 @@ def no_other_is_choosable(spec: Messengers) -> bool:
     )
 
 
-def may_vote_for(spec: Voters, ballot: int, value: Value) -> Set[Acceptor]:
+def may_vote_for(spec: VotingSpec, ballot: int, value: Value) -> Set[Acceptor]:
     """The acceptors that have voted for the value in the ballot, or have not left it behind."""
     return {
         a
@@ -287,7 +287,7 @@ def may_vote_for(spec: Voters, ballot: int, value: Value) -> Set[Acceptor]:
 
 @named("chosen-after-first-vote")
 @witness
-def chosen_after_first_vote(spec: Voters) -> bool:
+def chosen_after_first_vote(spec: VotingSpec) -> bool:
     """A value is chosen in a later ballot than the first in which it got votes."""
     return any(
         chosen_at(spec, ballot, value)
@@ -301,7 +301,7 @@ def chosen_after_first_vote(spec: Voters) -> bool:
 
 
 @witness
-def outvoted(spec: Voters) -> bool:
+def outvoted(spec: VotingSpec) -> bool:
     """A value is chosen although an earlier ballot had votes for another."""
     return any(
         chosen_at(spec, ballot, value)
@@ -315,7 +315,7 @@ def outvoted(spec: Voters) -> bool:
 
 @named("chosen-twice")
 @witness
-def chosen_twice(spec: Voters) -> bool:
+def chosen_twice(spec: VotingSpec) -> bool:
     """A value is chosen in two ballots, because a later leader proposes it again."""
     return any(
         chosen_at(spec, ballot, value)

@@ -28,7 +28,7 @@ from ..language import (
 )
 
 
-class Replication(Protocol):
+class ReplicatedLogSpec(Protocol):
     """A spec in which servers hold logs; entries have a `term`."""
 
     servers: Nodes
@@ -43,7 +43,7 @@ class Replication(Protocol):
         """The server considers itself the leader of its term."""
 
 
-class Elections(Replication, Protocol):
+class LogAndLeadersSpec(ReplicatedLogSpec, Protocol):
     """A spec that also records the elected leaders and the running servers."""
 
     elected: Map[int, Set[Node]]
@@ -53,27 +53,27 @@ class Elections(Replication, Protocol):
         """The instance's bounds leave room for one more election."""
 
 
-def has_prefix(spec: Replication, server: Node, other: Node, length: int) -> bool:
+def has_prefix(spec: ReplicatedLogSpec, server: Node, other: Node, length: int) -> bool:
     """Both logs have at least `length` entries, and agree on the first `length`."""
     return min(len(spec.log[server]), len(spec.log[other])) >= length and all(
         spec.log[server][position] == spec.log[other][position] for position in range(length)
     )
 
 
-def known_committed(spec: Replication, server: Node) -> int:
+def known_committed(spec: ReplicatedLogSpec, server: Node) -> int:
     """The number of entries that a server has and knows to be committed."""
     return min(spec.commit_index[server], len(spec.log[server]))
 
 
 @named("ElectionSafety")
 @invariant
-def election_safety(spec: Elections) -> bool:
+def election_safety(spec: LogAndLeadersSpec) -> bool:
     """Election Safety: at most one leader can be elected in a given term (5.2)."""
     return all(len(leaders) <= 1 for leaders in spec.elected.values())
 
 
 @invariant
-def single_leader(spec: Replication) -> bool:
+def single_leader(spec: ReplicatedLogSpec) -> bool:
     """No two current leaders share a term: Election Safety without a history."""
     return all(
         a == b or spec.current_term[a] != spec.current_term[b]
@@ -86,7 +86,7 @@ def single_leader(spec: Replication) -> bool:
 
 @named("LeaderAppendOnly")
 @step_property
-def leader_append_only(spec: Replication, after: Replication) -> bool:
+def leader_append_only(spec: ReplicatedLogSpec, after: ReplicatedLogSpec) -> bool:
     """Leader Append-Only: a leader never overwrites or deletes entries in its log (5.3)."""
     return all(
         len(after.log[s]) >= len(spec.log[s])
@@ -98,7 +98,7 @@ def leader_append_only(spec: Replication, after: Replication) -> bool:
 
 @named("LogMatching")
 @invariant
-def log_matching(spec: Replication) -> bool:
+def log_matching(spec: ReplicatedLogSpec) -> bool:
     """Log Matching: logs with an entry of the same index and term are identical up to it (5.3)."""
     return all(
         spec.log[a][k].term != spec.log[b][k].term or has_prefix(spec, a, b, k + 1)
@@ -111,7 +111,7 @@ def log_matching(spec: Replication) -> bool:
 
 @named("LeaderCompleteness")
 @invariant
-def leader_completeness(spec: Replication) -> bool:
+def leader_completeness(spec: ReplicatedLogSpec) -> bool:
     """Leader Completeness: a committed entry is in the log of every later leader (5.4).
 
     An entry that a server knows to be committed was committed no later than in that server's term.
@@ -127,7 +127,7 @@ def leader_completeness(spec: Replication) -> bool:
 
 @named("StateMachineSafety")
 @invariant
-def state_machine_safety(spec: Replication) -> bool:
+def state_machine_safety(spec: ReplicatedLogSpec) -> bool:
     """State Machine Safety: no two servers apply different entries for the same index (5.4.3)."""
     return all(
         spec.log[a][k] == spec.log[b][k]
@@ -140,7 +140,7 @@ def state_machine_safety(spec: Replication) -> bool:
 
 @named("CommittedOnMajority")
 @invariant
-def committed_on_majority(spec: Replication) -> bool:
+def committed_on_majority(spec: ReplicatedLogSpec) -> bool:
     """A committed entry is stored on a majority of the servers (5.3)."""
     return all(
         is_quorum(
@@ -153,7 +153,7 @@ def committed_on_majority(spec: Replication) -> bool:
 
 @named("CommitsWhatItMay")
 @invariant
-def commits_what_it_may(spec: Replication) -> bool:
+def commits_what_it_may(spec: ReplicatedLogSpec) -> bool:
     """A leader commits, once it knows that a majority has an entry of its term (5.3, 5.4.2).
 
     This applies to specs that commit in the step that handles the acknowledgement.
@@ -172,7 +172,7 @@ def commits_what_it_may(spec: Replication) -> bool:
 
 @named("CommitsByOwnTerm")
 @step_property
-def commits_by_own_term(spec: Replication, after: Replication) -> bool:
+def commits_by_own_term(spec: ReplicatedLogSpec, after: ReplicatedLogSpec) -> bool:
     """A leader advances commitIndex only to an entry of its own term (5.4.2)."""
     return all(
         after.commit_index[leader] == spec.commit_index[leader]
@@ -186,7 +186,7 @@ def commits_by_own_term(spec: Replication, after: Replication) -> bool:
 
 @named("NextAboveMatch")
 @invariant
-def next_above_match(spec: Replication) -> bool:
+def next_above_match(spec: ReplicatedLogSpec) -> bool:
     """A leader never resends an acknowledged entry: nextIndex > matchIndex (5.3)."""
     return all(
         spec.next_index[leader][s] > spec.match_index[leader][s]
@@ -199,7 +199,7 @@ def next_above_match(spec: Replication) -> bool:
 
 @named("OneVotePerTerm")
 @step_property
-def one_vote_per_term(spec: Replication, after: Replication) -> bool:
+def one_vote_per_term(spec: ReplicatedLogSpec, after: ReplicatedLogSpec) -> bool:
     """A server votes for at most one candidate in a given term (5.2): votedFor stays."""
     return all(
         after.current_term[s] != spec.current_term[s]
@@ -211,7 +211,7 @@ def one_vote_per_term(spec: Replication, after: Replication) -> bool:
 
 @named("VotesForCandidates")
 @invariant
-def votes_for_candidates(spec: Replication) -> bool:
+def votes_for_candidates(spec: ReplicatedLogSpec) -> bool:
     """A server's vote is for a candidate that has reached the server's term (5.2).
 
     A vote carried into a later term is useless there, and blocks a vote for a real candidate.
@@ -226,14 +226,14 @@ def votes_for_candidates(spec: Replication) -> bool:
 
 @named("TermMonotonic")
 @step_property
-def term_monotonic(spec: Replication, after: Replication) -> bool:
+def term_monotonic(spec: ReplicatedLogSpec, after: ReplicatedLogSpec) -> bool:
     """A server's currentTerm increases monotonically, even across crashes (Figure 2)."""
     return all(after.current_term[s] >= spec.current_term[s] for s in spec.servers)
 
 
 @named("CommitMonotonic")
 @step_property
-def commit_monotonic(spec: Elections, after: Elections) -> bool:
+def commit_monotonic(spec: LogAndLeadersSpec, after: LogAndLeadersSpec) -> bool:
     """From start to crash, commitIndex increases monotonically (Figure 2)."""
     return all(
         after.commit_index[s] >= spec.commit_index[s]
@@ -244,7 +244,7 @@ def commit_monotonic(spec: Elections, after: Elections) -> bool:
 
 @named("MatchMonotonic")
 @step_property
-def match_monotonic(spec: Replication, after: Replication) -> bool:
+def match_monotonic(spec: ReplicatedLogSpec, after: ReplicatedLogSpec) -> bool:
     """As long as a server leads a term, matchIndex increases monotonically (Figure 2)."""
     return all(
         after.match_index[leader][s] >= spec.match_index[leader][s]
@@ -258,7 +258,7 @@ def match_monotonic(spec: Replication, after: Replication) -> bool:
 
 @named("two-leaders")
 @witness
-def two_leaders(spec: Replication) -> bool:
+def two_leaders(spec: ReplicatedLogSpec) -> bool:
     """Two servers lead at once, in different terms."""
     return any(
         spec.current_term[a] != spec.current_term[b]
@@ -271,7 +271,7 @@ def two_leaders(spec: Replication) -> bool:
 
 @named("earlier-term-committed")
 @witness
-def earlier_term_committed(spec: Replication) -> bool:
+def earlier_term_committed(spec: ReplicatedLogSpec) -> bool:
     """A leader has committed an entry of an earlier term."""
     return any(
         spec.log[leader][position].term < spec.current_term[leader]
@@ -283,7 +283,7 @@ def earlier_term_committed(spec: Replication) -> bool:
 
 @named("suffix-overwritten")
 @step_witness
-def suffix_overwritten(spec: Replication, after: Replication) -> bool:
+def suffix_overwritten(spec: ReplicatedLogSpec, after: ReplicatedLogSpec) -> bool:
     """A server's log loses an entry, to make room for the leader's: a conflict (5.3)."""
     return any(
         spec.log[s][position] != after.log[s][position]
@@ -293,7 +293,7 @@ def suffix_overwritten(spec: Replication, after: Replication) -> bool:
 
 
 @always_possible(when="has_next_term")
-def electable(spec: Elections) -> bool:
+def electable(spec: LogAndLeadersSpec) -> bool:
     """A leader can still be elected if faults stop, provided that the bounds allow a new term.
 
     A split vote in the last term cannot be repeated, so such states are exempt.
@@ -303,7 +303,7 @@ def electable(spec: Elections) -> bool:
 
 @named("LeadersHaveCommitted")
 @invariant
-def leaders_have_committed(spec: Replication) -> bool:
+def leaders_have_committed(spec: ReplicatedLogSpec) -> bool:
     """Later leaders have every committed entry that a server still stores.
 
     A server that has lost what it knows to be committed breaks `leader_completeness` at once. This

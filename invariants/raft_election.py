@@ -13,7 +13,7 @@ from ..language import Map, Node, Nodes, Set, invariant, is_quorum, named, witne
 from ..models.raft.election import Leader, Vote
 
 
-class Electing(Protocol):
+class ElectionSpec(Protocol):
     """A spec in which servers vote in terms, and are elected."""
 
     servers: Nodes
@@ -25,7 +25,7 @@ class Electing(Protocol):
 
 @named("ElectionSafety")
 @invariant
-def election_safety(spec: Electing) -> bool:
+def election_safety(spec: ElectionSpec) -> bool:
     """Election Safety: at most one leader can be elected in a given term (5.2)."""
     return all(
         leader.server == other.server
@@ -37,7 +37,7 @@ def election_safety(spec: Electing) -> bool:
 
 @named("OneVotePerTerm")
 @invariant
-def one_vote_per_term(spec: Electing) -> bool:
+def one_vote_per_term(spec: ElectionSpec) -> bool:
     """A server votes for at most one candidate in a given term (5.2)."""
     return all(
         vote.candidate == other.candidate
@@ -49,14 +49,14 @@ def one_vote_per_term(spec: Electing) -> bool:
 
 @named("votes-are-of-seen-terms")
 @invariant
-def votes_are_of_seen_terms(spec: Electing) -> bool:
+def votes_are_of_seen_terms(spec: ElectionSpec) -> bool:
     """A server has not voted in any term above its currentTerm."""
     return all(vote.term <= spec.current_term[vote.voter] for vote in spec.votes)
 
 
 @named("votes-are-remembered")
 @invariant
-def votes_are_remembered(spec: Electing) -> bool:
+def votes_are_remembered(spec: ElectionSpec) -> bool:
     """A server that has voted in its current term knows that it has."""
     return all(
         spec.has_voted[vote.voter]
@@ -67,7 +67,7 @@ def votes_are_remembered(spec: Electing) -> bool:
 
 @named("leaders-have-a-majority")
 @invariant
-def leaders_have_a_majority(spec: Electing) -> bool:
+def leaders_have_a_majority(spec: ElectionSpec) -> bool:
     """A leader has the votes of a majority, in its term."""
     return all(
         is_quorum(
@@ -80,7 +80,7 @@ def leaders_have_a_majority(spec: Electing) -> bool:
 
 @named("two-leaders")
 @witness
-def two_leaders(spec: Electing) -> bool:
+def two_leaders(spec: ElectionSpec) -> bool:
     """Two terms have leaders, and they are different servers."""
     return any(
         leader.term != other.term and leader.server != other.server
@@ -91,7 +91,7 @@ def two_leaders(spec: Electing) -> bool:
 
 @named("elected-by-late-votes")
 @witness
-def elected_by_late_votes(spec: Electing) -> bool:
+def elected_by_late_votes(spec: ElectionSpec) -> bool:
     """A server leads a term that all the others who voted for it have left behind."""
     return any(
         all(
@@ -108,7 +108,7 @@ def elected_by_late_votes(spec: Electing) -> bool:
 
 @named("split-vote")
 @witness
-def split_vote(spec: Electing) -> bool:
+def split_vote(spec: ElectionSpec) -> bool:
     """Two candidates have votes in the same term."""
     return any(
         vote.term == other.term and vote.candidate != other.candidate

@@ -9,7 +9,7 @@ from html import escape
 from pathlib import Path
 from typing import Any
 
-from ..checkers.code.histories import Judgement
+from ..checkers.code.histories import HistoryResult
 from ..checkers.code.histories.history import NEVER, Operation
 from ..checkers.code.histories.values import named
 from ..support.escaping import plain
@@ -22,7 +22,7 @@ _PAGE = Path(__file__).parent / "page"
 _OUTCOMES = ("ok", "fail", "info", "open")
 
 
-def drawing(found: Judgement) -> dict[str, Any]:
+def drawing(found: HistoryResult) -> dict[str, Any]:
     """The data of one history for `render`."""
     history, conflict = found.history, set(found.conflict)
     every, notes = history.operations, list(found.summary())

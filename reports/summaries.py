@@ -16,7 +16,7 @@ from ..support.results import Status, VerdictEnum
 from ..traces.trace import Outcome, Setting
 
 if TYPE_CHECKING:
-    from ..checkers.code.conformance import Agreement, Conformance
+    from ..checkers.code.conformance import Conformance, ConformanceVerdict
     from ..checkers.code.interleaving import Interleaving
     from ..harness.adapter import Control
 
@@ -105,7 +105,7 @@ class ConformanceSummary:
 
     inputs: RunInputs
     against: str
-    verdict: Agreement
+    verdict: ConformanceVerdict
     result: Conformance
     omissions: tuple[Omission, ...]
     divergences: int

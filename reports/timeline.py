@@ -7,7 +7,7 @@ from array import array
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from ..checkers.code.histories import Judgement
+from ..checkers.code.histories import HistoryResult
 from ..checkers.code.histories.history import History
 from ..checkers.code.stress import summary
 from ..checkers.code.stress.run import StressRunResult
@@ -23,7 +23,7 @@ def timeline(title: str, run: StressRunResult, target: StressTarget) -> dict[str
     with run.history.open("rb") as lines:
         times = array("d", (round(json.loads(line)["time"] * 1000, 3) for line in lines))
     judged = run.judgement
-    drawn = drawing(Judgement(History(""), "", Verdict.HOLDS) if judged is None else judged)
+    drawn = drawing(HistoryResult(History(""), "", Verdict.HOLDS) if judged is None else judged)
     facts = (f"{label}: {text}" for label, text in summary.facts(run, target))
     for one in drawn["operations"]:
         one[:2] = times[one[0]], -1 if one[1] < 0 else times[one[1]]

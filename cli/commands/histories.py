@@ -11,7 +11,7 @@ from typing import Annotated, Any
 
 import typer
 
-from ...checkers.code.histories import Judgement
+from ...checkers.code.histories import HistoryResult
 from ...checkers.code.histories.check import judge_history, model_of
 from ...checkers.code.histories.history import ORDERS
 from ...checkers.code.histories.limits import HistoryBudget
@@ -175,7 +175,7 @@ def _model(
     return model_of(spec_model(name, instance, set_, flaws, unlogged or ()), initial)
 
 
-def _kept(found: Judgement) -> JudgedFile:
+def _kept(found: HistoryResult) -> JudgedFile:
     name, status, lines = found.history.name, found.verdict.status, [*found.lines(window().width)]
     about = f"{name} ({found.covered})"
     return JudgedFile(name, found.document(), found.word, status, about, found.omissions, lines)

@@ -10,10 +10,10 @@ from typing import Annotated, Any
 import typer
 
 from ...checkers.code.validation import (
-    Limits,
-    Order,
-    Reason,
+    EventMismatch,
+    EventOrder,
     Validation,
+    ValidationLimits,
     Verdict,
     log_lines,
     read_events,
@@ -75,8 +75,8 @@ class ValidationOptions:
 
     log_map: str | None = None
     unlogged: tuple[str, ...] = ()
-    order: Order | None = None
-    limits: Limits = field(default_factory=Limits)
+    order: EventOrder | None = None
+    limits: ValidationLimits = field(default_factory=ValidationLimits)
 
 
 @dataclass(frozen=True)
@@ -126,7 +126,7 @@ def command(
 ) -> CommandResult[ValidationReport]:
     """Check that an implementation's log corresponds to a run of the spec."""
     found, settings = select_layer(find(model), instance, set_, flaw)
-    limits = Limits(max_states, max_unlogged, window=window, seconds=time_limit)
+    limits = ValidationLimits(max_states, max_unlogged, window=window, seconds=time_limit)
     options = ValidationOptions(map_, tuple(unlogged or ()), order_named(order), limits)
     return validate_log(log, found, settings, options=options, json=json)
 
@@ -194,11 +194,11 @@ def _judge(model: Model, log_map: str) -> Model:
     return model
 
 
-def order_named(name: str | None) -> Order | None:
+def order_named(name: str | None) -> EventOrder | None:
     """The order of that name. Raises UsageError."""
     if name is None:
         return None
-    known = {order.value: order for order in Order}
+    known = {order.value: order for order in EventOrder}
     if name not in known:
         raise unknown("order", name, known)
     return known[name]
@@ -227,7 +227,7 @@ def document(report: ValidationReport) -> dict[str, Any]:
     }
 
 
-def _reason(reason: Reason) -> dict[str, Any]:
+def _reason(reason: EventMismatch) -> dict[str, Any]:
     guards = [
         {"guard": one.text, "place": one.place, "values": dict(one.values)} for one in reason.guards
     ]

@@ -21,7 +21,7 @@ from ..catalog.settings import CheckSettings
 from .instances import build
 
 if TYPE_CHECKING:
-    from ...checkers.specs.explorer.bfs.search import Progress
+    from ...checkers.specs.explorer.bfs.search import SearchProgress
     from ...checkers.specs.explorer.jit.background import SubprocessCall
 
 _SHARE = 0.04  # of the seconds of the search, for all trials
@@ -42,7 +42,7 @@ class SpeedupAdvisor:
         self._lowered = ""
         self._began = self._spent = 0.0
 
-    def __call__(self, figures: Progress) -> Iterator[str]:
+    def __call__(self, figures: SearchProgress) -> Iterator[str]:
         """Yield the advice that has become known since the last call. It never waits."""
         if self._untried is None:
             self._untried = list(self._lower())

@@ -33,7 +33,7 @@ from .saving import file_name, save
 from .second_opinion import confirmed_instance, remarks_on
 
 if TYPE_CHECKING:
-    from ...checkers.code.conformance import Conformance, Group
+    from ...checkers.code.conformance import Conformance, DivergenceGroup
     from ...language.instance import Instance
 
 ENGINE = "conform"
@@ -149,10 +149,10 @@ def run(
     quiet: bool,
 ) -> tuple[ConformanceReport, str]:
     """Drive an implementation. Return the report, and the reason if traces were not saved."""
-    from ...checkers.code.conformance import Cover
+    from ...checkers.code.conformance import CoverageGoal
     from ...checkers.code.conformance import conform as driven
 
-    kinds = [one.value for one in Cover]
+    kinds = [one.value for one in CoverageGoal]
     if asked.cover not in kinds:
         raise unknown("kind of cover", asked.cover, kinds)
     instance, opinion = confirmed_instance(model, settings)
@@ -162,7 +162,7 @@ def run(
         result = driven(
             instance,
             adapter,
-            cover=Cover(asked.cover),
+            cover=CoverageGoal(asked.cover),
             flaws=flaws,
             beyond=asked.beyond,
             roomy=_larger(model, settings, instance) if asked.beyond else None,
@@ -215,7 +215,7 @@ def _larger(model: Model, settings: CheckSettings, instance: Instance) -> Instan
     return found
 
 
-def _named(group: Group) -> str:
+def _named(group: DivergenceGroup) -> str:
     """The part of a file name that identifies a group of divergences."""
     first = group.first
     what = (

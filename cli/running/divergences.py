@@ -27,7 +27,7 @@ from .present import title
 from .second_opinion import remarks_on
 
 if TYPE_CHECKING:
-    from ...checkers.code.conformance import Conformance, Group
+    from ...checkers.code.conformance import Conformance, DivergenceGroup
     from ...checkers.code.conformance.result import Divergence, OverlapCoverage
     from ...harness.replay import ReplayResult
 
@@ -60,11 +60,11 @@ def conformance_details(report: ConformanceReport) -> Iterator[ScreenSection]:
         yield from more("the figures of each action and variable")
 
 
-def decisive(result: Conformance) -> Group | None:
+def decisive(result: Conformance) -> DivergenceGroup | None:
     """The first divergence among those that the verdict rests on."""
     wanted = {Status.USAGE: 0, Status.VIOLATED: 1}.get(result.agreement.status, 2)
 
-    def rank(group: Group) -> tuple[bool, bool]:
+    def rank(group: DivergenceGroup) -> tuple[bool, bool]:
         kind = {Outcome.ADAPTER_ERROR: 0, Outcome.INCONCLUSIVE: 2}.get(group.first.outcome, 1)
         return kind != wanted, group.first.is_untried
 
@@ -84,7 +84,7 @@ def summary(report: ConformanceReport) -> str:
     return f"{name} {_does(group)}"
 
 
-def _does(group: Group) -> str:
+def _does(group: DivergenceGroup) -> str:
     """The words for a divergence, after the name of the code."""
     first = group.first
     if group.race is not None:
@@ -103,14 +103,14 @@ def _does(group: Group) -> str:
     return f"differs from the spec at {step}"
 
 
-def explanation(report: ConformanceReport, group: Group) -> Iterator[str]:
+def explanation(report: ConformanceReport, group: DivergenceGroup) -> Iterator[str]:
     """The values that differ, the claims that they break, and the line of code to look at."""
     yield from _values(group, summary(report), brief=not is_verbose())
     with suppress(KeyboardInterrupt):  # The code runs again, but the verdict is known.
         yield from cause_in(report, group)
 
 
-def cause_in(report: ConformanceReport, group: Group) -> Iterator[str]:
+def cause_in(report: ConformanceReport, group: DivergenceGroup) -> Iterator[str]:
     """Run the code up to a divergence again, and name the broken claims and the line."""
     # A step that did not end would be waited for once more, and has no line to blame.
     if group.first.outcome is not Outcome.INCONCLUSIVE:
@@ -118,7 +118,7 @@ def cause_in(report: ConformanceReport, group: Group) -> Iterator[str]:
         yield from cause_lines(cause_of(*about, group.trace, report.settings.flaws))
 
 
-def _values(group: Group, said: str, *, brief: bool = False) -> Iterator[str]:
+def _values(group: DivergenceGroup, said: str, *, brief: bool = False) -> Iterator[str]:
     """The differences of a divergence, with its reason unless that has been `said`."""
     return difference_lines(group.first, said=group.first.reason in said, brief=brief)
 
@@ -154,7 +154,7 @@ def differs(report: ConformanceReport) -> Iterator[str]:
     yield from dict.fromkeys(f"it also {_does(one)}" for one in others)
 
 
-def _one_divergence(report: ConformanceReport, group: Group) -> Iterator[ScreenSection]:
+def _one_divergence(report: ConformanceReport, group: DivergenceGroup) -> Iterator[ScreenSection]:
     result = report.result
     trace = group.trace
     if group.race is not None:  # its table has the steps that overlap

@@ -154,7 +154,7 @@ def _explore(job: _EngineInputs) -> CheckResult:
 
 
 def _python(job: _EngineInputs) -> CheckResult:
-    from ...checkers.specs.cpython.search import Limits as Budget
+    from ...checkers.specs.cpython.search import PythonSearchLimits as Budget
     from ...checkers.specs.second_opinion.verdict import under_python
 
     limits, settings = job.limits, job.settings

@@ -8,8 +8,8 @@ from contextlib import closing
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from ...checkers.code.histories import Judgement, check_history
-from ...checkers.code.simulation import Judge
+from ...checkers.code.histories import HistoryResult, check_history
+from ...checkers.code.simulation import InvariantMonitor
 from ...checkers.result import Verdict
 from ...harness.adapter import Adapter
 from ...harness.simulation import LINEARIZABLE, SimulationResult, simulate
@@ -39,7 +39,7 @@ class SimulatedSystem:
 
     instance: Instance
     adapter: Adapter
-    judge: Judge
+    judge: InvariantMonitor
     settle: bool = False
     """End each run with a fault-free period. Off if a flaw or property was named."""
     histories: bool = False
@@ -50,7 +50,7 @@ class SimulatedSystem:
         cls, model: Model, settings: CheckSettings, instance: Instance, against: str
     ) -> SimulatedSystem:
         """Raises UsageError where there is no such implementation."""
-        judge = Judge(instance.ir, instance.universe, judged(settings, instance))
+        judge = InvariantMonitor(instance.ir, instance.universe, judged(settings, instance))
         settle = not (settings.flaws or settings.given.properties)
         return cls(
             instance, model.adapter(against), judge, settle, settle or settings.properties is None
@@ -84,7 +84,7 @@ class SimulatedSystem:
         return SeedResult(seed, asked_for, run.violated, happened, known, frozenset(run.never))
 
 
-def clients_saw(run: SimulationResult) -> Judgement | None:
+def clients_saw(run: SimulationResult) -> HistoryResult | None:
     """The verdict about the history of a run's clients; None if there is none."""
     if run.clients is None or not run.clients.events:
         return None

@@ -11,7 +11,7 @@ from contextlib import closing, suppress
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any
 
-from ...checkers.code.simulation import Followed, Judge, follow, tightened
+from ...checkers.code.simulation import InvariantMonitor, MatchedSpecRun, follow, tightened
 from ...checkers.result import (
     INTERRUPTED,
     CheckResult,
@@ -174,7 +174,9 @@ class SimulationRunner:
         shrinking = ScheduleShrinker(
             adapter,
             self._built,
-            lambda one, name: None if name == RAISES else Judge(one.ir, one.universe, [name]),
+            lambda one, name: (
+                None if name == RAISES else InvariantMonitor(one.ir, one.universe, [name])
+            ),
         )
         steps = tuple(step for _, step in run.steps)
         failure = shrinking.shrink(FailingSchedule(self.instance, steps, run.violated))
@@ -197,7 +199,7 @@ class SimulationRunner:
 
     def _traced(
         self, shrinking: ScheduleShrinker, failure: FailingSchedule, adapter: Adapter
-    ) -> tuple[Followed, Trace | None]:
+    ) -> tuple[MatchedSpecRun, Trace | None]:
         """Map a failure to a run of the spec and its trace.
 
         An implementation ignores the spec's bounds, so they are first raised, then tightened as far
@@ -281,7 +283,7 @@ class SimulationRunner:
             events=done.events,
         )
 
-    def _unjudged(self, answers: Mapping[str, PropertyVerdict], judge: Judge) -> str:
+    def _unjudged(self, answers: Mapping[str, PropertyVerdict], judge: InvariantMonitor) -> str:
         """Name the requested properties that simulation cannot check; empty if there are none."""
         seen = [name for name in answers if name not in judge.not_judged]
         wanted = self.settings.given.properties or (() if seen else tuple(answers))
@@ -318,12 +320,12 @@ def _unsettled(cluster: SimulatedSystem, run: SimulationResult) -> Violation:
     return Violation(SETTLES, "progress", None, "\n".join(lines))
 
 
-def _reach(followed: Followed) -> float:
+def _reach(followed: MatchedSpecRun) -> float:
     """The number of events that the spec followed."""
     return math.inf if followed.parted is None else followed.parted
 
 
-def _told(failure: FailingSchedule, story: str, followed: Followed | None = None) -> str:
+def _told(failure: FailingSchedule, story: str, followed: MatchedSpecRun | None = None) -> str:
     """Describe a failure without a trace: its steps, and where they diverge from the spec."""
     lines = [story]
     for number, step in enumerate(failure.steps):

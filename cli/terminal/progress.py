@@ -20,7 +20,7 @@ from .detail import is_quiet
 from .stages import erase, shown, speaks
 
 if TYPE_CHECKING:
-    from ...checkers.specs.explorer.bfs.search import Progress as Figures
+    from ...checkers.specs.explorer.bfs.search import SearchProgress as Figures
     from ...checkers.specs.explorer.forecast import SearchForecast
 
     Adviser = Callable[[Figures], Iterable[str]]

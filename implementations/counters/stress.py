@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from random import Random
 
-from ...checkers.code.stress import Call, Calls, Operation
+from ...checkers.code.stress import Calls, ClientCall, Operation
 from ...checkers.code.stress.workloads import CounterWorkload
 
 
@@ -15,7 +15,7 @@ class IncrementWorkload(CounterWorkload):
     def calls(self, client: int, random: Random) -> Calls:
         """Mostly additions."""
         while True:
-            yield Call("read") if random.random() < 0.2 else Call("add", value=1)
+            yield ClientCall("read") if random.random() < 0.2 else ClientCall("add", value=1)
 
     def wrong(self, operations: Sequence[Operation]) -> Iterator[str]:
         """Values that two additions have returned."""

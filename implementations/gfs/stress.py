@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import count
 from random import Random
 
-from ...checkers.code.stress import Call, Calls, JsonClient, Operation, Workload
+from ...checkers.code.stress import Calls, ClientCall, JsonClient, Operation, Workload
 
 _CALLS_PER_FILE = 400
 
@@ -38,11 +38,15 @@ class AppendWorkload(Workload):
         """Appends and reads of one file after the other."""
         for number in self._numbers:
             self._file = file = number // _CALLS_PER_FILE
-            yield Call("read", file) if random.random() < 0.4 else Call("append", file, number)
+            yield (
+                ClientCall("read", file)
+                if random.random() < 0.4
+                else ClientCall("append", file, number)
+            )
 
-    def last(self) -> Iterable[Call]:
+    def last(self) -> Iterable[ClientCall]:
         """Read every file."""
-        return [Call("read", file) for file in range(self._file + 1)]
+        return [ClientCall("read", file) for file in range(self._file + 1)]
 
     def wrong(self, operations: Sequence[Operation]) -> Iterator[str]:
         """Records that a read lacks."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from random import Random
 
-from ...checkers.code.stress import Call, Calls, Operation, Workload
+from ...checkers.code.stress import Calls, ClientCall, Operation, Workload
 
 
 class ElectionWorkload(Workload):
@@ -16,15 +16,15 @@ class ElectionWorkload(Workload):
     def calls(self, client: int, random: Random) -> Calls:
         """Reads."""
         while True:
-            yield Call("read")
+            yield ClientCall("read")
 
-    def answer(self, call: Call, result: Mapping[str, object]) -> object:
+    def answer(self, call: ClientCall, result: Mapping[str, object]) -> object:
         """The leader, its epoch and its members."""
         return [result["leader"], result.get("epoch"), result.get("members")]
 
-    def last(self) -> Iterable[Call]:
+    def last(self) -> Iterable[ClientCall]:
         """One read."""
-        return [Call("read")]
+        return [ClientCall("read")]
 
     def wrong(self, operations: Sequence[Operation]) -> Iterator[str]:
         """Elections with two results."""

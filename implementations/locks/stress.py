@@ -6,7 +6,15 @@ from collections.abc import Iterator, Sequence
 from random import Random
 from typing import Any
 
-from ...checkers.code.stress import Call, Calls, Endpoint, JsonClient, Operation, Refused, Workload
+from ...checkers.code.stress import (
+    Calls,
+    ClientCall,
+    Endpoint,
+    JsonClient,
+    Operation,
+    Refused,
+    Workload,
+)
 
 
 class LockStressClient(JsonClient):
@@ -48,10 +56,10 @@ class LockWorkload(Workload):
     def calls(self, client: int, random: Random) -> Calls:
         """Acquire, write and release."""
         while True:
-            yield (call := Call("acquire"))
+            yield (call := ClientCall("acquire"))
             if call.outcome == "ok":
-                yield from (Call("write") for _ in range(random.randint(1, 3)))
-                yield Call("release")
+                yield from (ClientCall("write") for _ in range(random.randint(1, 3)))
+                yield ClientCall("release")
 
     def wrong(self, operations: Sequence[Operation]) -> Iterator[str]:
         """Tokens that two sessions got, and writes that were accepted after those of later ones."""

@@ -6,12 +6,12 @@ import shutil
 from base64 import b64decode
 from http.client import HTTPConnection
 
-from ...checkers.code.stress import Endpoint, Place
+from ...checkers.code.stress import Endpoint, NodeClusterView
 from ...support.errors import UsageError
 from .cluster import arguments, call, coded
 
 
-def command(node: Place) -> list[str]:
+def command(node: NodeClusterView) -> list[str]:
     """Members tell each other their addresses, so each has one proxy for all."""
     if (program := shutil.which("etcd")) is None:
         raise UsageError("etcd is not installed (Debian: etcd-server)")

@@ -13,7 +13,7 @@ from random import Random
 from typing import Any
 
 from ...checkers.code.histories.history import Operation
-from ...checkers.code.stress import Call, Calls, Endpoint, Place, Refused, Workload
+from ...checkers.code.stress import Calls, ClientCall, Endpoint, NodeClusterView, Refused, Workload
 from ...support.errors import UsageError
 from ...support.plurals import counted
 
@@ -85,12 +85,12 @@ def address(port: int, folder: Path | None = None) -> str:
     return psycopg.conninfo.make_conninfo(known, passfile=str(folder / "pgpass"))
 
 
-def database_command(place: Place) -> list[str]:
+def database_command(place: NodeClusterView) -> list[str]:
     """A database."""
     return server(place.data, place.port("sql"))
 
 
-def own_database(place: Place) -> list[str]:
+def own_database(place: NodeClusterView) -> list[str]:
     """Each of the first two nodes has a database, and any others only coordinate."""
     if len(place.nodes()) < 2:
         raise UsageError("transfers need at least 2 nodes")
@@ -151,21 +151,21 @@ class TransferWorkload(Workload):
     def __init__(self) -> None:
         self._numbers = count(1)
 
-    def first(self) -> Iterable[Call]:
+    def first(self) -> Iterable[ClientCall]:
         """Create the accounts."""
-        return [Call("create")]
+        return [ClientCall("create")]
 
     def calls(self, client: int, random: Random) -> Calls:
         """Some transfers would overdraw an account, and abort."""
         while True:
             accounts = random.randint(1, ACCOUNTS), random.randint(1, ACCOUNTS)
             amount = random.choice((-1, 1)) * random.randint(1, BALANCE // 5)
-            transfer = Call("transfer", value=(next(self._numbers), *accounts, amount))
-            yield Call("read") if random.random() < 0.15 else transfer
+            transfer = ClientCall("transfer", value=(next(self._numbers), *accounts, amount))
+            yield ClientCall("read") if random.random() < 0.15 else transfer
 
-    def last(self) -> Iterable[Call]:
+    def last(self) -> Iterable[ClientCall]:
         """A read through the node, and one past it."""
-        return [Call("read"), Call("audit")]
+        return [ClientCall("read"), ClientCall("audit")]
 
     def wrong(self, operations: Sequence[Operation]) -> Iterator[str]:
         """Reads that see another sum."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ...checkers.code.stress import Endpoint, Place
+from ...checkers.code.stress import Endpoint, NodeClusterView
 from ...support.errors import UsageError
 from . import client
 from .ensemble import command_of, configure, missing
@@ -10,7 +10,7 @@ from .ensemble import command_of, configure, missing
 _NO_NODE, _BAD_VERSION, _NODE_EXISTS = -101, -103, -110
 
 
-def command(node: Place) -> list[str]:
+def command(node: NodeClusterView) -> list[str]:
     """Each server has settings of its own, in which the ports of the others are proxies."""
     if reason := missing():
         raise UsageError(reason)

@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from quorate.checkers.code.histories import check_history
-from quorate.checkers.code.validation import Limits, read_log, validate
+from quorate.checkers.code.validation import ValidationLimits, read_log, validate
 from quorate.cli.catalog import manifest
 from quorate.language import instantiate
 from quorate.language.ir.text.parser import IRSyntaxError, parse_ir
@@ -107,7 +107,9 @@ def _traces() -> list[str]:
 
 def _read_log(text: str) -> None:
     events = read_log(text.splitlines(), "log", INSTANCE)
-    validate(INSTANCE, events[:20], limits=Limits(states=20, unlogged=2, effort=200, window=3))
+    validate(
+        INSTANCE, events[:20], limits=ValidationLimits(states=20, unlogged=2, effort=200, window=3)
+    )
 
 
 def _logs() -> list[str]:

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from quorate.checkers.code.conformance import Agreement, Conformance, conform
-from quorate.checkers.code.simulation import Judge
+from quorate.checkers.code.conformance import Conformance, ConformanceVerdict, conform
+from quorate.checkers.code.simulation import InvariantMonitor
 from quorate.cli.catalog import registry
 from quorate.cli.running.instances import build
 from quorate.harness import check_adapter
@@ -51,7 +51,7 @@ def check_edges(
 ) -> Conformance:
     found = conform(instance, adapter, **how)
     assert not found.divergences, found.divergences[0].reason
-    assert found.agreement is Agreement.CONFORMS
+    assert found.agreement is ConformanceVerdict.CONFORMS
     counts = (found.states, found.edges, found.driven)
     assert counts == (states, edges, edges), counts
     return found
@@ -87,7 +87,7 @@ def violation(name: str, *flaws: str, seeds: int, **given: Any) -> str | None:
     first = model.instances[0]
     instance = build(model, {**first.parameters, **given}, flaws)
     adapter = model.adapter(model.manifest.implementations[0].name)
-    judge = Judge(instance.ir, instance.universe, first.properties)
+    judge = InvariantMonitor(instance.ir, instance.universe, first.properties)
     runs = (
         simulate(instance, adapter, seed=seed, events=400, watch=judge, settle=not flaws)
         for seed in range(seeds)

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from quorate.checkers.code.conformance import conform
-from quorate.checkers.code.simulation.judge import Judge
+from quorate.checkers.code.simulation.judge import InvariantMonitor
 from quorate.cli.catalog.registry import find
 from quorate.harness.sessions import InProcess
 from quorate.harness.simulation import simulate
@@ -101,7 +101,7 @@ def planted(adapter: Any, flaw: str) -> InProcess:
 
 
 def first_violation(instance: Instance, adapter: Any, seeds: int) -> str | None:
-    judge = Judge(instance.ir, instance.universe)
+    judge = InvariantMonitor(instance.ir, instance.universe)
     for seed in range(seeds):
         run = simulate(instance, adapter, seed=seed, events=150, watch=judge, settle=True)
         if run.violated:

@@ -3,7 +3,7 @@
 import sys
 
 from quorate.checkers.specs.cpython.check import check
-from quorate.checkers.specs.cpython.search import Limits
+from quorate.checkers.specs.cpython.search import PythonSearchLimits
 from quorate.language.cpython.machine import SpecMachine
 from quorate.language.cpython.program import SpecProgram
 from quorate.models.atomic_commit.two_phase import TwoPhaseCommit
@@ -16,7 +16,7 @@ def test_a_check_calls_nothing_of_the_compiler():
     sys.setprofile(lambda frame, *_: modules.add(frame.f_globals.get("__name__", "")))
     try:
         machine = SpecMachine(SpecProgram(TwoPhaseCommit, {"rms": 2}, lambda *_: None), {})
-        result = check(machine, TraceMeta("two-phase-commit"), None, Limits())
+        result = check(machine, TraceMeta("two-phase-commit"), None, PythonSearchLimits())
     finally:
         sys.setprofile(None)
     assert result.distinct_states == 56

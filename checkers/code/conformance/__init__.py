@@ -8,16 +8,23 @@ from ....harness.adapter import Adapter
 from ....language.instance import Instance
 from ....support.errors import UsageError
 from .engine import ConformanceOptions, run
-from .result import Agreement, Conformance, Cover, Divergence, Group
+from .result import Conformance, ConformanceVerdict, CoverageGoal, Divergence, DivergenceGroup
 
-__all__ = ["Agreement", "Conformance", "Cover", "Divergence", "Group", "conform"]
+__all__ = [
+    "ConformanceVerdict",
+    "Conformance",
+    "CoverageGoal",
+    "Divergence",
+    "DivergenceGroup",
+    "conform",
+]
 
 
 def conform(
     instance: Instance,
     adapter: Adapter,
     *,
-    cover: Cover = Cover.EDGES,
+    cover: CoverageGoal = CoverageGoal.EDGES,
     flaws: tuple[str, ...] | None = None,
     beyond: bool = False,
     roomy: Instance | None = None,

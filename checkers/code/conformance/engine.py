@@ -27,7 +27,7 @@ from .findings import DivergenceCollector
 from .graph import SpecGraph
 from .moves import Mask, edge_coverage, pairs
 from .planning import ShortestPathTree, least_steps, plan_walks
-from .result import Agreement, Conformance, Cover
+from .result import Conformance, ConformanceVerdict, CoverageGoal
 from .timeouts import StopReason, run_with_timeouts
 from .workers import WorkerChannel, together
 
@@ -39,7 +39,7 @@ _FEW = 50  # moves that are not worth a process
 class ConformanceOptions:
     """The options documented at `conform`."""
 
-    cover: Cover
+    cover: CoverageGoal
     flaws: tuple[str, ...]
     beyond: bool
     larger: Instance | None
@@ -63,7 +63,7 @@ def run(instance: Instance, adapter: Adapter, options: ConformanceOptions) -> Co
         engine.drive()
         result = engine.result()
         scheduled = adapter.control is Control.SCHEDULED and instance.spec is not None
-        undecided = instance.processes and result.agreement is Agreement.INCONCLUSIVE
+        undecided = instance.processes and result.agreement is ConformanceVerdict.INCONCLUSIVE
         is_open = undecided or not result.divergences
         if not (scheduled and is_open) or engine.ended in (
             StopReason.INTERRUPTED,
@@ -112,7 +112,9 @@ class _ConformanceEngine:
         """Nothing is driven yet."""
         self.explored = self.deadline.elapsed
         moves = (
-            pairs(self.graph) if self.options.cover is Cover.PATHS else edge_coverage(self.graph)
+            pairs(self.graph)
+            if self.options.cover is CoverageGoal.PATHS
+            else edge_coverage(self.graph)
         )
         self.moves = moves
         self.spec = SpecGraph(
@@ -166,7 +168,7 @@ class _ConformanceEngine:
     def _wanted(self, possible: Mask) -> Mask:
         """The moves that are still to be driven, of those that are possible."""
         covered, failing = self.done.covered, self.done.failing
-        if self.options.cover is not Cover.ACTIONS:
+        if self.options.cover is not CoverageGoal.ACTIONS:
             return possible & ~covered
         settled = np.isin(self.graph.action, self.graph.action[covered | failing])
         left = np.flatnonzero(possible & ~settled)
@@ -265,7 +267,7 @@ class _ConformanceEngine:
         taken = np.bincount(graph.action[driven], minlength=len(names)).tolist()
         there = np.bincount(graph.action, minlength=len(names)).tolist()
         wanted, covered = self.moves.number, int(done.covered.sum())
-        if self.options.cover is Cover.ACTIONS:
+        if self.options.cover is CoverageGoal.ACTIONS:
             wanted, covered = sum(map(bool, there)), sum(map(bool, taken))
         own = graph.instance.process_variables - done.compared.times.keys()
         shown = [name for name in self.spec.names if name not in own]
@@ -281,7 +283,7 @@ class _ConformanceEngine:
             actions={n: (d, t) for n, d, t in zip(names, taken, there, strict=False)},
             steps=done.steps,
             sessions=done.sessions,
-            least=None if self.options.cover is Cover.ACTIONS else least_steps(self.moves),
+            least=None if self.options.cover is CoverageGoal.ACTIONS else least_steps(self.moves),
             graph_seconds=self.explored,
             seconds=seconds,
             divergences=tuple(map(findings.divergence, done.failures)),

@@ -14,7 +14,7 @@ from ....traces.trace import Outcome, Setting, Trace, TraceMeta
 from .driving import PlannedWalk, WalkFailure
 from .graph import SpecGraph
 from .planning import ShortestPathTree
-from .result import Divergence, Group
+from .result import Divergence, DivergenceGroup
 
 
 class _DivergenceKey(NamedTuple):
@@ -53,7 +53,7 @@ class DivergenceCollector:
             failure.reason_parts,
         )
 
-    def groups(self, failures: Sequence[WalkFailure]) -> tuple[Group, ...]:
+    def groups(self, failures: Sequence[WalkFailure]) -> tuple[DivergenceGroup, ...]:
         """Group failures by action, outcome and variables, with a short example for each."""
         if not failures:
             return ()
@@ -69,7 +69,7 @@ class DivergenceCollector:
         for key, alike in found.items():
             nearest = min(alike, key=lambda failure: int(far[self._position(failure)]))
             shown = self._shortened(nearest, key, tree)
-            groups.append(Group(self.divergence(shown), len(alike), self._trace(shown)))
+            groups.append(DivergenceGroup(self.divergence(shown), len(alike), self._trace(shown)))
         return tuple(sorted(groups, key=lambda group: (group.first.is_untried, len(group.trace))))
 
     def _position(self, failure: WalkFailure) -> int:

@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from ..interleaving import Interleaving
 
 
-class Cover(Enum):
+class CoverageGoal(Enum):
     """The coverage criterion.
 
     EDGES: every transition (0-switch coverage). ACTIONS: every action once. PATHS: every pair of
@@ -36,7 +36,7 @@ class Cover(Enum):
     PATHS = "paths"
 
 
-class Agreement(VerdictEnum):
+class ConformanceVerdict(VerdictEnum):
     """The verdict of a conformance check.
 
     CONFORMS: coverage is complete and all states agreed. DIVERGED: a step was refused, reached
@@ -85,7 +85,7 @@ class Divergence:
 
 
 @dataclass(frozen=True)
-class Group:
+class DivergenceGroup:
     """Divergences of the same action, outcome and variables: how many, and one of them.
 
     `trace` is a run to it: the shortest that shows it. A step beyond the spec is not in it, but
@@ -141,7 +141,7 @@ class Conformance:
     13. `overlaps` is None unless the adapter is `SCHEDULED` and single steps have agreed.
     """
 
-    cover: Cover
+    cover: CoverageGoal
     control: Control
     states: int
     edges: int
@@ -155,7 +155,7 @@ class Conformance:
     graph_seconds: float
     seconds: float
     divergences: tuple[Divergence, ...]
-    groups: tuple[Group, ...]
+    groups: tuple[DivergenceGroup, ...]
     attempts: int
     bounded: int
     reasons: tuple[str, ...]
@@ -212,7 +212,7 @@ class Conformance:
         yield from OmissionKind.STOPPED.each(self.reasons)
 
     @property
-    def agreement(self) -> Agreement:
+    def agreement(self) -> ConformanceVerdict:
         """The verdict. An adapter error takes precedence, since it makes divergences unreliable.
 
         One on a forbidden step does not: it had a session to itself.
@@ -221,9 +221,9 @@ class Conformance:
         if outcomes <= {Outcome.INCONCLUSIVE}:
             outcomes = {one.outcome for one in self.divergences}
         if Outcome.ADAPTER_ERROR in outcomes:
-            return Agreement.ERROR
+            return ConformanceVerdict.ERROR
         if outcomes - {Outcome.INCONCLUSIVE}:
-            return Agreement.DIVERGED
+            return ConformanceVerdict.DIVERGED
         if outcomes or self.reasons or self.covered < self.wanted:
-            return Agreement.INCONCLUSIVE
-        return Agreement.CONFORMS
+            return ConformanceVerdict.INCONCLUSIVE
+        return ConformanceVerdict.CONFORMS

@@ -10,12 +10,12 @@ from typing import TYPE_CHECKING
 
 from .check import check_history
 from .recorder import Recorder
-from .result import Judgement
+from .result import HistoryResult
 
 if TYPE_CHECKING:
     from .specs import SpecModel
 
-__all__ = ["Judgement", "Recorder", "SpecModel", "check_history"]
+__all__ = ["HistoryResult", "Recorder", "SpecModel", "check_history"]
 
 
 def __getattr__(name: str) -> object:

@@ -21,7 +21,7 @@ from .limits import HistoryBudget
 from .models import MODELS, BadOperation, SequentialModel
 from .reading import read_history
 from .recorder import Recorder
-from .result import Judgement
+from .result import HistoryResult
 from .values import shown
 
 Part = Sequence[Operation]
@@ -42,7 +42,7 @@ def check_history(
     drop_cut_line: bool = False,
     time_limit: float | None = None,
     max_memory: int | None = None,
-) -> Judgement:
+) -> HistoryResult:
     """Decide if a history is linearizable or, with `sequential`, sequentially consistent.
 
     The history is a recorder, a file, or events with Jepsen's keys. The model is the name of a
@@ -89,13 +89,13 @@ def judge_history(
     independent: bool = False,
     order: str | None = None,
     drop_cut_line: bool = False,
-) -> Judgement:
+) -> HistoryResult:
     """Read and check a history within one budget. Raises UsageError."""
     began, history = (
         time.perf_counter(),
         source if isinstance(source, History) else History("history"),
     )
-    found = Judgement(history, model.name, Verdict.INCONCLUSIVE, sequential)
+    found = HistoryResult(history, model.name, Verdict.INCONCLUSIVE, sequential)
     with model.running(budget):
         try:
             if isinstance(source, str | PathLike):
@@ -114,11 +114,11 @@ def judge_history(
 class _HistoryCheck:
     """One check. `found` is true at any time, and improves."""
 
-    def __init__(self, found: Judgement, model: SequentialModel, budget: HistoryBudget) -> None:
+    def __init__(self, found: HistoryResult, model: SequentialModel, budget: HistoryBudget) -> None:
         self.found, self._model, self._budget = found, model, budget
         self._operations: Part = found.history.operations
 
-    def run(self, *, independent: bool) -> Judgement:
+    def run(self, *, independent: bool) -> HistoryResult:
         try:
             self._admit(independent)
             parts = self._model.parts(self._operations)

@@ -18,7 +18,7 @@ _FAULTS = 3
 
 
 @dataclass(frozen=True)
-class Judgement:
+class HistoryResult:
     """The answer about one history. It is true only if the verdict is HOLDS; `str` explains it."""
 
     history: History = field(repr=False)

@@ -29,7 +29,7 @@ FOLLOWING = (Kind.INTERNAL, Kind.TIMEOUT, Kind.REQUEST)
 
 
 @dataclass(frozen=True)
-class Followed:
+class MatchedSpecRun:
     """The run of the spec that matches the longest prefix of the observed events.
 
     `steps` has the run's length in steps after each event. `parted` is the index of the first
@@ -43,23 +43,23 @@ class Followed:
 
 
 @growing
-def follow(instance: Instance, start: Named, observed: Sequence[ObservedEvent]) -> Followed:
+def follow(instance: Instance, start: Named, observed: Sequence[ObservedEvent]) -> MatchedSpecRun:
     """Find the run of a spec that shows the same states, event by event."""
     search = _EventMatcher(instance)
     initial = [one for one in instance.evaluator().initial_states() if not isinstance(one, Trap)]
     runs = [ReferenceRun((state,)) for state in initial if not search.differences(state, start)]
     if not runs:
-        return Followed(
+        return MatchedSpecRun(
             ReferenceRun((initial[0],)), (), 0, ("it does not start in a state of the spec",)
         )
     steps: list[int] = []
     for number, event in enumerate(observed):
         longer = search.after(runs, event)
         if not longer:
-            return Followed(runs[0], tuple(steps), number, search.why(runs[0], event))
+            return MatchedSpecRun(runs[0], tuple(steps), number, search.why(runs[0], event))
         runs = longer
         steps.append(len(runs[0].labels))
-    return Followed(runs[0], tuple(steps))
+    return MatchedSpecRun(runs[0], tuple(steps))
 
 
 class _EventMatcher:

@@ -35,7 +35,7 @@ _Calls = list[tuple[str, Judging]]
 """Properties, and functions that judge them, or parts of them."""
 
 
-class Judge:
+class InvariantMonitor:
     """Checks state and step properties. `not_judged` lists the others, with reasons.
 
     One event counts as one step. Values have the form of

@@ -6,8 +6,17 @@ injects them into a `cluster`, whose links are `proxies` or the router of `maels
 """
 
 from ..histories.history import Operation
-from .calls import Call, Calls, Endpoint, Refused, Workload
+from .calls import Calls, ClientCall, Endpoint, Refused, Workload
 from .http_client import JsonClient
-from .templates import Place
+from .templates import NodeClusterView
 
-__all__ = ["Call", "Calls", "Endpoint", "JsonClient", "Operation", "Place", "Refused", "Workload"]
+__all__ = [
+    "ClientCall",
+    "Calls",
+    "Endpoint",
+    "JsonClient",
+    "Operation",
+    "NodeClusterView",
+    "Refused",
+    "Workload",
+]

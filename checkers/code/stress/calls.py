@@ -39,7 +39,7 @@ class Endpoint:
 
 
 @dataclass
-class Call:
+class ClientCall:
     """An operation: the client's method `f` with the key, if any, and the value or its items.
 
     Once it has been yielded, `outcome` is `ok`, `fail` or `info` (unknown).
@@ -58,7 +58,7 @@ class Call:
         return tuple(one for one in (self.key, *values) if one is not None)
 
 
-Calls = Generator[Call, None, None]
+Calls = Generator[ClientCall, None, None]
 
 
 class Workload:
@@ -74,7 +74,7 @@ class Workload:
     has: frozenset[str] = frozenset()
     """The operations that the target's client has; set before the first call."""
 
-    def first(self) -> Iterable[Call]:
+    def first(self) -> Iterable[ClientCall]:
         """Calls before the faults begin, each repeated until it succeeds."""
         return ()
 
@@ -82,11 +82,11 @@ class Workload:
         """The calls of one client, without end."""
         raise NotImplementedError
 
-    def answer(self, call: Call, result: Any) -> Any:
+    def answer(self, call: ClientCall, result: Any) -> Any:
         """The result for the history. Raises Refused if it says that nothing has happened."""
         return result
 
-    def last(self) -> Iterable[Call]:
+    def last(self) -> Iterable[ClientCall]:
         """Reads at each node once the faults have stopped, each repeated until it succeeds."""
         return ()
 

@@ -16,7 +16,7 @@ from typing import Any
 from ....support.errors import UsageError
 from ....support.lifeline import tied_forks
 from ....support.limits import Deadline
-from .calls import Call, Refused, Workload
+from .calls import ClientCall, Refused, Workload
 from .cluster import NodeProcess, ProcessCluster
 from .loopback import NonLoopbackAddress, confined
 from .target import NodeClient
@@ -112,7 +112,7 @@ class _ClientSession:
     def _node(self) -> NodeProcess:
         return self._nodes[self._at % len(self._nodes)]
 
-    def perform(self, call: Call) -> int:
+    def perform(self, call: ClientCall) -> int:
         """Make a call, and note its outcome in it. Returns its position in the history."""
         assert self._client
         journal, workload = self._clients.journal, self._clients.workload
@@ -184,7 +184,7 @@ class ClientPool:
         self._going.set()
 
     def insist(
-        self, nodes: Sequence[NodeProcess], calls: Iterable[Call], until: Deadline
+        self, nodes: Sequence[NodeProcess], calls: Iterable[ClientCall], until: Deadline
     ) -> RetriedCalls:
         """Start repeating each call at one of the nodes until it succeeds."""
         retried, session = RetriedCalls(), _ClientSession(self, next(self._numbers), nodes)
@@ -230,7 +230,11 @@ class ClientPool:
                 session.move()
 
     def _repeat(
-        self, session: _ClientSession, calls: list[Call], until: Deadline, retried: RetriedCalls
+        self,
+        session: _ClientSession,
+        calls: list[ClientCall],
+        until: Deadline,
+        retried: RetriedCalls,
     ) -> None:
         while calls and not until.is_over and not self._over.is_set():
             if session.connected():

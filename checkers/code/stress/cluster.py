@@ -22,7 +22,7 @@ from .processes import RUN_VARIABLE, ProcessTree, Stream, socket_between
 from .proxies import ProxyNetwork
 from .schedule import CLIENTS, ScheduledFault
 from .target import NodeClient, NodeGroup, StressTarget
-from .templates import Place
+from .templates import NodeClusterView
 from .torn_writes import TornWrite, stamps
 
 _LAST_LINES = 20  # enough for an error above its stack
@@ -33,7 +33,7 @@ class NodeProcess:
     """A node through all its restarts."""
 
     group: NodeGroup
-    place: Place
+    place: NodeClusterView
     log: Path
     command: Sequence[str] = ()
     tree: ProcessTree | None = None
@@ -64,7 +64,7 @@ class ProcessCluster:
         """A breach of the rules by a node, after which the run cannot go on."""
         self._holds = Counter[tuple[str, str]]()
         root = stack.enter_context(scratch_folder("quorate-stress-", variable=RUN_VARIABLE))
-        places = list[Place]()
+        places = list[NodeClusterView]()
         root.chmod(0o711)  # for nodes that run as another user
         values = {"here": str(target.folder), "target": target.name, **target.values}
         for group in target.groups:
@@ -72,7 +72,7 @@ class ProcessCluster:
                 name, ports = f"{group.name}{index}", {one: self._port() for one in group.ports}
                 (root / name).mkdir(0o700)
                 where = name, group.name, index, root / name
-                places.append(Place(*where, ports, name, places, self._proxy, values))
+                places.append(NodeClusterView(*where, ports, name, places, self._proxy, values))
                 self.nodes[name] = NodeProcess(group, places[-1], logs / f"{name}.log")
         self.served = [one for one in self.nodes.values() if one.group is target.groups[0]]
 

@@ -14,7 +14,7 @@ from typing import Any
 from urllib.parse import quote, urlsplit
 
 from ....support.limits import Deadline
-from .calls import Call, Endpoint, Refused
+from .calls import ClientCall, Endpoint, Refused
 from .loopback import require_host
 from .templates import FIELD
 
@@ -56,7 +56,7 @@ class HttpTemplateClient:
         self._link = HTTPConnection(node.host, node.ports[port], timeout=node.timeout)
         self._link.connect()
 
-    def perform(self, call: Call) -> Any:
+    def perform(self, call: ClientCall) -> Any:
         """The result. Raises Refused, and other errors if the outcome is unknown."""
         request, client = self._requests[call.f], self._node.client
         values = {"key": call.key, "value": call.value, "client": client}

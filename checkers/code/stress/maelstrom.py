@@ -19,7 +19,7 @@ from random import Random
 from typing import IO, Any
 
 from ....support.errors import UsageError
-from .calls import Call, Refused, Workload
+from .calls import ClientCall, Refused, Workload
 from .cluster import NodeProcess, ProcessCluster
 from .loopback import require_loopback_text
 from .network import FaultyNetwork
@@ -205,7 +205,7 @@ class _MaelstromClient:
         read = "messages" if issubclass(target.workload, BroadcastWorkload) else "value"
         self._results = {"read": read, "echo": "echo"}
 
-    def perform(self, call: Call) -> Any:
+    def perform(self, call: ClientCall) -> Any:
         names = _ARGUMENTS[call.f]
         body = {"type": call.f, **dict(zip(names, call.arguments, strict=False))}
         reply = self._router.run(self._router.ask(self._name, self._node, body, self._timeout))

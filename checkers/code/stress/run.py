@@ -19,7 +19,7 @@ from ....support.omissions import INTERRUPTION, Omission, OmissionKind, as_limit
 from ....support.plurals import counted
 from ....support.results import Status, StrVerdictEnum
 from ...result import Verdict
-from ..histories import Judgement
+from ..histories import HistoryResult
 from ..histories.check import judge_history, model_of
 from ..histories.history import History, Operation
 from ..histories.limits import HistoryBudget
@@ -65,7 +65,7 @@ class StressRunResult:
     """A run that has ended. Times are those of its history."""
 
     folder: Path
-    judgement: Judgement | None = None
+    judgement: HistoryResult | None = None
     """The verdict of the workload's model. Without a model it only holds the history."""
     complaints: list[str] = field(default_factory=list)
     """The violations that the workload itself has found."""
@@ -324,9 +324,11 @@ class _StressRun:
         except LimitReached as stop:
             if not found.is_wrong:
                 model = workload.model or ""
-                found.judgement = Judgement(history, model, Verdict.INCONCLUSIVE, reason=str(stop))
+                found.judgement = HistoryResult(
+                    history, model, Verdict.INCONCLUSIVE, reason=str(stop)
+                )
             return []
-        operations, judged = history.operations, Judgement(history, "", Verdict.HOLDS)
+        operations, judged = history.operations, HistoryResult(history, "", Verdict.HOLDS)
         if workload.model:
             judged = judge_history(history, model_of(workload.model), budget)
         if found.judgement is None or judged.verdict is not Verdict.INCONCLUSIVE:

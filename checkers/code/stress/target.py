@@ -13,11 +13,11 @@ from ....support import toml
 from ....support.errors import UsageError
 from ....support.suggestions import unknown
 from ....support.toml import TomlEntry, TomlTable
-from .calls import Call, Endpoint, Workload
+from .calls import ClientCall, Endpoint, Workload
 from .http_client import FIELDS, HttpRequestTemplate, HttpTemplateClient
 from .loopback import require_loopback_text
 from .schedule import CLIENTS, OF_MESSAGES, USUAL, ProcessFaultRates, only
-from .templates import NodeListTemplate, Place
+from .templates import NodeClusterView, NodeListTemplate
 from .workloads import WORKLOADS
 
 MOST_NODES = 32
@@ -32,7 +32,7 @@ Loader = Callable[[str], Any]
 class NodeClient(Protocol):
     """A connection to one node."""
 
-    def perform(self, call: Call) -> Any:
+    def perform(self, call: ClientCall) -> Any:
         """The result. Raises Refused, and other errors if the outcome is unknown."""
 
     def close(self) -> None:
@@ -45,7 +45,7 @@ class NodeGroup:
 
     name: str
     count: int
-    command: Sequence[str] | Callable[[Place], Sequence[str]]
+    command: Sequence[str] | Callable[[NodeClusterView], Sequence[str]]
     ports: Sequence[str] = ()
     """The names of the ports. A node is up once the first takes connections."""
     files: Mapping[str, str] = field(default_factory=dict)
@@ -57,7 +57,7 @@ class NodeGroup:
     """Tears that file of a dead node, for a system that knows its own format."""
     folder: Path | None = None
     """The working directory, if it is not the node's folder."""
-    more: Callable[[Place], Sequence[str]] | None = None
+    more: Callable[[NodeClusterView], Sequence[str]] | None = None
     """Gives further arguments, which differ from node to node."""
 
 
@@ -133,7 +133,7 @@ class MethodCallClient:
     def __init__(self, kind: Callable[[Endpoint], Any], node: Endpoint) -> None:
         self._client = kind(node)
 
-    def perform(self, call: Call) -> Any:
+    def perform(self, call: ClientCall) -> Any:
         """Call the method."""
         return getattr(self._client, call.f)(*call.arguments)
 

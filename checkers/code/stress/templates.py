@@ -26,7 +26,7 @@ class NodeListTemplate:
 
 
 @dataclass(frozen=True)
-class Place:
+class NodeClusterView:
     """A node as `viewer` sees it."""
 
     name: str
@@ -37,7 +37,7 @@ class Place:
     """The node's own folder, which outlives its crashes."""
     ports: Mapping[str, int]
     viewer: str
-    everybody: Sequence[Place] = field(repr=False)
+    everybody: Sequence[NodeClusterView] = field(repr=False)
     proxy: Callable[[str | None, str, int], int] = field(repr=False)
     values: Mapping[str, str | Sequence[str] | NodeListTemplate] = field(repr=False)
 
@@ -50,7 +50,7 @@ class Place:
         """A proxy that is the same for all nodes, for systems that pass addresses around."""
         return self.proxy(None, self.name, self.ports[name])
 
-    def nodes(self, of: str = "all") -> list[Place]:
+    def nodes(self, of: str = "all") -> list[NodeClusterView]:
         """The nodes of a group; or of this one's, with `all` and `others`."""
         group = self.group if of in ("all", "others") else of
         found = [replace(one, viewer=self.viewer) for one in self.everybody if one.group == group]

@@ -11,7 +11,7 @@ from typing import Any
 from ....support.plurals import counted
 from ..histories.history import NEVER, Operation
 from ..histories.values import shown
-from .calls import Call, Calls, Refused, Workload
+from .calls import Calls, ClientCall, Refused, Workload
 
 Last = Mapping[str, Sequence[Operation]]
 
@@ -30,9 +30,9 @@ class RegisterWorkload(Workload):
         self._numbers = count(1)
         self._seen: dict[int, Any] = {}
 
-    def first(self) -> Iterable[Call]:
+    def first(self) -> Iterable[ClientCall]:
         """Wait until the store serves."""
-        return [Call("read", 0)]
+        return [ClientCall("read", 0)]
 
     def calls(self, client: int, random: Random) -> Calls:
         """Every other client only reads: a write would drive it away from a deposed leader.
@@ -43,16 +43,16 @@ class RegisterWorkload(Workload):
             key = (number // self.CALLS_PER_KEY + random.randrange(self.BUSY)) % self.KEYS
             seen, dice = self._seen.setdefault(key, None), random.random()
             if dice < 0.2 or client % 2:
-                call = Call("read", key if dice > 0.1 else random.choice([*self._seen]))
+                call = ClientCall("read", key if dice > 0.1 else random.choice([*self._seen]))
             elif dice < 0.5 and "cas" in self.has and type(seen) is int:
-                call = Call("cas", key, (seen, number))
+                call = ClientCall("cas", key, (seen, number))
             else:
-                call = Call("write", key, number)
+                call = ClientCall("write", key, number)
             yield call
             if call.outcome == "ok":
                 self._seen[call.key] = call.result if call.f == "read" else number
 
-    def answer(self, call: Call, result: Any) -> Any:
+    def answer(self, call: ClientCall, result: Any) -> Any:
         """Take `false` for a failure, and an answer that is in doubt for no success."""
         result = _normalized(result)
         if call.f == "read":
@@ -66,9 +66,9 @@ class RegisterWorkload(Workload):
             raise ValueError("answered 0, which some stores mean as success and others as failure")
         return call.value
 
-    def last(self) -> Iterable[Call]:
+    def last(self) -> Iterable[ClientCall]:
         """Read every key that was used."""
-        return [Call("read", key) for key in sorted(self._seen)]
+        return [ClientCall("read", key) for key in sorted(self._seen)]
 
     def untested(self, operations: Sequence[Operation]) -> str:
         """Reads of missing keys say nothing about what becomes of a write."""
@@ -113,7 +113,7 @@ class EchoWorkload(Workload):
     def calls(self, client: int, random: Random) -> Calls:
         """Texts that differ."""
         for number in count():
-            yield Call("echo", value=f"Please echo {client}.{number}")
+            yield ClientCall("echo", value=f"Please echo {client}.{number}")
 
     def wrong(self, operations: Sequence[Operation]) -> Iterator[str]:
         """Answers that differ from the call."""
@@ -134,17 +134,17 @@ class BroadcastWorkload(Workload):
         """Reads get rarer as their answers get longer."""
         for number in self._numbers:
             reads = random.random() < min(0.3, 20 / number)
-            yield Call("read") if reads else Call("broadcast", value=number)
+            yield ClientCall("read") if reads else ClientCall("broadcast", value=number)
 
-    def answer(self, call: Call, result: Any) -> Any:
+    def answer(self, call: ClientCall, result: Any) -> Any:
         """A node without messages may answer null."""
         if call.f == "read" and isinstance(result, list | tuple | set | frozenset | None):
             return [*map(_normalized, result or ())]
         return _normalized(result)
 
-    def last(self) -> Iterable[Call]:
+    def last(self) -> Iterable[ClientCall]:
         """One read."""
-        return [Call("read")]
+        return [ClientCall("read")]
 
     def wrong(self, operations: Sequence[Operation]) -> Iterator[str]:
         """Messages that are read before anybody sends them."""
@@ -180,15 +180,19 @@ class CounterWorkload(Workload):
     def calls(self, client: int, random: Random) -> Calls:
         """Additions of 1 to 5, and reads."""
         while True:
-            yield Call("read") if random.random() < 0.3 else Call("add", value=random.randint(1, 5))
+            yield (
+                ClientCall("read")
+                if random.random() < 0.3
+                else ClientCall("add", value=random.randint(1, 5))
+            )
 
-    def answer(self, call: Call, result: Any) -> Any:
+    def answer(self, call: ClientCall, result: Any) -> Any:
         """A counter may be missing until something is added."""
         return 0 if call.f == "read" and result is None else _normalized(result)
 
-    def last(self) -> Iterable[Call]:
+    def last(self) -> Iterable[ClientCall]:
         """One read."""
-        return [Call("read")]
+        return [ClientCall("read")]
 
     def wrong(self, operations: Sequence[Operation]) -> Iterator[str]:
         """Answers that are no numbers, or more than all that anybody has tried to add."""

@@ -6,17 +6,17 @@
 from __future__ import annotations
 
 from .files import log_lines
-from .log import Event, read_events, read_log, survey
-from .moves import Limits
-from .order import Order
-from .reasons import Reason, shown_state
+from .log import LogEvent, read_events, read_log, survey
+from .moves import ValidationLimits
+from .order import EventOrder
+from .reasons import EventMismatch, shown_state
 from .validator import Validation, Verdict, validate
 
 __all__ = [
-    "Event",
-    "Limits",
-    "Order",
-    "Reason",
+    "LogEvent",
+    "ValidationLimits",
+    "EventOrder",
+    "EventMismatch",
     "Validation",
     "Verdict",
     "log_lines",

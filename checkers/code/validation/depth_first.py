@@ -11,7 +11,7 @@ from collections.abc import Hashable, Iterator
 from dataclasses import dataclass, field
 
 from ....language.values.core import Node, State
-from .log import Event
+from .log import LogEvent
 from .moves import LogStepper
 from .order import Cut
 from .renaming import Blocks, NodeSymmetry, common, wider, without
@@ -46,7 +46,7 @@ class DepthFirstLogSearch:
         self.cut, self.count = search.trail[0].cut, search.trail[0].count
         self.states: dict[State, None] = dict.fromkeys(search.trail[0].states)
         self._dead: dict[Cut, dict[Blocks, set[Hashable]]] = {}
-        self._next: dict[Cut, tuple[tuple[tuple[Event, Cut], ...], frozenset[Node]]] = {}
+        self._next: dict[Cut, tuple[tuple[tuple[LogEvent, Cut], ...], frozenset[Node]]] = {}
 
     def run(self) -> bool:
         """True if some run reaches the end of the log. Raises LimitReached."""
@@ -120,7 +120,7 @@ class DepthFirstLogSearch:
                     yield cut, state
 
     def _after(
-        self, place: _SearchFrame, event: Event, states: tuple[State, ...]
+        self, place: _SearchFrame, event: LogEvent, states: tuple[State, ...]
     ) -> Iterator[State]:
         """The states that an event may lead to; where it changes nothing comes last."""
         if event.before:
@@ -137,7 +137,7 @@ class DepthFirstLogSearch:
         if stays:
             yield place.state
 
-    def _steps(self, place: _SearchFrame, event: Event, state: State) -> Iterator[State]:
+    def _steps(self, place: _SearchFrame, event: LogEvent, state: State) -> Iterator[State]:
         """The targets of the steps that an event may be, but for those that renaming rules out.
 
         Where one step has led nowhere, so do those that differ from it only in the names of nodes

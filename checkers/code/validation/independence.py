@@ -32,7 +32,7 @@ from ....language.ir.types import RecordType
 from ....language.ir.walk import children, parts_of
 from ....language.values.tuples import field_value
 from ....language.values.universe import Universe
-from .log import CandidateAction, Event, LoggedValue
+from .log import CandidateAction, LogEvent, LoggedValue
 from .order import Cut, PerNodeEvents
 from .patterns import ExactPattern, FieldsPattern, Pattern
 
@@ -115,11 +115,11 @@ class EventIndependence:
         self._allowed: dict[tuple[Touches, Touches], bool] = {}
         self._next: dict[tuple[Touches, int], tuple[int, int]] = {}
 
-    def waits(self, event: Event) -> bool:
+    def waits(self, event: LogEvent) -> bool:
         """True if other events may enable this one by adding to a set."""
         return any(touch.use in (_AccessKind.HAS, _AccessKind.DRAWS) for touch in self._of(event))
 
-    def may_be_first(self, event: Event, cut: Cut) -> bool:
+    def may_be_first(self, event: LogEvent, cut: Cut) -> bool:
         """True if no behaviour is lost when an enabled event goes next at a cut."""
         touches = self._of(event)
         if not self._allows(touches, self._unlogged):
@@ -149,7 +149,7 @@ class EventIndependence:
             self._allowed[pair] = all(one.allows(other) for one, other in same)
         return self._allowed[pair]
 
-    def _of(self, event: Event) -> Touches:
+    def _of(self, event: LogEvent) -> Touches:
         if event.line not in self._touches:
             unseen = bool(event.before) or len(event.candidates) > 1
             steps = (*event.candidates, *event.before)

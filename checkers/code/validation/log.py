@@ -103,7 +103,7 @@ class LoggedValue:
 
 
 @dataclass(frozen=True)
-class Event:
+class LogEvent:
     """A parsed log line. `candidates` is empty if it only reports state.
 
     `before`: the unlogged steps that may directly precede it.
@@ -146,7 +146,7 @@ _SHARE, _EVERY = 0.8, 10_000
 
 def read_log(
     lines: Iterable[str], name: str, instance: Instance, log_map: LogMap | None = None
-) -> tuple[Event, ...]:
+) -> tuple[LogEvent, ...]:
     """The events of a log. Raises TraceError, which names the log, the line and what is wrong."""
     log_map = log_map or LogMap()
     return read_events(survey(lines, name, log_map, {})[0], name, instance, log_map)
@@ -180,12 +180,12 @@ def survey(
 @without_collector()
 def read_events(
     objects: Numbered, name: str, instance: Instance, log_map: LogMap
-) -> tuple[Event, ...]:
+) -> tuple[LogEvent, ...]:
     """The events of the objects that `survey` returned. Raises TraceError."""
     if instance.provisional:
         objects = list(objects)  # they may be read again
 
-    def read() -> tuple[Event, ...]:
+    def read() -> tuple[LogEvent, ...]:
         reader = _EventReader(instance, log_map)
         return tuple(one for number, line in objects for one in reader.read((name, number), line))
 
@@ -241,7 +241,7 @@ class _EventReader:
             return f"the parameters rule the action {name} out"
         return f"no action {name} (actions: {', '.join(self._actions)})"
 
-    def read(self, place: tuple[str, int], line: Line) -> Iterator[Event]:
+    def read(self, place: tuple[str, int], line: Line) -> Iterator[LogEvent]:
         """The event of a line, if it says anything of the spec."""
         where = f"{place[0]}:{place[1]}"
         try:
@@ -265,7 +265,7 @@ class _EventReader:
         clock, time = _clock(item, node, where), _time(item, where)
         unmodelled = str(item.get("unmodelled") or "")
         run = repr(item.get(self._map.runs)) if self._map.runs else ""
-        yield Event(place[1], name, node, candidates, before, told, clock, time, unmodelled, run)
+        yield LogEvent(place[1], name, node, candidates, before, told, clock, time, unmodelled, run)
 
     def _named(self, actions: str | tuple[str, ...], where: str) -> tuple[Action, ...]:
         names = (actions,) if isinstance(actions, str) else actions

@@ -14,7 +14,7 @@ from ....language.values.core import FrozenBag, State, Value
 from ....language.values.labels import Trap
 from ....support.limits import NO_DEADLINE, Deadline, Limit, LimitReached
 from ....support.plurals import counted
-from .log import CandidateAction, Event, LoggedValue
+from .log import CandidateAction, LogEvent, LoggedValue
 from .order import Cut, PerNodeEvents
 from .patterns import ExactPattern, Pattern, SubsetPattern
 from .persistent import LargeBag, shared, without
@@ -30,7 +30,7 @@ FEW = 1000
 
 
 @dataclass(frozen=True)
-class Limits:
+class ValidationLimits:
     """Limits of a search. Reaching one makes the verdict "inconclusive".
 
     `states`: that unlogged steps lead to; `unlogged`: steps in a row without a line; `effort`:
@@ -66,7 +66,7 @@ class LogStepper:
     steps: CompiledActions
     runs: PerNodeEvents
     unlogged: tuple[CandidateAction, ...]
-    limits: Limits
+    limits: ValidationLimits
     full: tuple[tuple[int, float], ...] = ()
     growing: Collection[str] = ()
     deadline: Deadline = NO_DEADLINE
@@ -90,7 +90,7 @@ class LogStepper:
                 f"{self.limits.effort:,} steps were tried to get past it", Limit.STEPS
             )
 
-    def near(self, cut: Cut) -> Iterator[tuple[Event, Cut]]:
+    def near(self, cut: Cut) -> Iterator[tuple[LogEvent, Cut]]:
         """The events that may come next, and are not moved too far."""
         last = None
         for event, behind in self.runs.next(cut):
@@ -101,7 +101,7 @@ class LogStepper:
                 return
             yield event, behind
 
-    def after(self, states: Iterable[State], event: Event) -> States:
+    def after(self, states: Iterable[State], event: LogEvent) -> States:
         """The states that an event may lead to."""
         if event.before:
             states = self.closure(states, event.before)
@@ -115,7 +115,7 @@ class LogStepper:
         return tuple(found) if len(found) < 2 else tuple(dict.fromkeys(found))
 
     def targets(
-        self, event: Event, state: State, candidate: CandidateAction, binding: tuple[Value, ...]
+        self, event: LogEvent, state: State, candidate: CandidateAction, binding: tuple[Value, ...]
     ) -> Iterator[State]:
         """The targets of one step that match the event."""
         self.effort += 1

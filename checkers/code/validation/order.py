@@ -13,13 +13,13 @@ from heapq import heappop, heappush
 from itertools import accumulate, pairwise
 
 from ....support.errors import UsageError
-from .log import Event
+from .log import LogEvent
 
 Cut = tuple[int, ...]
 """The number of past events of each node."""
 
 
-class Order(Enum):
+class EventOrder(Enum):
     """The source of order between events of different nodes."""
 
     LOG = "log"
@@ -36,22 +36,22 @@ class PerNodeEvents:
     whether the first one certainly happened earlier.
     """
 
-    def __init__(self, events: Sequence[Event], order: Order) -> None:
+    def __init__(self, events: Sequence[LogEvent], order: EventOrder) -> None:
         self.order = order
         ordered = _sorted(events, order)
         # Times always have an order, and so have clocks that agree with the log.
-        self._doubtful = order is Order.CLOCK and ordered is not events
+        self._doubtful = order is EventOrder.CLOCK and ordered is not events
         self.events = tuple(ordered)
         self.before = _BEFORE[order]
-        alone = order is Order.LOG
-        rows: dict[str, list[Event]] = {}
+        alone = order is EventOrder.LOG
+        rows: dict[str, list[LogEvent]] = {}
         for event in self.events:
             rows.setdefault("" if alone else event.node, []).append(event)
         self.rows = tuple(rows.values())
         self.places = {event.line: number for number, event in enumerate(self.events)}
         self.start: Cut = (0,) * len(self.rows)
 
-    def next(self, cut: Cut) -> Iterator[tuple[Event, Cut]]:
+    def next(self, cut: Cut) -> Iterator[tuple[LogEvent, Cut]]:
         """The events that may come next, in the order of the log, each with the cut behind it."""
         heads = [
             (row[done], number)
@@ -63,14 +63,14 @@ class PerNodeEvents:
             if not any(self.before(other, event) for other, _ in heads if other is not event):
                 yield event, (*cut[:number], cut[number] + 1, *cut[number + 1 :])
 
-    def is_behind(self, cut: Cut, event: Event) -> bool:
+    def is_behind(self, cut: Cut, event: LogEvent) -> bool:
         """True if a cut includes an event and all that sort before it."""
         heads = (row[done] for row, done in zip(self.rows, cut, strict=True) if done < len(row))
         return all(self.places[head.line] > self.places[event.line] for head in heads)
 
-    def contradiction(self) -> tuple[Event, str] | None:
+    def contradiction(self) -> tuple[LogEvent, str] | None:
         """An event at which the logged order is inconsistent, with an explanation."""
-        for row in self.rows if self.order is Order.CLOCK else ():
+        for row in self.rows if self.order is EventOrder.CLOCK else ():
             for earlier, event in pairwise(row):
                 if not _heard(earlier, event):
                     count = (event.clock or {})[event.node]
@@ -84,7 +84,7 @@ class PerNodeEvents:
         said = f"what the log says of the order (--order {self.order.value})"
         return (never, f"{said} puts each of the events left after another one") if never else None
 
-    def waiting(self, cut: Cut) -> Event | None:
+    def waiting(self, cut: Cut) -> LogEvent | None:
         """An event that cannot come next because each of those left is after another one."""
         heads = [row[done] for row, done in zip(self.rows, cut, strict=True) if done < len(row)]
         if not heads or next(self.next(cut), None) is not None:
@@ -92,29 +92,31 @@ class PerNodeEvents:
         return min(heads, key=lambda head: self.places[head.line])
 
 
-def chosen(events: Sequence[Event], wanted: Order | None) -> Order:
+def chosen(events: Sequence[LogEvent], wanted: EventOrder | None) -> EventOrder:
     """The order that was asked for, or the best that all events know. Raises UsageError."""
     known = {
-        Order.CLOCK: all(event.clock is not None for event in events),
-        Order.TIME: all(event.time is not None for event in events),
+        EventOrder.CLOCK: all(event.clock is not None for event in events),
+        EventOrder.TIME: all(event.time is not None for event in events),
     }
     if wanted is None:
-        return next((order for order, all_have in known.items() if events and all_have), Order.LOG)
+        return next(
+            (order for order, all_have in known.items() if events and all_have), EventOrder.LOG
+        )
     if not known.get(wanted, True):
         missing = next(e.line for e in events if getattr(e, wanted.value) is None)
         raise UsageError(f"--order {wanted.value}: line {missing} has no {wanted.value}")
     return wanted
 
 
-def unused(events: Sequence[Event], order: Order) -> tuple[Order, ...]:
+def unused(events: Sequence[LogEvent], order: EventOrder) -> tuple[EventOrder, ...]:
     """The other orders for which some events have data."""
-    others = (one for one in (Order.CLOCK, Order.TIME) if one is not order)
+    others = (one for one in (EventOrder.CLOCK, EventOrder.TIME) if one is not order)
     return tuple(one for one in others if any(getattr(e, one.value) is not None for e in events))
 
 
-def _sorted(events: Sequence[Event], order: Order) -> Sequence[Event]:
-    if order is Order.TIME:
-        rows: dict[str, list[Event]] = {}
+def _sorted(events: Sequence[LogEvent], order: EventOrder) -> Sequence[LogEvent]:
+    if order is EventOrder.TIME:
+        rows: dict[str, list[LogEvent]] = {}
         for event in events:
             rows.setdefault(event.node, []).append(event)
         timed = [
@@ -123,7 +125,7 @@ def _sorted(events: Sequence[Event], order: Order) -> Sequence[Event]:
             for event, line in zip(row, accumulate((one.line for one in row), max), strict=True)
         ]
         return [event for *_, event in sorted(timed, key=lambda one: one[:2])]
-    if order is Order.CLOCK and not _is_causal(events):
+    if order is EventOrder.CLOCK and not _is_causal(events):
         most: dict[str, int] = {}
         known: list[int] = []
         for event in events:  # those of a node stay in the order of the log
@@ -133,7 +135,7 @@ def _sorted(events: Sequence[Event], order: Order) -> Sequence[Event]:
     return events
 
 
-def _timed(row: list[Event]) -> Iterator[Event]:
+def _timed(row: list[LogEvent]) -> Iterator[LogEvent]:
     """The events of one node, each no later than those after it, and no earlier than any before."""
     row = list(_as_times_allow(row))
     ends = [event.time or (0, 0) for event in row]
@@ -143,7 +145,7 @@ def _timed(row: list[Event]) -> Iterator[Event]:
         yield replace(event, time=(first, last))
 
 
-def _as_times_allow(row: list[Event]) -> Iterator[Event]:
+def _as_times_allow(row: list[LogEvent]) -> Iterator[LogEvent]:
     """The events of one node in the order of the log, but none before what certainly came first."""
     ends = [event.time or (0, 0) for event in row]
     by_end = sorted(range(len(row)), key=lambda place: ends[place][1], reverse=True)
@@ -159,7 +161,7 @@ def _as_times_allow(row: list[Event]) -> Iterator[Event]:
         yield row[heappop(free)]
 
 
-def _is_causal(events: Sequence[Event]) -> bool:
+def _is_causal(events: Sequence[LogEvent]) -> bool:
     """True if no event sorts after one that causally depends on it."""
     heard: dict[str, int] = {}
     causal = True
@@ -173,22 +175,22 @@ def _is_causal(events: Sequence[Event]) -> bool:
     return causal
 
 
-def _heard(first: Event, second: Event) -> bool:
+def _heard(first: LogEvent, second: LogEvent) -> bool:
     """True if the second event's vector clock includes the first event."""
     assert first.clock is not None
     assert second.clock is not None
     return second.clock.get(first.node, 0) >= first.clock[first.node]
 
 
-def _earlier(first: Event, second: Event) -> bool:
+def _earlier(first: LogEvent, second: LogEvent) -> bool:
     assert first.time is not None
     assert second.time is not None
     return first.time[1] < second.time[0]
 
 
-_BEFORE: dict[Order, Callable[[Event, Event], bool]] = {
-    Order.LOG: lambda first, second: False,
-    Order.NODE: lambda first, second: False,
-    Order.CLOCK: _heard,
-    Order.TIME: _earlier,
+_BEFORE: dict[EventOrder, Callable[[LogEvent, LogEvent], bool]] = {
+    EventOrder.LOG: lambda first, second: False,
+    EventOrder.NODE: lambda first, second: False,
+    EventOrder.CLOCK: _heard,
+    EventOrder.TIME: _earlier,
 }

@@ -13,7 +13,7 @@ from ....support.plurals import counted
 from ....traces.claims.disabled import FalseGuard, false_guards
 from ....traces.differences import differences
 from ....traces.formatting import show, show_briefly
-from .log import CandidateAction, Event, LoggedValue
+from .log import CandidateAction, LogEvent, LoggedValue
 from .patterns import (
     ExactPattern,
     FieldsPattern,
@@ -40,7 +40,7 @@ LONGEST = 320
 
 
 @dataclass(frozen=True)
-class Reason:
+class EventMismatch:
     """A mismatch of event and step: false `guards`, or `differences` in the next state."""
 
     step: str
@@ -66,7 +66,9 @@ def short(text: str) -> str:
     return text if len(text) <= LONGEST else f"{text[:LONGEST]}..."
 
 
-def reasons(search: LogMatchSearch, states: tuple[State, ...], event: Event) -> tuple[Reason, ...]:
+def reasons(
+    search: LogMatchSearch, states: tuple[State, ...], event: LogEvent
+) -> tuple[EventMismatch, ...]:
     """For each action that the event may stand for, what stands in its way where it gets furthest.
 
     An enabled step with the wrong next state is a closer match than a disabled one.
@@ -75,7 +77,7 @@ def reasons(search: LogMatchSearch, states: tuple[State, ...], event: Event) -> 
         return ()  # a limit ended the search, and not this event
     if event.before:
         states = search.closure(states, event.before)
-    found: dict[str, dict[Reason, int]] = {}
+    found: dict[str, dict[EventMismatch, int]] = {}
     for state in states[:STATES]:
         for action, reason in _in_state(search, state, event):
             found.setdefault(action, {})[reason] = reason.distance
@@ -84,20 +86,22 @@ def reasons(search: LogMatchSearch, states: tuple[State, ...], event: Event) -> 
     )
 
 
-def _least(distances: dict[Reason, int]) -> Iterator[Reason]:
+def _least(distances: dict[EventMismatch, int]) -> Iterator[EventMismatch]:
     least = min(distances.values())
     return (reason for reason, distance in distances.items() if distance == least)
 
 
-def _in_state(search: LogMatchSearch, state: State, event: Event) -> Iterator[tuple[str, Reason]]:
+def _in_state(
+    search: LogMatchSearch, state: State, event: LogEvent
+) -> Iterator[tuple[str, EventMismatch]]:
     if not event.candidates:
         found = tuple(_told(event, state, state)) or _not_added(event)
-        yield "", Reason(event.name, differences=found)
+        yield "", EventMismatch(event.name, differences=found)
     for candidate in event.candidates:
         name = candidate.action.name
         bindings = list(islice(search.bindings(state, candidate), BINDINGS))
         if not bindings:
-            yield name, Reason(name, differences=(_nothing(candidate),))
+            yield name, EventMismatch(name, differences=(_nothing(candidate),))
         for binding in bindings:
             yield name, _of_step(search, state, event, candidate, binding)
 
@@ -110,10 +114,10 @@ def _nothing(candidate: CandidateAction) -> str:
 def _of_step(
     search: LogMatchSearch,
     state: State,
-    event: Event,
+    event: LogEvent,
     candidate: CandidateAction,
     binding: tuple[Value, ...],
-) -> Reason:
+) -> EventMismatch:
     """Explain a step that is disabled, or whose next state differs from the log."""
     action, steps = candidate.action, search.steps
     names = [one.name for one in action.parameters]
@@ -123,24 +127,24 @@ def _of_step(
     if not taken:
         before = steps.plain(state)
         guards = false_guards(action, label, before, steps.ir, steps.universe, show_briefly)
-        return Reason(f"{text} is not enabled", guards)
+        return EventMismatch(f"{text} is not enabled", guards)
     target = taken[0].target
     if isinstance(target, Trap):
-        return Reason(text, differences=(target.message,))
+        return EventMismatch(text, differences=(target.message,))
     found = tuple(_told(event, state, target)) or _not_added(event)
     failed = [one.target.message for one in taken if isinstance(one.target, Trap)]
     found += tuple(f"with another choice it fails: {message}" for message in failed[:1])
-    return Reason(f"{text} leads to another state", differences=found)
+    return EventMismatch(f"{text} leads to another state", differences=found)
 
 
-def _not_added(event: Event) -> tuple[str, ...]:
+def _not_added(event: LogEvent) -> tuple[str, ...]:
     """Describe elements logged as added that were present, but which the step did not add."""
     return tuple(
         f"{_name(one)}: the step does not add {short(told_text(told))}" for one, told in event.added
     )
 
 
-def _told(event: Event, before: State, after: State) -> Iterator[str]:
+def _told(event: LogEvent, before: State, after: State) -> Iterator[str]:
     """The differences between the next state and the logged values."""
     for one in event.told:
         if not one.admits(after):

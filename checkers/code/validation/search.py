@@ -20,9 +20,9 @@ from ....support.memory import without_collector
 from ....support.plurals import counted
 from .depth_first import DepthFirstLogSearch
 from .independence import EventIndependence
-from .log import Event
+from .log import LogEvent
 from .moves import LogPosition, LogStepper, States
-from .order import Cut, Order
+from .order import Cut, EventOrder
 from .renaming import NodeSymmetry
 
 NEAR = 1000
@@ -41,7 +41,7 @@ class LogMatchSearch(LogStepper):
     """The search for a run that matches one log."""
 
     @without_collector()
-    def run(self) -> Event | None:
+    def run(self) -> LogEvent | None:
         """Go as far as possible; the event that cannot come next, None at the end of the log.
 
         `trail` has the positions passed, the last one furthest on; `possible`, once an event cannot
@@ -59,7 +59,7 @@ class LogMatchSearch(LogStepper):
     def _afresh(self) -> None:
         """Reset the limits; states that one has cut off stay lost unless the search goes back."""
         self.effort = 0
-        if self.unlogged or self.runs.order is not Order.LOG:
+        if self.unlogged or self.runs.order is not EventOrder.LOG:
             self._cut_short = ""
 
     def _start(self) -> LogPosition:
@@ -73,10 +73,10 @@ class LogMatchSearch(LogStepper):
             self.runs, steps.actions, steps.universe, self.growing, self.unlogged
         )
 
-    def _in_depth(self) -> Event | None:
+    def _in_depth(self) -> LogEvent | None:
         """Search depth-first, from the earliest position whose states are all known."""
         self._afresh()
-        if self.runs.order is not Order.LOG:
+        if self.runs.order is not EventOrder.LOG:
             self.trail = [self._start()]
         depth = DepthFirstLogSearch(self, NodeSymmetry(self.steps.ir, self.steps.universe))
         try:
@@ -95,7 +95,7 @@ class LogMatchSearch(LogStepper):
     def _near_only(self) -> str:
         return f"no event was moved by more than {counted(self.limits.window, 'other')}"
 
-    def _abreast(self) -> Event | None:
+    def _abreast(self) -> LogEvent | None:
         """The way of all possible states at once. Raises _TooManyStatesError."""
         while True:
             self._afresh()
@@ -120,9 +120,9 @@ class LogMatchSearch(LogStepper):
 
     # What the log does not say
 
-    def _get_past(self, event: Event) -> bool:
+    def _get_past(self, event: LogEvent) -> bool:
         """Find a way past an event that is not possible directly, and go it."""
-        orders = self.runs.order is not Order.LOG
+        orders = self.runs.order is not EventOrder.LOG
         if not orders and not self.unlogged:
             if self._cut_short:
                 raise LimitReached(self._cut_short, Limit.STATES)
@@ -146,7 +146,7 @@ class LogMatchSearch(LogStepper):
             raise LimitReached(self._cut_short, Limit.STATES)
         return False
 
-    def _get_past_in_any_order(self, event: Event) -> bool:
+    def _get_past_in_any_order(self, event: LogEvent) -> bool:
         """Retry from the start in every order, since earlier choices may have excluded a match."""
         possible = self.possible
         for window in (self.limits.window, math.inf):
@@ -167,7 +167,7 @@ class LogMatchSearch(LogStepper):
         self.possible = possible
         return False
 
-    def _any_path(self, event: Event) -> LogPosition | None:
+    def _any_path(self, event: LogEvent) -> LogPosition | None:
         """The first position behind an event and all before it, in any order from the start."""
         begin = self._start()
         level, count = {begin.cut: dict.fromkeys(begin.states)}, 0
@@ -187,7 +187,7 @@ class LogMatchSearch(LogStepper):
         return None
 
     def _choices(
-        self, state: State, cut: Cut, near: Iterable[tuple[Event, Cut]]
+        self, state: State, cut: Cut, near: Iterable[tuple[LogEvent, Cut]]
     ) -> list[tuple[Cut, States]]:
         """The successors under each possible next event, or under one that is independent."""
         found = []
@@ -205,7 +205,7 @@ class LogMatchSearch(LogStepper):
                 found.append((behind, after))
         return found
 
-    def _path(self, begin: LogPosition, event: Event, moved: bool) -> LogPosition | None:
+    def _path(self, begin: LogPosition, event: LogEvent, moved: bool) -> LogPosition | None:
         """The first position behind an event and all before it, with unlogged steps anywhere.
 
         `moved`: whether events may come in any order that is allowed; else as they are sorted.

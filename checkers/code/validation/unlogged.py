@@ -33,13 +33,13 @@ from ....language.ir.nodes import (
 from ....language.ir.signatures import max_size
 from ....language.ir.types import BagType, SeqType, SetType, cardinality
 from ....language.ir.walk import locals_bound, parts_of, state_read, statements_of
-from .log import Event
+from .log import LogEvent
 from .patterns import SubsetPattern
 
 _TAKES = (Change.DISCARD, Change.REMOVE)
 
 
-def capacities(ir: SpecIR, events: Sequence[Event]) -> dict[str, float]:
+def capacities(ir: SpecIR, events: Sequence[LogEvent]) -> dict[str, float]:
     """The sets that may keep what is taken out of them: whatever is possible stays so.
 
     Each with the number of elements from which on they may keep others out.
@@ -114,7 +114,7 @@ def _is_open(condition: Expr, choice: Choose) -> bool:
     return False
 
 
-def _may_grow(variable: str, ir: SpecIR, events: Iterable[Event]) -> bool:
+def _may_grow(variable: str, ir: SpecIR, events: Iterable[LogEvent]) -> bool:
     """True if extra elements in a set disable no step, capacity aside."""
     if not isinstance(ir.variable(variable).type, SetType):
         return False

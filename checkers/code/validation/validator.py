@@ -21,11 +21,11 @@ from ....support.limits import Deadline, LimitReached
 from ....support.omissions import Omission, OmissionKind, as_limits
 from ....support.results import Status, VerdictEnum
 from ...specs.assertions import require_start
-from .log import UNLOGGED, CandidateAction, Event, is_declared
-from .moves import Limits
-from .order import Order, PerNodeEvents, chosen, unused
+from .log import UNLOGGED, CandidateAction, LogEvent, is_declared
+from .moves import ValidationLimits
+from .order import EventOrder, PerNodeEvents, chosen, unused
 from .patterns import ExactPattern
-from .reasons import Reason, reasons
+from .reasons import EventMismatch, reasons
 from .search import LogMatchSearch
 from .steps import CompiledActions
 from .unlogged import capacities, keeping, needless
@@ -58,14 +58,14 @@ class Validation:
     events: int
     passed: int
     states: tuple[State, ...]
-    order: Order
+    order: EventOrder
     unlogged: tuple[str, ...]
     untold: tuple[str, ...]
     window: int
-    stuck: Event | None = None
-    reasons: tuple[Reason, ...] = ()
+    stuck: LogEvent | None = None
+    reasons: tuple[EventMismatch, ...] = ()
     limit: str = ""
-    unused: tuple[Order, ...] = ()
+    unused: tuple[EventOrder, ...] = ()
     """The orders, besides `order`, for which the log has data."""
 
     @property
@@ -79,23 +79,23 @@ class Validation:
 @with_more_capacity
 def validate(
     instance: Instance,
-    events: Sequence[Event],
+    events: Sequence[LogEvent],
     log_map: LogMap | None = None,
     *,
-    order: Order | None = None,
-    limits: Limits | None = None,
+    order: EventOrder | None = None,
+    limits: ValidationLimits | None = None,
 ) -> Validation:
     """Look for a run of the spec that the events (`read_log`) are the log of.
 
     `order` orders events of different nodes. The default is the first of clocks, times and line
     order that all events have. Raises UsageError.
     """
-    limits, log_map = limits or Limits(), log_map or LogMap()
+    limits, log_map = limits or ValidationLimits(), log_map or LogMap()
     require_start(instance)
     events = _current(events, instance)
     told = {one.variable for event in events for one in event.told}
     untold = tuple(one.name for one in instance.ir.variables if one.name not in told)
-    parts: dict[str, list[Event]] = {} if events else {"": []}
+    parts: dict[str, list[LogEvent]] = {} if events else {"": []}
     for event in events:
         parts.setdefault(event.run, []).append(event)
     order, deadline, passed = chosen(events, order), Deadline(limits.seconds), 0
@@ -109,10 +109,10 @@ def validate(
 
 def _validate_run(
     instance: Instance,
-    events: Sequence[Event],
+    events: Sequence[LogEvent],
     log_map: LogMap,
     runs: PerNodeEvents,
-    limits: Limits,
+    limits: ValidationLimits,
     deadline: Deadline,
 ) -> Validation:
     if (contradiction := runs.contradiction()) is not None:
@@ -120,7 +120,7 @@ def _validate_run(
         starts = tuple(s for s in instance.evaluator().initial_states() if isinstance(s, tuple))
         return Validation(
             Verdict.INVALID, len(events), 0, starts, runs.order, (), (), limits.window, never,
-            (Reason(why),),
+            (EventMismatch(why),),
         )  # fmt: skip
     growing = capacities(instance.ir, events)
     search, stuck, limit = _searched(instance, log_map, runs, limits, growing, deadline)
@@ -150,7 +150,7 @@ def _validate_run(
     )
 
 
-def _current(events: Sequence[Event], instance: Instance) -> Sequence[Event]:
+def _current(events: Sequence[LogEvent], instance: Instance) -> Sequence[LogEvent]:
     """The events with the instance's present actions, if it has grown since they were read."""
     actions = {action.name: action for action in instance.ir.actions}
     first = next((one.action for event in events for one in event.candidates), None)
@@ -163,7 +163,9 @@ def _current(events: Sequence[Event], instance: Instance) -> Sequence[Event]:
     return [replace(e, candidates=renewed(e.candidates), before=renewed(e.before)) for e in events]
 
 
-def _reasons(search: LogMatchSearch, states: tuple[State, ...], stuck: Event) -> tuple[Reason, ...]:
+def _reasons(
+    search: LogMatchSearch, states: tuple[State, ...], stuck: LogEvent
+) -> tuple[EventMismatch, ...]:
     try:
         return reasons(search, states, stuck)
     except LimitReached:
@@ -174,10 +176,10 @@ def _searched(
     instance: Instance,
     log_map: LogMap,
     runs: PerNodeEvents,
-    limits: Limits,
+    limits: ValidationLimits,
     growing: Mapping[str, float],
     deadline: Deadline,
-) -> tuple[LogMatchSearch, Event | None, str]:
+) -> tuple[LogMatchSearch, LogEvent | None, str]:
     """A search, the event that cannot come next, and the limit that was reached.
 
     `growing`: sets that keep what could be taken out of them, each with its room.
@@ -186,7 +188,7 @@ def _searched(
     tried = tuple(action for action in wanted if not needless(action, growing))
     candidates = tuple(one for action in tried for one in _spelled(action, instance.universe))
     full: tuple[tuple[int, float], ...] = ()
-    if tried != wanted or ir != instance.ir or runs.order is not Order.LOG:
+    if tried != wanted or ir != instance.ir or runs.order is not EventOrder.LOG:
         sizes = [growing.get(one.name, math.inf) for one in ir.variables]
         full = tuple((place, size) for place, size in enumerate(sizes) if size < math.inf)
     steps = CompiledActions(ir, instance.universe)

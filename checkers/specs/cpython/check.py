@@ -35,7 +35,7 @@ from ...result import (
 )
 from .. import growth
 from . import cycles
-from .search import DecidingRun, InterpretedSearch, Limits, reason_for
+from .search import DecidingRun, InterpretedSearch, PythonSearchLimits, reason_for
 
 DEEPEST = 10_000
 """The default limit of depth: a lone counter would otherwise run until the memory is full."""
@@ -51,7 +51,7 @@ def check(
     machine: SpecMachine,
     meta: TraceMeta,
     properties: Sequence[str] | None,
-    limits: Limits,
+    limits: PythonSearchLimits,
     *,
     deadlock: bool = False,
     progress: Callable[[str], None] = lambda _: None,

@@ -31,7 +31,7 @@ Images = tuple[Image, ...]
 """The image of a run under each refinement."""
 
 
-class Limits(NamedTuple):
+class PythonSearchLimits(NamedTuple):
     """Limits of a search under CPython, in states, levels, seconds and bytes; None is no limit."""
 
     states: int | None = None
@@ -78,7 +78,7 @@ class InterpretedSearch:
         self,
         machine: SpecMachine,
         names: Sequence[str],
-        limits: Limits,
+        limits: PythonSearchLimits,
         *,
         deadlock: bool = False,
         graph: bool = False,

@@ -11,17 +11,17 @@ if TYPE_CHECKING:
 
     from ....language.instance import Instance
     from ...result import CheckResult
-    from .bfs.search import Progress
+    from .bfs.search import SearchProgress
 
-__all__ = ["Progress", "explore"]
+__all__ = ["SearchProgress", "explore"]
 
 
 def __getattr__(name: str) -> object:
-    """`Progress`, when it is asked for: processes that only compile import this package, too."""
-    if name == "Progress":
-        from .bfs.search import Progress
+    """`SearchProgress`, on demand: processes that only compile import this package, too."""
+    if name == "SearchProgress":
+        from .bfs.search import SearchProgress
 
-        return Progress
+        return SearchProgress
     raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
 
 
@@ -39,7 +39,7 @@ def explore(
     deadlock: bool = False,
     witness_traces: bool = False,
     once: bool = False,
-    progress: Callable[[Progress], None] | None = None,
+    progress: Callable[[SearchProgress], None] | None = None,
     checkpoint: str | PathLike[str] | None = None,
     checkpoint_every: float | None = None,
     resume: str | PathLike[str] | None = None,

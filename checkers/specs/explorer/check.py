@@ -14,7 +14,7 @@ from ....support.errors import UsageError
 from ....support.limits import Deadline
 from ...result import CheckResult
 from ..capacity import retries_with_capacity
-from .bfs.search import BreadthFirstSearch, Progress, SearchEnd, SearchGoals, SearchLimits
+from .bfs.search import BreadthFirstSearch, SearchEnd, SearchGoals, SearchLimits, SearchProgress
 from .compiled import CompiledCheck, restricted_to
 from .counterexamples import TraceBuilder
 from .jit.functions import SpecEntryPoints
@@ -44,7 +44,7 @@ class ExplorerOptions:
     deadlock: bool = False
     witness_traces: bool = False
     once: bool = False
-    progress: Callable[[Progress], None] | None = None
+    progress: Callable[[SearchProgress], None] | None = None
     partial_order: bool = False
     checkpoint: Checkpoint | None = None
     team: ShardHosts | None = None
@@ -148,7 +148,7 @@ class CheckAttempt:
     def _reason_to_stop(self, states: int) -> SearchEnd | None:
         return self.growth.reason_to_stop(states)
 
-    def _progress(self, figures: Progress) -> None:
+    def _progress(self, figures: SearchProgress) -> None:
         assert self.options.progress is not None
         figures = self.growth.with_growth(figures)
         self.options.progress(replace(figures, symmetry_obstacles=unreduced(self.compiled)))

@@ -18,7 +18,7 @@ from .compiled import restricted_to
 from .symmetry_reduction import SymmetryReduction
 
 if TYPE_CHECKING:
-    from .bfs.search import Progress
+    from .bfs.search import SearchProgress
 
 _FEWEST_LEVELS = 12  # fewer say nothing about the end
 _WINDOW = 0.2  # share of the levels over which growth is averaged
@@ -42,7 +42,7 @@ class SearchForecast(NamedTuple):
     memory_bytes: ForecastRange
 
 
-def forecast(now: Progress, before: Progress | None = None) -> SearchForecast:
+def forecast(now: SearchProgress, before: SearchProgress | None = None) -> SearchForecast:
     """Forecast a search. Its speed is that since `before`, because it starts on slower code."""
     low, high = total_states(now.levels)
     if now.growing or high < now.distinct:
@@ -94,7 +94,7 @@ def _rest(levels: Sequence[int]) -> float | None:
     return None
 
 
-def _expanded(figures: Progress) -> int:
+def _expanded(figures: SearchProgress) -> int:
     """The states whose successors are known. Time goes with them, not with the states found."""
     return (sum(figures.levels) or figures.distinct) - figures.frontier
 

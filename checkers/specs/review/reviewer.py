@@ -32,7 +32,7 @@ from ....support.limits import Limit, LimitReached
 from ....support.omissions import OmissionKind
 from ...errors import SpecProblem
 from ...result import CheckResult, PropertyVerdict
-from ..cpython.search import Limits
+from ..cpython.search import PythonSearchLimits
 from ..explorer import explore
 from ..explorer.compiled import CompiledCheck
 from ..explorer.queries.variants import ReachableStates
@@ -193,7 +193,7 @@ class InstanceReviewer:
     ) -> CheckResult:
         properties, deadlock = [name for name in names if name != DEADLOCK], DEADLOCK in names
         if not instance.compiled:
-            limits = Limits(effort.states, seconds=effort.seconds)
+            limits = PythonSearchLimits(effort.states, seconds=effort.seconds)
             return under_python(instance, properties=properties, limits=limits, deadlock=deadlock)
         return explore(
             instance,

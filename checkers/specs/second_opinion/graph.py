@@ -12,7 +12,7 @@ from ....language.outline import SpecOutline
 from ....language.values.core import State
 from ....language.values.labels import Label
 from ...result import INTERRUPTED
-from ..cpython.search import NO_MEMORY, OUTSIDE, InterpretedSearch, Limits
+from ..cpython.search import NO_MEMORY, OUTSIDE, InterpretedSearch, PythonSearchLimits
 from ..explorer.bfs.search import SearchEnd
 from ..explorer.queries.graph import StateGraph, no_next_state
 
@@ -41,7 +41,9 @@ def python_graph(
     """`graph_of` for an instance that is not compiled."""
     assert isinstance(instance.ir, SpecOutline)
     machine = instance.ir.semantics.machine
-    search = InterpretedSearch(machine, (), Limits(max_states, None, time_limit), graph=True)
+    search = InterpretedSearch(
+        machine, (), PythonSearchLimits(max_states, None, time_limit), graph=True
+    )
     with instance.ir.semantics.guard(), machine.entered():
         stop = search.run()
     if stop == INTERRUPTED:

@@ -12,14 +12,14 @@ from ....traces.trace import TraceMeta, stored
 from ...errors import InternalDisagreement
 from ...result import PYTHON, CheckResult, Violation
 from ..cpython.check import check
-from ..cpython.search import Limits
+from ..cpython.search import PythonSearchLimits
 
 
 def under_python(
     instance: Instance,
     *,
     properties: Sequence[str] | None = None,
-    limits: Limits = Limits(),  # noqa: B008 - a tuple
+    limits: PythonSearchLimits = PythonSearchLimits(),  # noqa: B008 - a tuple
     deadlock: bool = False,
     progress: Callable[[str], None] = lambda _: None,
     announce: Callable[[str], None] = lambda _: None,

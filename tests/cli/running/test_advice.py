@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.specs.explorer import Progress, explore
+from quorate.checkers.specs.explorer import SearchProgress, explore
 from quorate.checkers.specs.explorer.bfs import search
 from quorate.checkers.specs.explorer.forecast import ForecastRange, SearchForecast
 from quorate.checkers.specs.explorer.jit.background import SubprocessCall
@@ -52,7 +52,7 @@ def advised(seconds: float, monkeypatch: pytest.MonkeyPatch) -> tuple[list[str],
     model = find("lamps.py")
     settings = resolve_settings(model)
     instance = build(model, settings.parameters, ())
-    figures = Progress(16, 0, 5, 0, 0.0, 0, seconds, levels=explore(instance).levels)
+    figures = SearchProgress(16, 0, 5, 0, 0.0, 0, seconds, levels=explore(instance).levels)
     trials: list[SubprocessCall] = []
     monkeypatch.setattr(
         SubprocessCall, "done", lambda one: not trials.append(one)
@@ -92,16 +92,16 @@ def test_forecasts_become_rarer(capsys: pytest.CaptureFixture[str]) -> None:
     said = []
     with progress.ProgressDisplay() as display:
         for seconds in range(2000):
-            display.show(Progress(1000 + seconds, 0, 1, 0, 0.0, 0, seconds))
+            display.show(SearchProgress(1000 + seconds, 0, 1, 0, 0.0, 0, seconds))
             said += [seconds] * ("forecast" in capsys.readouterr().err)
     assert said == [5, 10, 20, 40, 80, 160, 320, 640, 1240, 1840]
 
 
 def test_a_forecast_waits_for_states(capsys: pytest.CaptureFixture[str]) -> None:
     with progress.ProgressDisplay() as display:
-        display.show(Progress(1, 1, 1, 1, 0.0, 0, 30.0))
+        display.show(SearchProgress(1, 1, 1, 1, 0.0, 0, 30.0))
         assert "forecast" not in capsys.readouterr().err
-        display.show(Progress(1000, 1000, 5, 1, 0.0, 0, 31.0))
+        display.show(SearchProgress(1000, 1000, 5, 1, 0.0, 0, 31.0))
         assert "forecast" in capsys.readouterr().err
 
 

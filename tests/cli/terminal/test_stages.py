@@ -14,7 +14,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from quorate.checkers.specs.explorer.bfs.search import Progress as Figures
+from quorate.checkers.specs.explorer.bfs.search import SearchProgress as Figures
 from quorate.cli.terminal import stages
 from quorate.cli.terminal.progress import ProgressDisplay
 from quorate.tests.cli.specs import write

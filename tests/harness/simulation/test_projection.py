@@ -7,7 +7,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from quorate.checkers.code.simulation import Judge
+from quorate.checkers.code.simulation import InvariantMonitor
 from quorate.harness import sessions
 from quorate.harness.simulation import NO_FAULTS, simulate
 from quorate.harness.simulation.steps import CrashStep, RestartStep
@@ -89,7 +89,7 @@ def simulated(shows, names, faults=NO_FAULTS):
         def share(self, site):
             return shows(site.core)
 
-    judge = Judge(CARDS.ir, CARDS.universe, names)
+    judge = InvariantMonitor(CARDS.ir, CARDS.universe, names)
     adapter = sessions.InProcess(Session)
     return simulate(CARDS, adapter, seed=0, events=60, faults=faults, watch=judge), judge
 

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from quorate.checkers.code.simulation import Judge
+from quorate.checkers.code.simulation import InvariantMonitor
 from quorate.cli.catalog.registry import find
 from quorate.cli.running.instances import build
 from quorate.harness import sessions
@@ -58,7 +58,7 @@ def made(name: str, *flaws: str, **sizes: int) -> tuple[Instance, Adapter]:
 def first_failing(
     instance: Instance, adapter: Adapter, *, seeds: int, events: int
 ) -> SimulationResult | None:
-    judge = Judge(instance.ir, instance.universe)
+    judge = InvariantMonitor(instance.ir, instance.universe)
     for seed in range(seeds):
         run = simulate(instance, adapter, seed=seed, events=events, watch=judge)
         if run.violated:
@@ -127,7 +127,7 @@ def test_a_flaw_is_found_and_shrunk(name: str, flaw: str) -> None:
     shrinking = ScheduleShrinker(
         adapter,
         lambda sizes: made(name, flaw, **sizes)[0],
-        lambda one, item: Judge(one.ir, one.universe, [item]),
+        lambda one, item: InvariantMonitor(one.ir, one.universe, [item]),
     )
     steps = tuple(step for _, step in run.steps)
     small = shrinking.shrink(FailingSchedule(instance, steps, run.violated))
@@ -273,7 +273,7 @@ def test_code_that_is_no_core_is_refused() -> None:
 def test_what_a_core_changes_in_place_is_seen() -> None:
     """The adapter shows the core's own set."""
     spec = instantiate(Seen, {"nodes": 2})
-    judge = Judge(spec.ir, spec.universe)
+    judge = InvariantMonitor(spec.ir, spec.universe)
     run = simulate(spec, sessions.InProcess(Direct), seed=1, events=50, watch=judge)
     assert run.violated == "only_others"
     assert len(run.steps) <= 3

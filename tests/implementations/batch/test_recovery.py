@@ -4,7 +4,7 @@ import pickle
 
 import pytest
 
-from quorate.checkers.code.simulation import Judge
+from quorate.checkers.code.simulation import InvariantMonitor
 from quorate.harness.adapter import StepRefused
 from quorate.harness.simulation import SETTLES, simulate
 from quorate.implementations.batch import Executor, Lineage, Scheduler, Stage, Task, WaitTimes
@@ -190,7 +190,7 @@ def simulated(seeds, flaws=(), **parameters):
     instance = instantiate(
         RestartingBatch, {"workers": 8, "partitions": 3, **parameters}, flaws=flaws
     )
-    judge = Judge(instance.ir, instance.universe)
+    judge = InvariantMonitor(instance.ir, instance.universe)
     for seed in range(seeds):
         yield simulate(instance, adapter, seed=seed, events=200, watch=judge, settle=True)
 

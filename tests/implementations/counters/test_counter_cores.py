@@ -4,7 +4,7 @@ from itertools import product
 
 import pytest
 
-from quorate.checkers.code.conformance import Agreement, conform
+from quorate.checkers.code.conformance import ConformanceVerdict, conform
 from quorate.implementations.counters import gossip, shared
 from quorate.runtime.contract import Persist
 from quorate.tests.harness.simulation.deployment import Deployment, first_failure, vocabulary
@@ -20,7 +20,9 @@ from quorate.tests.implementations.conforming import check_walks, listed, pair
 )
 def test_every_edge(model, settings):
     found = conform(*pair(model, settings))
-    assert found.agreement is Agreement.CONFORMS, [one.reason for one in found.divergences[:1]]
+    assert found.agreement is ConformanceVerdict.CONFORMS, [
+        one.reason for one in found.divergences[:1]
+    ]
     assert found.driven == found.edges
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from quorate.checkers.code.conformance import Agreement, conform
+from quorate.checkers.code.conformance import ConformanceVerdict, conform
 from quorate.implementations.leader_election import bully, heartbeats, ring
 from quorate.tests.harness.simulation.deployment import Deployment, vocabulary
 from quorate.tests.implementations.conforming import check_walks, pair, violation
@@ -18,7 +18,9 @@ from quorate.tests.implementations.conforming import check_walks, pair, violatio
 )
 def test_every_edge(model, settings):
     found = conform(*pair(model, settings))
-    assert found.agreement is Agreement.CONFORMS, [one.reason for one in found.divergences[:1]]
+    assert found.agreement is ConformanceVerdict.CONFORMS, [
+        one.reason for one in found.divergences[:1]
+    ]
     assert found.driven == found.edges
 
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from quorate.checkers.code.conformance import Agreement, conform
-from quorate.checkers.code.simulation import Judge
+from quorate.checkers.code.conformance import ConformanceVerdict, conform
+from quorate.checkers.code.simulation import InvariantMonitor
 from quorate.harness.simulation import Faults, simulate
 from quorate.tests.depth import when_deep
 from quorate.tests.implementations.conforming import case, check_walks, pair
@@ -28,7 +28,7 @@ from quorate.tests.implementations.conforming import case, check_walks, pair
 def test_every_edge(model, settings, flaws):
     found = conform(*pair(model, settings, flaws))
     assert not found.divergences, found.divergences[0].reason
-    assert found.agreement is Agreement.CONFORMS
+    assert found.agreement is ConformanceVerdict.CONFORMS
     assert found.driven == found.edges
 
 
@@ -41,7 +41,10 @@ def test_walks_with_contention_and_drift(more):
 def test_a_simulated_cell_on_raft(flaw):
     instance, adapter = pair("chubby", "clients=3", flaw)
     claims = ("WriterIsHolder", "HolderHasSession", "GenerationsRise", "WritesInOrder")
-    judge, faults = Judge(instance.ir, instance.universe, claims), Faults(duplicate=0.1, slow=0.05)
+    judge, faults = (
+        InvariantMonitor(instance.ir, instance.universe, claims),
+        Faults(duplicate=0.1, slow=0.05),
+    )
     runs = (
         simulate(instance, adapter, seed=seed, events=4000, faults=faults, watch=judge, settle=True)
         for seed in range(8 if flaw else 2)

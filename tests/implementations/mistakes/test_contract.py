@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from quorate.checkers.code.conformance import Agreement, conform
+from quorate.checkers.code.conformance import ConformanceVerdict, conform
 from quorate.harness.adapter import TornStep
 from quorate.harness.lockstep.torn_steps import is_covered
 from quorate.harness.replay import replay
@@ -106,7 +106,7 @@ def test_a_message_before_its_write_diverges_also_in_a_replay(tmp_path):
 
 def test_a_record_that_changes_nothing_may_come_late(tmp_path):
     found, _, _ = driven(tmp_path, f"written, {SENDS}, written")
-    assert (found.agreement, found.tears > 0) == (Agreement.CONFORMS, True)
+    assert (found.agreement, found.tears > 0) == (ConformanceVerdict.CONFORMS, True)
 
 
 def test_a_state_between_two_records_has_to_be_one_of_the_spec(tmp_path):

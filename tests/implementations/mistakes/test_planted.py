@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from quorate.checkers.code.conformance import Agreement, conform
-from quorate.checkers.code.simulation import Judge
+from quorate.checkers.code.conformance import ConformanceVerdict, conform
+from quorate.checkers.code.simulation import InvariantMonitor
 from quorate.checkers.result import Verdict
 from quorate.checkers.specs.stateful.findings import ImplementationUnderTest
 from quorate.checkers.specs.stateful.search import RandomSearchLimits, search
@@ -25,11 +25,11 @@ def found_by(spec: Any, adapter: Any) -> str:
         return instantiate(spec.Mirror, {"servers": servers})
 
     driven = conform(sized(2), adapter)
-    if driven.agreement is not Agreement.CONFORMS:
+    if driven.agreement is not ConformanceVerdict.CONFORMS:
         return "conform"
     if driven.hidden or not all(driven.compared.values()):
         return "told"
-    if conform(sized(2), adapter, beyond=True).agreement is not Agreement.CONFORMS:
+    if conform(sized(2), adapter, beyond=True).agreement is not ConformanceVerdict.CONFORMS:
         return "beyond"
     try:
         result = search(
@@ -65,7 +65,7 @@ def test_the_list_is_long_and_few_are_missed() -> None:
 
 def fails_in_simulation(spec, adapter, seeds):
     instance = instantiate(spec.Mirror, {"servers": 3})
-    judge = Judge(instance.ir, instance.universe)
+    judge = InvariantMonitor(instance.ir, instance.universe)
     runs = (
         simulate(instance, adapter, seed=s, events=200, watch=judge, settle=True)
         for s in range(seeds)

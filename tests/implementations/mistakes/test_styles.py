@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 
-from quorate.checkers.code.conformance import Agreement, conform
-from quorate.checkers.code.simulation import Judge
+from quorate.checkers.code.conformance import ConformanceVerdict, conform
+from quorate.checkers.code.simulation import InvariantMonitor
 from quorate.harness.sessions import NetworkGuarantee
 from quorate.harness.simulation import NO_FAULTS, RAISES, SETTLES, Faults, simulate
 from quorate.harness.simulation.steps import DeliveryStep
@@ -48,7 +48,7 @@ def built(folder, *changes):
 
 
 def runs(instance, made, faults=None, seeds=4):
-    judge = Judge(instance.ir, instance.universe)
+    judge = InvariantMonitor(instance.ir, instance.universe)
     return [
         simulate(instance, made, seed=seed, events=60, faults=faults, watch=judge, settle=True)
         for seed in range(seeds)
@@ -78,7 +78,7 @@ RIGHT = {
 @pytest.mark.parametrize("style", RIGHT)
 def test_correct_code_passes_in_any_style(tmp_path, style):
     instance, made = built(tmp_path, *RIGHT[style])
-    assert conform(instance, made).agreement is Agreement.CONFORMS
+    assert conform(instance, made).agreement is ConformanceVerdict.CONFORMS
     assert not any(run.violated for run in runs(instance, made, Faults(duplicate=0.5)))
 
 
@@ -100,13 +100,13 @@ TORN = {
 @pytest.mark.parametrize("style", TORN)
 def test_a_crash_within_a_step_is_no_false_alarm(tmp_path, style):
     found = conform(*built(tmp_path, *TORN[style]))
-    assert (found.agreement, found.tears > 0) == (Agreement.CONFORMS, True)
+    assert (found.agreement, found.tears > 0) == (ConformanceVerdict.CONFORMS, True)
 
 
 def test_a_late_write_is_found_though_persist_gives_it_back(tmp_path):
     late = core(ANSWER, f"return ({SENDS}, written)")
     found = conform(*built(tmp_path, late, core(REST, "return effects")))
-    assert found.agreement is Agreement.DIVERGED
+    assert found.agreement is ConformanceVerdict.DIVERGED
 
 
 HANDLE = f"def handle(self, event):\n{WRITES}"
@@ -123,7 +123,7 @@ MISUSED = {
 def test_misuse_is_an_error_and_no_verdict(tmp_path, reason):
     instance, made = built(tmp_path, *MISUSED[reason])
     found = conform(instance, made)
-    assert found.agreement is Agreement.ERROR
+    assert found.agreement is ConformanceVerdict.ERROR
     assert reason in found.groups[0].first.reason
     with pytest.raises(UsageError, match=reason):
         runs(instance, made)
@@ -145,7 +145,7 @@ def test_a_refusal_of_a_later_event_may_change_nothing_either(tmp_path):
 
 def test_a_step_that_ends_halfway_does_not_count_as_refused(tmp_path):
     found = conform(*built(tmp_path, *two_events("self.safe.clear()")), beyond=True)
-    assert found.agreement is Agreement.CONFORMS
+    assert found.agreement is ConformanceVerdict.CONFORMS
     assert list(found.halfway) == ["write"]
     assert found.halfway["write"] + sum(found.refused.values()) == found.attempts
 

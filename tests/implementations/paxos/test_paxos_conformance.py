@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import pytest
 
-from quorate.checkers.code.conformance import Agreement, Divergence, conform
+from quorate.checkers.code.conformance import ConformanceVerdict, Divergence, conform
 from quorate.cli.catalog import registry
 from quorate.cli.catalog.built_in import CORPUS
 from quorate.cli.running import replay
@@ -94,12 +94,12 @@ def test_an_acceptor_that_does_not_check_parts_from_the_graph() -> None:
     assert 0 < found.driven < found.edges
     assert {one.label.action for one in found.divergences if one.label} == {"receive_accept"}
     assert any("max_bal[acceptor1]" in one.reason for one in found.divergences)
-    assert found.agreement is Agreement.DIVERGED
+    assert found.agreement is ConformanceVerdict.DIVERGED
 
 
 def test_a_replica_that_skips_gaps_goes_beyond_the_graph() -> None:
     small = pair("multi-paxos", f"{LOG} acceptors=1 ballots=1")
-    assert conform(*small).agreement is Agreement.CONFORMS
+    assert conform(*small).agreement is ConformanceVerdict.CONFORMS
     found = conform(*small, flaws=("multi_gap_skip",), beyond=True)
     assert any("changes last_slot[replica1], executed" in one.reason for one in found.divergences)
 

@@ -34,7 +34,7 @@ from ...interleaving.result import SavedSchedule
 from ...interleaving.running import run
 from ...interleaving.search import SEEDS, run_silenced
 from ..graph import SpecGraph
-from ..result import Divergence, Group, OverlapCoverage
+from ..result import Divergence, DivergenceGroup, OverlapCoverage
 from .cases import LabelFollower, OverlapCase, OverlappingStep, OverlapSampler, client, orders
 from .judging import REFUSED, ObservedCall, SpecOracle, told
 
@@ -66,7 +66,7 @@ class OverlapTester:
 
     def searched(
         self, spec: SpecGraph, schedules: int, seconds: float, **options: Any
-    ) -> tuple[OverlapCoverage, Group | None]:
+    ) -> tuple[OverlapCoverage, DivergenceGroup | None]:
         """Search a sample of the cases of a graph. The options are those of `interleave`."""
         deadline = Deadline(seconds)
         concurrent = isinstance(self.adapter, ConcurrentAdapter) and bool(self.adapter.concurrent)
@@ -118,7 +118,7 @@ class OverlapTester:
         shares = [one.result() for one in pool.run(partial(run_silenced, share), tasks)]
         return [one[at] for at in range(len(cases)) for one in shares if at < len(one)]
 
-    def repeated(self, trace: Trace) -> tuple[Interleaving, Group | None]:
+    def repeated(self, trace: Trace) -> tuple[Interleaving, DivergenceGroup | None]:
         """Run the overlap that a trace has saved. Raises ValueError if that is damaged."""
         overlap = trace.meta.overlap
         assert overlap is not None
@@ -342,7 +342,7 @@ class OverlapTester:
 
     # -- the finding -------------------------------------------------------------------------------
 
-    def _group(self, found: Interleaving) -> Group | None:
+    def _group(self, found: Interleaving) -> DivergenceGroup | None:
         if found.failure is None or found.ending is None or found.saved is None:
             return None
         case, ending = self._case_of(found.failure.schedule), found.ending
@@ -369,7 +369,7 @@ class OverlapTester:
         outcome = Outcome.RAISED if ending.data is None else Outcome.STATE_MISMATCH
         label = taken[-1][0] if taken else case.lanes[0][0]
         first = Divergence(case.states[-1], label, outcome, reason, nearest.differences)
-        return Group(first, 1, trace, found)
+        return DivergenceGroup(first, 1, trace, found)
 
 
 async def _called(

@@ -47,7 +47,7 @@ class SearchEnd(Enum):
 
 
 @dataclass(frozen=True)
-class Progress:
+class SearchProgress:
     """Figures of a running search. `frontier` counts the states still to expand on this level.
     `symmetry_obstacles` are the result's. `stage` says what is done once all states are found.
     `growing` names what has no bounds and keeps growing, and `growth_limits` would stop it.
@@ -156,7 +156,7 @@ class BreadthFirstSearch:
         limits: SearchLimits | None = None,
         *,
         workers: int | None = 1,
-        progress: Callable[[Progress], None] | None = None,
+        progress: Callable[[SearchProgress], None] | None = None,
         faster: Callable[[], SpecEntryPoints | None] = lambda: None,
         spent: float = 0.0,
         space: StateStore | None = None,
@@ -381,7 +381,7 @@ class BreadthFirstSearch:
             self._count()
         figures = self.figures
         self._progress(
-            Progress(
+            SearchProgress(
                 figures.distinct,
                 figures.generated,
                 figures.depth,

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 from .....language.ir.capacity import OutOfCapacity, has_built_strings, is_open
 from .....language.ir.nodes import PropertyKind
 from .....support.memory import free_memory
-from ..bfs.search import BreadthFirstSearch, Progress, SearchEnd
+from ..bfs.search import BreadthFirstSearch, SearchEnd, SearchProgress
 from ..compiled import CompiledCheck
 
 if TYPE_CHECKING:
@@ -81,7 +81,7 @@ class GrowthMonitor:
             return SearchEnd.ENDLESS if self.growing else None
         return None
 
-    def with_growth(self, figures: Progress) -> Progress:
+    def with_growth(self, figures: SearchProgress) -> SearchProgress:
         """A report of progress with the growing variables, measured at doubling intervals."""
         if figures.seconds > self._next_check and not figures.stage:
             self._next_check = 2 * figures.seconds

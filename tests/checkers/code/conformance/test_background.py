@@ -9,7 +9,7 @@ from contextlib import suppress
 
 import pytest
 
-from quorate.checkers.code.conformance import Agreement, conform
+from quorate.checkers.code.conformance import ConformanceVerdict, conform
 from quorate.harness import Control, StepRefused, check_adapter
 from quorate.harness.conformance import walk
 from quorate.harness.coroutines.background import BackgroundTasks, watching
@@ -130,7 +130,7 @@ RAISING = {
 def test_background_work_that_raises_fails_the_run(kind, patient):
     adapter = doing(RAISING[kind])
     found = conform(RAFFLE, adapter)
-    assert found.agreement is Agreement.DIVERGED
+    assert found.agreement is ConformanceVerdict.DIVERGED
     group = found.groups[0]
     assert "raised KeyError: 'no receipt' (test_background.py:" in group.first.reason
     result = replayed(group.trace, adapter)
@@ -158,7 +158,7 @@ def test_a_task_on_the_adapters_own_loop_is_watched():
     async def then(desk, player):
         await asyncio.wait([asyncio.create_task(failing())])
 
-    assert conform(RAFFLE, Own()).agreement is Agreement.CONFORMS
+    assert conform(RAFFLE, Own()).agreement is ConformanceVerdict.CONFORMS
     assert conform(RAFFLE, Own(then)).groups[0].first.outcome is Outcome.RAISED
 
 
@@ -175,7 +175,7 @@ def test_an_exception_that_is_handled_is_no_failure_wherever_the_step_ends(turns
         for _ in range(turns):
             await asyncio.sleep(0)
 
-    assert conform(RAFFLE, Desk(then)).agreement is Agreement.CONFORMS
+    assert conform(RAFFLE, Desk(then)).agreement is ConformanceVerdict.CONFORMS
 
 
 def test_an_exception_of_a_pool_that_is_read_is_no_failure():
@@ -188,7 +188,7 @@ def test_an_exception_of_a_pool_that_is_read_is_no_failure():
         with suppress(KeyError):
             await asyncio.wrap_future(job)
 
-    assert conform(RAFFLE, Desk(then)).agreement is Agreement.CONFORMS
+    assert conform(RAFFLE, Desk(then)).agreement is ConformanceVerdict.CONFORMS
 
 
 def test_a_thread_that_raises_once_close_releases_it_fails_the_run():
@@ -197,7 +197,7 @@ def test_a_thread_that_raises_once_close_releases_it_fails_the_run():
             run_thread(fail)
 
     found = conform(RAFFLE, Closing())
-    assert found.agreement is Agreement.DIVERGED
+    assert found.agreement is ConformanceVerdict.DIVERGED
     assert replayed(found.groups[0].trace, Closing()).outcome is Outcome.RAISED
 
 
@@ -245,7 +245,7 @@ def test_pending_work_is_named_and_ends_with_its_session():
 
     found = conform(RAFFLE, Desk(then))
     gate.set()
-    assert found.agreement is Agreement.CONFORMS
+    assert found.agreement is ConformanceVerdict.CONFORMS
     names = {one.partition(" (test_background.py:")[0] for one in found.pending}
     assert names >= {"task remind", "timer fail", "thread guard"}
 
@@ -269,7 +269,7 @@ def test_a_write_after_the_last_step_diverges_unless_the_spec_has_steps_for_time
     assert "task later (test_background.py:" in group.first.reason
     assert replayed(group.trace, Desk(second_winner)).outcome is not Outcome.REPRODUCED
     timed = instantiate(Timed, {"players": 2})
-    assert conform(timed, Desk(second_winner)).agreement is Agreement.CONFORMS
+    assert conform(timed, Desk(second_winner)).agreement is ConformanceVerdict.CONFORMS
 
 
 class Queued(Desk):
@@ -303,9 +303,9 @@ class Starting(Desk):
 
 def test_a_state_that_was_read_too_early_is_no_divergence(patient):
     found = conform(RAFFLE, Starting(Queued))
-    assert found.agreement is Agreement.INCONCLUSIVE
+    assert found.agreement is ConformanceVerdict.INCONCLUSIVE
     assert "still running: task Queued.serve" in found.groups[0].first.reason
-    assert conform(RAFFLE, Starting(Quiet)).agreement is Agreement.CONFORMS
+    assert conform(RAFFLE, Starting(Quiet)).agreement is ConformanceVerdict.CONFORMS
 
 
 def test_a_pending_task_does_not_excuse_a_wrong_state():
@@ -314,7 +314,7 @@ def test_a_pending_task_does_not_excuse_a_wrong_state():
             self.entered.add(player)
             self.winners.add(player)
 
-    assert conform(RAFFLE, Starting(Generous)).agreement is Agreement.DIVERGED
+    assert conform(RAFFLE, Starting(Generous)).agreement is ConformanceVerdict.DIVERGED
 
 
 def test_a_plain_method_that_needs_the_loop_is_named_with_the_cure():
@@ -352,8 +352,8 @@ def test_forbidden_steps_get_a_session_of_their_own_one_at_a_time():
             self.winners.add(player)
 
     found = conform(RAFFLE, Alone(), beyond=True)
-    assert (found.agreement, found.refused) == (Agreement.CONFORMS, {"enter": 6})
+    assert (found.agreement, found.refused) == (ConformanceVerdict.CONFORMS, {"enter": 6})
     found = conform(RAFFLE, Careless(), beyond=True)
-    assert found.agreement is Agreement.DIVERGED
+    assert found.agreement is ConformanceVerdict.DIVERGED
     outcomes = [one.first.outcome for one in found.groups]
     assert outcomes == [Outcome.UNEXPECTED_EFFECT, Outcome.ADAPTER_ERROR]

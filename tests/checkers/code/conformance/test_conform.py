@@ -9,7 +9,7 @@ from typing import Annotated, Any
 
 import pytest
 
-from quorate.checkers.code.conformance import Agreement, Cover, conform
+from quorate.checkers.code.conformance import ConformanceVerdict, CoverageGoal, conform
 from quorate.harness import Control, NondeterministicStep, StepRefused
 from quorate.harness.replay import follow
 from quorate.language import (
@@ -96,14 +96,15 @@ class Copied(Building):
 
 @pytest.mark.parametrize("kind", [Building, Copied])
 @pytest.mark.parametrize(
-    ("cover", "wanted"), [(Cover.EDGES, 5), (Cover.ACTIONS, 3), (Cover.PATHS, 2 + 4 + 2 + 2)]
+    ("cover", "wanted"),
+    [(CoverageGoal.EDGES, 5), (CoverageGoal.ACTIONS, 3), (CoverageGoal.PATHS, 2 + 4 + 2 + 2)],
 )
 def test_all_is_driven_and_every_session_is_closed(
-    kind: type[Building], cover: Cover, wanted: int
+    kind: type[Building], cover: CoverageGoal, wanted: int
 ) -> None:
     building = kind()
     found = conform(LIFT, building, cover=cover)
-    assert found.agreement is Agreement.CONFORMS
+    assert found.agreement is ConformanceVerdict.CONFORMS
     assert (found.covered, found.wanted) == (wanted, wanted)
     assert (found.states, found.edges, found.divergences) == (3, 5, ())
     assert 3 <= found.steps <= 15
@@ -135,15 +136,15 @@ class Sent(Building):
         self.floor = initial["floor"]
 
 
-@pytest.mark.parametrize("cover", Cover)
-def test_every_initial_state_is_begun_in(cover: Cover) -> None:
+@pytest.mark.parametrize("cover", CoverageGoal)
+def test_every_initial_state_is_begun_in(cover: CoverageGoal) -> None:
     lift = Sent()
     found = conform(instantiate(Found), lift, cover=cover)
-    assert found.agreement is Agreement.CONFORMS
+    assert found.agreement is ConformanceVerdict.CONFORMS
     assert set(lift.begun) == {0, 1, 2}
     assert (found.states, found.driven >= 3) == (4, True)
     wrong = conform(instantiate(Found), Building(), cover=cover)
-    assert wrong.agreement is Agreement.DIVERGED
+    assert wrong.agreement is ConformanceVerdict.DIVERGED
     assert {one.label for one in wrong.divergences} == {None}
     assert len(wrong.divergences) == 2
 
@@ -160,7 +161,7 @@ def miss(building: Building, action: str) -> None:
 
 def test_a_refused_step_is_one_finding_and_the_rest_is_driven() -> None:
     found = conform(LIFT, Building(refuse))
-    assert found.agreement is Agreement.DIVERGED
+    assert found.agreement is ConformanceVerdict.DIVERGED
     assert (found.driven, found.actions) == (4, {"stairs": (2, 2), "ride": (1, 2), "home": (1, 1)})
     (group,) = found.groups
     assert (group.count, group.first.outcome) == (1, Outcome.STEP_REFUSED)
@@ -188,7 +189,7 @@ def test_a_difference_at_the_start_leaves_nothing_to_drive() -> None:
             return {"floor": self.floor + 1}
 
     found = conform(LIFT, Upstairs())
-    assert (found.agreement, found.driven) == (Agreement.DIVERGED, 0)
+    assert (found.agreement, found.driven) == (ConformanceVerdict.DIVERGED, 0)
     (one,) = found.divergences
     assert (one.label, one.outcome) == (None, Outcome.STATE_MISMATCH)
     assert len(found.groups[0].trace) == 1
@@ -201,8 +202,8 @@ def test_what_code_remembers_of_the_way_is_found_by_paths(first: str, second: st
         if (building.past[-1], action) == (first, second):
             raise StepRefused("not this way")
 
-    found = conform(LIFT, Building(remembers), cover=Cover.PATHS)
-    assert found.agreement is Agreement.DIVERGED
+    found = conform(LIFT, Building(remembers), cover=CoverageGoal.PATHS)
+    assert found.agreement is ConformanceVerdict.DIVERGED
     (group,) = found.groups
     assert [label.action for label in group.trace.labels] == [first, second]
     assert (found.driven, found.covered) == (found.edges, found.wanted - 1)
@@ -218,11 +219,11 @@ def test_edges_need_not_find_it() -> None:
 @pytest.mark.parametrize(
     ("error", "agreement"),
     [
-        (NondeterministicStep("who knows"), Agreement.INCONCLUSIVE),
-        (ValueError("oh"), Agreement.ERROR),
+        (NondeterministicStep("who knows"), ConformanceVerdict.INCONCLUSIVE),
+        (ValueError("oh"), ConformanceVerdict.ERROR),
     ],
 )
-def test_what_is_no_divergence(error: Exception, agreement: Agreement) -> None:
+def test_what_is_no_divergence(error: Exception, agreement: ConformanceVerdict) -> None:
     def fails(_: Building, action: str) -> None:
         if action == "home":
             raise error
@@ -244,7 +245,7 @@ def test_a_call_that_never_returns_keeps_nothing_else_from_being_driven(manual_c
 
     found = conform(LIFT, Building(hangs), step_limit=0.3, progress=tick)
     over.set()
-    assert (found.agreement, found.driven) == (Agreement.INCONCLUSIVE, 4)
+    assert (found.agreement, found.driven) == (ConformanceVerdict.INCONCLUSIVE, 4)
     (one,) = found.divergences
     assert one.reason == "apply home() did not return within 0.3 seconds"
 
@@ -264,10 +265,10 @@ def held_until(stop: Callable[[], None], **options: float):
 
 def test_limits_say_what_was_driven(manual_clock) -> None:
     found = conform(LIFT, Building(), max_states=1)
-    assert (found.agreement, found.driven, found.states) == (Agreement.INCONCLUSIVE, 2, 2)
+    assert (found.agreement, found.driven, found.states) == (ConformanceVerdict.INCONCLUSIVE, 2, 2)
     assert found.reasons == ("the limit of 1 state was reached",)
     late = held_until(lambda: manual_clock.advance(1), time_limit=0.5)
-    assert late.agreement is Agreement.INCONCLUSIVE
+    assert late.agreement is ConformanceVerdict.INCONCLUSIVE
     assert 0 < late.driven < 5
     assert late.reasons == ("the limit of 0.5 seconds was reached",)
     for wrong in ({"max_states": 0}, {"time_limit": -1.0}, {"workers": 0}):
@@ -281,7 +282,7 @@ def test_an_interrupt_leaves_what_was_driven() -> None:
 
     found = held_until(interrupt)
     assert found.reasons == ("interrupted",)
-    assert found.agreement is Agreement.INCONCLUSIVE
+    assert found.agreement is ConformanceVerdict.INCONCLUSIVE
     assert found.driven < 5
 
 
@@ -291,7 +292,7 @@ def test_steps_beyond_the_spec_are_refused_or_told() -> None:
             raise StepRefused("no")
 
     found = conform(LIFT, Copied(strict), beyond=True)
-    assert (found.agreement, found.attempts) == (Agreement.CONFORMS, 2 + 2)
+    assert (found.agreement, found.attempts) == (ConformanceVerdict.CONFORMS, 2 + 2)
     found = conform(LIFT, Copied(), beyond=True)
     assert found.driven == 5
     assert all(one.beyond for one in found.divergences)

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from quorate.checkers.code.conformance import Agreement, Conformance, conform
+from quorate.checkers.code.conformance import Conformance, ConformanceVerdict, conform
 from quorate.checkers.specs.stateful.findings import ImplementationUnderTest
 from quorate.checkers.specs.stateful.search import RandomSearchLimits, search
 from quorate.harness import IGNORE, Control, StepRefused, any_of, check_adapter
@@ -100,7 +100,7 @@ def driven(library: type[Library], **options: Any) -> Conformance:
 
 def test_what_is_right_conforms_and_says_what_was_compared() -> None:
     found = driven(Library, beyond=True)
-    assert found.agreement is Agreement.CONFORMS
+    assert found.agreement is ConformanceVerdict.CONFORMS
     assert found.compared == dict.fromkeys(("owner", "past"), found.steps + found.sessions)
     assert found.hidden == ()
     assert found.overlooked == (ALL_EFFECTS,)
@@ -169,7 +169,7 @@ def test_what_code_must_not_do_is_found_beyond_the_spec(
     library: type[Library], reason: str
 ) -> None:
     found = driven(library, beyond=True)
-    assert found.agreement is Agreement.DIVERGED
+    assert found.agreement is ConformanceVerdict.DIVERGED
     assert {one.outcome for one in found.divergences} == {Outcome.UNEXPECTED_EFFECT}
     assert any(one.reason.startswith(reason) for one in found.divergences)
 
@@ -185,7 +185,7 @@ class QuietLoan(Loan):
 
 def test_an_internal_step_does_not_pass_for_another_one() -> None:
     found = conform(instantiate(QuietLoan, {"readers": 2}), Thief(), beyond=True)
-    assert found.agreement is Agreement.DIVERGED
+    assert found.agreement is ConformanceVerdict.DIVERGED
 
 
 def test_sessions_that_are_counted_were_started() -> None:
@@ -205,7 +205,7 @@ def test_who_shows_nothing_does_not_conform() -> None:
             return {"past": IGNORE}
 
     found = driven(Closed)
-    assert found.agreement is Agreement.INCONCLUSIVE
+    assert found.agreement is ConformanceVerdict.INCONCLUSIVE
     (reason,) = found.reasons
     assert reason == "the adapter shows nothing that a property reads, so little was compared"
     assert found.compared == {"owner": 0, "past": 0}
@@ -218,7 +218,7 @@ def test_where_nothing_can_happen_nothing_conforms() -> None:
             require(reader in self.past)
 
     found = conform(instantiate(Still, {"readers": 2}), Library())
-    assert found.agreement is Agreement.INCONCLUSIVE
+    assert found.agreement is ConformanceVerdict.INCONCLUSIVE
     assert found.reasons == ("the instance has no step that could be tried",)
 
 
@@ -238,7 +238,7 @@ def test_an_adapter_cannot_write_over_what_is_expected() -> None:
             return self.shown or super().project()
 
     found = driven(Template)
-    assert found.agreement is Agreement.DIVERGED
+    assert found.agreement is ConformanceVerdict.DIVERGED
     assert {one.label.action for one in found.divergences if one.label} == {"give_back"}
 
 
@@ -266,7 +266,7 @@ class Other(Library):
 )
 def test_an_adapter_that_cannot_be_right_is_an_error(library: type[Library], reason: str) -> None:
     found = driven(library)
-    assert found.agreement is Agreement.ERROR
+    assert found.agreement is ConformanceVerdict.ERROR
     assert any(one.reason.startswith(reason) for one in found.divergences)
 
 
@@ -300,7 +300,7 @@ def test_parts_that_are_never_shown_are_named() -> None:
             return {"full": {**self.full, hidden: IGNORE}}
 
     found = conform(instantiate(Shelves, {"readers": 2}), Half())
-    assert (found.agreement, found.hidden) == (Agreement.CONFORMS, ("full[reader1]",))
+    assert (found.agreement, found.hidden) == (ConformanceVerdict.CONFORMS, ("full[reader1]",))
 
 
 def test_a_step_that_the_spec_does_not_have_stays_a_divergence_until_it_is_refused() -> None:
@@ -373,7 +373,7 @@ def test_every_tool_says_what_was_never_shown():
     ids=["only the start", "any value"],
 )
 def test_an_adapter_that_cannot_differ_does_not_conform(project):
-    assert driven(showing(project)).agreement is Agreement.INCONCLUSIVE
+    assert driven(showing(project)).agreement is ConformanceVerdict.INCONCLUSIVE
 
 
 def test_a_forbidden_step_may_have_a_set_for_a_parameter():
@@ -393,4 +393,4 @@ def test_a_forbidden_step_may_have_a_set_for_a_parameter():
             self.past = some
 
     found = conform(instantiate(Club, {"readers": 2}), Open(), beyond=True)
-    assert found.agreement is Agreement.DIVERGED
+    assert found.agreement is ConformanceVerdict.DIVERGED

@@ -10,7 +10,7 @@ from typing import Annotated, Any
 
 import pytest
 
-from quorate.checkers.code.simulation import Judge
+from quorate.checkers.code.simulation import InvariantMonitor
 from quorate.cli.catalog.registry import find
 from quorate.cli.running.instances import build
 from quorate.harness.conformance import walk
@@ -86,11 +86,13 @@ def test_the_judge_agrees_with_the_evaluator(name: str) -> None:
         walk(instance.evaluator(), instance.ir, TraceMeta(name), steps=40, seed=seed).states
         for seed in range(6)
     ]
-    every = Judge(instance.ir, instance.universe)
+    every = InvariantMonitor(instance.ir, instance.universe)
     judged = [item for item in instance.ir.properties if item.name not in every.not_judged]
     evaluated = cache(instance.evaluator().holds)
     answers = Counter[tuple[str, bool]]()
-    judges = {item.name: Judge(instance.ir, instance.universe, [item.name]) for item in judged}
+    judges = {
+        item.name: InvariantMonitor(instance.ir, instance.universe, [item.name]) for item in judged
+    }
     for item, number in product(judged, range(15)):
         judge = judges[item.name]
         run = random.choice(runs)
@@ -125,7 +127,7 @@ def mixed(random: Random, before: State, after: State, runs: list[tuple[State, .
 def test_what_is_not_judged_is_said() -> None:
     model = find("raft")
     instance = build(model, dict(model.instances[0].parameters), ())
-    judge = Judge(instance.ir, instance.universe)
+    judge = InvariantMonitor(instance.ir, instance.universe)
     assert set(judge.not_judged) == {
         "two-leaders", "earlier-term-committed", "suffix-overwritten", "electable"
     }  # fmt: skip
@@ -148,7 +150,7 @@ class Marching(Spec):
 
 def test_a_step_property_may_be_false_of_what_a_step_leaves_as_it_is() -> None:
     instance = instantiate(Marching, {"nodes": 2})
-    judge = Judge(instance.ir, instance.universe)
+    judge = InvariantMonitor(instance.ir, instance.universe)
     (first,) = instance.evaluator().initial_states()
     assert isinstance(first, tuple)
     state = Kept(("place",), first)

@@ -4,7 +4,7 @@ from typing import Annotated
 
 import pytest
 
-from quorate.checkers.code.simulation import Judge
+from quorate.checkers.code.simulation import InvariantMonitor
 from quorate.harness.sessions import ValueTranslator
 from quorate.language import Spec, between, instantiate, invariant
 from quorate.tests.generated.sources import instance_of
@@ -28,7 +28,7 @@ class Counter(Spec):
 
 def judged(name, count):
     instance = instantiate(Counter)
-    judge, state = Judge(instance.ir, instance.universe, [name]), {"count": count}
+    judge, state = InvariantMonitor(instance.ir, instance.universe, [name]), {"count": count}
     return judge.begin(state, state, instance.universe), list(judge.not_judged)
 
 
@@ -61,7 +61,7 @@ def verdicts(kind, claim, *values):
     instance = instance_of(DICTS.format(kind, claim))
     translation = ValueTranslator.of(instance.spec, {"nodes": 2})
     for value in values:
-        judge = Judge(instance.ir, instance.universe)
+        judge = InvariantMonitor(instance.ir, instance.universe)
         state = {"d": with_placeholders(translation.variable("d", value))}
         broken = judge.begin(state, state, translation.shape.universe)
         yield None if judge.not_judged else not broken

@@ -9,7 +9,7 @@ from http.client import HTTPException
 
 import pytest
 
-from quorate.checkers.code.stress import Call, Endpoint, Refused
+from quorate.checkers.code.stress import ClientCall, Endpoint, Refused
 from quorate.checkers.code.stress.calls import HOST
 from quorate.checkers.code.stress.http_client import HttpRequestTemplate, HttpTemplateClient
 from quorate.checkers.code.stress.loopback import NonLoopbackAddress
@@ -45,10 +45,10 @@ def perform(call, *answers, asked=None, requests=REQUESTS, times=1):
 
 
 def test_results():
-    assert perform(Call("read", 1), said(200, '{"kvs": [7]}')) == 7
-    assert perform(Call("read", 1), said(404)) is None
+    assert perform(ClientCall("read", 1), said(200, '{"kvs": [7]}')) == 7
+    assert perform(ClientCall("read", 1), said(404)) is None
     with pytest.raises(Refused):
-        perform(Call("read", 1), said(503))
+        perform(ClientCall("read", 1), said(503))
 
 
 @pytest.mark.parametrize(
@@ -61,25 +61,25 @@ def test_results():
 )
 def test_all_else_is_unknown(answer):
     with pytest.raises((OSError, HTTPException)):
-        perform(Call("read", 1), answer)
+        perform(ClientCall("read", 1), answer)
 
 
 def test_redirections_stay_among_the_nodes():
     there = said(307, headers=f"Location: http://{HOST}:9/x\r\n")
-    assert perform(Call("read", 1), there, said(200, '{"kvs": [7]}')) == 7
+    assert perform(ClientCall("read", 1), there, said(200, '{"kvs": [7]}')) == 7
     with pytest.raises(NonLoopbackAddress):
-        perform(Call("read", 1), there.replace(f"{HOST}:9", "node.invalid:10"))
+        perform(ClientCall("read", 1), there.replace(f"{HOST}:9", "node.invalid:10"))
 
 
 def test_a_refusal_after_a_lost_answer_is_no_failure(monkeypatch):
     monkeypatch.setattr("quorate.checkers.code.stress.http_client.time.sleep", lambda _: None)
     asked = []
     with pytest.raises(HTTPException):
-        perform(Call("write", 1, 5), said(200, "42"), "", *[said(503)] * 4, asked=asked)
+        perform(ClientCall("write", 1, 5), said(200, "42"), "", *[said(503)] * 4, asked=asked)
     assert asked == ["/session", *["/1/42/1/5"] * 5]
 
 
 def test_a_client_that_is_its_own_session_uses_no_number_twice():
     asked, requests = [], {"read": HttpRequestTemplate("/{client}/{sequence}", missing=[410])}
-    perform(Call("read", 1), said(410), said(410), asked=asked, requests=requests, times=2)
+    perform(ClientCall("read", 1), said(410), said(410), asked=asked, requests=requests, times=2)
     assert asked == ["/0/1", "/0/2"]

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.code.stress import Place
+from quorate.checkers.code.stress import NodeClusterView
 from quorate.checkers.code.stress.loopback import (
     NonLoopbackAddress,
     confined,
@@ -123,7 +123,7 @@ def test_a_node_reaches_the_others_through_proxies():
     for group, index in (("n", 1), ("n", 2), ("n", 3), ("db", 2)):
         name, values = f"{group}{index}", {**lists, "flaw": []}
         where = name, group, index, Path(), {"p": index}, name, places
-        places.append(Place(*where, lambda a, b, _: f"{a}>{b}", values))
+        places.append(NodeClusterView(*where, lambda a, b, _: f"{a}>{b}", values))
     words = ["{port.p}", "-p{peers}", "{all}", "-f{flaw}", "{db.p} {n1.p} {public.p}", '${x} {"a"}']
     assert places[1].arguments(words) == [
         *("2", "-pn1=n2>n1", "-pn3=n2>n3", "1,2,3", "n2>db2 n2>n1 None>n2", '${x} {"a"}')

@@ -8,7 +8,7 @@ import pytest
 
 from quorate.checkers.code.histories import check_history
 from quorate.checkers.code.histories.history import NEVER, Operation
-from quorate.checkers.code.stress import Call, Refused
+from quorate.checkers.code.stress import ClientCall, Refused
 from quorate.checkers.code.stress.workloads import (
     BroadcastWorkload,
     CounterWorkload,
@@ -47,21 +47,26 @@ def test_registers_write_no_value_twice_and_use_few_keys():
 
 def test_the_answers_of_a_register():
     answer = RegisterWorkload().answer
-    assert [answer(Call("read"), one) for one in (b"17", "17", "x", None)] == [17, 17, "x", None]
+    assert [answer(ClientCall("read"), one) for one in (b"17", "17", "x", None)] == [
+        17,
+        17,
+        "x",
+        None,
+    ]
     with pytest.raises(Refused):
-        answer(Call("cas"), False)
+        answer(ClientCall("cas"), False)
     with pytest.raises(ValueError, match="answered 0"):
-        answer(Call("cas"), 0)
+        answer(ClientCall("cas"), 0)
 
 
 @pytest.mark.parametrize("said", ["0", b"0\n", "False", b"false", {"ok": False}, (False, 7)])
 def test_a_cas_that_may_have_failed_is_no_success(said):
     with pytest.raises((Refused, ValueError)):
-        RegisterWorkload().answer(Call("cas"), said)
+        RegisterWorkload().answer(ClientCall("cas"), said)
 
 
 def test_numbers_as_text_and_missing_data_are_no_violation():
-    read = Call("read")
+    read = ClientCall("read")
     assert RegisterWorkload().answer(read, "17\n") == 17
     assert [CounterWorkload().answer(read, one) for one in (None, "12", b"12", 12)] == [
         0,

@@ -5,7 +5,13 @@ from __future__ import annotations
 import json
 from typing import Annotated, Any
 
-from quorate.checkers.code.validation import Limits, Validation, Verdict, read_log, validate
+from quorate.checkers.code.validation import (
+    Validation,
+    ValidationLimits,
+    Verdict,
+    read_log,
+    validate,
+)
 from quorate.language import Nodes, Set, between, deliver, empty, instantiate, record, request
 from quorate.models.environment import BoundedNetwork
 
@@ -39,7 +45,7 @@ def validated(*events: tuple[str, int], **parameters: Any) -> Validation:
     given = {"people": 1, "max_messages": 1000, "duplicating": True, **parameters}
     instance = instantiate(Post, given)
     lines = [json.dumps({"event": one, "message": {"number": n}}) for one, n in events]
-    return validate(instance, read_log(lines, "log", instance), limits=Limits(states=2))
+    return validate(instance, read_log(lines, "log", instance), limits=ValidationLimits(states=2))
 
 
 def test_each_arrival_leaves_one_state() -> None:

@@ -7,7 +7,14 @@ from typing import Annotated, Any
 
 import pytest
 
-from quorate.checkers.code.validation import Limits, Order, Validation, Verdict, read_log, validate
+from quorate.checkers.code.validation import (
+    EventOrder,
+    Validation,
+    ValidationLimits,
+    Verdict,
+    read_log,
+    validate,
+)
 from quorate.harness import LogMap
 from quorate.language import (
     Bag,
@@ -129,7 +136,7 @@ INSTANCE = instantiate(Office, {"nodes": 3})
 
 def judged(*lines: dict[str, Any], log_map: LogMap | None = None, **limits: Any) -> Validation:
     events = read_log(map(json.dumps, lines), "log", INSTANCE, log_map)
-    return validate(INSTANCE, events, log_map, limits=Limits(**limits))
+    return validate(INSTANCE, events, log_map, limits=ValidationLimits(**limits))
 
 
 def at(event: str, node: str, **more: Any) -> dict[str, Any]:
@@ -292,8 +299,8 @@ def test_events_that_would_have_to_be_moved_too_far_leave_the_answer_open() -> N
     lines[-1]["parameters"] = {"node": "node1"}
     events = read_log(map(json.dumps, lines), "log", INSTANCE)
     for window, verdict in ((2, Verdict.INCONCLUSIVE), (5, Verdict.VALID)):
-        limits = Limits(window=window)
-        assert validate(INSTANCE, events, order=Order.NODE, limits=limits).verdict is verdict
+        limits = ValidationLimits(window=window)
+        assert validate(INSTANCE, events, order=EventOrder.NODE, limits=limits).verdict is verdict
 
 
 @pytest.mark.parametrize("name", CASES)

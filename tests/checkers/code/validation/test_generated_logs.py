@@ -7,14 +7,14 @@ from random import Random
 
 import pytest
 
-from quorate.checkers.code.validation import Limits, Verdict, read_log, search, validate
+from quorate.checkers.code.validation import ValidationLimits, Verdict, read_log, search, validate
 from quorate.harness import LogMap
 from quorate.language.instance import Instance
 from quorate.tests.checkers.code.validation.brute import Twin, initial, lines, random_log, scattered
 from quorate.tests.generated.ir.specs import random_spec
 
-FAR = Limits(states=100_000, unlogged=1000, window=100)
-NEAR = Limits(states=3, unlogged=2, window=100)
+FAR = ValidationLimits(states=100_000, unlogged=1000, window=100)
+NEAR = ValidationLimits(states=3, unlogged=2, window=100)
 
 
 def test_generated_specs(monkeypatch: pytest.MonkeyPatch) -> None:

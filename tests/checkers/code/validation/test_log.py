@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from quorate.checkers.code.validation import Event, read_log
+from quorate.checkers.code.validation import LogEvent, read_log
 from quorate.harness import LogMap
 from quorate.language import Map, Spec, action, each, instantiate
 from quorate.language.values.core import FrozenMap
@@ -22,7 +22,7 @@ START = dict(zip(NAMES, FIRST, strict=True))  # type: ignore[arg-type]
 REPLY = {"sender": "server1", "to": "server2", "term": 1, "vote_granted": True}
 
 
-def read(line: dict[str, Any] | str, log_map: LogMap | None = None) -> Event:
+def read(line: dict[str, Any] | str, log_map: LogMap | None = None) -> LogEvent:
     text = line if isinstance(line, str) else json.dumps(line)
     (event,) = read_log([text], "a.ndjson", INSTANCE, log_map)
     return event

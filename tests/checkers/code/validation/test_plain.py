@@ -14,7 +14,14 @@ from typing import Any
 
 import pytest
 
-from quorate.checkers.code.validation import Limits, Order, Verdict, read_log, search, validate
+from quorate.checkers.code.validation import (
+    EventOrder,
+    ValidationLimits,
+    Verdict,
+    read_log,
+    search,
+    validate,
+)
 from quorate.harness import LogMap
 from quorate.language import Spec, instantiate
 from quorate.language.instance import Instance
@@ -26,7 +33,7 @@ from quorate.tests.depth import sample
 from quorate.traces import TraceError
 
 LOGS = int(os.environ.get("QUORATE_LOGS", "25"))
-FAR = Limits(states=100_000, unlogged=100, window=100)
+FAR = ValidationLimits(states=100_000, unlogged=100, window=100)
 NETWORKS: dict[str, tuple[type[Spec], dict[str, Any]]] = {
     "unordered": (Unordered, {}),
     "lossy": (Unordered, {"lossy": True}),
@@ -62,10 +69,10 @@ def test_logs_are_judged_as_by_the_plain_validator(
         right = Verdict.VALID if plain.is_valid(lines, log_map, order) else Verdict.INVALID
         for abreast in (100, 1):
             monkeypatch.setattr(search, "ABREAST", abreast)
-            found = validate(instance, events, log_map, order=Order(order), limits=FAR)
+            found = validate(instance, events, log_map, order=EventOrder(order), limits=FAR)
             assert found.verdict is right, (seed, order, log_map, lines)
         monkeypatch.undo()
-        found = validate(instance, events, log_map, order=Order(order), limits=near(random))
+        found = validate(instance, events, log_map, order=EventOrder(order), limits=near(random))
         assert found.verdict in (right, Verdict.INCONCLUSIVE), (seed, order, log_map, lines)
         met[right] += 1
     assert min(met[Verdict.VALID], met[Verdict.INVALID]) >= LOGS // 10
@@ -87,9 +94,9 @@ def drawn(instance: Instance, random: Random) -> LogMap:
     )
 
 
-def near(random: Random) -> Limits:
+def near(random: Random) -> ValidationLimits:
     """Limits that are felt."""
-    return Limits(
+    return ValidationLimits(
         states=random.choice((2, 5, 1000)),
         unlogged=random.choice((1, 2, 8)),
         window=random.choice((0, 1, 3)),

@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 
-from quorate.checkers.code.validation import Order, Validation, Verdict, read_log, validate
+from quorate.checkers.code.validation import EventOrder, Validation, Verdict, read_log, validate
 from quorate.cli.catalog.registry import find
 from quorate.cli.running.instances import build
 from quorate.implementations.raft import Flaw
@@ -35,7 +35,9 @@ def log(seed: int, *flaws: Flaw) -> tuple[str, ...]:
     return tuple(event_log(seed, EVENTS, *flaws))
 
 
-def validated(lines: tuple[str, ...] | list[str], order: Order | None = Order.LOG) -> Validation:
+def validated(
+    lines: tuple[str, ...] | list[str], order: EventOrder | None = EventOrder.LOG
+) -> Validation:
     events = read_log(lines, "log", instance(), LOG_MAP)
     return validate(instance(), events, LOG_MAP, order=order)
 
@@ -50,7 +52,7 @@ def test_the_logs_of_the_servers_may_be_joined_in_any_order() -> None:
     apart = sorted(log(3), key=lambda line: str(json.loads(line)["node"]))
     assert validated(apart).verdict is Verdict.INVALID
     found = validated(apart, order=None)
-    assert (found.verdict, found.order) == (Verdict.VALID, Order.CLOCK)
+    assert (found.verdict, found.order) == (Verdict.VALID, EventOrder.CLOCK)
 
 
 @pytest.mark.parametrize(

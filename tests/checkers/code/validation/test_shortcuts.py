@@ -7,7 +7,14 @@ from typing import Annotated, Any
 
 import pytest
 
-from quorate.checkers.code.validation import Limits, Order, Validation, Verdict, read_log, validate
+from quorate.checkers.code.validation import (
+    EventOrder,
+    Validation,
+    ValidationLimits,
+    Verdict,
+    read_log,
+    validate,
+)
 from quorate.harness import LogMap
 from quorate.language import (
     Bag,
@@ -163,22 +170,25 @@ def test_a_choice_that_sets_a_local_is_kept() -> None:
     ids=["room", "remove", "includes"],
 )
 def test_an_event_may_have_to_wait_for_one_of_another_node(lines: list[dict[str, Any]]) -> None:
-    found = judged(*lines, order=Order.NODE, limits=Limits(window=0))
+    found = judged(*lines, order=EventOrder.NODE, limits=ValidationLimits(window=0))
     assert found.verdict is Verdict.INCONCLUSIVE
-    assert judged(*lines, order=Order.NODE).verdict is Verdict.VALID
+    assert judged(*lines, order=EventOrder.NODE).verdict is Verdict.VALID
 
 
 def test_a_limit_at_an_earlier_event_leaves_the_answer_open() -> None:
     lines = line("Woke"), line("idle", count=3)
     log_map = LogMap({"Woke": "idle"}, {"Woke": ("up",)})
     assert (
-        judged(*lines, log_map=log_map, limits=Limits(unlogged=2)).verdict is Verdict.INCONCLUSIVE
+        judged(*lines, log_map=log_map, limits=ValidationLimits(unlogged=2)).verdict
+        is Verdict.INCONCLUSIVE
     )
 
 
 def test_a_message_of_another_variant_is_ordered() -> None:
     heard = {"event": "hear", "node": "node1", "message": {"to": "node1"}}
-    assert judged(heard, line("idle", "b", count=1), order=Order.NODE).verdict is Verdict.INVALID
+    assert (
+        judged(heard, line("idle", "b", count=1), order=EventOrder.NODE).verdict is Verdict.INVALID
+    )
 
 
 def test_a_message_arrives_at_its_receiver_only() -> None:

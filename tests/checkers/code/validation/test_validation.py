@@ -11,10 +11,10 @@ from typing import Any
 import pytest
 
 from quorate.checkers.code.validation import (
-    Event,
-    Limits,
-    Order,
+    EventOrder,
+    LogEvent,
     Validation,
+    ValidationLimits,
     Verdict,
     read_log,
     search,
@@ -64,7 +64,7 @@ CASES: dict[str, Case] = {
         frozenset({"lose"}),
     ),
 }
-FAR = Limits(states=100_000, unlogged=100, window=100)
+FAR = ValidationLimits(states=100_000, unlogged=100, window=100)
 
 
 @cache
@@ -73,7 +73,7 @@ def built(name: str) -> Instance:
     return instantiate(spec, parameters)
 
 
-def in_depth(instance: Instance, events: Sequence[Event], log_map: LogMap) -> Validation:
+def in_depth(instance: Instance, events: Sequence[LogEvent], log_map: LogMap) -> Validation:
     """The answer of the search that follows a state at a time."""
     with pytest.MonkeyPatch.context() as patched:
         patched.setattr(search, "ABREAST", 1)
@@ -146,7 +146,7 @@ def test_clocks_allow_the_orders_that_the_twin_finds(name: str) -> None:
             continue
         events = read_log(lines(instance, log), "log", instance, log_map)
         found = validate(instance, events, log_map, limits=FAR)
-        assert found.order is Order.CLOCK
+        assert found.order is EventOrder.CLOCK
         assert (found.verdict is Verdict.VALID) == twin.any_order(log), seed
         assert in_depth(instance, events, log_map).verdict is found.verdict, seed
         met[found.verdict is Verdict.VALID] += 1

@@ -4,7 +4,7 @@ import decimal
 
 import pytest
 
-from quorate.checkers.specs.cpython.search import Limits
+from quorate.checkers.specs.cpython.search import PythonSearchLimits
 from quorate.language import SpecErrors, choosing
 from quorate.language.cpython import failures
 from quorate.tests.checkers.specs.cpython.runs import CLASSES, RUNS
@@ -129,7 +129,7 @@ def test_a_step_that_does_not_end_is_an_error(monkeypatch):
 @pytest.mark.parametrize("more", [1, 0.5])
 def test_a_spec_without_an_end_names_the_variable_that_grows(more):
     body = f"n = 0\nok = False\nstep go(): self.n += {more}"
-    result = checked(spec(body), limits=Limits(depth=30))
+    result = checked(spec(body), limits=PythonSearchLimits(depth=30))
     assert (result.verdict.value, result.growing) == ("inconclusive", ("n",))
 
 

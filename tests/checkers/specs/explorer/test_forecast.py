@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from quorate.checkers.specs.explorer import Progress, explore
+from quorate.checkers.specs.explorer import SearchProgress, explore
 from quorate.checkers.specs.explorer.forecast import forecast, symmetry_gain, total_states
 from quorate.language import instantiate
 from quorate.models.atomic_commit.two_phase import TwoPhaseCommit
@@ -31,10 +31,10 @@ class Generated(Spec):
 """
 
 
-def after(depth: int, seconds: float) -> Progress:
+def after(depth: int, seconds: float) -> SearchProgress:
     """A search that has found `depth` levels of the bell, with 10 bytes a state."""
     found, levels = sum(BELL[:depth]), BELL[:depth]
-    figures = Progress(found, 0, depth, levels[-1], 0.0, 10 * found, seconds)
+    figures = SearchProgress(found, 0, depth, levels[-1], 0.0, 10 * found, seconds)
     return replace(figures, levels=levels, engine_bytes=10 * found)
 
 

@@ -15,7 +15,7 @@ from typing import Any
 import pytest
 
 from quorate.checkers.result import CheckResult, Verdict
-from quorate.checkers.specs.explorer import Progress, explore, jit_tiers
+from quorate.checkers.specs.explorer import SearchProgress, explore, jit_tiers
 from quorate.checkers.specs.explorer.compiled import CompiledCheck
 from quorate.checkers.specs.explorer.jit import kernel_code
 from quorate.checkers.specs.explorer.jit.background import SubprocessCall
@@ -249,7 +249,7 @@ def test_an_interrupt_ends_the_other_process(monkeypatch: pytest.MonkeyPatch) ->
         )
         return started[0]
 
-    def interrupt(figures: Progress) -> None:
+    def interrupt(figures: SearchProgress) -> None:
         if started:
             raise KeyboardInterrupt
 

@@ -8,7 +8,7 @@ from collections import Counter
 import pytest
 
 from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict
-from quorate.checkers.specs.explorer import Progress, explore
+from quorate.checkers.specs.explorer import SearchProgress, explore
 from quorate.language.instance import Instance
 from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.text.printer import print_ir
@@ -245,7 +245,7 @@ def test_limits_of_time_and_memory(workers: int) -> None:
 
 def test_progress_says_what_is_done_after_the_search(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(search_module, "_EVERY", -1.0)
-    seen: list[Progress] = []
+    seen: list[SearchProgress] = []
     explore(instance(3), properties=["can_end"], progress=seen.append)
     stages = [figures.stage for figures in seen]
     assert stages[0] == ""
@@ -254,7 +254,7 @@ def test_progress_says_what_is_done_after_the_search(monkeypatch: pytest.MonkeyP
 
 def test_progress_has_the_finished_levels(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(search_module, "_EVERY", -1.0)
-    seen: list[Progress] = []
+    seen: list[SearchProgress] = []
     result = explore(instance(7), properties=[], progress=seen.append)
     assert any(0 < len(figures.levels) < result.depth for figures in seen)
     assert all(figures.levels == result.levels[: figures.depth] for figures in seen)
@@ -262,7 +262,7 @@ def test_progress_has_the_finished_levels(monkeypatch: pytest.MonkeyPatch) -> No
 
 
 def test_progress_is_reported_while_searching(monkeypatch: pytest.MonkeyPatch) -> None:
-    seen: list[Progress] = []
+    seen: list[SearchProgress] = []
     monkeypatch.setattr(search_module, "_EVERY", -1.0)
     explore(instance(10), properties=[], max_states=400_000, progress=seen.append)
     assert len(seen) >= 2
@@ -270,7 +270,7 @@ def test_progress_is_reported_while_searching(monkeypatch: pytest.MonkeyPatch) -
 
 
 def test_an_interrupt_is_inconclusive_with_the_figures_so_far() -> None:
-    def interrupt(_: Progress) -> None:
+    def interrupt(_: SearchProgress) -> None:
         raise KeyboardInterrupt
 
     for workers in (1, 2):
