@@ -154,12 +154,8 @@ class PassManager:
             if not sink.all():
                 unit.settle()
                 result, sink = _settled(unit, build)
-        work = UnitInProgress(
-            DeclarationBuilder(self.shape, self.sources, sink, unit, unit.place),
-            self.needs,
-            result,
-            result,
-        )
+        body = DeclarationBuilder(self.shape, self.sources, sink, unit, unit.place)
+        work = UnitInProgress(body, self.needs, result, result)
         with _refusing(unit, sink):
             for one in PASSES:
                 if one.despite_errors or not sink.all():

@@ -15,7 +15,6 @@ from ..declare.members import DeclarationError, DeclarationErrors, DeclaredMetho
 from ..declare.parts import members_of
 from ..declare.temporal import fairness_of, progress_of
 from ..ir.nodes import Op, Property, Refinement, SpecIR
-from ..ir.types import NodeSort
 from ..schema.shape import SpecSchema, shape_of
 from ..spec import Spec
 from ..syntax.source import SourceCache
@@ -60,17 +59,16 @@ def build_ir(
     allowed = [c for c in constraints if c is not None]
     for method in by_role.get("assumption", []):  # for its errors: of an instance, it is true
         builder.predicate(method.function, method.owner, states=0)
+    refinements = (_refinement(builder, one) for one in by_role.get("refinement", []))
     made = SpecIR(
         name=shape.spec.__name__,
-        sorts=_sorts(shape),
+        sorts=tuple(shape.resolver.sorts.values()),
         variables=tuple(v for v in map(builder.variable, shape.variables) if v is not None),
         actions=tuple(enabled),
         start=builder.start(by_role.get("start", [])),
         constraint=construct.junction(Op.AND, allowed) if allowed else None,
         properties=tuple(_restricted(p, names) for p in found if p is not None),
-        refinements=tuple(
-            r for m in by_role.get("refinement", []) if (r := _refinement(builder, m)) is not None
-        ),
+        refinements=tuple(filter(None, refinements)),
         fairness=tuple(
             dataclasses.replace(one, actions=tuple(name for name in one.actions if name in names))
             for one in fair
@@ -84,10 +82,6 @@ def build_ir(
 def _restricted(found: Property, actions: set[str]) -> Property:
     by = tuple(name for name in found.by if name in actions)
     return dataclasses.replace(found, by=by)
-
-
-def _sorts(shape: SpecSchema) -> tuple[NodeSort, ...]:
-    return tuple(shape.resolver.sorts.values())
 
 
 def _refinement(builder: units.UnitTranslator, method: DeclaredMethod) -> Refinement | None:

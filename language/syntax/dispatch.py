@@ -41,9 +41,8 @@ def _picks(node: ast.expr) -> bool:
         case ast.IfExp(_, then, orelse):
             return all(isinstance(o, ast.Attribute | ast.Name) or _picks(o) for o in (then, orelse))
         case ast.Subscript(ast.Dict(keys, [_, *_] as values)) if None not in keys:
-            return is_pure(node) and all(
-                isinstance(one, ast.Attribute) and _picks(one) for one in values
-            )
+            methods = all(isinstance(one, ast.Attribute) and _picks(one) for one in values)
+            return methods and is_pure(node)
     return False
 
 

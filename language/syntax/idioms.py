@@ -55,10 +55,8 @@ def is_stored_back(function: ast.FunctionDef, node: ast.stmt) -> bool:
             *_,
         ] if name == changed == stored and ast.unparse(empty) in ("[]", "set()"):
             parts = (part for one in (key, item) for part in ast.walk(one))
-            plain = all(
-                isinstance(p, ast.Name | ast.Constant | ast.Attribute | ast.Tuple | ast.Load)
-                for p in parts
-            )
+            simple = ast.Name | ast.Constant | ast.Attribute | ast.Tuple | ast.Load
+            plain = all(isinstance(part, simple) for part in parts)
             return plain and (ast.dump(whole), ast.dump(key)) == (ast.dump(same), ast.dump(at))
     return False
 
@@ -77,9 +75,8 @@ def ignores_inner_order(function: ast.FunctionDef, source: ast.expr, blind: Blin
         case ast.Call(ast.Name("choose")):
             match parents[user]:
                 case ast.Assign([ast.Name() as chosen]):
-                    return all(
-                        _is_orderless(parents, use, blind) for use in _uses(function, chosen)
-                    )
+                    uses = _uses(function, chosen)
+                    return all(_is_orderless(parents, use, blind) for use in uses)
             return _is_orderless(parents, user, blind)
         case ast.comprehension(target) as part:
             scope = parents[part]
@@ -126,10 +123,8 @@ def _as_written(function: ast.FunctionDef, node: ast.expr) -> ast.expr:
 def _zipped(node: ast.AST) -> dict[str, ast.expr]:
     """The names and sources of `for x, y in zip(xs, ys)`."""
     match getattr(node, "target", None), getattr(node, "iter", None):
-        case ast.Tuple([ast.Name(x), ast.Name(y)]), ast.Call(ast.Name("zip"), [xs, ys], []) if (
-            x != y
-        ):
-            return {x: xs, y: ys}
+        case ast.Tuple([ast.Name(x), ast.Name(y)]), ast.Call(ast.Name("zip"), [xs, ys], []):
+            return {x: xs, y: ys} if x != y else {}
     return {}
 
 
@@ -157,10 +152,8 @@ def only_tests_agreement(function: ast.FunctionDef, node: ast.expr) -> bool:
             continue
         match node:
             case ast.Subscript(ast.Name(whole)) if node in (*roots, source):
-                return texts == {each, f"{whole}[0]"} and ast.unparse(source) in (
-                    whole,
-                    f"{whole}[1:]",
-                )
+                sources = whole, f"{whole}[1:]"
+                return texts == {each, f"{whole}[0]"} and ast.unparse(source) in sources
             case ast.Tuple([ast.Name() as first, ast.Starred(ast.Name() as rest)]):
                 alone = _uses(function, rest) == [source] and len(_uses(function, first)) == 1
                 if alone and texts == {each, first.id}:

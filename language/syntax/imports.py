@@ -34,8 +34,7 @@ def removed(function: Any, node: ast.FunctionDef) -> ast.FunctionDef:
 @lru_cache(maxsize=4096)
 def _split(node: ast.FunctionDef) -> tuple[ast.FunctionDef, dict[str, Any]]:
     names: dict[str, Any] = {}
-    made = edited(node)
-    made.body = []
+    made = edited(node, body=[])
     for one in node.body:
         found = _imported(one)
         taken = {*names, *assigned_names(node)} if found else set()

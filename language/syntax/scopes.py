@@ -35,15 +35,11 @@ def nodes_in(node: ast.AST) -> Sequence[ast.AST]:
 @lru_cache(maxsize=1024)
 def assigned_names(function: ast.FunctionDef) -> dict[str, int]:
     """The names a function stores to, with how often. Comprehensions have names of their own."""
-    return _counted(function.body)
+    return assigned_in(function.body)
 
 
 def assigned_in(nodes: Sequence[ast.stmt]) -> dict[str, int]:
     """The names that some statements store to, with their counts."""
-    return _counted(nodes)
-
-
-def _counted(nodes: Sequence[ast.AST]) -> dict[str, int]:
     counts: dict[str, int] = {}
     for name in (name for node in nodes for name in _all_stored(node)):
         counts[name] = counts.get(name, 0) + 1

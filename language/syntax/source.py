@@ -120,10 +120,9 @@ class SourceCache:
         body, file = found
         for statement in body.body:
             match statement:
-                case ast.AnnAssign(ast.Name(target)) | ast.Assign([ast.Name(target)]) if (
-                    target == name
-                ):
-                    return file.span(statement)
+                case ast.AnnAssign(ast.Name(target)) | ast.Assign([ast.Name(target)]):
+                    if target == name:
+                        return file.span(statement)
                 case ast.FunctionDef() | ast.AsyncFunctionDef() if statement.name == name:
                     return file.span(statement)
         return _heading(file.span(body), file)

@@ -61,16 +61,11 @@ def is_helper(value: object) -> bool:
     """True for a function that is inlined, unlike those of Python's library and the language."""
     if not isinstance(value, FunctionType):
         return False
-    return not value.__code__.co_filename.startswith(_LIBRARIES) or "-packages" in (
-        value.__code__.co_filename.removeprefix(_LIBRARIES[0])
-    )
+    path = value.__code__.co_filename
+    return not path.startswith(_LIBRARIES) or "-packages" in path.removeprefix(_LIBRARIES[0])
 
 
-_LIBRARIES = (
-    LANGUAGE_FOLDER,
-    ast.__file__.removesuffix("ast.py"),
-    "<frozen",
-)
+_LIBRARIES = LANGUAGE_FOLDER, ast.__file__.removesuffix("ast.py"), "<frozen"
 
 
 _WRAPPER = contextlib.contextmanager(lambda: (one for one in [0])).__code__

@@ -18,7 +18,6 @@ from __future__ import annotations
 
 import ast
 import re
-from collections.abc import Iterator
 from dataclasses import replace
 from functools import lru_cache
 
@@ -83,11 +82,8 @@ def may_be_live(kind: Type) -> bool:
     """True if values of a type can change in place. Fields of frozen records never do."""
     if isinstance(kind, OptionType):
         return may_be_live(kind.inner)
-    return (
-        isinstance(kind, SetType | SeqType | BagType | MapType | DictType)
-        or is_mutable(kind)
-        or has_live_items(kind)
-    )
+    collection = isinstance(kind, SetType | SeqType | BagType | MapType | DictType)
+    return collection or is_mutable(kind) or has_live_items(kind)
 
 
 @per_object
@@ -206,9 +202,8 @@ def facts_of(unit: CompileUnit, expr: Expr) -> Facts:
         case Var() if may_be_live(expr.type) and not expr.after:
             return declared(expr.type).union([expr.name, SAME])
         case Local(name=name) if name in unit[AliasTable].facts or name in unit.types:
-            return itself(name) | {
-                f for f in unit[AliasTable].facts.get(name, ()) if not is_link(f)
-            }
+            known = unit[AliasTable].facts.get(name, ())
+            return itself(name) | {fact for fact in known if not is_link(fact)}
         case Var() | Local():
             return _FOREIGN | {FROZEN}
         case Do():
@@ -358,23 +353,20 @@ def note_change(
     if unit.routes:
         note_moved(unit, at, span)
     root, whole = at[0], at[:-1] if at[-1] in (GROWS, RESIZES) else at
-    concerned = {root, *unit[AliasTable].linked.get(root, ())}
-    for local, facts in unit[AliasTable].facts.items():
+    table = unit[AliasTable]
+    concerned = {root, *table.linked.get(root, ())}
+    for local, facts in table.facts.items():
         if concerned.isdisjoint(facts):
             continue
-        linked = [
-            unit[AliasTable].links[fact.number] for fact in facts if isinstance(fact, AliasOfPath)
-        ]
+        linked = [table.links[fact.number] for fact in facts if isinstance(fact, AliasOfPath)]
         places = [place for path in linked for place in positions(path)]
-        below = [
-            place for place in places if place[: len(whole)] == whole and len(place) >= len(at)
-        ]
+        below = [one for one in places if one[: len(whole)] == whole and len(one) >= len(at)]
         moved = below and (at[-1] != GROWS or any(map(_counts_from_end, linked)))
         untouched = (whole == at or shallow) and UNLINKED not in facts and below == places != []
         if root in facts and len(at) > 1 and not untouched:
-            unit[AliasTable].stale[local] = span
+            table.stale[local] = span
         if moved or any(root in key_roots(path) for path in linked):
-            unit[AliasTable].facts[local] = facts | {UNLINKED}
+            table.facts[local] = facts | {UNLINKED}
 
 
 def note_rebound(unit: CompileUnit, local: str) -> None:
@@ -392,9 +384,8 @@ def note_rebound(unit: CompileUnit, local: str) -> None:
 def _renamed(facts: Facts, local: str) -> Facts:
     old = facts & itself(local)
     former = LocalRoot(local, former=True)
-    return facts - old | {
-        AliasOfLocal(former) if isinstance(one, AliasOfLocal) else former for one in old
-    }
+    new = {AliasOfLocal(former) if isinstance(one, AliasOfLocal) else former for one in old}
+    return facts - old | new
 
 
 def note_alias(unit: CompileUnit, local: str, value: Expr) -> None:
@@ -469,17 +460,13 @@ def is_range(body: Builder, node: ast.expr) -> bool:
 
 @lru_cache(maxsize=4096)
 def _stored_values(function: ast.FunctionDef, name: str) -> tuple[ast.expr, ...]:
-    return tuple(_stores(function, name))
-
-
-def _stores(function: ast.FunctionDef, name: str) -> Iterator[ast.expr]:
+    values = []
     for node in nodes_in(function):
         match node:
-            case ast.Assign(targets=[ast.Name(id=target)], value=value) if target == name:
-                yield value
-            case ast.AnnAssign(target=ast.Name(id=target), value=ast.expr() as value):
-                if target == name:
-                    yield value
+            case ast.Assign([ast.Name(target)], value) | ast.AnnAssign(ast.Name(target), _, value):
+                if target == name and value is not None:
+                    values.append(value)
+    return tuple(values)
 
 
 def routes_in(unit: CompileUnit, kind: Type) -> list[Expr]:

@@ -50,10 +50,8 @@ def helper_of(body: Builder, function: ast.expr) -> InlineTarget | None:
         return InlineTarget(found.value, None, None)
     if target is None and found is None and isinstance(function, ast.Attribute):
         methods = record_methods(body, function.attr)
-        if (
-            methods
-            and (name := getattr(body.expression(function.value).type, "name", "")) in methods
-        ):
+        name = getattr(body.expression(function.value).type, "name", "") if methods else ""
+        if name in methods:
             return InlineTarget(methods[name], None, None, bound=True)
     return target
 
@@ -84,18 +82,16 @@ def calls_value(body: Builder, node: ast.Call) -> bool:
     """True if the function of a call is a value, such as a record with `__call__`."""
     match node.func:
         case ast.Attribute(ast.Name(owner), name) if name in body.shape.variables:
-            is_value = isinstance(body.names.get(owner), SpecReference)
+            return isinstance(body.names.get(owner), SpecReference)
         case ast.Name():
             found = body.meaning(node.func)
-            is_value = isinstance(found, Expr) or is_object(getattr(found, "value", 0))
+            return isinstance(found, Expr) or is_object(getattr(found, "value", 0))
         case ast.Call(maker):
             cls = getattr(body.meaning(maker), "value", None)
-            is_value = isinstance(cls, type) and own_method(cls, "__call__") is not None
+            return isinstance(cls, type) and own_method(cls, "__call__") is not None
         case ast.Subscript(whole):
-            is_value = bool(record_methods(body, "__call__")) and not _is_generic(body, whole)
-        case _:
-            is_value = False
-    return is_value
+            return bool(record_methods(body, "__call__")) and not _is_generic(body, whole)
+    return False
 
 
 def _is_generic(body: Builder, node: ast.expr) -> bool:

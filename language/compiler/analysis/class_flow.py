@@ -204,9 +204,8 @@ class ClassFlowAnalysis:
             facts = _as(_frozen(expr.type) if origin == OWN else facts, origin)
         elif origin:
             each = [outermost(self.of(one)) for one in origin]
-            names: set[str | BoxedClass] = (
-                {OWN} if {OWN} in each else next(filter(None, each), set())
-            )
+            names: set[str | BoxedClass]
+            names = {OWN} if {OWN} in each else next(filter(None, each), set())
             facts = _as(facts, *(_RESULTS.get(name, name) for name in names))
         self._seen[id(expr)] |= facts
         return facts
@@ -263,9 +262,8 @@ def _applied(expr: Apply, args: list[Facts]) -> Facts:
             return _as(args[0], _spelled(expr.type))  # a starred target
         case Op.WITH:
             return args[0] | _holding([(KEY, args[1]), (EACH, args[2])])
-        case Op.CONCAT if any(
-            outermost(one) == {OWN} for one in args
-        ):  # It takes the elements as values.
+        case Op.CONCAT if any(outermost(one) == {OWN} for one in args):
+            # It takes the elements as values.
             both = args[0] | args[1]
             return frozenset((at, OWN if name in ("list", "set") else name) for at, name in both)
         case Op.CONCAT | Op.UNION:
@@ -283,11 +281,8 @@ def note_class(unit: CompileUnit, value: Expr, origin: Origin) -> Expr:
 
 def keep_class(unit: CompileUnit, old: Expr, new: Expr) -> Expr:
     """Keep the record of a node that is replaced by a copy."""
-    return (
-        note_class(unit, new, found[1])
-        if (found := unit[CollectionOrigins].known.get(id(old)))
-        else new
-    )
+    found = unit[CollectionOrigins].known.get(id(old))
+    return note_class(unit, new, found[1]) if found else new
 
 
 Origin = str | tuple[Expr, ...]

@@ -70,10 +70,7 @@ def attributes_among(roots: Iterable[object]) -> set[str]:
 
 def effects_of(body: Builder, node: ast.AST) -> set[WriteEffect]:
     """The effects of an expression and its operands."""
-    found: set[WriteEffect] = set()
-    for part in _candidates(node):
-        found |= _own(body, body.function, body.node, part)
-    return found
+    return {effect for part in _candidates(node) for effect in own_effects(body, part)}
 
 
 def own_effects(body: Builder, node: ast.AST) -> frozenset[WriteEffect]:

@@ -41,9 +41,7 @@ class LoopElement:
 
     def note_gain(self, at: Position) -> None:
         """Record that a position gets objects that are not new."""
-        self.spoilt |= any(
-            position[: len(at)] == at[: len(position)] for position in self.positions
-        )
+        self.spoilt |= any(one[: len(at)] == at[: len(one)] for one in self.positions)
 
     def apart(self) -> set[CopiedObjects]:
         """The tokens that the change at hand does not concern."""
@@ -80,14 +78,9 @@ def each_round(unit: CompileUnit, turn: LoopElement | None) -> Iterator[None]:
 @contextlib.contextmanager
 def changing(body: Builder, path: ast.expr) -> Iterator[None]:
     """Translate a change of a path."""
-    named = (
-        body.names.get(getattr(root_of(path), "id", "")) if body.unit[LoopElements].around else None
-    )
-    own = [
-        t
-        for t in body.unit[LoopElements].around
-        if isinstance(named, Expr) and not t.active and t.has(named)
-    ]
+    around = body.unit[LoopElements].around
+    named = body.names.get(getattr(root_of(path), "id", "")) if around else None
+    own = [t for t in around if isinstance(named, Expr) and not t.active and t.has(named)]
     for turn in own:
         turn.active = True
     try:

@@ -85,10 +85,8 @@ def _compared(body: Builder, left: ast.expr, right: ast.expr, equal: bool) -> di
         return {}
     if subject := symbols.subject_of(body, left):
         named = getattr(body.meaning(right), "value", None)
-        exact = (
-            isinstance(named, type) and is_record_class(named) and len(classes_of(body, right)) == 1
-        )
-        exact = exact and classes_of(body, right)[0].name == getattr(named, "__name__", "")
+        records = classes_of(body, right) if is_record_class(named) else []
+        exact = [one.name for one in records] == [getattr(named, "__name__", "")]
         return _instance(body, subject, right, equal) if exact else {}
     key = None if symbols.subject_of(body, right) else key_of(left)
     if key is None or not (equal or is_none(right)):
@@ -276,11 +274,8 @@ def survives(body: Builder, key: str, loop: ast.For) -> bool:
                 return False
             case ast.Call() if own_effects(body, node):
                 method = getattr(node.func, "attr", "")
-                if (
-                    method not in CHANGING
-                    or hasattr(body.shape.spec, method)
-                    or record_methods(body, method)
-                ):
+                own = hasattr(body.shape.spec, method)
+                if method not in CHANGING or own or record_methods(body, method):
                     return False
     return name not in assigned_in([loop])
 
@@ -288,12 +283,11 @@ def survives(body: Builder, key: str, loop: ast.For) -> bool:
 def _fields_read(body: Builder, key: str) -> set[object] | None:
     """The fields that a narrowed path reads; None if its text does not show them all."""
     tree = ast.parse(key, mode="eval").body
-    classes = body.shape.spec, *body.shape.resolver.records.values()
     found: set[object] = set()
     for node in ast.walk(tree):
         match node:
             case ast.Attribute(attr=name):
-                if any(isinstance(getattr(cls, name, None), property) for cls in classes):
+                if effects.is_property(body, node):
                     return None
                 found.add(name)
             case ast.Subscript(ast.Attribute(ast.Name(root), name)) if isinstance(

@@ -83,10 +83,8 @@ def _nests(unit: CompileUnit, expr: Expr) -> bool:
         case Local():
             return expr.name in unit[OrderTracker].nesting
         case Do():
-            made = (
-                expr.result,
-                *(one.value for one in find(expr.body, Bind) if one.type == expr.type),
-            )
+            bound = (one.value for one in find(expr.body, Bind) if one.type == expr.type)
+            made = (expr.result, *bound)
         case Comprehension():
             made = (expr.body,)
         case Apply(op=Op.FIELD, args=(whole,)) if not (
@@ -127,9 +125,8 @@ def any_loose(unit: CompileUnit, binders: Iterable[Binder]) -> bool:
 
 def note_search(unit: CompileUnit, binders: Iterable[Binder]) -> None:
     """Record the binders of an `any` or `all` whose order may be an accident."""
-    unit[OrderTracker].loose_binders.update(
-        one.name for one in binders if is_loose(unit, one.source)
-    )
+    loose = (one.name for one in binders if is_loose(unit, one.source))
+    unit[OrderTracker].loose_binders.update(loose)
 
 
 def marked(unit: CompileUnit, expr: Expr, *, loose: bool) -> Expr:
@@ -137,11 +134,8 @@ def marked(unit: CompileUnit, expr: Expr, *, loose: bool) -> Expr:
     if isinstance(expr, Do):
         marked(unit, expr.result, loose=loose)
     elif expr.span is not None:
-        unit[OrderTracker].marks[id(expr.span)] = (
-            expr.span,
-            type(expr.type),
-            _NATIVE if loose else _FIXED,
-        )
+        order = _NATIVE if loose else _FIXED
+        unit[OrderTracker].marks[id(expr.span)] = expr.span, type(expr.type), order
     return expr
 
 

@@ -24,9 +24,8 @@ def claim(body: Builder, node: ast.Assert | ast.Raise) -> list[Stmt]:
         limit = str(body.shape.while_limits[body.file.path, node.lineno])
         return [assertions.check(body, body.condition(node.test), node, TrapKind.LIMIT, limit)]
     body.unit[RetainedChecks].assertions += 1
-    assertions.require_text(
-        body, [node.msg] if isinstance(node, ast.Assert) else [node.exc, node.cause]
-    )
+    said = [node.msg] if isinstance(node, ast.Assert) else [node.exc, node.cause]
+    assertions.require_text(body, said)
     test = node.test if isinstance(node, ast.Assert) else ast.Constant(False)
     if isinstance(test, ast.Tuple) and test.elts:
         advice = f"write `assert {', '.join(map(ast.unparse, test.elts[:2]))}`"

@@ -58,9 +58,8 @@ def _spec_attribute(body: Builder, base: SpecReference, node: ast.Attribute) -> 
         value = body.constant(shape.parameters[name], node)
         return construct.opaque(value) if name in shape.unfolded else value
     plain = shape.constant(name)
-    if isinstance(plain, bool | int | str | Enum) or is_table(plain):
-        return body.constant(plain, node)  # a class attribute that is no variable
-    if type(plain) is object:  # A sentinel is refused with advice.
+    # A class attribute that is no variable. A sentinel is refused with advice.
+    if isinstance(plain, bool | int | str | Enum) or is_table(plain) or type(plain) is object:
         return body.constant(plain, node)
     if isinstance(plain, CachedProperty):
         return hooks.cached_attribute(body, node)
@@ -89,9 +88,8 @@ def field_of(body: Builder, base: Expr, node: ast.Attribute) -> Expr:
             )
     if node.attr == "maxlen" and getattr(base.type, "spelled", "") == "deque":
         most = hooks.deque_limit(body, node.value) or None
-        return eager_operands.after(
-            body, [base], body.constant(most, node, OptionType(IntType(0, 0)))
-        )
+        limit = body.constant(most, node, OptionType(IntType(0, 0)))
+        return eager_operands.after(body, [base], limit)
     if type(base.type) is RecordType and base.type.spelled != "TypedDict":
         kind = base.type.field(node.attr)
         if kind is not None:
@@ -105,11 +103,7 @@ def field_of(body: Builder, base: Expr, node: ast.Attribute) -> Expr:
         return hooks.apply_to_scalars(body, node, lambda one: getattr(one, node.attr), base)
     if isinstance(base.type, UnionType):
         return _union_field(body, base, base.type, node)
-    if (
-        isinstance(base.type, EnumType)
-        and node.attr in ("name", "value")
-        and not is_string(base.type)
-    ):
+    if isinstance(base.type, EnumType) and not own and not is_string(base.type):
         return hooks.member_attribute(body, base, node)
     body.fail(Code.TYPE, f"{describe(base.type)} has no field {node.attr!r}", node)
 
@@ -121,11 +115,8 @@ def _members_have(body: Builder, kind: Type, name: str) -> bool:
 
 
 def _union_field(body: Builder, base: Expr, union: UnionType, node: ast.Attribute) -> Expr:
-    able = [
-        one
-        for one in union.variants
-        if one.field(node.attr) and one.spelled not in ("plain", "TypedDict")
-    ]
+    with_field = (one for one in union.variants if one.field(node.attr))
+    able = [one for one in with_field if one.spelled not in ("plain", "TypedDict")]
     able += [one for one in union.variants if members.defined(body, one, node.attr) is not None]
     partial = not all(one.field(node.attr) for one in union.variants)
     if partial and members.only_in(body, union, able, node.attr):

@@ -71,15 +71,13 @@ def _call_constant(body: Builder, value: Any, node: ast.Call, expected: Type | N
         case typing.NewType():
             return body.expression_hinted(arguments.exactly(body, node, 1)[0], expected)
         case types.BuiltinMethodType() if type(value.__self__) is str:
-            return _method(
-                body, construct.string(value.__self__, body.span(node)), value.__name__, node
-            )
+            text = construct.string(value.__self__, body.span(node))
+            return _method(body, text, value.__name__, node)
         case types.MethodType() if isinstance(node.func, ast.Attribute):
             if not isinstance(value.__self__, type):
                 return _call_method(body, node.func, node)
-            return body.inline_value(
-                InlineTarget(value.__func__, None, None), members.with_receiver(node)
-            )
+            target = InlineTarget(value.__func__, None, None)
+            return body.inline_value(target, members.with_receiver(node))
         case type() if issubclass(value, Enum):
             return hooks.member_by_value(body, value, node)
     if admit_as_record(value):
@@ -106,11 +104,8 @@ def _call_method(body: Builder, function: ast.Attribute, node: ast.Call) -> Expr
     kinds = base.type.variants if isinstance(base.type, UnionType) else (base.type,)
     if function.attr == "_replace" and all(map(is_positional, kinds)):
         return records.replaced(body, members.with_receiver(node), None, named=True)
-    own = (
-        members.use(body, base, function, node)
-        if python_class(base.type) in (tuple, object)
-        else None
-    )
+    has_members = python_class(base.type) in (tuple, object)
+    own = members.use(body, base, function, node) if has_members else None
     return own or _method(body, base, function.attr, node)
 
 
@@ -124,9 +119,8 @@ def _method(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr:
         body.fail(Code.CALL, f"a str has no method {name!r}", node)
     if not issubclass(cls, dict):
         advice = "changes such as add, remove, append are statements of their own"
-        body.fail(
-            Code.CALL, f"{describe(base.type)} has no method {name!r} with a value", node, advice
-        )
+        message = f"{describe(base.type)} has no method {name!r} with a value"
+        body.fail(Code.CALL, message, node, advice)
     if name in ("popitem", "most_common", "elements"):
         whole = ast.unparse(cast(ast.Attribute, node.func).value)
         best = f"k for k in {whole} if {whole}[k] == max({whole}.values())"
@@ -134,6 +128,5 @@ def _method(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr:
         message = f"{name}() depends on the order of insertion, which is not part of the state"
         body.fail(Code.ORDER, message, node, advice)
     advice = "it has get(k), get(k, default), keys(), values(), items() and copy()"
-    body.fail(
-        Code.CALL, f"{describe(base.type)} has no such method {name!r} with a value", node, advice
-    )
+    message = f"{describe(base.type)} has no such method {name!r} with a value"
+    body.fail(Code.CALL, message, node, advice)

@@ -68,17 +68,14 @@ COMPARISONS = {ast.Lt: Op.LT, ast.LtE: Op.LE, ast.Gt: Op.LT, ast.GtE: Op.LE}
 def comparisons(body: Builder, node: ast.Compare, _: Type | None) -> Expr:
     """One comparison or a chain of them."""
     match node:
-        case ast.Compare(_, [ast.In() | ast.NotIn()], [source]) if callees.generator_called(
-            body, source
-        ):
-            return hooks.in_generator(body, node)
+        case ast.Compare(_, [ast.In() | ast.NotIn()], [source]):
+            if callees.generator_called(body, source):
+                return hooks.in_generator(body, node)
     if real := hooks.compare_floats(body, node):
         return real
     operands = [node.left, *node.comparators]
-    tests = [
-        _comparison(body, operator, operands[i], operands[i + 1], node)
-        for i, operator in enumerate(node.ops)
-    ]
+    links = zip(node.ops, operands, node.comparators, strict=False)
+    tests = [_comparison(body, operator, left, right, node) for operator, left, right in links]
     return construct.junction(Op.AND, tests, body.span(node))
 
 
@@ -138,31 +135,24 @@ def _equality(
         if is_mixed(getattr(a.type, "inner", a.type)) and (advice := untyped_field(body, a, b)):
             body.fail(Code.TYPE, "`is` cannot test a field without a type", node, advice)
         message = f"`is` compares objects, and equal values of {describe(a.type)} may be two"
-        body.fail(
-            Code.TYPE,
-            message,
-            node,
-            f"write `{ast.unparse(left)} == {ast.unparse(right)}`, or `!=`",
-        )
+        advice = f"write `{ast.unparse(left)} == {ast.unparse(right)}`, or `!=`"
+        body.fail(Code.TYPE, message, node, advice)
     return construct.comparison(Op.EQ, a, b, span)
 
 
 def _is_member(body: Builder, kind: Type) -> bool:
     """True for an enumeration whose members are equal to nothing else."""
-    return isinstance(kind, EnumType) and not issubclass(
-        symbols.class_of(body, kind) or str, int | str
-    )
+    cls = symbols.class_of(body, kind) or str
+    return isinstance(kind, EnumType) and not issubclass(cls, int | str)
 
 
 def _is_interned(kind: Type) -> bool:
     """True where CPython has one object for each value, so that `is` means `==`."""
     if isinstance(kind, OptionType):
         return _is_interned(kind.inner)
-    if is_string(kind):
-        return False
-    return (
-        kind == BOOL or isinstance(kind, EnumType | NodeType) or is_subtype(kind, IntType(-5, 256))
-    )
+    if isinstance(kind, EnumType | NodeType):
+        return not is_string(kind)
+    return kind == BOOL or is_subtype(kind, IntType(-5, 256))
 
 
 def _membership(body: Builder, left: ast.expr, right: ast.expr, node: ast.expr) -> Expr:
@@ -187,30 +177,23 @@ def _membership(body: Builder, left: ast.expr, right: ast.expr, node: ast.expr) 
         return _has_none(body, right)
     if body.is_lazy(right):
         return streams.has(body, right, body.expression(left))
-    if type(table := symbols.constant_named(body, right)) is dict and any(
-        map(callable, table.values())
-    ):
-        return dict_reads.contains(
-            body, hooks.constant_table(body, dict.fromkeys(table, 0), right), left
-        )
+    table = symbols.constant_named(body, right)
+    if type(table) is dict and any(map(callable, table.values())):
+        keys = hooks.constant_table(body, dict.fromkeys(table, 0), right)
+        return dict_reads.contains(body, keys, left)
     whole = hooks.mixed_collection(body, none_checks.operand(body, right), right)
     if whole.type == tuple_of([]):
-        return eager_operands.after(
-            body, [body.expression(left), whole], construct.truth(False, span)
-        )
+        operands = [body.expression(left), whole]
+        return eager_operands.after(body, operands, construct.truth(False, span))
     collection = tuples.as_sequence(body, whole, right)
     if isinstance(collection.type, DictType | MapType):
         return dict_reads.contains(body, collection, left)
     if record := typed_dict(collection.type):
-        collection = eager_operands.after(
-            body,
-            [collection],
-            hooks.constant_table(body, [name for name, _ in record.fields], right),
-        )
+        keys = hooks.constant_table(body, [name for name, _ in record.fields], right)
+        collection = eager_operands.after(body, [collection], keys)
     value = body.expression(left)
-    if isinstance(cls := getattr(body.meaning(right), "value", None), type) and issubclass(
-        cls, Flag
-    ):
+    cls = getattr(body.meaning(right), "value", None)
+    if isinstance(cls, type) and issubclass(cls, Flag):
         advice = f"for single members, write `in list({ast.unparse(right)})`"
         body.fail(Code.SUBSET, "every combination of flags is `in` its class", node, advice)
     match collection.type:
@@ -220,12 +203,8 @@ def _membership(body: Builder, left: ast.expr, right: ast.expr, node: ast.expr) 
         return made
     if (own := hooks.call_special(body, collection, "__contains__", right, left)) is not None:
         return eager_operands.after(body, [value], body.truth_of(own, node))
-    body.fail(
-        Code.TYPE,
-        f"{describe(collection.type)} is not a collection",
-        right,
-        "write `==`, or put the values in a tuple: `x in (a, b)`",
-    )
+    advice = "write `==`, or put the values in a tuple: `x in (a, b)`"
+    body.fail(Code.TYPE, f"{describe(collection.type)} is not a collection", right, advice)
 
 
 def _has_none(body: Builder, node: ast.expr) -> Expr:
@@ -255,11 +234,8 @@ def contains(
         inside = contains(body, collection, element, inner, left, node)
         return construct.junction(Op.AND, [present, inside], body.span(node))
     if not (isinstance(value.type, IntType) and isinstance(element, IntType)):
-        if (
-            is_tagged(element)
-            and is_positional(value.type)
-            and join(value.type, element) == element
-        ):
+        tagged = is_tagged(element) and is_positional(value.type)
+        if tagged and join(value.type, element) == element:
             value = body.coerce(value, element, left)
         if fits(value.type, element) and not is_subtype(value.type, element):
             return _found(body, collection, value, left, node)

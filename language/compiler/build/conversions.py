@@ -58,13 +58,9 @@ def coerce(body: Builder, expr: Expr, target: Type, node: ast.expr, label: str =
     if expr.type == target:
         return expr
     span = body.span(node)
-    if isinstance(target, OptionType) and body.unit.is_blank(expr):
-        return construct.none(target, span)
-    if (
-        isinstance(expr, Const)
-        and expr.value is None
-        and isinstance(target, OptionType)
-        and not fits(expr.type, target)
+    is_none = isinstance(expr, Const) and expr.value is None
+    if isinstance(target, OptionType) and (
+        body.unit.is_blank(expr) or (is_none and not fits(expr.type, target))
     ):
         return construct.none(target, span)
     if isinstance(expr, Const) and isinstance(target, IntType) and isinstance(expr.type, IntType):
@@ -80,10 +76,9 @@ def coerce(body: Builder, expr: Expr, target: Type, node: ast.expr, label: str =
     if optional and isinstance(expr.type, OptionType) and fits(expr.type.inner, target):
         advice = f"test it first: `if {ast.unparse(node)} is not None:`"
         body.fail(Code.NONE, "this may be None here", node, advice)
-    if not fits(expr.type, target) and isinstance(expr, Const) and expr.value is None:
-        body.fail(
-            Code.TYPE, f"None is no {describe(target)}", node, "add `| None` to the annotation"
-        )
+    if is_none and not fits(expr.type, target):
+        advice = "add `| None` to the annotation"
+        body.fail(Code.TYPE, f"None is no {describe(target)}", node, advice)
     if not fits(expr.type, target):
         message = f"{describe(target)} is needed, this is {symbols.described(expr)}"
         if isinstance(expr.type, UnionType) and none_checks.exceeds_hint(expr, target):
@@ -181,9 +176,8 @@ def unify(body: Builder, left: Expr, right: Expr, node: ast.expr) -> tuple[Expr,
             common = with_none(other)
     if common is None:
         if advice := symbols.untyped_field(body, *given):
-            body.fail(
-                Code.TYPE, "a field without a type cannot be compared with this", node, advice
-            )
+            message = "a field without a type cannot be compared with this"
+            body.fail(Code.TYPE, message, node, advice)
         message = f"{symbols.described(left)} and {symbols.described(right)} have no common type"
         body.fail(Code.TYPE, message, node, enumerations.apart(body, left.type, right.type))
     return coerce(body, left, common, node), coerce(body, right, common, node)
@@ -217,11 +211,9 @@ def _on_defaults(target: Type, given: Type) -> str:
 def common_type(body: Builder, items: list[Expr], node: ast.expr) -> Type:
     """The least type that holds all the items."""
     present = [one for one in items if not (isinstance(one, Const) and one.value is None)]
-    if present and any(
-        join(present[0].type, one.type) is None for one in items if one not in present
-    ):
-        kind = common_type(body, present, node)  # A bare None has no type of its own.
-        return with_none(kind)
+    absent = (one for one in items if one not in present)
+    if present and any(join(present[0].type, one.type) is None for one in absent):
+        return with_none(common_type(body, present, node))  # A bare None has no type of its own.
     common = items[0].type
     for item in items[1:]:
         joined = join(common, item.type) or hooks.mixed_type(body, [common, item.type], node)

@@ -80,11 +80,8 @@ def tuple_expression(body: Builder, node: ast.Tuple, expected: Type | None) -> E
     """`(a, b)`. Empty, starred, or where `tuple[T, ...]` is expected, it is a sequence."""
     expected = expected and without_none(expected)
     grows = not node.elts and not is_tuple(expected)
-    if (
-        grows
-        or isinstance(expected, SeqType)
-        or any(isinstance(one, ast.Starred) for one in node.elts)
-    ):
+    starred = any(isinstance(one, ast.Starred) for one in node.elts)
+    if grows or starred or isinstance(expected, SeqType):
         listed = ast.copy_location(ast.List(node.elts, ast.Load()), node)
         made = list_display(body, listed, expected)
         assert isinstance(made.type, SeqType)
@@ -95,10 +92,8 @@ def tuple_expression(body: Builder, node: ast.Tuple, expected: Type | None) -> E
     for at, hint in enumerate(hints):
         if hint and scopes.is_none(node.elts[at]) and not isinstance(hint, OptionType):
             hints[at] = OptionType(hint)
-    pairs = zip(node.elts, hints, strict=True)
-    return construct.tuple_display(
-        [body.expression_hinted(*pair) for pair in pairs], body.span(node)
-    )
+    items = [body.expression_hinted(*pair) for pair in zip(node.elts, hints, strict=True)]
+    return construct.tuple_display(items, body.span(node))
 
 
 @EXPRESSIONS.entry(ast.ListComp)

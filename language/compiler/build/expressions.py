@@ -128,12 +128,8 @@ def constant(body: Builder, value: Any, node: ast.expr, expected: Type | None = 
         if is_record_class(type(record)):
             return body.field_of(constant(body, record, node.value), node)
     if value is None:
-        body.fail(
-            Code.TYPE,
-            "None is not expected here",
-            node,
-            "compare with `is None`, or store it where the annotation has `| None`",
-        )
+        advice = "compare with `is None`, or store it where the annotation has `| None`"
+        body.fail(Code.TYPE, "None is not expected here", node, advice)
     if value is NotImplemented:
         advice = "return it only behind `if not isinstance(other, ...)`, and pass no other class"
         body.fail(Code.TYPE, "this NotImplemented may be reached, and is no value", node, advice)
@@ -162,11 +158,8 @@ def _name(body: Builder, node: ast.Name, expected: Type | None) -> Expr:
     found = body.names.get(node.id) or body.meaning(node)
     if isinstance(found, Local):
         read = _local(body, found.name, found, node)
-        return (
-            revisions.present(body, read, node)
-            if found.name in body.unit[RetainedChecks].late
-            else read
-        )
+        late = found.name in body.unit[RetainedChecks].late
+        return revisions.present(body, read, node) if late else read
     match found:
         case None if node.id in assigned_names(body.node):
             revisions.unbound(body, node)

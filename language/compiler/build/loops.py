@@ -25,7 +25,7 @@ from ..analysis.flow import BranchFlow
 from ..analysis.ordering import OrderTracker
 from ..changes import loop_sources
 from ..core import construct, symbols
-from ..core.builder import Builder
+from ..core.builder import Builder, Result
 from ..core.context import LoopContext, OutOfScopeName, SkipStatement
 from ..core.typing_rules import most_elements, with_none
 from ..dispatch import hooks
@@ -148,11 +148,7 @@ def _counted(body: Builder, node: ast.While) -> ast.For:
 
 
 def _arms(
-    body: Builder,
-    current: LoopContext,
-    used: list[str],
-    rest: Sequence[ast.stmt],
-    result: str | None,
+    body: Builder, current: LoopContext, used: list[str], rest: Sequence[ast.stmt], result: Result
 ) -> tuple[dict[str, list[Stmt]], bool]:
     """The code after a loop, by the flag that leads there. The key "" is for all other cases."""
     node, unit = current.node, body.unit
@@ -230,10 +226,8 @@ def _as(value: Expr, kind: Type) -> Expr:
 def _plain_for(body: Builder, node: ast.For) -> list[Stmt]:
     bound = scopes.names_in(node.target)
     source = body.source_of(node.iter)
-    watch, turn = (
-        loop_sources.LoopMutationCheck(body, node, source),
-        hooks.loop_element(body, node, source),
-    )
+    watch = loop_sources.LoopMutationCheck(body, node, source)
+    turn = hooks.loop_element(body, node, source)
     names = dict(body.names)
     taken, ruled_out = dict(body.unit.names), set(body.unit.ruled_out)
     statements: list[Stmt] = []
@@ -253,9 +247,8 @@ def _plain_for(body: Builder, node: ast.For) -> list[Stmt]:
             statements += body.block(node.body, None)[0]
         for name, before in names.items():  # An inner loop or case may have taken the name.
             if (now := body.names[name]) != before and not symbols.is_stand_in(body, name):
-                names[name] = (
-                    now if isinstance(now, OutOfScopeName) else OutOfScopeName(node.lineno)
-                )
+                gone = isinstance(now, OutOfScopeName)
+                names[name] = now if gone else OutOfScopeName(node.lineno)
         flow.leave(False)
         flow.enter({})
         flow.leave(False)

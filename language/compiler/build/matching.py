@@ -158,9 +158,8 @@ def _equal(
         texts.comparable(body, inner, value), texts.comparable(body, value, inner), source
     )
     shown = inner.type if tests else None
-    return PatternMatch(
-        [*tests, construct.comparison(Op.EQ, left, right, body.span(node))], {}, shown
-    )
+    same = construct.comparison(Op.EQ, left, right, body.span(node))
+    return PatternMatch([*tests, same], {}, shown)
 
 
 @PATTERNS.entry(ast.MatchOr)
@@ -190,11 +189,8 @@ def _either(body: Builder, node: ast.MatchOr, subject: Expr, source: ast.expr) -
 def _record(body: Builder, node: ast.MatchClass, subject: Expr, source: ast.expr) -> PatternMatch:
     tests, inner = unions.opened_option(body, subject, node)
     kind, *others = classes_of(body, node.cls)
-    if (
-        others
-        and not any(map(is_variant, (kind, *others)))
-        and isinstance(getattr(body.meaning(node.cls), "value", None), type)
-    ):
+    is_class = isinstance(getattr(body.meaning(node.cls), "value", None), type)
+    if others and is_class and not any(map(is_variant, (kind, *others))):
         return hooks.base_class_pattern(body, node, subject, source)
     if others:
         advice = f"write `case _ if isinstance(x, {ast.unparse(node.cls)}):`, or a case for each"
@@ -204,16 +200,11 @@ def _record(body: Builder, node: ast.MatchClass, subject: Expr, source: ast.expr
     if isinstance(inner.type, UnionType) and kind in inner.type.variants:
         tests.append(Apply(BOOL, Op.IS, (inner,), name=kind.name, span=span))
         inner = Apply(kind, Op.NARROW, (inner,), span=span)
-    elif (
-        isinstance(inner.type, RecordType | UnionType)
-        and inner.type != kind
-        and not is_tuple(inner.type)
-    ):
-        # Ruled out by what was tested before: the arm is never taken.
-        return PatternMatch([construct.truth(False)], {}, CONTRADICTION)
     elif inner.type != kind:
-        message = f"{describe(subject.type)} is never a {kind.name}"
-        body.fail(Code.TYPE, message, node)
+        if isinstance(inner.type, RecordType | UnionType) and not is_tuple(inner.type):
+            # Ruled out by what was tested before: the arm is never taken.
+            return PatternMatch([construct.truth(False)], {}, CONTRADICTION)
+        body.fail(Code.TYPE, f"{describe(subject.type)} is never a {kind.name}", node)
     names: dict[str, Expr] = {}
     fields = [name for name, _ in kind.fields]
     if not is_variant(kind):

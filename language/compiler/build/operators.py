@@ -31,9 +31,8 @@ def unary(body: Builder, node: ast.UnaryOp, _: Type | None) -> Expr:
     """not, minus."""
     if symbols.infinity_sign(body, node):
         hooks.revise_infinity(body, node)
-    match node.op:
-        case ast.Not():
-            return construct.negation(body.condition(node.operand), body.span(node))
+    if isinstance(node.op, ast.Not):
+        return construct.negation(body.condition(node.operand), body.span(node))
     return _signed(body, node)
 
 
@@ -62,12 +61,9 @@ def binary_operator(body: Builder, node: ast.BinOp, expected: Type | None) -> Ex
     if isinstance(node.op, ast.Add | ast.BitOr) and join(left.type, right.type) is None:
         left, right = unions.with_typed_none([left, right])
     made = binary(body, node.op, left, right, node)
-    if (
-        isinstance(node.op, ast.Sub)
-        and isinstance(node.right, ast.Set)
-        and any(map(is_none, node.right.elts))
-    ):
-        return _without_none(body, made, node)
+    match node:
+        case ast.BinOp(_, ast.Sub(), ast.Set(removed)) if any(map(is_none, removed)):
+            return _without_none(body, made, node)
     return made
 
 
@@ -178,17 +174,13 @@ def _item_by_item(
         kind = body.common_type(list(pair), node)
         a, b = (body.coerce(one, kind, node) for one in pair)
         items.append(construct.conditional(test, a, b, body.span(node)))
-    return eager_operands.after(
-        body,
-        [test] * all(a == b for a, b in pairs),
-        construct.tuple_display(items, body.span(node)),
-    )
+    made = construct.tuple_display(items, body.span(node))
+    return eager_operands.after(body, [test] * all(a == b for a, b in pairs), made)
 
 
 def _with_none(body: Builder, then: Expr, orelse: Expr, node: ast.IfExp) -> tuple[Expr, Expr]:
     other = orelse if is_none(node.body) else then
-    kind = with_none(other.type)
-    none = construct.none(kind, body.span(node))
+    none = construct.none(with_none(other.type), body.span(node))
     return (none, orelse) if is_none(node.body) else (then, none)
 
 

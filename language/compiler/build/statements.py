@@ -58,14 +58,11 @@ def block(body: Builder, nodes: Sequence[ast.stmt], result: Result) -> tuple[lis
                 if empty_collections.never_runs(body, written):
                     continue
                 node = sequencing.sequenced(body, written, out)
-                split = retyping.branched(body, node) or hooks.branch_on_move(
-                    body, node, nodes[position + 1 :]
-                )
+                rest = nodes[position + 1 :]
+                split = retyping.branched(body, node) or hooks.branch_on_move(body, node, rest)
                 if split or scopes.jumps(node):
-                    node = split or node
-                    statements, ended = _branch(body, node, nodes[position + 1 :], result)
-                    out.extend(statements)
-                    return out, ended
+                    statements, ended = _branch(body, split or node, rest, result)
+                    return [*out, *statements], ended
                 done = statement(body, node)
             except SkipStatement:
                 empty_collections.explore(body, written)
@@ -101,11 +98,10 @@ def _return(
 
 def statement(body: Builder, node: ast.stmt) -> list[Stmt]:
     """Translate one statement that does not jump."""
-    if SpecFeature.MAXLEN in body.shape.resolver.features and (
-        parts := hooks.bounded_append(body, node)
-    ):
+    features = body.shape.resolver.features
+    if SpecFeature.MAXLEN in features and (parts := hooks.bounded_append(body, node)):
         return block(body, parts, None)[0]
-    if isinstance(node, ast.AugAssign) and SpecFeature.MIXED in body.shape.resolver.features:
+    if isinstance(node, ast.AugAssign) and SpecFeature.MIXED in features:
         hooks.refuse_mixed_change(body, node)
     made = edits.statement(body, node, _plain)
     class_uses.method(body, node.value if isinstance(node, ast.Expr) else node)
@@ -132,9 +128,8 @@ def _discarded(body: Builder, node: ast.Expr) -> list[Stmt]:
         case ast.Call(ast.Name("print")) as call if body.is_call_of(call, print):
             return hooks.printed(body, call)
         case ast.Call() as call:
-            return (hooks.printed if assertions.is_logged(body, call) else change_statement)(
-                body, call
-            )
+            logged = assertions.is_logged(body, call)
+            return hooks.printed(body, call) if logged else change_statement(body, call)
     refusals.refuse_statement(body, node)
 
 
@@ -176,13 +171,10 @@ def _assign(body: Builder, target: ast.expr, value: ast.expr, annotated: Type | 
 def _unpacked(body: Builder, target: ast.expr, value: ast.expr) -> Expr:
     """The right side of `a, b = ...`. None and `[]` in it take their types from the targets."""
     match target, value:
-        case ((ast.Tuple(elts=left) | ast.List(elts=left)), ast.Tuple(elts=right)) if len(
-            left
-        ) == len(right):
+        case ast.Tuple(left) | ast.List(left), ast.Tuple(right) if len(left) == len(right):
             if not any(isinstance(one, ast.Starred) for one in (*left, *right)):
-                return construct.tuple_display(
-                    [_unpacked(body, *p) for p in zip(left, right, strict=True)]
-                )
+                items = [_unpacked(body, *pair) for pair in zip(left, right, strict=True)]
+                return construct.tuple_display(items)
         case ((ast.Tuple() | ast.List()), _) if body.is_lazy(value):
             return hooks.unzipped(body, value) or body.listed(value)
         case ast.Name(id=name), _:
@@ -223,28 +215,20 @@ def _choose(body: Builder, target: ast.expr, node: ast.Call, annotated: Type | N
     name = body.unit.fresh(target.id if isinstance(target, ast.Name) else "chosen")
     choice = Choose(Binder(name, element, source), body.span(node))
     note_element(body.unit, name, element, source)
-    if (
-        name in body.unit[AliasTable].facts
-        and isinstance(options, ast.List)
-        and not aliases.elements_of(body.unit, source)
-    ):
+    displayed = name in body.unit[AliasTable].facts and isinstance(options, ast.List)
+    if displayed and not aliases.elements_of(body.unit, source):
         body.unit[AliasTable].facts[name] -= {UNKNOWN}  # Each option is new.
     local = Local(element, name)
-    once = isinstance(target, ast.Name) and assigned_names(body.node).get(target.id) == 1
-    if (
-        once
-        and annotated is None
-        and isinstance(target, ast.Name)
-        and not _is_parameter(body, target.id)
-    ):
+    if not isinstance(target, ast.Name):
+        return [choice, *_store(body, target, local, node)]
+    once = assigned_names(body.node).get(target.id) == 1
+    if once and annotated is None and not _is_parameter(body, target.id):
         body.unit.set_once(name, element)
         body.unit.defined.add(name)
         body.names[target.id] = local
         narrowing.forget(body, target.id)
         return [choice]
-    if annotated is not None and isinstance(target, ast.Name):
-        return [choice, body.assign_local(target, local, annotated)]
-    return [choice, *_store(body, target, local, node)]
+    return [choice, body.assign_local(target, local, annotated)]
 
 
 def _is_parameter(body: Builder, name: str) -> bool:
@@ -345,9 +329,8 @@ def change_statement(body: Builder, node: ast.Call) -> list[Stmt]:
             return handler(body, node)
         refusals.refuse_call(body, found.value, node)
         message = f"{ast.unparse(node.func)}() is outside the language as a statement"
-        body.fail(
-            Code.SUBSET, message, node, "a guard is require(...); state is changed by methods"
-        )
+        advice = "a guard is require(...); state is changed by methods"
+        body.fail(Code.SUBSET, message, node, advice)
     if isinstance(node.func, ast.Attribute):
         return [mutate(body, place(body, node.func.value), node.func.attr, node)]
     require_known(body, node.func)

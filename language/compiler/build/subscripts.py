@@ -30,9 +30,8 @@ def item_or_slice(body: Builder, node: ast.Subscript, _: Type | None) -> Expr:
         return entry
     if isinstance(node.value, ast.Subscript) and (entry := hooks.top_count(body, node)):
         return entry
-    base = hooks.mixed_collection(
-        body, none_checks.operand(body, node.value), node.value, "__getitem__"
-    )
+    whole = none_checks.operand(body, node.value)
+    base = hooks.mixed_collection(body, whole, node.value, "__getitem__")
     span = body.span(node)
     if own := hooks.call_special(body, base, "__getitem__", node, node.slice):
         return own
@@ -49,15 +48,14 @@ def item_or_slice(body: Builder, node: ast.Subscript, _: Type | None) -> Expr:
         case SeqType(spelled="Enum"):
             advice = f"name the member, or write `list({ast.unparse(node.value)})[i]`"
             body.fail(Code.SUBSET, "a member cannot be looked up by its name", node, advice)
-        case SeqType(element, capacity):
+        case SeqType(element):
             class_uses.indexed(body, base, node.value)
             if isinstance(node.slice, ast.Slice):
-                return _slice(body, base, node.slice, capacity, node)
+                return _slice(body, base, node.slice, node)
             if body.unit[OrderTracker].loosened and ordering.is_single(body, base, node):
                 base = single(body, base, node)
-            index = body.require_int(
-                enumerations.as_number(body, none_checks.operand(body, node.slice)), node.slice
-            )
+            index = enumerations.as_number(body, none_checks.operand(body, node.slice))
+            index = body.require_int(index, node.slice)
             label = label_for(body, base, node.value)
             return Apply(element, Op.AT, (base, index), label=label, span=span)
         case RecordType(spelled="TypedDict"):
@@ -77,9 +75,7 @@ def _is_computed(body: Builder, index: ast.expr) -> bool:
     return any(end and not isinstance(body.end_expression(end), Const) for end in ends)
 
 
-def _slice(
-    body: Builder, base: Expr, bounds: ast.Slice, capacity: int, node: ast.Subscript
-) -> Expr:
+def _slice(body: Builder, base: Expr, bounds: ast.Slice, node: ast.Subscript) -> Expr:
     if DEQUE in aliases.facts_of(body.unit, base):
         advice = f"write `list({ast.unparse(node.value)})[{ast.unparse(bounds)}]`"
         body.fail(Code.TYPE, "a deque has no slices", node, advice)

@@ -102,9 +102,7 @@ def _truth(body: Builder, value: Expr, node: ast.expr) -> Expr:
             return construct.truth(_is_true(body, kind, node), span)
         case UnionType(variants) if is_mixed(kind):
             arms = (construct.opened(value, one) for one in variants)
-            tests = [
-                construct.junction(Op.AND, [test, _truth(body, arm, node)]) for test, arm in arms
-            ]
+            tests = [construct.junction(Op.AND, [on, _truth(body, arm, node)]) for on, arm in arms]
             return construct.junction(Op.OR, tests, span)
         case UnionType(variants):
             names = [one.name for one in variants if not _is_true(body, one, node)]
@@ -156,8 +154,7 @@ def _either(body: Builder, first: Expr, second: Expr, node: ast.BoolOp) -> Expr:
             if is_or:
                 kept = inner
             elif construct.is_true(_truth(body, inner, node)):
-                kind = second.type
-                kept = construct.none(with_none(kind))
+                kept = construct.none(with_none(second.type))
         if is_or:
             kept = hooks.mixed_part(body, kept, second.type)
         if join(kept.type, second.type) is None:

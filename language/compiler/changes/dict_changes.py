@@ -104,10 +104,9 @@ def updated(
 
 
 def _called(body: Builder, whole: Expr, node: ast.Call) -> list[Stmt]:
-    done = outcome(body, whole, node)
-    return (
-        done[0] if done else eager_operands.evaluated(body, [body.expression(node)])
-    )  # It is refused there.
+    if done := outcome(body, whole, node):
+        return done[0]
+    return eager_operands.evaluated(body, [body.expression(node)])  # It is refused there.
 
 
 def valued(body: Builder, node: ast.Call) -> tuple[list[Stmt], Expr] | None:

@@ -117,10 +117,8 @@ def valued(
 def _is_value(body: Builder, node: ast.expr) -> bool:
     match node:
         case ast.Name():
-            return (
-                isinstance(body.names.get(node.id), Expr)
-                or symbols.constant_named(body, node) is not None
-            )
+            is_local = isinstance(body.names.get(node.id), Expr)
+            return is_local or symbols.constant_named(body, node) is not None
         case ast.Call(func=ast.Name(id="super")):
             return False
     return True
@@ -150,15 +148,12 @@ def _through(
 @contextlib.contextmanager
 def _writing(body: Builder, path: ast.expr, *more: str) -> Iterator[None]:
     """Tell `aliases.note_change` which part the stores within stand for."""
-    unit = body.unit
-    before, unit[AliasTable].writing = (
-        unit[AliasTable].writing,
-        (*symbols.position(body, path), *more),
-    )
+    table = body.unit[AliasTable]
+    before, table.writing = table.writing, (*symbols.position(body, path), *more)
     try:
         yield
     finally:
-        unit[AliasTable].writing = before
+        table.writing = before
 
 
 def _assign(body: Builder, node: ast.Assign, target: ast.expr, plain: Plain) -> list[Stmt]:
@@ -234,9 +229,8 @@ def _augmented(body: Builder, node: ast.AugAssign, target: ast.expr, plain: Plai
     named, state = isinstance(node.target, ast.Name), symbols.in_state(body, target)
     collection = isinstance(old.type, SetType | SeqType)
     builtin = getattr(old.type, "spelled", "") in ("set", "list", "deque")
-    if isinstance(node.target, ast.Subscript) and is_tuple(
-        stores.read(body, node.target.value).type
-    ):
+    whole = node.target.value if isinstance(node.target, ast.Subscript) else None
+    if whole and is_tuple(stores.read(body, whole).type):
         advice = "call a method of the item, such as `extend`, or build another tuple"
         body.fail(Code.EFFECT, "an item of a tuple cannot be assigned", node.target, advice)
     if collection and named and state and not builtin:
@@ -275,15 +269,10 @@ def _in_place(
         if method != "update" or not state:
             made = stores.store(body, target, new, node.value)
     if made is None:
-        call = ast.Call(
-            ast.Attribute(stores.loaded(target), method or "", ast.Load()), [node.value], []
-        )
-        made = statement(body, located(ast.Expr(call), node), plain)
-    if (
-        state
-        or not method
-        or isinstance(node.value, ast.List | ast.Set | ast.ListComp | ast.SetComp)
-    ):
+        function = ast.Attribute(stores.loaded(target), method or "", ast.Load())
+        made = statement(body, located(ast.Expr(ast.Call(function, [node.value], [])), node), plain)
+    displayed = isinstance(node.value, ast.List | ast.Set | ast.ListComp | ast.SetComp)
+    if state or not method or displayed:
         return made
     # With an operand from the state, which is of another class, CPython makes a new object.
     if target is not node.target:

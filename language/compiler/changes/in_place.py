@@ -45,11 +45,8 @@ def change(body: Builder, node: ast.Call, *, valued: bool) -> tuple[list[Stmt], 
     places.require_mutable(body, old, target)
     if name == "pop" and isinstance(old.type, SetType):
         free = hooks.computes_closure(body, node)
-        if (
-            free
-            or loop_sources.draining(body, node)
-            or f"len({ast.unparse(target)})" in ast.unparse(body.node)
-        ):
+        measured = f"len({ast.unparse(target)})" in ast.unparse(body.node)
+        if free or loop_sources.draining(body, node) or measured:
             return _set_element(body, target, node, free=free)
     if known.of_deques and not _is_deque(body, old, state):
         advice = "make it a `deque`, or write `pop(0)` and `insert(0, x)`"
@@ -69,9 +66,8 @@ def change(body: Builder, node: ast.Call, *, valued: bool) -> tuple[list[Stmt], 
 
 def _refuse_misuse(body: Builder, node: ast.Call, name: str, old: Expr) -> None:
     text = ast.unparse(getattr(node.func, "value", node))
-    if getattr(old.type, "spelled", "") == "deque" and (
-        name == "sort" or (name == "pop" and node.args)
-    ):
+    of_lists = name == "sort" or (name == "pop" and node.args)
+    if of_lists and getattr(old.type, "spelled", "") == "deque":
         advice = f"make it a `list`, or take the first element with `{text}.popleft()`"
         body.fail(Code.CALL, "a deque has neither sort() nor pop(index)", node, advice)
     keys = (part for one in node.keywords if one.arg == "key" for part in ast.walk(one.value))
@@ -121,7 +117,5 @@ def _set_element(
         taken = block.local(block.at(found, construct.integer(0), "set"))
     form = "S.discard(X)" if free or loop else "S.clear()"
     removal = written(form, node, S=target, X=symbols.named(body, taken, node))
-    return [
-        *block.out,
-        *body.statement(ast.copy_location(ast.Expr(removal), node)),
-    ], taken
+    out = [*block.out, *body.statement(ast.copy_location(ast.Expr(removal), node))]
+    return out, taken

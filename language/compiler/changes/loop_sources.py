@@ -28,6 +28,7 @@ from ..checks import sharing
 from ..core import alias_facts, construct, symbols
 from ..core.alias_facts import GROWS, RESIZES, VIEW, AliasTable, Fact, LocalRoot, Position, Root
 from ..core.builder import Builder
+from ..core.context import loop_key
 from ..core.typing_rules import VIEWS
 from ..dispatch import blocks, hooks
 from ..values import none_checks
@@ -124,16 +125,9 @@ def by_index(body: Builder, node: ast.For) -> ast.For:
         first, target = [ast.Assign([target.elts[0]], number)], target.elts[1]
     first = [located(one, node.target) for one in (*first, ast.Assign([target], value))]
     count = blocks.PureBlock(body, source).below(construct.size(path))[0].source
-    return noted(
-        edited(
-            node,
-            target=edited(index, ctx=ast.Store()),
-            iter=symbols.named(body, count, node.iter),
-            body=[*first, *node.body],
-        ),
-        INDEXED,
-        IndexedCollection(source),
-    )
+    counter, indexes = edited(index, ctx=ast.Store()), symbols.named(body, count, node.iter)
+    made = edited(node, target=counter, iter=indexes, body=[*first, *node.body])
+    return noted(made, INDEXED, IndexedCollection(source))
 
 
 def _changes_parts(body: Builder, node: ast.For) -> bool:
@@ -203,15 +197,11 @@ class LoopMutationCheck:
             self._note_order(loop, bound)
         if not (self.paths or self.lazy or self.shared or self.owners or unit.routes):
             return
-        changes = [
-            (at, site[len(body.site)]) for at, site in unit[AliasTable].changes[self.first :]
-        ]
-        in_place = {site[-1] for _, site in unit[AliasTable].changes[self.first :]}
-        changes += [
-            ((LocalRoot(one.name),), one.span)
-            for one in bound
-            if one.span and one.span not in in_place
-        ]
+        since = unit[AliasTable].changes[self.first :]
+        changes = [(at, site[len(body.site)]) for at, site in since]
+        in_place = {site[-1] for _, site in since}
+        rebound = (one for one in bound if one.span not in in_place)
+        changes += [((LocalRoot(one.name),), one.span) for one in rebound if one.span]
         changes = [one for one in changes if one[1] not in self.excused]
         last = set(scopes.last_lines(node.body, ast.Break | ast.Return))
         if any(span.line not in last and self._disturbs(at) for at, span in changes):
@@ -223,11 +213,8 @@ class LoopMutationCheck:
             body.fail(Code.ALIAS, message, node.iter, advice)
         forms = sharing.forms_in(loop.binder.type)
         for at, span in changes if loop.binder.name in locals_read(loop.body) else ():
-            if (
-                span.line not in last
-                and at[0] in self.owners
-                and sharing.forms_changed(body, at) & forms
-            ):
+            shares = span.line not in last and at[0] in self.owners
+            if shares and sharing.forms_changed(body, at) & forms:
                 message = f"line {span.line} may change an element that this loop has yet to reach"
                 advice = "run over the keys or indexes, and look each element up in its round"
                 body.fail(Code.ALIAS, message, node.iter, advice)
@@ -240,11 +227,8 @@ class LoopMutationCheck:
         if not (hooks.computes_closure(body, node) or self.visits):
             filled -= {one.name for one in lists if not _is_appending(one)}
             filled -= around(body, node)
-            unit[OrderTracker].loose_loops[loop.span, loop.binder.name] = (
-                node.iter,
-                body.span(node.iter),
-            )
-            unit[OrderTracker].filled_loosely[loop.span, loop.binder.name] = frozenset(filled)
+            unit[OrderTracker].loose_loops[loop_key(loop)] = node.iter, body.span(node.iter)
+            unit[OrderTracker].filled_loosely[loop_key(loop)] = frozenset(filled)
         for name in filled:
             ordering.loosen(unit, name)
 
@@ -253,10 +237,12 @@ class LoopMutationCheck:
             return True
         resized = at[-1] in (GROWS, RESIZES)
         whole = at[:-1] if resized else at
+        table = self.body.unit[AliasTable]
+        popped = len(at) > 1 and alias_facts.local_of(at[0]) in table.removed
         for path in self.paths:
             if (
                 isinstance(path, Local)
-                and path.name in self.body.unit[AliasTable].stale
+                and path.name in table.stale
                 and sharing.holds(self.body, path.name, at)
             ):
                 return True
@@ -265,11 +251,7 @@ class LoopMutationCheck:
                 if moved or (at[:-1] == place and (not self.indexed or self.since is not None)):
                     return True
                 # A list that is popped from its container is still the one that the loop reads.
-                if (
-                    len(at) > 1
-                    and alias_facts.local_of(at[0]) in self.body.unit[AliasTable].removed
-                    and len(place) > 1
-                ):
+                if popped and len(place) > 1:
                     return True
         return at[0] in self.lazy or (len(at) > 1 and at[0] in self.shared)
 
@@ -285,11 +267,8 @@ def _is_appending(store: Bind) -> bool:
 
 def around(body: Builder, node: ast.For) -> set[str]:
     """The locals in the tests of the `while` loops around a loop."""
-    tested = (
-        body.names.get(name)
-        for loop in symbols.whiles(body, node)
-        for name in names_read(loop.test)
-    )
+    loops = symbols.whiles(body, node)
+    tested = (body.names.get(name) for loop in loops for name in names_read(loop.test))
     return {one.name for one in tested if isinstance(one, Local)}
 
 

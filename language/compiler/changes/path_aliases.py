@@ -52,9 +52,8 @@ def written(body: Builder, path: Expr, at: ast.expr) -> ast.expr:
         case Apply(op=Op.FIELD, args=(outer,)) if typed_dict(outer.type):
             made = ast.Subscript(written(body, outer, at), ast.Constant(path.name), ast.Load())
         case Apply(op=Op.FIELD, args=(outer,)) if is_tuple(outer.type):
-            made = ast.Subscript(
-                written(body, outer, at), ast.Constant(int(path.name[1:])), ast.Load()
-            )
+            number = ast.Constant(int(path.name[1:]))
+            made = ast.Subscript(written(body, outer, at), number, ast.Load())
         case Apply(op=Op.FIELD, args=(outer,)):
             made = ast.Attribute(written(body, outer, at), path.name, ast.Load())
         case Apply(op=Op.IF, args=(test, then, orelse)):
@@ -64,10 +63,8 @@ def written(body: Builder, path: Expr, at: ast.expr) -> ast.expr:
             made = written(body, outer, at)
             if text := scopes.key_of(made):
                 body.narrowed[text] = path.type
-        case Local():
-            names = (
-                n for n, f in body.names.items() if isinstance(f, Local) and f.name == path.name
-            )
+        case Local(name=local):
+            names = (n for n, f in body.names.items() if isinstance(f, Local) and f.name == local)
             made = ast.Name(next(names, "") or symbols.named(body, path, at).id, ast.Load())
             made = noted(made, WANT, AddressMode.OUTER)
         case _:
@@ -87,9 +84,8 @@ def followed(body: Builder, node: ast.expr) -> ast.expr:
         return node
     path = aliases.path_of(body.unit, body.expression(root))
     own = body.names.get(getattr(root, "id", ""))
-    if path is None or (
-        isinstance(own, Local) and isinstance(path, Local) and own.name == path.name
-    ):
+    is_owner = isinstance(own, Local) and isinstance(path, Local) and own.name == path.name
+    if path is None or is_owner:
         return node
     return with_root(node, written(body, path, root))
 
@@ -159,7 +155,6 @@ def require_own(body: Builder, node: ast.Name, depth: int) -> Local:
         body.fail(Code.ALIAS, f"the elements of {name!r} may be shared", node, advice)
     if found.name in list(unit.names)[: unit.outside]:
         advice = "call the helper on a line of its own"
-        body.fail(
-            Code.EFFECT, f"{name!r} belongs to the caller, who expects no change", node, advice
-        )
+        message = f"{name!r} belongs to the caller, who expects no change"
+        body.fail(Code.EFFECT, message, node, advice)
     return found

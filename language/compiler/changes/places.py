@@ -143,9 +143,8 @@ def _inner(body: Builder, outer: Path, index: ast.expr, node: ast.expr) -> Path:
         case RecordType() if has_live_items(outer.type) and isinstance(index, ast.Constant):
             item = outer.type.field(name := f"_{index.value!r}")
             if item is not None and isinstance(getattr(node, "ctx", None), ast.Load):
-                body.shape.resolver.features.add(
-                    SpecFeature.DICTS
-                )  # That pass encodes steps into records.
+                # That pass encodes steps into records.
+                body.shape.resolver.features.add(SpecFeature.DICTS)
                 step = Key(construct.string(name, None), record="tuple")
                 return Path(outer.var, (*outer.steps, step), item, span)
         case RecordType(fields=items) if has_live_items(outer.type):

@@ -52,9 +52,8 @@ def by_key(body: Builder, node: ast.stmt, emit: Callable[[ast.stmt], None]) -> a
         case ast.Assign([ast.Name(name)], ast.ListComp() as value):
             users = _loops_over(body, name, node)
             picked = _picked(body, value) if users else None
-            if picked and symbols.position(body, picked.whole) == (
-                getattr(picked.whole, "attr", 0),
-            ):
+            variable = getattr(picked.whole, "attr", 0) if picked else None
+            if picked and symbols.position(body, picked.whole) == (variable,):
                 keys = body.new_name(value, "keys")
                 form = "K = set(S)" if picked.of_dict else "K = S"
                 emit(written(form, value, K=keys, S=picked.keys))
@@ -113,9 +112,8 @@ def _by_item(body: Builder, node: ast.IfExp, emit: Callable[[ast.stmt], None]) -
         return node
     test = body.new_name(node.test)  # A later change must not alter the selection.
     emit(templates.written("T = True if C else False", node, T=test, C=node.test))
-    items: list[ast.expr] = [ast.IfExp(test, *pair) for pair in zip(then, orelse, strict=True)]
-    row = ast.Tuple([located(one, node) for one in items], ast.Load())
-    return located(row, node)
+    items = [located(ast.IfExp(test, *pair), node) for pair in zip(then, orelse, strict=True)]
+    return located(ast.Tuple([*items], ast.Load()), node)
 
 
 def _places(body: Builder, node: ast.expr) -> list[ast.expr]:
@@ -133,9 +131,8 @@ def _among(body: Builder, node: ast.expr) -> SelectedElements | None:
     key, value = body.new_name(node, "key"), places[0]
     for at, one in enumerate(places[1:], 1):
         value = templates.written(f"A if K == {at} else B", node, A=one, K=key, B=value)
-    return SelectedElements(
-        node, templates.written(f"range({len(places)})", node), key, value, False
-    )
+    keys = templates.written(f"range({len(places)})", node)
+    return SelectedElements(node, keys, key, value, False)
 
 
 def _loop(node: ast.For, picked: SelectedElements, since: int) -> ast.For:
@@ -153,18 +150,13 @@ def _is_augmented(body: Builder, target: ast.expr) -> bool:
 
 def _loops_over(body: Builder, name: str, node: ast.Assign) -> list[ast.For]:
     """The loops beside an assignment that change the elements of its list, which stays as it is."""
-    if assigned_names(body.node).get(name) != 1 or effects.is_changed(
-        body, node.targets[0], body.node
-    ):
+    once = assigned_names(body.node).get(name) == 1
+    if not once or effects.is_changed(body, node.targets[0], body.node):
         return []
     parent = parents_in(body.node).get(node)
-    return [
-        one
-        for one in (ast.iter_child_nodes(parent) if parent else ())
-        if isinstance(one, ast.For)
-        and getattr(one.iter, "id", "") == name
-        and effects.is_changed(body, one.target, one)
-    ]
+    beside = ast.iter_child_nodes(parent) if parent else ()
+    loops = (n for n in beside if isinstance(n, ast.For) and getattr(n.iter, "id", "") == name)
+    return [one for one in loops if effects.is_changed(body, one.target, one)]
 
 
 def _picked(body: Builder, node: ast.expr) -> SelectedElements | None:

@@ -47,10 +47,9 @@ def valued(body: Builder, node: ast.expr) -> tuple[list[Stmt], Expr] | None:
     if not isinstance(node, ast.Call) or not own_effects(body, node):
         return None
     node = hooks.heap_method(body, node) or node
-    target = helper_of(body, node.func)
-    return (
-        edits.valued(body, node, _method) if target is None else inline_effects(body, target, node)
-    )
+    if target := helper_of(body, node.func):
+        return inline_effects(body, target, node)
+    return edits.valued(body, node, _method)
 
 
 def _method(body: Builder, node: ast.Call) -> tuple[list[Stmt], Expr] | None:
@@ -224,9 +223,8 @@ class _EffectHoister:
             whole = isinstance(value, ast.Call) and not isinstance(targets[0], ast.Tuple | ast.List)
             whole = whole and not _is_setdefault(self.body, value)
             return edited(node, value=self.call(value) if whole else self.pure(value))
-        stores = {
-            WriteEffect(n.id) for t in targets for n in ast.walk(t) if isinstance(n, ast.Name)
-        }
+        names = (one for target in targets for one in ast.walk(target))
+        stores = {WriteEffect(one.id) for one in names if isinstance(one, ast.Name)}
         value = self.pure(value)
         shared = len(targets) > 1 and not all(symbols.in_state(self.body, one) for one in targets)
         fresh = shared and not isinstance(value, ast.Constant)
@@ -235,11 +233,8 @@ class _EffectHoister:
             made = located(ast.Assign([self.path(target, set())], value), node)
             self.out += self.body.statement(made)
         if len(targets) > 1 and not isinstance(value, ast.Constant):
-            paths = (
-                path_aliases.followed(self.body, one)
-                for one in targets
-                if not isinstance(one, ast.Name)
-            )
+            inner = (one for one in targets if not isinstance(one, ast.Name))
+            paths = (path_aliases.followed(self.body, one) for one in inner)
             positions = [at for path in paths if (at := symbols.position(self.body, path))]
             sharing.note_chained(self.body, positions, node)
         return located(ast.Pass(), node)
@@ -267,9 +262,8 @@ class _EffectHoister:
         if isinstance(node, ast.Call) and own_effects(body, node):
             target = helper_of(body, node.func)
             if target is not None:
-                made, value = inline_effects(
-                    body, target, cast(ast.Call, self.call(node)), tested=True
-                )
+                call = cast(ast.Call, self.call(node))
+                made, value = inline_effects(body, target, call, tested=True)
                 name = body.new_name(node)
                 self.out += [*made, body.assign_local(name, value, None)]
                 return name
@@ -363,9 +357,8 @@ class _EffectHoister:
                 return self._after(*hooks.searching_loop(self.body, items, function is any))
             alone = len(_operands(node)) == 1  # Other operands would come before the elements.
             if alone and function in (sum, min, max, list, set, frozenset, tuple, sorted):
-                node = edited(
-                    node, args=[located(ast.ListComp(items.elt, items.generators), items)]
-                )
+                listed = located(ast.ListComp(items.elt, items.generators), items)
+                node = edited(node, args=[listed])
         later = {one for part in _operands(node) for one in effects_of(self.body, part)}
         if isinstance(node.func, ast.Attribute):
             receiver = node.func.value
@@ -412,9 +405,7 @@ class _EffectHoister:
                 return node
             case ast.Name():
                 return self.saved(node) if WriteEffect(node.id) in later else node
-            case (
-                ast.Constant() | ast.Lambda() | ast.Call(func=ast.Name(id="set" | "empty"), args=[])
-            ):
+            case ast.Constant() | ast.Lambda() | ast.Call(ast.Name("set" | "empty"), []):
                 return node
             case ast.Starred():
                 return edited(node, value=self.unpacked(node.value))

@@ -35,11 +35,7 @@ def read(body: Builder, node: ast.expr) -> Expr:
 
 
 def store(
-    body: Builder,
-    target: ast.expr,
-    value: Expr,
-    node: ast.expr,
-    gains: Facts | None = None,
+    body: Builder, target: ast.expr, value: Expr, node: ast.expr, gains: Facts | None = None
 ) -> list[Stmt]:
     """Write back the value that a change in place leaves at a path.
 
@@ -93,10 +89,9 @@ def _rebound(
     unit[AliasTable].facts = {**kept, local.name: before | aliases.as_element(gains)}
     unit[AliasTable].orders = orders
     ordering.note_local(unit, local.name, value)
+    changed = {local.name, *unit[AliasTable].stale}
     for name, found in body.names.items():
-        if isinstance(found, Local) and (
-            found.name == local.name or found.name in unit[AliasTable].stale
-        ):
+        if isinstance(found, Local) and found.name in changed:
             known = body.narrowed.get(name)
             narrowing.forget(body, name)
             body.narrowed |= {name: known} if known else {}

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import ast
 import contextlib
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from itertools import product
 
 from ...base.diagnostics import Code
@@ -59,9 +59,8 @@ class CollectionUses:
 
 def judge(unit: CompileUnit, root: object) -> None:
     """Note an error for each use that is not allowed."""
-    flow = ClassFlowAnalysis(
-        root.mapping if isinstance(root, Refinement) else root, unit[CollectionOrigins].known
-    )
+    judged = root.mapping if isinstance(root, Refinement) else root
+    flow = ClassFlowAnalysis(judged, unit[CollectionOrigins].known)
     for use in unit[CollectionUses].checks:
         with contextlib.suppress(SkipStatement):
             use(flow)
@@ -90,10 +89,8 @@ def joined(body: Builder, left: Expr, right: Expr, node: ast.expr) -> None:
     """Note `left + right`."""
 
     def use(flow: ClassFlowAnalysis) -> None:
-        pairs = product(
-            *(sorted(class_flow.outermost(flow.of(one)), key=_spelling) for one in (left, right))
-        )
-        for one, other in pairs:
+        each = (sorted(class_flow.outermost(flow.of(one)), key=_spelling) for one in (left, right))
+        for one, other in product(*each):
             _require_same(body, one, other, "Python does not join {}", node)
 
     if _has_sequences(left.type, right.type):
@@ -152,9 +149,15 @@ def searched(body: Builder, item: Expr, whole: Expr, node: ast.expr) -> None:
 
 
 def _compare(body: Builder, left: Facts, right: Facts, node: ast.expr) -> None:
+    for one, other in _meeting(left, right):
+        _require_same(body, one, other, "this compares {}, which are never equal", node)
+
+
+def _meeting(left: Facts, right: Facts) -> Iterator[tuple[str | BoxedClass, str | BoxedClass]]:
+    """The pairs of classes that two values may have at the same part."""
     for (here, one), (there, other) in product(sorted(left, key=str), sorted(right, key=str)):
         if len(here) == len(there) and all(map(class_flow.meets, here, there)):
-            _require_same(body, one, other, "this compares {}, which are never equal", node)
+            yield one, other
 
 
 def _require_same(
@@ -173,9 +176,7 @@ def _may_lack_hash(kind: Type) -> bool:
 
 
 def _is_builtin(flow: ClassFlowAnalysis, whole: Expr | None) -> bool:
-    return whole is None or not class_flow.outermost(flow.of(whole)).isdisjoint(
-        ("set", "frozenset")
-    )
+    return whole is None or bool(class_flow.outermost(flow.of(whole)) & {"set", "frozenset"})
 
 
 def hashed(
@@ -283,12 +284,9 @@ def recast(body: Builder, at: Position, kind: Type, value: Expr, node: ast.AST) 
         body.fail(Code.TYPE, message, node, f"write `list(range(...))` wherever {name} is set")
 
     def use(flow: ClassFlowAnalysis) -> None:
-        new = [one for one in flow.of(value) if one[0] or not in_place]
-        for (here, one), (there, other) in product(
-            sorted(class_flow.declared(kind), key=str), sorted(new, key=str)
-        ):
-            alike = len(here) == len(there) and all(map(class_flow.meets, here, there))
-            if alike and one != other and any({one, other} <= group for group in _CONVERTIBLE):
+        new = frozenset(one for one in flow.of(value) if one[0] or not in_place)
+        for one, other in _meeting(class_flow.declared(kind), new):
+            if one != other and any({one, other} <= group for group in _CONVERTIBLE):
                 if not inferred:
                     line = body.span(node).line
                     told = [f"line {line} stores a {other} as a {one}"] * (one in _SEQUENCES)

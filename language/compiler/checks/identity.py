@@ -129,14 +129,8 @@ class AliasingReport:
     def _counts(self) -> Counter[int]:
         shape = self._shape
         values = {n: v for cls in spec_classes(shape.spec) for n, v in vars(cls).items()}
-        tables = (
-            v
-            for n, v in values.items()
-            if n not in shape.variables
-            and n[:2] != "__"
-            and is_table(v)
-            and not isinstance(v, range)
-        )
+        others = (v for n, v in values.items() if n not in shape.variables and n[:2] != "__")
+        tables = (one for one in others if is_table(one) and not isinstance(one, range))
         every = [*tables, *(one.initial for one in shape.variables.values())]
         return Counter(map(id, list(parts_of(every))))
 

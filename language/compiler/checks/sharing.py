@@ -165,11 +165,8 @@ def _with_converted(unit: CompileUnit, forms: Forms) -> Forms:
 
 
 def _tokens(unit: CompileUnit, forms: Forms) -> list[CopiedObjects]:
-    return [
-        one
-        for one in unit[CopyingStores].tokens.values()
-        if one.forms & forms and one in unit[AliasTable].places
-    ]
+    tokens = unit[CopyingStores].tokens.values()
+    return [one for one in tokens if one.forms & forms and one in unit[AliasTable].places]
 
 
 def _is_within(at: Position, outer: Position) -> bool:
@@ -247,38 +244,34 @@ class _StateWrite:
             if isinstance(root, str)
             for place in [place for place in places if place[0] == root] or [(root,)]
         }
+        table, stores = unit[AliasTable], unit[CopyingStores]
         for token in _tokens(unit, forms):
-            if token in roots or _overlap(unit[AliasTable].places[token], sources):
+            if token in roots or _overlap(table.places[token], sources):
                 moved = here == self.old and here in sources and token in self.before
-                twice = not moved and _overlap(unit[AliasTable].places[token], [here])
-                unit[AliasTable].places[token] |= {_ELSEWHERE if twice else here}
+                twice = not moved and _overlap(table.places[token], [here])
+                table.places[token] |= {_ELSEWHERE if twice else here}
                 again = twice and token in roots and _is_one_object(unit, roots, forms)
-                unit[CopyingStores].homes[token][_ELSEWHERE if again else here] = len(
-                    unit[AliasTable].changes
-                )
+                stores.homes[token][_ELSEWHERE if again else here] = len(table.changes)
             elif _overlap(self.before.get(token, ()), sources):
-                unit[AliasTable].places[token] |= {here}
+                table.places[token] |= {here}
         sources = {one for one in sources if not (self.old and _is_within(one, self.old))}
         if UNKNOWN in roots or here in sources:
             sources.add(_ELSEWHERE)
         self.parts += 1
-        token = unit[CopyingStores].tokens.setdefault(
-            (self.site, forms, self.parts), CopiedObjects(len(unit[CopyingStores].tokens), forms)
-        )
-        unit[CopyingStores].homes.setdefault(token, {})[here] = len(unit[AliasTable].changes)
+        key = self.site, forms, self.parts
+        token = stores.tokens.setdefault(key, CopiedObjects(len(stores.tokens), forms))
+        stores.homes.setdefault(token, {})[here] = len(table.changes)
         for turn in unit[loop_elements.LoopElements].around:
             turn.note_store(token, at, self.stored)
         _give(unit, token, roots - {UNKNOWN})
-        unit[AliasTable].places[token] = (
-            unit[AliasTable].places.get(token, frozenset()) | sources | {here}
-        )
+        table.places[token] = table.places.get(token, frozenset()) | sources | {here}
         for local in map(local_of, roots):
             if (
-                local in unit[AliasTable].facts
+                local in table.facts
                 and local in unit.types
                 and own_forms(unit.types[local]) & forms
             ):
-                unit[AliasTable].facts[local] |= {STORED}
+                table.facts[local] |= {STORED}
 
 
 def converted(body: Builder, old: Expr, new: Expr, kind: Type, node: ast.expr) -> Expr:
@@ -395,12 +388,8 @@ def holds(body: Builder, local: str, at: Position) -> bool:
 
 def check_change(body: Builder, at: Position, node: ast.AST) -> None:
     """Refuse a change in place that plain Python would show in another part of the state."""
-    unit = body.unit
-    forms = (
-        _with_converted(unit, forms_changed(body, at))
-        if unit[CopyingStores].tokens
-        else frozenset()
-    )
+    unit, tokens = body.unit, body.unit[CopyingStores].tokens
+    forms = _with_converted(unit, forms_changed(body, at)) if tokens else frozenset()
     held = unit[AliasTable].facts.get(local_of(at[0]), frozenset())
     for token in _tokens(unit, forms):
         if any(token in turn.apart() for turn in unit[loop_elements.LoopElements].around):
@@ -409,20 +398,11 @@ def check_change(body: Builder, at: Position, node: ast.AST) -> None:
         if token not in held and not any(_is_within(at[:-1], one) for one in places):
             continue
         if len(places) > 1:
-            _refuse(
-                body,
-                next(
-                    key[0][-1] for key, name in unit[CopyingStores].tokens.items() if name == token
-                ),
-                node,
-            )
+            _refuse(body, next(key[0][-1] for key, one in tokens.items() if one == token), node)
         for local, facts in unit[AliasTable].facts.items():
             kind = unit.types.get(local)
-            if (
-                token in facts
-                and LocalRoot(local) != at[0]
-                and (not kind or has_blank(kind) or forms_in(kind) & forms)
-            ):
+            held_there = token in facts and LocalRoot(local) != at[0]
+            if held_there and (not kind or has_blank(kind) or forms_in(kind) & forms):
                 unit[AliasTable].stale[local] = body.span(node)
                 unit[AliasTable].facts[local] = facts | {SAME}
 
@@ -443,10 +423,8 @@ def note_taken(unit: CompileUnit, taken: Local, source: Expr) -> None:
     """Record that a local has an element which was removed from a list."""
     path = aliases.path_of(unit, source)
     if path is not None and taken.name in unit[AliasTable].facts:
-        others = aliases.roots_in(aliases.facts_of(unit, path)) - {
-            at[0] for at in aliases.positions(path)
-        }
-        unit[AliasTable].facts[taken.name] = aliases.declared(taken.type).union(
-            others, [UNLINKED], others and [SAME]
-        )
-        _give_tokens(unit, taken.name, taken.type, aliases.positions(path))
+        places = aliases.positions(path)
+        others = aliases.roots_in(aliases.facts_of(unit, path)) - {at[0] for at in places}
+        own = aliases.declared(taken.type)
+        unit[AliasTable].facts[taken.name] = own.union(others, [UNLINKED], others and [SAME])
+        _give_tokens(unit, taken.name, taken.type, places)

@@ -78,9 +78,8 @@ class Builder(abc.ABC):
     iterators: list[bool] | None = None
     site: tuple[SourceSpan, ...] = ()  # the calls that lead here
     loop: LoopContext | None = None  # the innermost loop with jumps
-    states: AnalysisStates = dataclasses.field(
-        default_factory=AnalysisStates
-    )  # of analyses, for this function
+    # Of analyses, for this function.
+    states: AnalysisStates = dataclasses.field(default_factory=AnalysisStates)
     errors: int = 0  # statements that were given up
     failed: set[str] = dataclasses.field(default_factory=set)  # what those store to, or narrow
 
@@ -131,11 +130,8 @@ class Builder(abc.ABC):
         """Look a name up in the closure, the module and the builtins."""
         enclosed = name in self.function.__code__.co_freevars
         closure = inspect.getclosurevars(self.function).nonlocals if enclosed else {}
-        for scope in (
-            imports.names_of(self.function),
-            closure,
-            getattr(self.function, "__globals__", {}),
-        ):
+        module = getattr(self.function, "__globals__", {})
+        for scope in (imports.names_of(self.function), closure, module):
             if name in scope:
                 return LoadTimeConstant(scope[name])
         if hasattr(builtins, name):
@@ -174,8 +170,7 @@ class Builder(abc.ABC):
     def _resolved(self, node: ast.expr, unbounded: bool) -> Type:
         value = self.written(node)
         try:
-            resolver = self.shape.resolver.within(self.owner)
-            return resolver.resolve(value, unbounded=unbounded)
+            return self.shape.resolver.within(self.owner).resolve(value, unbounded=unbounded)
         except AnnotationError as error:
             self.fail(Code.TYPE, error.message, node, error.advice)
 
@@ -224,10 +219,7 @@ class Builder(abc.ABC):
 
     def is_call_of(self, node: ast.expr, function: object) -> bool:
         """True if an expression calls the given function of the language."""
-        if not isinstance(node, ast.Call):
-            return False
-        found = self.meaning(node.func)
-        return isinstance(found, LoadTimeConstant) and found.value is function
+        return isinstance(node, ast.Call) and self.called(node) is function
 
     def peek(self, node: ast.expr) -> Expr:
         """Translate an expression without using up names."""

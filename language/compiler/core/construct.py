@@ -100,8 +100,7 @@ def arithmetic(op: Op, args: Sequence[Expr], span: SourceSpan | None = None) -> 
         folded = _folded(op, [arg.value for arg in args if isinstance(arg, Const)])
         if folded is not None and abs(folded) <= LIMIT:
             return integer(folded, span)
-    bounds = [arg.type for arg in args]
-    ranges = [(b.low, b.high) for b in bounds if isinstance(b, IntType)]
+    ranges = [(arg.type.low, arg.type.high) for arg in args if isinstance(arg.type, IntType)]
     low, high = _interval(op, ranges)
     return checked(Apply(IntType(low, high), op, tuple(args), span=span))
 

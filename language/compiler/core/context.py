@@ -94,9 +94,8 @@ class CompileUnit(AnalysisStates):
         self.place: SourceSpan | None = None  # of the function, for errors without a node
         self.is_claim = False  # the unit is a property that ends the search where it is False
         self.is_step = self.too_large = False
-        self.lost: set[SourceSpan | None] | None = (
-            None  # refused places; None unless addresses are used
-        )
+        # The refused places; None unless addresses are used.
+        self.lost: set[SourceSpan | None] | None = None
         self.routes: list[Expr] = []  # see `encoding.py`
         self.begin()
 
@@ -197,9 +196,8 @@ class CompileUnit(AnalysisStates):
 class KeywordArguments:
     """The arguments that a helper takes as `**fields`. None stands for itself."""
 
-    _values: dict[
-        str, Expr | None
-    ]  # Without public attributes, none passes for a method of a dict.
+    # Without public attributes, none passes for a method of a dict.
+    _values: dict[str, Expr | None]
 
 
 class FloatFormula:

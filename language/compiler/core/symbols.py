@@ -61,9 +61,7 @@ def label_of(body: Builder, expr: Expr) -> str:
     match expr:
         case Apply(_, Op.GET | Op.AT as op, (inner, *_)):
             return label_of(body, inner) + ("[]" if op is Op.GET else "[.]")
-        case Apply(_, Op.FIELD):
-            return expr.name
-        case Var():
+        case Apply(_, Op.FIELD) | Var():
             return expr.name
         case Local():
             return body.shown(expr.name)
@@ -75,9 +73,7 @@ def described(value: Expr) -> str:
     match value:
         case Const(value=None):
             return "None"
-        case Apply(op=Op.SEQ | Op.SET, args=[_, *_] as items) if {*map(described, items)} == {
-            "None"
-        }:
+        case Apply(op=Op.SEQ | Op.SET, args=items) if {*map(described, items)} == {"None"}:
             return "list[None]" if value.op is Op.SEQ else "set[None]"
     return describe(value.type)
 
@@ -97,9 +93,7 @@ def untyped_field(body: Builder, *values: Expr) -> str:
 
 def declines(body: Builder, node: ast.expr) -> bool:
     """True for `NotImplemented`, which may stand where the types rule it out."""
-    return isinstance(node, ast.Name) and (
-        getattr(body.meaning(node), "value", None) is NotImplemented
-    )
+    return isinstance(node, ast.Name) and constant_value(body, node) is NotImplemented
 
 
 def constant_named(body: Builder, node: ast.expr) -> Any:
@@ -109,11 +103,8 @@ def constant_named(body: Builder, node: ast.expr) -> Any:
     found = body.meaning(node)
     value = found.value if isinstance(found, LoadTimeConstant) else None
     match node:
-        case ast.Attribute(value=ast.Name(id=owner), attr=name):
-            if (
-                isinstance(body.names.get(owner), SpecReference)
-                and name not in body.shape.variables
-            ):
+        case ast.Attribute(ast.Name(owner), name) if name not in body.shape.variables:
+            if isinstance(body.names.get(owner), SpecReference):
                 value = body.shape.constant(name)
                 value = None if name in body.shape.parameters else value
     return value if value is not None and is_table(value) else None
@@ -181,18 +172,15 @@ def subject_of(body: Builder, node: ast.expr) -> ast.expr | None:
     match node:
         case ast.Attribute(subject, "__class__"):
             return subject
-        case ast.Call(function, [subject], []):
-            found = body.meaning(function)
-            return subject if isinstance(found, LoadTimeConstant) and found.value is type else None
+        case ast.Call(_, [subject], []) if body.is_call_of(node, type):
+            return subject
     return None
 
 
 def is_flag(body: Builder, value: Expr) -> bool:
     """True for a combination of flags."""
-    kind = value.type
-    return isinstance(kind, EnumType) and issubclass(
-        body.shape.resolver.enums.get(kind.name, str), Flag
-    )
+    kind, enums = value.type, body.shape.resolver.enums
+    return isinstance(kind, EnumType) and issubclass(enums.get(kind.name, str), Flag)
 
 
 def endless_function(body: Builder, node: ast.expr) -> Any:

@@ -126,11 +126,8 @@ def join(a: Type, b: Type) -> Type | None:
             RecordType("tuple", fields),
         ) if is_tagged(whole) and whole.spelled in ("tuple", ""):
             roomy = replace(whole, capacity=max(whole.capacity, len(fields)))
-            return (
-                roomy
-                if all(join(item, whole.element) == whole.element for _, item in fields)
-                else None
-            )
+            held = all(join(item, whole.element) == whole.element for _, item in fields)
+            return roomy if held else None
         case (RecordType("tuple"), _) | (_, RecordType("tuple")):
             return None
         case ((RecordType() | UnionType()), (RecordType() | UnionType())):
@@ -173,10 +170,8 @@ def _dicts(one: Type, other: Type) -> Type | None:
         return None
     most = max(most_keys(a), most_keys(b))
     growable = capacity_of(b) or capacity_of(a)
-    capacity = (
-        None if has_slots(key) and most else Capacity(most, growable.key) if growable else most
-    )
-    return dict_of(key, value, capacity, *family)
+    capacity = Capacity(most, growable.key) if growable else most
+    return dict_of(key, value, None if has_slots(key) and most else capacity, *family)
 
 
 def _option(inner: Type | None) -> Type | None:
@@ -239,11 +234,10 @@ def describe(kind: Type) -> str:
             return f"{kind.spelled or 'list'}[{describe(element)}{more}]"
         case BagType(element, _, _):
             return f"Bag[{describe(element)}]"
+        case MapType(IntType(low, high), value):
+            return f"Map[int from {low} to {high}, {describe(value)}]"
         case MapType(key, value):
-            keys = (
-                f"int from {key.low} to {key.high}" if isinstance(key, IntType) else describe(key)
-            )
-            return f"Map[{keys}, {describe(value)}]"
+            return f"Map[{describe(key)}, {describe(value)}]"
 
 
 LARGEST = 1024

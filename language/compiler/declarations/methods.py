@@ -27,13 +27,7 @@ _ROLES = (
 _FAIRNESS = (temporal.weak_fairness, temporal.strong_fairness)
 _NAMED = 'give each its own name in the class body: `moves = weak_fairness("step")`'
 _HARMLESS = (abc.abstractmethod, typing.final, getattr(typing, "override", None))
-_BUILTIN = (
-    contextlib.contextmanager,
-    staticmethod,
-    classmethod,
-    property,
-    functools.cached_property,
-)
+_BUILTIN = contextlib.contextmanager, staticmethod, classmethod, property, functools.cached_property
 
 
 def check_methods(owner: type, sources: SourceCache, sink: DiagnosticSink) -> None:

@@ -183,9 +183,8 @@ def _require_all_shapes(body: Builder, annotation: ast.expr) -> None:
     resolver.resolve(body.written(annotation))
     if any(one != every and BOOL not in one for one in resolver.tagged):
         advice = "annotate it as `tuple`, and test its tag: `require(m[0] in (...))`"
-        body.fail(
-            Code.TYPE, "a parameter cannot select among the shapes of tuples", annotation, advice
-        )
+        message = "a parameter cannot select among the shapes of tuples"
+        body.fail(Code.TYPE, message, annotation, advice)
 
 
 def require_few_values(body: Builder, action: Action) -> None:

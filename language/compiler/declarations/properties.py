@@ -83,11 +83,8 @@ class DeclaredProperty:
         if condition is None:
             return None
         found = self._resolved(condition_for, option, condition)
-        return (
-            self.builder.predicate(*found, given=given, ranks=option == "ranking")
-            if found
-            else None
-        )
+        ranks = option == "ranking"
+        return self.builder.predicate(*found, given=given, ranks=ranks) if found else None
 
     def _fairness(self) -> tuple[str, ...]:
         return self._resolved(assumed_by, self.owner, self.mark) or ()

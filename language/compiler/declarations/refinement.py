@@ -46,11 +46,8 @@ def _require_one_return(body: Builder, statements: list[ast.stmt], name: str) ->
 
 
 def _parameters(body: Builder, abstract: Any, given: dict[str, ast.expr]) -> dict[str, Any]:
-    found: dict[str, Any] = {}
-    for attribute in parameter_attributes(abstract):
-        if attribute.name in given:
-            found[attribute.name] = _known(body, given[attribute.name])
-    return found
+    names = (one.name for one in parameter_attributes(abstract))
+    return {name: _known(body, given[name]) for name in names if name in given}
 
 
 def _known(body: Builder, node: ast.expr) -> Any:

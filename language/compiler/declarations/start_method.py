@@ -41,9 +41,8 @@ def require_set(body: Builder, statements: Sequence[Stmt]) -> None:
         advice = (
             f"write `self.{name} = ...` there, outside loops; a parameter is `= parameter(...)`"
         )
-        body.sink.error(
-            Code.DECLARATION, message, body.sources.attribute(variables[name].owner, name), advice
-        )
+        span = body.sources.attribute(variables[name].owner, name)
+        body.sink.error(Code.DECLARATION, message, span, advice)
 
 
 def _left(body: Builder, statements: Iterable[Stmt], unset: frozenset[str]) -> frozenset[str]:

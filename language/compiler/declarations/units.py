@@ -189,11 +189,8 @@ def _step(body: Builder) -> list[Stmt]:
     nodes = without_docstring(body.node)
     stored = [one.arg for one in body.node.args.args[1:] if one.arg in assigned_names(body.node)]
     # The guards stay in front, where engines look for the values of the parameters.
-    guards = [
-        *takewhile(
-            lambda n: isinstance(n, ast.Expr) and not assigned_in([n]), nodes if stored else []
-        )
-    ]
+    leading = takewhile(lambda n: isinstance(n, ast.Expr) and not assigned_in([n]), nodes)
+    guards = list(leading) if stored else []
     out = body.block(guards, None)[0] + rebindable(body, stored, nodes)
     return out + body.block(nodes[len(guards) :], None)[0]
 

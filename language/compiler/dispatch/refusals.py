@@ -107,9 +107,8 @@ def refuse_global(body: Builder, node: ast.expr) -> NoReturn:
     """Refuse a change of something that belongs to a module or a class."""
     name = ast.unparse(node).rpartition(".")[2]
     advice = f"declare `{name}: ... = ...` in the class, and write `self.{name}`"
-    body.fail(
-        Code.EFFECT, f"{ast.unparse(node)} is global, and not part of the state", node, advice
-    )
+    message = f"{ast.unparse(node)} is global, and not part of the state"
+    body.fail(Code.EFFECT, message, node, advice)
 
 
 def refuse_float(body: Builder, node: ast.expr) -> NoReturn:

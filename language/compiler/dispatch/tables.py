@@ -35,6 +35,8 @@ from .registry import HandlerTable
 Function = Callable[[Builder, ast.Call, Type | None], Expr | None]
 Method = Callable[[Builder, Expr, str, ast.Call], Expr | None]
 Operator = Callable[[Builder, Any, Expr, Expr, ast.expr], Expr | None]
+Sign = Callable[[Builder, Expr, ast.UnaryOp], Expr]
+Pattern = Callable[[Builder, Any, Expr, ast.expr], PatternMatch | None]
 Branch = Callable[[Builder, Any, Sequence[ast.stmt], Result], tuple[list[Stmt], bool]]
 Outcome = tuple[list[Stmt], Expr | None]
 DictChange = Callable[[Builder, Expr, ast.expr, ast.Call], Outcome | None]
@@ -76,13 +78,9 @@ DICT_CHANGES: HandlerTable[tuple[type, str], DictChange] = HandlerTable()
 """Methods that change a dict, in the same way. They get the dict, and the syntax of its path."""
 OPERATORS: HandlerTable[tuple[type, type], Operator] = HandlerTable()
 """Binary operators and `in`, by the `operand_class` of either operand and the class of the sign."""
-SIGNS: HandlerTable[tuple[type, type], Callable[[Builder, Expr, ast.UnaryOp], Expr]] = (
-    HandlerTable()
-)
+SIGNS: HandlerTable[tuple[type, type], Sign] = HandlerTable()
 """Unary operators of what is no int, in the same way."""
-PATTERNS: HandlerTable[type, Callable[[Builder, Any, Expr, ast.expr], PatternMatch | None]] = (
-    HandlerTable()
-)
+PATTERNS: HandlerTable[type, Pattern] = HandlerTable()
 """By the class of the pattern. They get the subject and its syntax."""
 
 _CLASSES: dict[type, type] = {
@@ -99,13 +97,9 @@ def python_class(kind: Type) -> type:
     """The class under which the methods of a type are listed; `object` if it has none there."""
     if isinstance(kind, DictType):
         return _FAMILIES.get(kind.family, dict)
-    return (
-        str
-        if is_string(kind)
-        else tuple
-        if is_positional(kind)
-        else _CLASSES.get(type(kind), object)
-    )
+    if is_string(kind):
+        return str
+    return tuple if is_positional(kind) else _CLASSES.get(type(kind), object)
 
 
 def operand_class(body: Builder, value: Expr) -> type:

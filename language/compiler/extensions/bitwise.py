@@ -21,9 +21,7 @@ _BITS = 64
 
 
 @OPERATORS.entry(*((int, sign) for sign in (*_BITWISE, *_REPEATED, ast.MatMult)))
-def _binary(
-    body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr
-) -> Expr | None:
+def _binary(body: Builder, sign: ast.AST, left: Expr, right: Expr, node: ast.expr) -> Expr | None:
     if not (is_number(left) and is_number(right)):
         return None
     kind = type(sign)
@@ -52,10 +50,8 @@ def _repeated(steps: IntExprBuilder, start: Expr, op: Op, factor: Expr, count: E
     most = construct.ends(count)[1]
     if isinstance(count, Const):
         count = construct.integer(most)
-        if (
-            isinstance(factor, Const)
-            and abs(whole := construct.ends(factor)[0] ** most) <= INT.high
-        ):
+        whole = construct.ends(factor)[0] ** most if isinstance(factor, Const) else None
+        if whole is not None and abs(whole) <= INT.high:
             return steps.apply(op, start, whole)
         if most <= 4:
             return reduce(lambda value, _: steps.apply(op, value, factor), range(most), start)
@@ -92,9 +88,8 @@ def _bitwise(steps: IntExprBuilder, kind: type, left: Expr, right: Expr) -> Expr
         first = left if kind is ast.BitOr else steps.apply(Op.SUB, left, both)
         value = steps.apply(Op.ADD, first, steps.apply(Op.SUB, right, both))
     limit = 2 ** max(_width(left), _width(right))
-    return steps.within(
-        value, -limit if min(construct.ends(left) + construct.ends(right)) < 0 else 0, limit - 1
-    )
+    signed = min(construct.ends(left) + construct.ends(right)) < 0
+    return steps.within(value, -limit if signed else 0, limit - 1)
 
 
 def _width(number: Expr) -> int:

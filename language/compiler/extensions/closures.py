@@ -86,9 +86,8 @@ def call_lambda(body: Builder, closure: Closure, node: ast.Call) -> Expr:
         message = "a lambda takes no keywords, and does not call itself"
         body.fail(Code.CALL, message, node, "write it with `def`")
     if any(isinstance(one, ast.Try) for one in ast.walk(body.node)):
-        body.fail(
-            Code.SUBSET, "a function with a `try` cannot call a lambda", node, "pass its value"
-        )
+        message = "a function with a `try` cannot call a lambda"
+        body.fail(Code.SUBSET, message, node, "pass its value")
     block, owner = blocks.PureBlock(body, node), closure.owner
     values = [block.let(body.expression(one)) for one in node.args]
     known = owner.narrowed  # The helper may have changed the state since.

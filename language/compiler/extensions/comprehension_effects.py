@@ -26,9 +26,8 @@ def collected(body: Builder, written: Comprehending) -> tuple[list[ast.stmt], as
         match node.generators:
             case [ast.comprehension(ast.Name(key.id), ast.Attribute(ast.Name("self"), attr), [])]:
                 if attr in body.shape.parameters:  # It has every node, and so can be a Map.
-                    result = ast.DictComp(
-                        key, ast.Subscript(name, key, ast.Load()), node.generators
-                    )
+                    entry = ast.Subscript(name, key, ast.Load())
+                    result = ast.DictComp(key, entry, node.generators)
     else:
         unique = isinstance(node, ast.SetComp)
         empty = (
@@ -69,19 +68,14 @@ def _loops(node: Comprehending, turn: list[ast.stmt], between: list[ast.stmt]) -
     for part in reversed(node.generators):
         for test in reversed(part.ifs):
             turn = [ast.If(test, turn, [])]
-        turn = [
-            located(ast.For(part.target, part.iter, turn, []), part.target),
-            *between,
-        ]
+        turn = [located(ast.For(part.target, part.iter, turn, []), part.target), *between]
     return turn[:1]
 
 
 def _renamed(body: Builder, written: Comprehending) -> Comprehending:
     """A copy with new names for its variables, since those of a loop are visible outside."""
     node = cloned(written)
-    bound = [
-        n for part in node.generators for n in ast.walk(part.target) if isinstance(n, ast.Name)
-    ]
+    bound = [n for one in node.generators for n in ast.walk(one.target) if isinstance(n, ast.Name)]
     names = {one.id: body.new_name(edited(one), one.id).id for one in bound}
     for part in ast.walk(node):
         if isinstance(part, ast.Name):

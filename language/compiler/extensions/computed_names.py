@@ -130,9 +130,8 @@ def by_name(function: ast.FunctionDef, helpers: tuple[str, ...]) -> ast.Function
                     ],
                     [],
                 ):
-                    names = tuple(
-                        one for one in helpers if one.startswith(start) and one != function.name
-                    )
+                    others = (one for one in helpers if one != function.name)
+                    names = tuple(one for one in others if one.startswith(start))
                     if names and is_pure(text):
                         key = KnownName.__new__(KnownName)
                         key.value, key.names = text, names

@@ -111,17 +111,15 @@ def _collection(body: Builder, values: Sequence[Any], node: ast.expr, hint: Type
         advice = "write a dict, and read it with `.get(key, default)`"
         body.fail(Code.EFFECT, "reading a defaultdict changes it: it is no constant", node, advice)
     if isinstance(first, tuple) and min(map(len, values)) == most and not isinstance(hint, SeqType):
-        return tuple_of(
-            _common(body, column, node, None, items=True) for column in zip(*values, strict=True)
-        )
+        by_position = zip(*values, strict=True)
+        return tuple_of(_common(body, column, node, None, items=True) for column in by_position)
     if type(first) is dict and not isinstance(hint, DictType) and _are_records(values):
         columns = {key: _common(body, [one[key] for one in values], node, None) for key in first}
         if record := hooks.inferred_typed_dict(body, columns):
             return record
     items = [item for value in values for item in value]
-    element = _common(
-        body, items, node, getattr(hint, "element", None), items=isinstance(first, tuple)
-    )
+    expected = getattr(hint, "element", None)
+    element = _common(body, items, node, expected, items=isinstance(first, tuple))
     if isinstance(first, Mapping):
         if not most:
             return dicts.blank(*family_of(first))

@@ -43,10 +43,8 @@ def _moved(body: Builder, node: ast.expr) -> Expr:
     value, local = body.expression(node), body.meaning(node)
     if not (isinstance(local, Local) and aliases.holds_live(value.type)):
         return value
-    own = aliases.itself(local.name)
-    if any(
-        own & facts for name, facts in body.unit[AliasTable].facts.items() if name != local.name
-    ):
+    own, known = aliases.itself(local.name), body.unit[AliasTable].facts
+    if any(own & facts for name, facts in known.items() if name != local.name):
         return value
     return aliases.marked(body, value, node, aliases.facts_of(body.unit, value) - own)
 
@@ -60,11 +58,9 @@ def run(
     held = {_local(n): body.bind_local(n, v, block.out, node) for n, v in given.items()}
 
     def prepare(child: Builder) -> None:
+        reserved = "new_self", *map(_local, dict(kind.fields))
         for one in ast.walk(child.node):
-            if isinstance(one, ast.Name) and one.id in (
-                "new_self",
-                *map(_local, dict(kind.fields)),
-            ):
+            if isinstance(one, ast.Name) and one.id in reserved:
                 child.fail(Code.NAME, f"{one.id} is reserved in a constructor", one, "rename it")
         made = _returning(child.node, tuple(dict(kind.fields)), frozenset(given))
         if not isinstance(made, ast.FunctionDef):

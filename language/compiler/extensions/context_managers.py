@@ -131,9 +131,7 @@ def _arguments(manager: Any, call: ast.Call, suffix: str) -> list[ast.stmt] | No
 
 def _place(node: ast.FunctionDef | ast.Try) -> tuple[list[ast.stmt], int, ast.expr | None] | None:
     """The block, index and value of the only `yield`, if it is in no branch or loop."""
-    ends = [
-        one for one in ast.walk(node) if isinstance(one, ast.Yield | ast.YieldFrom | ast.Return)
-    ]
+    ends = [n for n in ast.walk(node) if isinstance(n, ast.Yield | ast.YieldFrom | ast.Return)]
     for at, one in enumerate(node.body if len(ends) == 1 else ()):
         match one:
             case ast.Expr(ast.Yield(value)):

@@ -75,9 +75,8 @@ def _inserted_keys(body: Builder, node: ast.expr) -> Expr | None:
     if ordering.is_loose(body.unit, inserted) or is_blank(inserted.type):
         return None
     block = blocks.PureBlock(body, node)
-    whole, named = (
-        symbols.named(body, block.let(one), node) for one in (body.expression(node), inserted)
-    )
+    both = body.expression(node), inserted
+    whole, named = (symbols.named(body, block.let(one), node) for one in both)
     # The value of a store may read the dict when its key is logged, but not yet there.
     form = "[_key for _at, _key in enumerate(L) if _key not in L[:_at] and _key in D]"
     return block.done(body.expression(written(form, node, L=named, D=whole)))
@@ -205,10 +204,10 @@ def _only_reads(use: ast.AST, parents: Mapping[ast.AST, ast.AST], defaults: bool
 
 def _takes_nodes(root: object) -> bool:
     """True if a unit loops over interchangeable nodes. Keeping that order would cost symmetry."""
-    binders = (loop.binder for loop in find(root, For))
-    return any(
-        symmetric_sorts(one.type) and construct.is_node_domain(one.source) for one in binders
+    whole = (
+        loop.binder for loop in find(root, For) if construct.is_node_domain(loop.binder.source)
     )
+    return any(symmetric_sorts(one.type) for one in whole)
 
 
 def _starts_in_order(body: Builder, name: str) -> bool:
@@ -218,9 +217,8 @@ def _starts_in_order(body: Builder, name: str) -> bool:
         return False
     if type(variable.initial) is not dict or not variable.initial:
         return False
-    if any(
-        isinstance(one, NodeType) for one in parts(getattr(variable.type, "key", variable.type))
-    ):
+    key = getattr(variable.type, "key", variable.type)
+    if any(isinstance(one, NodeType) for one in parts(key)):
         return False
     found = body.sources.class_body(variable.owner)
     module = sys.modules.get(variable.owner.__module__)
@@ -258,10 +256,10 @@ def _keeps_keys(shape: SpecSchema, store: Assign, root: object, listings: set[Or
     if len(steps) != 1 or not isinstance(steps[0], Key) or dicts.is_absent(store.value):
         return len(steps) > 1
     whole, key = Var(variable.type, variable.name), bare(steps[0].key)
-    if isinstance(key, Const) and not isinstance(key.type, EnumType):
-        return key.value in variable.initial
     if isinstance(key, Const) and isinstance(key.type, EnumType):
         return shape.universe.member(key.type.name, str(key.value)) in variable.initial
+    if isinstance(key, Const):
+        return key.value in variable.initial
     for kind in (key.type, dicts.type_of(whole).key):
         few = dicts.has_slots(kind) and not has_built_strings(kind)
         if few and all(one in variable.initial for one in values_of(kind, shape.universe)):
@@ -274,12 +272,6 @@ def _keeps_keys(shape: SpecSchema, store: Assign, root: object, listings: set[Or
     if not isinstance(key, Local) or any(one.name == key.name for one in find(root, Bind)):
         return False
     sources = [one.source for one in find(root, Binder) if one.name == key.name]
-    return bool(sources) and all(
-        dicts.owner_of(one) == whole
-        or (
-            isinstance(one, Apply)
-            and one.op is Op.SEQ
-            and OrderedKeys(whole.name, one.args) in listings
-        )
-        for one in sources
-    )
+    listed = (one for one in sources if isinstance(one, Apply) and one.op is Op.SEQ)
+    ordered = [one for one in listed if OrderedKeys(whole.name, one.args) in listings]
+    return bool(sources) and all(dicts.owner_of(one) == whole or one in ordered for one in sources)

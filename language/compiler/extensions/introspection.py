@@ -87,9 +87,10 @@ def _attribute(body: Builder, node: ast.Call, expected: Type | None) -> Expr | N
     if not node.args or isinstance(body.meaning(node.args[0]), SpecReference):
         return None
     function = body.called(node)
+    defaults = int(function is getattr)
     match node.args:
-        case [subject, ast.Constant(str(name)), *rest] if not node.keywords and len(rest) <= (
-            function is getattr
+        case [subject, ast.Constant(str(name)), *rest] if (
+            len(rest) <= defaults and not node.keywords
         ):
             pass
         case _:

@@ -14,23 +14,19 @@ from ..core.typing_rules import without_none
 from ..dispatch import blocks, hooks
 
 
-def _inner(kind: Type) -> Type:
-    return without_none(kind)
-
-
 @hooks.outermost_level.register
 def outermost(body: Builder, value: Expr, node: ast.expr) -> Expr:
     """A chain in its outermost type. Any other value is returned as it is."""
     if SpecFeature.CHAINS not in body.shape.resolver.features:
         return value
-    whole = body.shape.resolver.record_types.get(class_name(_inner(value.type)))
+    whole = body.shape.resolver.record_types.get(class_name(without_none(value.type)))
     return value if whole is None else converted(body, value, whole, node)
 
 
 @hooks.at_level.register
 def converted(body: Builder, value: Expr, target: Type, node: ast.expr) -> Expr:
     """A chain at the level of a target. Any other value is returned as it is."""
-    old, new = _inner(value.type), _inner(target)
+    old, new = without_none(value.type), without_none(target)
     if not (isinstance(old, RecordType) and isinstance(new, RecordType)):
         return value
     if old.name == new.name or class_name(old) != class_name(new):
@@ -40,16 +36,14 @@ def converted(body: Builder, value: Expr, target: Type, node: ast.expr) -> Expr:
 
 def _moved(body: Builder, value: Expr, target: Type, node: ast.expr) -> Expr:
     block, old = blocks.PureBlock(body, node), value.type
-    if is_end(_inner(old)) or (isinstance(value, Const) and value.value is None):
+    if is_end(without_none(old)) or (isinstance(value, Const) and value.value is None):
         return construct.none(OptionType(target))
     if isinstance(old, OptionType):
         value = block.let(value)
         some = _moved(body, Apply(old.inner, Op.NARROW, (value,)), target, node)
         some = Apply(OptionType(target), Op.COERCE, (some,))
-        absent = Apply(BOOL, Op.IS_NONE, (value,))
-        return block.done(
-            construct.conditional(absent, construct.none(OptionType(target)), some, block.span)
-        )
+        absent, none = Apply(BOOL, Op.IS_NONE, (value,)), construct.none(OptionType(target))
+        return block.done(construct.conditional(absent, none, some, block.span))
     if isinstance(target, SeqType):  # A list that is too long asks for more room.
         items = (construct.truth(False),) * (target.capacity + 1)
         many = Apply(SeqType(BOOL, len(items)), Op.SEQ, items)
@@ -59,5 +53,5 @@ def _moved(body: Builder, value: Expr, target: Type, node: ast.expr) -> Expr:
     value, args = block.let(value), []
     for (name, kind), (_, wanted) in zip(old.fields, target.fields, strict=True):
         field: Expr = Apply(kind, Op.FIELD, (value,), name=name)
-        args.append(field if kind == wanted else _moved(body, field, _inner(wanted), node))
+        args.append(field if kind == wanted else _moved(body, field, without_none(wanted), node))
     return block.done(Apply(target, Op.RECORD, tuple(args), span=block.span))

@@ -109,9 +109,8 @@ def _picks(loop: For, claim: CommuteCondition, rounds: LoopIterations) -> bool:
     if claim.same or not claim.tests:
         return bool(claim.same)
     if not set_loops.can_try(loop):
-        return not any(one.change is Change.APPEND for one in walk.find(loop.body, Mutate)) or bool(
-            set_loops.stops_of(loop)
-        )
+        appends = any(one.change is Change.APPEND for one in walk.find(loop.body, Mutate))
+        return not appends or bool(set_loops.stops_of(loop))
     tests = walk.conjuncts(cast(If, loop.body[-1]).condition)
     held = tuple(one for one in tests if one not in claim.tests)
     if any(one.op not in (Op.NOT, Op.IS_NONE) for one in walk.find(held, Apply)):
@@ -151,9 +150,8 @@ def _agreeing(
             block.span = loop.span or block.span
             value = block.let(block.listed(stmt.value))
             unset = construct.calculated(Op.EQ, construct.size(stored), 0)
-            block.require(
-                construct.junction(Op.OR, [unset, block.equal(stored, value)]), f"{TIE}for"
-            )
+            agrees = construct.junction(Op.OR, [unset, block.equal(stored, value)])
+            block.require(agrees, f"{TIE}for")
             yield stmt, [*block.out, block.set(stored, value)]
     yield loop, first.out
 

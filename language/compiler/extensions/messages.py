@@ -94,9 +94,9 @@ def reason(body: Builder, call: ast.Call) -> list[Stmt]:
         message = "require() takes one condition, and a string as its reason"
         body.fail(Code.CALL, message, call, "join conditions with `and`")
     shown = evaluated(body, ast.copy_location(ast.Call(call.func, [given], []), call))
-    return (
-        [*eager_operands.evaluated(body, [body.condition(call.args[0])]), *shown] if shown else []
-    )
+    if not shown:
+        return []
+    return [*eager_operands.evaluated(body, [body.condition(call.args[0])]), *shown]
 
 
 def is_text(body: Builder, node: ast.expr) -> bool:

@@ -45,7 +45,7 @@ from ..analysis import ordering
 from ..checks import class_uses
 from ..core import construct
 from ..core.builder import Builder
-from ..core.typing_rules import describe, is_blank
+from ..core.typing_rules import describe, is_blank, without_none
 from ..dispatch import blocks, hooks
 from ..values import none_checks, tuples
 
@@ -79,10 +79,9 @@ def admit(body: Builder, kind: Type, target: Type, node: ast.AST) -> None:
         case RecordType("tuple", fields), RecordType("tuple", others):
             for (_, item), (_, other) in zip(fields, others, strict=False):
                 admit(body, item, other, node)
-        case SeqType(item) | SetType(item), SeqType(element) | SetType(element) if not is_blank(
-            kind
-        ):
-            admit(body, item, element, node)
+        case SeqType(item) | SetType(item), SeqType(element) | SetType(element):
+            if not is_blank(kind):
+                admit(body, item, element, node)
 
 
 @hooks.enter_mixed.register
@@ -100,9 +99,8 @@ def entering(body: Builder, value: Expr, target: UnionType, node: ast.expr) -> E
     union_annotations.note_flattened(body.shape.resolver, value.type)
     if value.type == BOOL:
         return body.require_int(value, node)
-    return hooks.member_attribute(
-        body, value, ast.copy_location(ast.Attribute(node, "value", ast.Load()), node)
-    )
+    attribute = ast.copy_location(ast.Attribute(node, "value", ast.Load()), node)
+    return hooks.member_attribute(body, value, attribute)
 
 
 @hooks.by_mixed_variant.register
@@ -217,11 +215,9 @@ def common(
         item = union_annotations.of_items(body.shape.resolver, every)
     except AnnotationError as error:
         body.fail(Code.TYPE, error.message, node, error.advice)
-    return (
-        SeqType(item, max(map(len, rows)), "tuple")
-        if item and is_mixed(getattr(item, "inner", item))
-        else None
-    )
+    if item and is_mixed(without_none(item)):
+        return SeqType(item, max(map(len, rows)), "tuple")
+    return None
 
 
 @hooks.prepare_mixed.register
@@ -244,9 +240,8 @@ def order(body: Builder, op: Op, left: Expr, right: Expr, node: ast.expr) -> Exp
     alike = []
     result: Expr = construct.truth(False)
     if left.type == NUMBERS:
-        result = (
-            construct.opened(left, INTS)[0] if op is Op.LT else construct.opened(right, INFINITY)[0]
-        )
+        side, variant = (left, INTS) if op is Op.LT else (right, INFINITY)
+        result = construct.opened(side, variant)[0]
     for one in filter(is_variant, variants):
         if isinstance(content(one), EnumType | DictType) and not is_string(content(one)):
             continue

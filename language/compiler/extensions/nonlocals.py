@@ -21,18 +21,16 @@ def box(function: ast.FunctionDef, name: str) -> None:
         return
     if isinstance(first, ast.Assign) and ast.unparse(first.value) == "None":
         return
-    if any(_binds(one, name) for one in ast.walk(function) if one is not function) or not _binds(
-        function, name
-    ):
+    inner = (one for one in ast.walk(function) if one is not function)
+    if any(_binds(one, name) for one in inner) or not _binds(function, name):
         return
     first.value = ast.copy_location(ast.List([first.value], ast.Load()), first.value)
     if isinstance(first, ast.AnnAssign):
         first.annotation = ast.Subscript(ast.Name("list", ast.Load()), first.annotation, ast.Load())
     for one in ast.walk(function):
         keep_text(one)
-    function.body = [
-        one if one is first else _NonlocalBoxer(name).visit(one) for one in function.body
-    ]
+    boxer = _NonlocalBoxer(name)
+    function.body = [one if one is first else boxer.visit(one) for one in function.body]
     ast.fix_missing_locations(function)
 
 

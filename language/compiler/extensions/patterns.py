@@ -64,9 +64,8 @@ def mapping(
     whole, names = symbols.named(body, inner, source), {}
     for key, inside in zip(node.keys, node.patterns, strict=True):
         there = body.condition(written("K in D", key, K=key, D=whole))
-        matched = body.pattern(
-            inside, body.expression(written("D[K]", key, K=key, D=whole)), source
-        )
+        entry = body.expression(written("D[K]", key, K=key, D=whole))
+        matched = body.pattern(inside, entry, source)
         if matched.narrowed is CONTRADICTION:
             return matched
         tests += [there, *matched.tests]

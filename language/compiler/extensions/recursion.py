@@ -134,11 +134,8 @@ def visits_in_any_order(body: Builder, loop: ast.For, source: Expr) -> bool:
     match inner:
         case ast.If(test, [call], []) if ast.unparse(test) == f"{other} not in {marks}":
             inner, guard = call, guard or f"{own} in {marks}"
-    if (
-        guard != f"{own} in {marks}"
-        or own in marks.split(".")
-        or not _recurs(body, inner, own, other)
-    ):
+    guarded = guard == f"{own} in {marks}" and own not in marks.split(".")
+    if not (guarded and _recurs(body, inner, own, other)):
         return False
     whole = body.peek(seen)
     named = any(ast.unparse(one) == marks for one in ast.walk(edges))
@@ -152,14 +149,9 @@ def _recurs(body: Builder, node: ast.stmt, own: str, other: str) -> bool:
         case ast.Expr(ast.Call(function, args, [])) if target := callees.helper_of(body, function):
             names = [one.arg for one in body.node.args.args][target.spec is not None :]
             passed = [other if name == own else name for name in names]
-            alone = (
-                own in names
-                and other not in names
-                and not (target.bound or body.node.args.kwonlyargs)
-            )
+            plain = not (target.bound or body.node.args.kwonlyargs)
+            alone = plain and own in names and other not in names
             return (
-                target.function is body.function
-                and alone
-                and list(map(ast.unparse, args)) == passed
+                target.function is body.function and alone and [*map(ast.unparse, args)] == passed
             )
     return False

@@ -108,9 +108,7 @@ def _strided(block: blocks.PureBlock, items: Expr, cut: ast.Slice, new: Expr | N
 
 
 @OPERATORS.entry((list, ast.Mult), (tuple, ast.Mult))
-def _times(
-    body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr
-) -> Expr | None:
+def _times(body: Builder, _: ast.AST, left: Expr, right: Expr, node: ast.expr) -> Expr | None:
     items, times = (right, left) if isinstance(left.type, IntType) else (left, right)
     if not isinstance(times.type, IntType):
         return None

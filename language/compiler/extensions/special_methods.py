@@ -69,10 +69,8 @@ def binary(
     name = _OPERATORS[type(operator)]
     if left.type == right.type or not symbols.special_method(body, right.type, f"__r{name}__"):
         return call(body, left, f"__{name}__", node, right)
-    if symbols.special_method(
-        body, left.type, f"__{name}__"
-    ):  # Their bases decide which one Python calls.
-        return None
+    if symbols.special_method(body, left.type, f"__{name}__"):
+        return None  # Their bases decide which one Python calls.
     return call(body, right, f"__r{name}__", node, left)
 
 
@@ -87,15 +85,17 @@ def length(body: Builder, value: Expr, node: ast.expr) -> Expr | None:
     return block.done(size)
 
 
+def _defines_order(body: Builder, kind: Type) -> bool:
+    return any(symbols.special_method(body, kind, one) for one in ORDERS)
+
+
 @hooks.special_comparison.register
 def comparison(
     body: Builder, operator: ast.cmpop, left: Expr, right: Expr, node: ast.expr
 ) -> Expr | None:
     """`<`, `<=`, `>` or `>=` of two records of a class that defines it."""
     own, reflected = _ORDERS[type(operator)]
-    if left.type != right.type or not any(
-        symbols.special_method(body, left.type, one) for one in ORDERS
-    ):
+    if left.type != right.type or not _defines_order(body, left.type):
         return None
     cls = symbols.class_of(body, left.type)
     if getattr(cls, own) is getattr(object, own):
@@ -194,10 +194,7 @@ def _compared(body: Builder, cls: type) -> list[str]:
 @hooks.has_computed_order.register
 def has_computed_order(body: Builder, kind: Type) -> bool:
     """True for a record that its own methods order by more than its fields."""
-    if not (
-        isinstance(kind, RecordType)
-        and any(symbols.special_method(body, kind, one) for one in ORDERS)
-    ):
+    if not (isinstance(kind, RecordType) and _defines_order(body, kind)):
         return False
     names = _compared(body, symbols.class_of(body, kind))
     return not (names and all(map(kind.field, names)))
@@ -213,9 +210,8 @@ def computed_key(body: Builder, value: Expr, node: ast.expr) -> Expr | None:
         only = located(ast.Return(found[0]), found[0])
         child.node = edited(child.node, body=[only], returns=None)
 
-    target = InlineTarget(
-        symbols.special_method(body, value.type, "__lt__"), None, None, prepare=prepare
-    )
+    less = symbols.special_method(body, value.type, "__lt__")
+    target = InlineTarget(less, None, None, prepare=prepare)
     named = symbols.named(body, value, node)
     key = body.inline_value(target, located(ast.Call(node, [named, named], []), node))
     items = construct.fields_of(key) if is_tuple(key.type) else [key]
@@ -225,11 +221,8 @@ def computed_key(body: Builder, value: Expr, node: ast.expr) -> Expr | None:
 @hooks.require_equal_ties.register
 def require_equal_ties(body: Builder, kind: Type, node: ast.expr) -> None:
     """Refuse keys that can tie and yet differ. `nlargest` and `nsmallest` are not stable then."""
-    for cls in (
-        symbols.class_of(body, one)
-        for one in parts(kind)
-        if symbols.special_method(body, one, "__lt__")
-    ):
+    ordered = (one for one in parts(kind) if symbols.special_method(body, one, "__lt__"))
+    for cls in (symbols.class_of(body, one) for one in ordered):
         if set(_compared(body, cls)) != set(field_names(cls)) or not compares_fields(cls):
             message = f"the order of ties in {cls.__name__}.__lt__ depends on the layout of a heap"
             body.fail(Code.ORDER, message, node, "write `sorted(...)[:n]`")

@@ -127,9 +127,7 @@ _OPERATORS: dict[type, Callable[[Any, Any], Any]] = {
 
 
 @OPERATORS.entry(*((str, sign) for sign in _OPERATORS))
-def _binary(
-    body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr
-) -> Expr | None:
+def _binary(body: Builder, sign: ast.AST, left: Expr, right: Expr, node: ast.expr) -> Expr | None:
     return applied(body, node, _OPERATORS[type(sign)], left, right)
 
 

@@ -109,9 +109,8 @@ def _joined(block: blocks.PureBlock, operands: list[_TabulatedOperand]) -> Expr:
     kind = strings(one or "" for one in results)
     found = block.let(_DecisionTree(block, OptionType(kind), None).of(operands, results))
     missing = block.body.require_int(Apply(BOOL, Op.IS_NONE, (found,)), block.node)
-    block.local(
-        Apply(IntType(0, Capacity(0, StringFact.JOINED)), Op.COERCE, (missing,), span=block.span)
-    )
+    allowed = IntType(0, Capacity(0, StringFact.JOINED))
+    block.local(Apply(allowed, Op.COERCE, (missing,), span=block.span))
     return Apply(kind, Op.NARROW, (found,), span=block.span)
 
 
@@ -133,31 +132,20 @@ def _result(block: blocks.PureBlock, function: Callable[..., Any], row: Sequence
 
 
 def _operand(block: blocks.PureBlock, value: Expr) -> _TabulatedOperand:
-    universe, kind = block.body.shape.universe, value.type
+    body, kind, calculated = block.body, value.type, construct.calculated
+    universe = body.shape.universe
     match kind:
         case BoolType():
             return _TabulatedOperand([False, True], lambda _: construct.negation(value))
         case IntType(low, high):
             if high - low >= FEW:
-                capacity = block.body.shape.resolver.capacities.of("a tabulated int")
-                size = construct.calculated(
-                    Op.MAX,
-                    value,
-                    construct.calculated(Op.NEG, value),
-                )
-                block.local(
-                    block.body.coerce(
-                        size,
-                        IntType(0, capacity),
-                        block.node,
-                        "the table of an operation on an int",
-                    )
-                )
+                capacity = body.shape.resolver.capacities.of("a tabulated int")
+                size = calculated(Op.MAX, value, calculated(Op.NEG, value))
+                label = "the table of an operation on an int"
+                block.local(body.coerce(size, IntType(0, capacity), block.node, label))
                 low, high = max(low, -capacity), min(high, +capacity)
             numbers = range(low, max(low, high) + 1)
-            return _TabulatedOperand(
-                numbers, lambda at: construct.calculated(Op.LT, value, numbers[at])
-            )
+            return _TabulatedOperand(numbers, lambda at: calculated(Op.LT, value, numbers[at]))
         case EnumType(name, names):
             names = (str(value.value),) if isinstance(value, Const) else names
             found = names if is_string(kind) else [universe.member(name, one) for one in names]
@@ -165,15 +153,11 @@ def _operand(block: blocks.PureBlock, value: Expr) -> _TabulatedOperand:
                 found, lambda at: Apply(BOOL, Op.LT, (value, Const(kind, names[at])))
             )
         case NodeType(sort):
-            nodes = universe.nodes[sort.name]
-            return _TabulatedOperand(
-                nodes, lambda at: construct.calculated(Op.LT, node_order.rank(block, value), at)
-            )
+            nodes, rank = universe.nodes[sort.name], node_order.rank
+            return _TabulatedOperand(nodes, lambda at: calculated(Op.LT, rank(block, value), at))
         case UnionType(variants) if all(map(is_variant, variants)):
-            cases = [
-                construct.opened(value, one)
-                for one in hooks.printable_variants(block.body, kind, block.node)
-            ]
+            printable = hooks.printable_variants(body, kind, block.node)
+            cases = [construct.opened(value, one) for one in printable]
             if len(cases) < len(variants):
                 block.require(construct.junction(Op.OR, [test for test, _ in cases]), OTHER_TYPE)
             return _either(block, cases)

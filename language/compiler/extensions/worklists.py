@@ -36,6 +36,7 @@ from ..analysis import aliases
 from ..analysis.effects import effects_of
 from ..analysis.ordering import OrderTracker
 from ..changes import loop_sources
+from ..changes.loop_sources import names_read
 from ..core import construct, symbols
 from ..core.alias_facts import AliasTable, has_other_name
 from ..core.builder import Builder
@@ -123,9 +124,8 @@ def _rehearsal(body: Builder, loop: ast.For | ast.While, grown: set[str]) -> lis
             return node if kept else early_stops.hidden(node)
         return replace(node, name=names.get(node.name, node.name))
 
-    return out + [
-        rewritten(one, Local | Bind | Binder | Apply | Comprehension, copied) for one in made
-    ]
+    kinds = Local | Bind | Binder | Apply | Comprehension
+    return out + [rewritten(one, kinds, copied) for one in made]
 
 
 def _driver(test: ast.expr) -> str:
@@ -152,9 +152,8 @@ def _growth(node: ast.AST) -> tuple[str, ast.expr, bool] | None:
 def _adds_to_both(first: ast.stmt, second: ast.stmt, operand: set[str], *, single: bool) -> bool:
     """True if two statements add just this operand to two collections."""
     found = filter(None, map(_growth, (first, second)))
-    return (
-        len({to for to, more, one in found if ({ast.unparse(more)}, one) == (operand, single)}) == 2
-    )
+    grown = {to for to, more, one in found if ({ast.unparse(more)}, one) == (operand, single)}
+    return len(grown) == 2
 
 
 def _is_private(body: Builder, name: str) -> bool:
@@ -165,7 +164,7 @@ def _is_private(body: Builder, name: str) -> bool:
     inner = [n for n in parents_in(body.node) if isinstance(n, ast.FunctionDef | ast.Lambda)]
     own = aliases.itself(local.name)
     return not (
-        any(name in loop_sources.names_read(one) for one in inner)
+        any(name in names_read(one) for one in inner)
         or has_other_name(known.get(local.name, own))
         or any(own & known.get(one.name, frozenset()) for one in _others(body, local))
     )
@@ -210,12 +209,8 @@ class _WorklistLoop:
                 match source:
                     case ast.Subscript(whole, key) | ast.Call(whole, [key], []):
                         steady = self._is_pop(key) and self._is_steady(whole, set())
-                        new = self._is_new(target, set())
-                        return (
-                            steady
-                            and new
-                            and self._searches(inner, loop_sources.names_read(target), set())
-                        )
+                        fine = steady and self._is_new(target, set())
+                        return fine and self._searches(inner, names_read(target), set())
         return False
 
     def _leaks(self) -> bool:
@@ -226,8 +221,7 @@ class _WorklistLoop:
                 if isinstance(use, ast.Name) and use.id == name:
                     scope: ast.AST | None = use
                     while scope and not any(
-                        name
-                        in loop_sources.names_read(part.target) - loop_sources.names_read(part.iter)
+                        name in names_read(part.target) - names_read(part.iter)
                         for part in getattr(scope, "generators", [])[:1]
                     ):
                         scope = parents.get(scope)
@@ -236,21 +230,15 @@ class _WorklistLoop:
         return False
 
     def _is_pop(self, node: ast.expr) -> bool:
-        return ast.unparse(node) in (
-            self.driver + one for one in (".pop()", ".pop(0)", ".popleft()")
-        )
+        return ast.unparse(node) in (self.driver + x for x in (".pop()", ".pop(0)", ".popleft()"))
 
     def _is_steady(self, node: ast.expr, known: set[str]) -> bool:
         """True if a value depends on no earlier round."""
-        return loop_sources.names_read(node) & self.varying <= known and not effects_of(
-            self.body, node
-        )
+        return names_read(node) & self.varying <= known and not effects_of(self.body, node)
 
     def _is_new(self, target: ast.expr, known: set[str]) -> bool:
         plain = all(isinstance(one, ast.Name) for one in getattr(target, "elts", [target]))
-        return plain and loop_sources.names_read(target).isdisjoint(
-            {*known, self.driver, self.seen}
-        )
+        return plain and names_read(target).isdisjoint({*known, self.driver, self.seen})
 
     def _unseen(self, test: ast.expr, known: set[str]) -> str:
         """The `x` of `x not in seen`, or an empty text."""
@@ -262,9 +250,7 @@ class _WorklistLoop:
     def _note(self, nodes: Sequence[ast.expr], known: set[str], unseen: set[str]) -> None:
         """Collect what is evaluated only for an unmarked element, but depends on more than that."""
         for node in nodes:
-            if any(
-                loop_sources.names_read(node) & self.varying - {one, self.seen} for one in unseen
-            ):
+            if any(names_read(node) & self.varying - {one, self.seen} for one in unseen):
                 self.skippable.append(node)
             unseen = unseen | {self._unseen(node, known)} - {"", self.taken}
 
@@ -279,17 +265,14 @@ class _WorklistLoop:
                 return self._guarded(_conjuncts(test, False), rest, known, unseen)
             case [ast.If(test, inner, []), *rest]:
                 jumps = any(isinstance(one, ast.Continue) for one in ast.walk(nodes[0]))
-                fine = not (jumps and rest) and self._guarded(
-                    _conjuncts(test), inner, known, unseen
-                )
+                fine = not (jumps and rest)
+                fine = fine and self._guarded(_conjuncts(test), inner, known, unseen)
             case [ast.For(target, source, inner, []), *rest] if self._is_new(target, known):
                 self._note([source], known, unseen)
                 whole = self._unfiltered(source)
                 more = {ast.unparse(target)} if whole is not source else set()
                 fine = self._is_steady(whole, known)
-                fine = fine and self._searches(
-                    inner, known | loop_sources.names_read(target), unseen | more
-                )
+                fine = fine and self._searches(inner, known | names_read(target), unseen | more)
             case [ast.Assign([ast.Name(new) as target], value), first, second] if (
                 not self.taken
                 and (whole := self._unfiltered(value)) is not value
@@ -300,9 +283,7 @@ class _WorklistLoop:
             case [ast.Assign([target], value), *rest] if self._is_new(target, known):
                 self._note([value], known, unseen)
                 steady = self._is_steady(value, known)
-                return steady and self._searches(
-                    rest, known | loop_sources.names_read(target), unseen
-                )
+                return steady and self._searches(rest, known | names_read(target), unseen)
             case [ast.Return(ast.Constant(result))]:
                 self.results.add(repr(result))
                 return len(self.results) == 1 and not unseen
@@ -360,9 +341,7 @@ class _WorklistLoop:
                 self._note([source], known, unseen)
                 copied = ast.unparse(source) in (f"list({self.seen})", f"set({self.seen})")
                 fine = copied or self._is_steady(source, known)
-                return fine and self._saturates(
-                    inner, known | loop_sources.names_read(target), tests
-                )
+                return fine and self._saturates(inner, known | names_read(target), tests)
             case [ast.If(test, inner, [])]:
                 self._note(_conjuncts(test), known, unseen)
                 more = [one for one in _conjuncts(test) if not self._stays_true(one, known)]

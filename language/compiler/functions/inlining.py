@@ -111,8 +111,6 @@ def bind_arguments(
         arguments = _arguments(target, node)
     except TypeError as error:
         body.fail(Code.CALL, f"{target.function.__name__}(): {error}", node)
-    assigned = assigned_names(child.node)
-    annotations = {a.arg: a.annotation for a in child.node.args.args if a.annotation}
     binds: list[Stmt] = []
     for name, argument in arguments.items():
         if name == getattr(child.node.args.kwarg, "arg", None):
@@ -122,9 +120,8 @@ def bind_arguments(
             child.names[name] = child.bind_local(name, items, binds, node)
             continue
         child.names[name] = _argument(
-            body, child, name, argument, annotations.get(name), binds,
-            by_value=by_value, rebound=name in assigned, node=node,
-        )  # fmt: skip
+            body, child, name, argument, binds, by_value=by_value, node=node
+        )
     return binds
 
 
@@ -133,13 +130,13 @@ def _argument(
     child: Builder,
     name: str,
     argument: Any,
-    annotation: ast.expr | None,
     binds: list[Stmt],
     *,
     by_value: bool,
-    rebound: bool,
     node: ast.Call,
 ) -> Meaning:
+    annotation = next((one.annotation for one in child.node.args.args if one.arg == name), None)
+    rebound = name in assigned_names(child.node)
     if isinstance(argument, SpecReference):
         return argument
     if argument is None or is_none(argument):
@@ -170,9 +167,8 @@ def _argument(
     found = body.meaning(argument)
     if isinstance(found, SpecReference):
         return found
-    if isinstance(found, LoadTimeConstant) and isinstance(
-        found.value, type | types.FunctionType | types.BuiltinFunctionType | Closure
-    ):
+    callables = type | types.FunctionType | types.BuiltinFunctionType | Closure
+    if isinstance(found, LoadTimeConstant) and isinstance(found.value, callables):
         return found
     kind = None if annotation is None else child.hint(annotation)
     expr = _fitted(body, argument, kind)
@@ -256,10 +252,9 @@ def value_of(child: Builder) -> Expr:
 def _return_type(child: Builder) -> Type | None:
     if child.node.returns is None:
         return None
-    if isinstance(child.node.returns, ast.Constant) and child.node.returns.value is None:
-        name = child.node.name
-        advice = "it is a statement of its own"
-        child.fail(Code.EFFECT, f"{name}() has no value", child.node.returns, advice)
+    if is_none(child.node.returns):
+        message = f"{child.node.name}() has no value"
+        child.fail(Code.EFFECT, message, child.node.returns, "it is a statement of its own")
     kind = child.hint(child.node.returns)
     return None if ANY_INT in (kind, getattr(kind, "inner", None)) else kind
 

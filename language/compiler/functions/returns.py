@@ -80,9 +80,8 @@ def returning(body: Builder, nodes: Sequence[ast.stmt], expected: Type | None) -
     names, narrowed, grown = dict(body.names), dict(body.narrowed), len(unit.grown)
     taken, ruled_out, bound = dict(unit.names), set(unit.ruled_out), set(unit.bound)
     made, ended = body.block(nodes, result)
-    once = (
-        body.effects or unit[InlinedHelpers].recursive
-    )  # Recursion would repeat it at each level.
+    # Recursion would repeat it at each level.
+    once = body.effects or unit[InlinedHelpers].recursive
     if set(unit.grown[grown:]) == {result} and not once and not body.sink.all():
         # Nothing has read the result yet, so repeating this helper saves a round of the unit.
         del unit.grown[grown:]
@@ -103,21 +102,15 @@ def returning(body: Builder, nodes: Sequence[ast.stmt], expected: Type | None) -
     if any(isinstance(one, ExceptionExit) for one in own):
 
         def filled(one: Bind) -> Bind:
-            return (
-                Bind(result, kind, hooks.unused_result(body, kind)) if one.value is _UNUSED else one
-            )
+            unused = one.value is _UNUSED
+            return Bind(result, kind, hooks.unused_result(body, kind)) if unused else one
 
-        return Do(
-            kind, assertions.with_results(rewritten(block, Bind, filled), kind), Local(kind, result)
-        )
+        block = assertions.with_results(rewritten(block, Bind, filled), kind)
+        return Do(kind, block, Local(kind, result))
     if any(isinstance(one, ast.While) or scopes.always_fails(one) for one in own):
         block = assertions.with_results(block, kind)
-    searching = any(isinstance(one, ast.For) and scopes.jumps(one) for one in own)
-    if (
-        searching
-        and kind == BOOL
-        and (formula := searches.as_formula(block, result, frozenset(taken)))
-    ):
+    searching = kind == BOOL and any(isinstance(one, ast.For) and scopes.jumps(one) for one in own)
+    if searching and (formula := searches.as_formula(block, result, frozenset(taken))):
         return formula if isinstance(formula, Do) else Do(kind, (), formula)
     return Do(kind, block, Local(kind, result))
 
@@ -139,8 +132,6 @@ def asserting(body: Builder) -> Do:
 
 def returned(body: Builder, node: ast.stmt) -> list[Stmt]:
     """The statement with which a `return` leaves the innermost loop, if there is one."""
-    return (
-        []
-        if body.loop is None
-        else [Bind(body.loop.returned, BOOL, construct.truth(True), body.span(node))]
-    )
+    if body.loop is None:
+        return []
+    return [Bind(body.loop.returned, BOOL, construct.truth(True), body.span(node))]

@@ -73,10 +73,9 @@ def encoded(body: Builder, root: N, *, remember: bool = True) -> N:
     if body.sink.all():
         return root
     encoder = DictEncoder(body)
-    made: N
     if isinstance(root, Refinement):
         return replace(root, mapping=encoder.visit(root.mapping))
-    made = encoder.visit(root)
+    made: N = encoder.visit(root)
     if remember and made is not root and isinstance(made, Action | Apply | Comprehension | Do):
         dicts.remember(made, root)
     return made
@@ -292,13 +291,12 @@ class DictEncoder:
         def replaced(whole: Expr, key: Expr, value: Expr) -> Expr:
             binder, own, _ = self.entries(whole)
             binder = replace(binder, condition=construct.negation(self.same(own, key)))
-            held, entry = binder.source.type, Local(binder.type, binder.name)
-            others = Comprehension(held, Fold.SET, (binder,), entry, span=self.span)
+            held, old = binder.source.type, Local(binder.type, binder.name)
+            others = Comprehension(held, Fold.SET, (binder,), old, span=self.span)
             if dicts.is_absent(value):
                 return others
-            return self.added(
-                others, construct.tuple_display([key, self.convert(value, kind.value)]), label
-            )
+            entry = construct.tuple_display([key, self.convert(value, kind.value)])
+            return self.added(others, entry, label)
 
         def counted(made: Expr) -> Expr:
             size = self.apply(Op.SIZE, self.keys(made))
@@ -325,13 +323,11 @@ class DictEncoder:
         entry, hit = Local(binder.type, binder.name), self.same(own, key)
         made = self.collected(held.type, replace(binder, condition=construct.negation(hit)), entry)
         if not dicts.is_absent(value):
-            new = construct.tuple_display(
-                [self.convert(key, kind.key, FITS), self.convert(value, kind.value)]
-            )
+            item = [self.convert(key, kind.key, FITS), self.convert(value, kind.value)]
+            new = construct.tuple_display(item)
             if end == dicts.FRONT:
-                made = self.convert(
-                    self.apply(Op.CONCAT, self.single(made, new), made), held.type, FITS
-                )
+                longer = self.apply(Op.CONCAT, self.single(made, new), made)
+                made = self.convert(longer, held.type, FITS)
             elif end:
                 made = self.added(made, new, FITS)
             else:
@@ -390,9 +386,8 @@ class DictEncoder:
                     self.body, value, able, lambda one: self.convert(one, target), at
                 )
             case _, UnionType() if family(value.type) and (box := variant_for(target, value.type)):
-                return self.convert(
-                    Apply(box, Op.RECORD, (self.convert(value, content(box)),)), target
-                )
+                boxed = Apply(box, Op.RECORD, (self.convert(value, content(box)),))
+                return self.convert(boxed, target)
             case _, UnionType() if variant_for(target, value.type):
                 return unions.wrapped(self.body, value, target, ast.Constant(None))
             case RecordType("tuple"), SeqType(wanted):
@@ -438,9 +433,8 @@ def _over_slots(node: Any) -> Any:
     if not isinstance(whole, Var | Local) or dicts.type_of(whole).capacity is not None:
         return node
     tests = [dicts.has(whole, Local(node.type, node.name)), node.condition or construct.truth(True)]
-    return Binder(
-        node.name, node.type, construct.domain(node.type), construct.junction(Op.AND, tests)
-    )
+    condition = construct.junction(Op.AND, tests)
+    return Binder(node.name, node.type, construct.domain(node.type), condition)
 
 
 def _is_sparse(kind: Type) -> bool:

@@ -61,9 +61,8 @@ def judged(body: Builder, root: N, doubts: SuspectLoops) -> N:
                 continue
             filled = body.unit[OrderTracker].filled_loosely[loop_key(loop)]
             rounds = LoopIterations(_simplified(loop, filled), carried, known)
-            rounds.touched = dict(
-                part for one in rounds.touched.items() for part in _by_field(*one)
-            )
+            accesses = rounds.touched.items()
+            rounds.touched = dict(part for one in accesses for part in _by_field(*one))
             trouble = rounds.trouble()
             if (trouble and trouble.name) or may_hide(loop, carried, known):
                 hooks.judge_ties(body, loop, rounds, carried, known, verdicts)

@@ -28,9 +28,7 @@ SET_OPERATORS: dict[type, Op] = {
 
 
 @OPERATORS.entry(*((int, sign) for sign in ARITHMETIC))
-def _ints(
-    body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr
-) -> Expr | None:
+def _ints(body: Builder, sign: ast.AST, left: Expr, right: Expr, node: ast.expr) -> Expr | None:
     if not (arithmetic.is_number(left) and arithmetic.is_number(right)):
         return None
     operands = [body.require_int(one, node) for one in (left, right)]
@@ -38,9 +36,7 @@ def _ints(
 
 
 @OPERATORS.entry(*((set, sign) for sign in SET_OPERATORS))
-def _sets(
-    body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr
-) -> Expr | None:
+def _sets(body: Builder, sign: ast.AST, left: Expr, right: Expr, node: ast.expr) -> Expr | None:
     if not (isinstance(left.type, SetType) and isinstance(right.type, SetType)):
         return None
     left, right = body.unify(left, right, node)
@@ -52,9 +48,7 @@ def _sets(
 
 
 @OPERATORS.entry((set, ast.BitXor))
-def _exclusive(
-    body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr
-) -> Expr | None:
+def _exclusive(body: Builder, _: ast.AST, left: Expr, right: Expr, node: ast.expr) -> Expr | None:
     if not (isinstance(left.type, SetType) and isinstance(right.type, SetType)):
         return None
     block = blocks.PureBlock(body, node)
@@ -65,9 +59,7 @@ def _exclusive(
 
 
 @OPERATORS.entry((list, ast.Add))
-def _lists(
-    body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr
-) -> Expr | None:
+def _lists(body: Builder, _: ast.AST, left: Expr, right: Expr, node: ast.expr) -> Expr | None:
     if not (isinstance(left.type, SeqType) and isinstance(right.type, SeqType)):
         return None
     if (element := getattr(join(left.type, right.type), "element", None)) is None:
@@ -79,18 +71,14 @@ def _lists(
 
 
 @OPERATORS.entry((tuple, ast.Add))
-def _tuples(
-    body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr
-) -> Expr | None:
+def _tuples(body: Builder, _: ast.AST, left: Expr, right: Expr, node: ast.expr) -> Expr | None:
     if not (is_positional(left.type) and is_positional(right.type)):
         return None
     return tuples.joined(left, right, body.span(node))
 
 
 @OPERATORS.entry((dict, ast.BitOr))
-def _dicts(
-    body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr
-) -> Expr | None:
+def _dicts(body: Builder, _: ast.AST, left: Expr, right: Expr, node: ast.expr) -> Expr | None:
     if not isinstance(left.type, DictType | MapType):
         return None
     return dict_making.merged(body, left, right, node)

@@ -39,9 +39,8 @@ def _pop(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> Outc
         value = body.expression(read)
     else:
         whole = body.expression(receiver)
-        plain = (
-            whole if dicts.is_ordered(kind) else of_family(as_dict(body, whole, receiver), "dict")
-        )
+        ordered = dicts.is_ordered(kind)
+        plain = whole if ordered else of_family(as_dict(body, whole, receiver), "dict")
         key = key_for(body, kind, node.args[0])
         value = dicts.item(plain, key, label_of(body, whole), body.span(node))
     out: list[Stmt] = []
@@ -62,21 +61,9 @@ def _update(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> O
 def _view(body: Builder, whole: Expr, made: Expr, node: ast.Call) -> Expr:
     """A view that may get a name shares with its dict, so a change makes that name stale."""
     parent = parents_in(body.node).get(node)
-    kept = isinstance(
-        parent,
-        ast.Return
-        | ast.Assign
-        | ast.AnnAssign
-        | ast.NamedExpr
-        | ast.Tuple
-        | ast.List
-        | ast.ListComp
-        | ast.Dict
-        | ast.DictComp
-        | ast.BoolOp
-        | ast.IfExp
-        | ast.keyword,
-    )
+    stored = isinstance(parent, ast.Return | ast.Assign | ast.AnnAssign | ast.NamedExpr)
+    collected = isinstance(parent, ast.Tuple | ast.List | ast.ListComp | ast.Dict | ast.DictComp)
+    kept = stored or collected or isinstance(parent, ast.BoolOp | ast.IfExp | ast.keyword)
     passed = isinstance(parent, ast.Call) and (
         getattr(parent.func, "attr", "") in _KEEPING or callees.helper_of(body, parent.func)
     )
@@ -94,8 +81,7 @@ def _get(body: Builder, whole: Expr, name: str, node: ast.Call) -> Expr | None:
     key = key_for(body, kind, node.args[0])
     hint = None if is_blank_dict(kind) else kind.value
     if len(node.args) == 1 or scopes.is_none(node.args[1]):
-        optional = with_none(kind.value)
-        default: Expr = construct.none(optional, span)
+        default: Expr = construct.none(with_none(kind.value), span)
     elif (
         isinstance(hint, SetType)
         and getattr(node.args[1], "elts", None) == []
@@ -168,9 +154,8 @@ def _fromkeys(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
     if len(node.args) not in (1, 2) or node.keywords:
         body.fail(Code.CALL, "dict.fromkeys() takes the keys and one value", node)
     value = node.args[1] if node.args[1:] else written("None", node)
-    made = body.translate(
-        written("{_key: V for _key in K}", node, K=node.args[0], V=value), expected
-    )
+    whole = written("{_key: V for _key in K}", node, K=node.args[0], V=value)
+    made = body.translate(whole, expected)
     assert isinstance(made.type, DictType | MapType)
     if aliases.may_be_live(made.type.value):
         advice = f"write `{{key: {ast.unparse(value)} for key in {ast.unparse(node.args[0])}}}`"

@@ -45,9 +45,8 @@ def _length(body: Builder, collection: Expr, node: ast.Call) -> Expr:
         )
     collection = construct.plain_part(collection, construct.TEXT)
     if is_positional(collection.type):
-        return eager_operands.after(
-            body, [collection], construct.integer(len(construct.fields_of(collection)))
-        )
+        count = construct.integer(len(construct.fields_of(collection)))
+        return eager_operands.after(body, [collection], count)
     if is_string(collection.type) or symbols.is_flag(body, collection):
         return hooks.apply_to_scalars(body, node, len, collection)
     if isinstance(collection.type, DictType):
@@ -55,12 +54,8 @@ def _length(body: Builder, collection: Expr, node: ast.Call) -> Expr:
     if isinstance(collection.type, MapType):
         collection = construct.domain(collection.type.key)
     if not isinstance(collection.type, SetType | SeqType | BagType):
-        body.fail(
-            Code.TYPE,
-            f"{describe(collection.type)} has no length",
-            argument,
-            "`len` takes a collection or a string",
-        )
+        advice = "`len` takes a collection or a string"
+        body.fail(Code.TYPE, f"{describe(collection.type)} has no length", argument, advice)
     size = construct.size(collection, body.span(node))
     return construct.opaque(size) if body.shape.unfolded else size
 
@@ -137,10 +132,9 @@ def _len(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
 def _search(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
     stop = body.called(node) is any
     match node.args:
-        case [ast.GeneratorExp(_, [first, *_])] if target := callees.generator_called(
-            body, first.iter
-        ):
-            return hooks.search_generator(body, node, target, stop=stop)
+        case [ast.GeneratorExp(_, [first, *_])]:
+            if target := callees.generator_called(body, first.iter):
+                return hooks.search_generator(body, node, target, stop=stop)
     return comprehensions.fold_bool(body, Fold.ANY if stop else Fold.ALL, _generator(body, node))
 
 

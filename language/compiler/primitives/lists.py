@@ -71,9 +71,8 @@ def _added(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> Mut
     more = block.listed(arguments.item(body, node.args[-1], arguments.element_hint(old)))
     gains = aliases.elements_of(body.unit, more)
     if name != "insert":
-        return MutationResult(
-            block.joined(old, more) if name == "append" else block.joined(more, old), gains=gains
-        )
+        parts = (old, more) if name == "append" else (more, old)
+        return MutationResult(block.joined(*parts), gains=gains)
     at = block.let(body.int_expression(node.args[0]))
     whole = block.joined(block.take(old, at), more, block.drop(old, at))
     return MutationResult(block.within(whole, most_elements(old.type) + 1), gains=gains)

@@ -8,7 +8,7 @@ import typing
 
 from ...base.diagnostics import Code
 from ...ir.nodes import Apply, Expr, Op
-from ...ir.types import BOOL, OptionType, RecordType, Type, UnionType, is_tuple
+from ...ir.types import BOOL, RecordType, Type, UnionType, is_tuple
 from ..analysis import aliases, narrowing
 from ..analysis.narrowing import classes_of
 from ..core import construct
@@ -24,10 +24,7 @@ def _isinstance(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
     subject_node, classes = arguments.exactly(body, node, 2)
     subject = body.expression(subject_node)
     span = body.span(node)
-    guard: list[Expr] = []
-    if isinstance(subject.type, OptionType):
-        guard = [construct.negation(Apply(BOOL, Op.IS_NONE, (subject,), span=span))]
-        subject = Apply(subject.type.inner, Op.NARROW, (subject,), span=span)
+    guard, subject = unions.opened_option(body, subject, node)
     if (decided := narrowing.decided_instance(body, subject.type, classes)) is not None:
         test = construct.junction(Op.AND, [*guard, construct.truth(decided, span)], span)
         return eager_operands.after(body, guard or [subject], test)
@@ -35,16 +32,11 @@ def _isinstance(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
     subject = unions.testable(body, subject, named, subject_node)
     if isinstance(subject.type, RecordType) and not is_tuple(subject.type):
         known = construct.truth(subject.type in named, span)
-        return eager_operands.after(
-            body, [] if guard else [subject], construct.junction(Op.AND, [*guard, known], span)
-        )
+        test = construct.junction(Op.AND, [*guard, known], span)
+        return eager_operands.after(body, [] if guard else [subject], test)
     if not isinstance(subject.type, UnionType):
-        body.fail(
-            Code.TYPE,
-            f"{describe(subject.type)} is not a record",
-            subject_node,
-            "leave the test out: the declared type decides it",
-        )
+        advice = "leave the test out: the declared type decides it"
+        body.fail(Code.TYPE, f"{describe(subject.type)} is not a record", subject_node, advice)
     tests = [
         Apply(BOOL, Op.IS, (subject,), name=variant.name, span=span)
         for variant in named

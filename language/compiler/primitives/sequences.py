@@ -47,9 +47,8 @@ def _range(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
 @without_keywords(Seq)
 def _sequence(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
     if not node.args:
-        return initial.empty_like(
-            body, node, expected if isinstance(expected, SeqType) else BLANK_LIST
-        )
+        kind = expected if isinstance(expected, SeqType) else BLANK_LIST
+        return initial.empty_like(body, node, kind)
     made = body.listed(arguments.exactly(body, node, 1)[0])
     facts: Facts = frozenset({UNKNOWN, CONVERTED})  # It freezes elements.
     return aliases.marked(body, made, node, facts)

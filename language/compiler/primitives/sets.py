@@ -31,9 +31,8 @@ from ..values.comprehensions import as_set, set_comprehension
 def _set(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
     function = getattr(body.meaning(node.func), "value", None)
     if not node.args:
-        made = initial.empty_like(
-            body, node, expected if isinstance(expected, SetType) else BLANK_SET
-        )
+        kind = expected if isinstance(expected, SetType) else BLANK_SET
+        made = initial.empty_like(body, node, kind)
     elif isinstance(argument := arguments.exactly(body, node, 1)[0], ast.GeneratorExp):
         made = set_comprehension(body, argument, expected)
     else:
@@ -130,9 +129,8 @@ def _with_one(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> 
     single = ranges.sized(body, Apply(SetType(one.type), Op.SET, (one,), span=block.span))
     if name == "remove":
         block.require(body.ordered(Op.LE, single, old, node), "set")
-    return MutationResult(
-        body.binary(ast.BitOr() if name == "add" else ast.Sub(), old, single, node)
-    )
+    sign = ast.BitOr() if name == "add" else ast.Sub()
+    return MutationResult(body.binary(sign, old, single, node))
 
 
 CHANGES.add((set, "add"), MutatingMethod(range(1, 2), _with_one))
@@ -151,24 +149,20 @@ def _copy(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr:
     frozen = aliases.facts_of(body.unit, base) & {FROZEN, DEQUE}
     arguments.require_count(body, node, name, range(1))
     made = aliases.copy_of(body, base, node, frozen)
-    return (
-        ordering.marked(body.unit, made, loose=True) if frozen else made
-    )  # as frozenset's methods
+    # As the methods of frozenset do.
+    return ordering.marked(body.unit, made, loose=True) if frozen else made
 
 
 @METHODS.entry(
     (set, "union"), (set, "intersection"), (set, "difference"), (set, "symmetric_difference")
 )
 def _operation(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr:
-    block, frozen = (
-        blocks.PureBlock(body, node),
-        aliases.facts_of(body.unit, base) & {FROZEN, DEQUE},
-    )
+    block = blocks.PureBlock(body, node)
+    frozen = aliases.facts_of(body.unit, base) & {FROZEN, DEQUE}
     arguments.require_count(body, node, name, range(1, 2) if name[0] == "s" else ANY_COUNT)
     made = aliases.copy_of(body, block.done(_combined(block, base, name, node)), node, frozen)
-    return ordering.marked(
-        body.unit, made, loose=bool(frozen) or ordering.is_loose(body.unit, base)
-    )
+    loose = bool(frozen) or ordering.is_loose(body.unit, base)
+    return ordering.marked(body.unit, made, loose=loose)
 
 
 @METHODS.entry((set, "issubset"), (set, "issuperset"), (set, "isdisjoint"))
@@ -182,9 +176,8 @@ def _relation(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr:
     other = as_set(body, given)
     class_uses.all_hashed(body, other, given, base)
     if name == "isdisjoint":
-        return construct.calculated(
-            Op.EQ, construct.size(body.binary(ast.BitAnd(), base, other, node)), 0
-        )
+        common = body.binary(ast.BitAnd(), base, other, node)
+        return construct.calculated(Op.EQ, construct.size(common), 0)
     pair = (base, other) if name == "issubset" else (other, base)
     return body.ordered(Op.LE, *pair, node)
 

@@ -45,12 +45,7 @@ def given(body: Builder, node: ast.Call, *parameters: str) -> dict[str, ast.expr
     return found
 
 
-def applied(
-    body: Builder,
-    function: ast.expr,
-    *values: Expr,
-    tested: bool = False,
-) -> Expr:
+def applied(body: Builder, function: ast.expr, *values: Expr, tested: bool = False) -> Expr:
     """The result of a function that is given as an argument, such as `key=`."""
     names, narrowed = dict(body.names), dict(body.narrowed)
     try:
@@ -70,9 +65,8 @@ def _lambda(body: Builder, function: ast.Lambda, values: tuple[Expr, ...]) -> as
     taken = function.args
     odd = taken.vararg or taken.kwarg or taken.kwonlyargs or taken.posonlyargs
     if odd or len(taken.args) != len(values):
-        what = describe(
-            values[0].type if len(values) == 1 else construct.tuple_display(values).type
-        )
+        whole = values[0] if len(values) == 1 else construct.tuple_display(values)
+        what = describe(whole.type)
         message = f"this lambda must take {len(values)} plain parameter(s), for {what}"
         body.fail(Code.CALL, message, function)
     for parameter, value in zip(taken.args, values, strict=True):

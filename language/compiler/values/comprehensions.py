@@ -27,7 +27,7 @@ from ..analysis import aliases, narrowing, ordering
 from ..analysis.narrowing import learn
 from ..core import construct, symbols
 from ..core.builder import Builder
-from ..core.typing_rules import BLANK_SET, describe, is_blank, most_elements
+from ..core.typing_rules import BLANK_SET, VIEWS, describe, is_blank
 from ..dispatch import blocks, hooks
 from . import (
     constants,
@@ -45,13 +45,10 @@ def source_of(body: Builder, node: ast.expr) -> Expr:
     """Translate the source of a loop: a collection, the keys of a map, or a range."""
     if body.is_lazy(node):
         return body.listed(node)
-    expr = (
-        constants.in_order(body, node)
-        or key_orders.view(body, node)
-        or tuples.as_sequence(
-            body, hooks.mixed_collection(body, none_checks.iterable(body, node), node), node
-        )
-    )
+    expr = constants.in_order(body, node) or key_orders.view(body, node)
+    if expr is None:
+        whole = hooks.mixed_collection(body, none_checks.iterable(body, node), node)
+        expr = tuples.as_sequence(body, whole, node)
     expr = hooks.call_special(body, expr, "__iter__", node) or expr
     if isinstance(expr.type, DictType):
         return key_orders.keys(body, expr, node)
@@ -128,11 +125,9 @@ def _unpacking(body: Builder, target: ast.expr, value: Expr, binder: Binder) -> 
     """Bind a target. The binder gets the checks of lengths as a condition."""
     checks: list[Stmt] = []
     targets.bind(body, target, value, checks)
-    return (
-        construct.where(binder, Do(BOOL, tuple(checks), construct.truth(True)))
-        if checks
-        else binder
-    )
+    if not checks:
+        return binder
+    return construct.where(binder, Do(BOOL, tuple(checks), construct.truth(True)))
 
 
 def _filtered(body: Builder, generator: ast.comprehension, binder: Binder) -> Binder:
@@ -148,11 +143,9 @@ def _filtered(body: Builder, generator: ast.comprehension, binder: Binder) -> Bi
 def _map_view(body: Builder, generator: ast.comprehension) -> tuple[Expr, tuple[str, Expr]] | None:
     """`m.values()` and `m.items()`: the keys to run over, the method and the map."""
     match generator.iter:
-        case ast.Call(
-            func=ast.Attribute(value=inner, attr="keys" | "values" | "items" as method), args=[]
-        ) if not symbols.constant_named(body, inner):
-            base = body.expression(inner)
-            if isinstance(base.type, MapType | DictType):
+        case ast.Call(ast.Attribute(inner, method), []) if method in VIEWS:
+            base = None if symbols.constant_named(body, inner) else body.expression(inner)
+            if base and isinstance(base.type, MapType | DictType):
                 return key_orders.keys(body, base, inner), (method, base)
     return None
 
@@ -183,10 +176,7 @@ def fold_bool(body: Builder, fold: Fold, node: ast.GeneratorExp) -> Expr:
 
 
 def _may_trap(binder: Binder) -> bool:
-    condition = binder.condition
-    return construct.may_trap(binder.source) or (
-        condition is not None and construct.may_trap(condition)
-    )
+    return any(construct.may_trap(one) for one in (binder.source, binder.condition) if one)
 
 
 def fold_int(body: Builder, fold: Fold, node: ast.GeneratorExp, default: ast.expr | None) -> Expr:
@@ -217,9 +207,7 @@ def folded(
     assert isinstance(value.type, IntType)
     span = body.span(node)
     if fold is Fold.SUM:
-        count = 1
-        for binder in binders:
-            count *= most_elements(binder.source.type)
+        count = construct.rounds_of(binders)
         kind = IntType(min(0, value.type.low * count), max(0, value.type.high * count))
         return construct.checked(Comprehension(kind, fold, binders, value, span=span))
     if default is None:
@@ -228,9 +216,8 @@ def folded(
     assert isinstance(other.type, IntType)
     kind = IntType(min(value.type.low, other.type.low), max(value.type.high, other.type.high))
     value, other = body.coerce(value, kind, node.elt), body.coerce(other, kind, default)
-    return eager_operands.after(
-        body, [other], Comprehension(kind, fold, binders, value, other, span=span)
-    )
+    made = Comprehension(kind, fold, binders, value, other, span=span)
+    return eager_operands.after(body, [other], made)
 
 
 def set_comprehension(

@@ -37,6 +37,7 @@ from ..core.typing_rules import (
     LARGEST,
     describe,
     is_blank_dict,
+    with_none,
     without_none,
 )
 from ..dispatch import blocks, hooks
@@ -56,10 +57,9 @@ def empty_dict(body: Builder, expected: Type | None) -> Expr:
     """An empty dict, of the expected keys and values if there are any."""
     body.shape.resolver.features.add(SpecFeature.DICTS)
     hint = wanted_type(expected)
-    kind = (
-        dicts.blank() if hint is None else unbounded_dict(body.shape.resolver, hint.key, hint.value)
-    )
-    return dicts.empty(kind)
+    if hint is None:
+        return dicts.empty(dicts.blank())
+    return dicts.empty(unbounded_dict(body.shape.resolver, hint.key, hint.value))
 
 
 def with_item(body: Builder, whole: Expr, key: Expr, value: Expr, node: ast.expr) -> Expr:
@@ -92,8 +92,7 @@ def display(body: Builder, node: ast.Dict, expected: Type | None) -> Expr:
     if inner is None and any(map(scopes.is_none, node.values)):
         pairs = zip(node.keys, node.values, strict=True)
         some = next((v for k, v in pairs if k and not scopes.is_none(v)), None)
-        inner = None if some is None else body.expression(some).type
-        inner = inner if inner is None or isinstance(inner, OptionType) else OptionType(inner)
+        inner = None if some is None else with_none(body.expression(some).type)
     for position, (key, value) in enumerate(zip(node.keys, node.values, strict=True)):
         if key is None:
             other = as_dict(body, body.expression(value), value)
@@ -110,8 +109,7 @@ def display(body: Builder, node: ast.Dict, expected: Type | None) -> Expr:
 def value_for(body: Builder, node: ast.expr, hint: Type | None) -> Expr:
     """Translate a value for a dict outside the state, whose type may still grow."""
     if scopes.is_none(node):
-        optional = hint if hint is None or isinstance(hint, OptionType) else OptionType(hint)
-        return body.expression_hinted(node, optional)
+        return body.expression_hinted(node, hint and with_none(hint))
     return narrowing.narrowed(body, node, body.translate(node, hint))
 
 
@@ -121,9 +119,8 @@ def gathered(
 ) -> Expr:  # fmt: skip
     """A dict with an item stored for each binding. Without a value, the keys are counted."""
     span = body.span(node)
-    kind = dict_reads.widened(
-        body, dicts.type_of(start), key.type, value.type if value else INT, node
-    )
+    stored = value.type if value else INT
+    kind = dict_reads.widened(body, dicts.type_of(start), key.type, stored, node)
     result = Local(kind, body.unit.fresh("items"))
     if value is None:
         count = dicts.item(result, key, "", span)
@@ -150,10 +147,8 @@ def comprehended(
     varies = locals_read(value) & {one.name for one in binders}
     if varies and not all(is_key_of(key, Local(one.type, one.name)) for one in loose):
         # The last value of a key wins, and a set has no last element.
-        sizes = (
-            construct.size(block.gathered(binders, one))
-            for one in (construct.tuple_display([key, value]), key)
-        )
+        item = construct.tuple_display([key, value])
+        sizes = (construct.size(block.gathered(binders, one)) for one in (item, key))
         block.require(construct.calculated(Op.LE, *sizes), f"{TIE}dict")
     return block.done(gathered(body, empty_dict(body, expected), binders, key, value, node))
 
@@ -163,11 +158,7 @@ def merged(body: Builder, left: Expr, right: Expr, node: ast.expr) -> Expr:
     first: list[Stmt] = []
     left, right = (held(body, as_dict(body, one, node), first, node) for one in (left, right))
     families = dicts.type_of(left).family, dicts.type_of(right).family
-    if (
-        dicts.ORDERED in families
-        or families[0] == "Counter"
-        or families[1] in ("Counter", "defaultdict")
-    ):
+    if dicts.ORDERED in families or "Counter" in families or families[1] == "defaultdict":
         message = f"`|` of a {families[0]} and a {families[1]} is outside the language"
         body.fail(Code.SUBSET, message, node, "write `{**a, **b}`, or a comprehension")
     if is_blank_dict(right.type):
@@ -180,12 +171,8 @@ def merged(body: Builder, left: Expr, right: Expr, node: ast.expr) -> Expr:
 def each(body: Builder, value: Expr, kind: DictType, node: ast.expr) -> Expr:
     """`each(value)`: a dict with every key."""
     if dicts.is_ordered(kind):
-        body.fail(
-            Code.ORDER,
-            "these keys have no order",
-            node,
-            "write `OrderedDict()`, and fill it in `@start`",
-        )
+        advice = "write `OrderedDict()`, and fill it in `@start`"
+        body.fail(Code.ORDER, "these keys have no order", node, advice)
     if is_open(kind.key) or has_built_strings(kind.key) or cardinality(kind.key) > LARGEST:
         advice = "name the keys: `{key: ... for key in range(3)}`"
         message = f"each(...) needs every key, and {describe(kind.key)} has too many values"

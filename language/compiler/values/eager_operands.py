@@ -32,14 +32,12 @@ def evaluated(body: Builder, operands: Iterable[Expr]) -> list[Stmt]:
     return [
         Bind(body.unit.fresh("operand"), one.type, one, one.span)
         for one in operands
-        if any(
-            isinstance(part, Apply)
-            and (
-                part.op in _FAILING or is_needed(part) or may_be_unbound(part) or _checks_type(part)
-            )
-            for part in parts_of(one)
-        )
+        if any(isinstance(part, Apply) and _may_fail(part) for part in parts_of(one))
     ]
+
+
+def _may_fail(part: Apply) -> bool:
+    return part.op in _FAILING or is_needed(part) or may_be_unbound(part) or _checks_type(part)
 
 
 def _checks_type(part: Apply) -> bool:

@@ -21,20 +21,21 @@ from . import eager_operands
 
 def listed(body: Builder, members: type[Enum], node: ast.expr) -> Expr:
     """An enumeration as the sequence of its members."""
-    try:
-        kind = body.shape.resolver.resolve(members)
-    except AnnotationError as error:
-        body.fail(Code.TYPE, error.message, node, error.advice)
+    kind = _type_of(body, members, node)
     items = tuple(Const(kind, member.name) for member in members)
     return Apply(SeqType(kind, len(items), "Enum"), Op.SEQ, items, span=body.span(node))
 
 
-def literal(body: Builder, member: Enum, node: ast.expr) -> Expr:
-    """A member, or a combination of flags."""
+def _type_of(body: Builder, members: type[Enum], node: ast.expr) -> Type:
     try:
-        kind = body.shape.resolver.resolve(type(member))
+        return body.shape.resolver.resolve(members)
     except AnnotationError as error:
         body.fail(Code.TYPE, error.message, node, error.advice)
+
+
+def literal(body: Builder, member: Enum, node: ast.expr) -> Expr:
+    """A member, or a combination of flags."""
+    kind = _type_of(body, type(member), node)
     if name_of(member) not in members_of(type(member)):
         message = f"this can be {member!r}, which has a bit without a member"
         body.fail(Code.TYPE, message, node, "give each bit a member")

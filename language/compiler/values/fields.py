@@ -16,14 +16,11 @@ from . import eager_operands
 def key_of(body: Builder, kind: RecordType, node: ast.expr) -> str:
     """The field that a key of a TypedDict names."""
     key = body.expression(node)
-    if not (
-        isinstance(key, Const)
-        and key == construct.string(str(key.value), None)
-        and kind.field(str(key.value))
-    ):
+    name = str(key.value) if isinstance(key, Const) else ""
+    if key != construct.string(name, None) or not kind.field(name):
         advice = f"write one of {', '.join(repr(name) for name, _ in kind.fields)}"
         body.fail(Code.TYPE, f"this is not a constant key of {kind.name}", node, advice)
-    return str(key.value)
+    return name
 
 
 def entry(body: Builder, whole: Expr, node: ast.Subscript) -> Expr:
@@ -37,12 +34,10 @@ def optional_entry(body: Builder, whole: Expr, node: ast.Call) -> Expr:
     """`whole.get("key")`, perhaps with a default. The key is one of those that are always there."""
     if len(node.args) not in (1, 2) or node.keywords:
         body.fail(Code.CALL, "get() takes a key, and perhaps a default", node)
-    found = entry(
-        body, whole, ast.copy_location(ast.Subscript(node, node.args[0], ast.Load()), node)
-    )
-    return eager_operands.after(
-        body, [body.expression_hinted(one, None) for one in node.args[1:]], found
-    )
+    read = ast.copy_location(ast.Subscript(node, node.args[0], ast.Load()), node)
+    found = entry(body, whole, read)
+    defaults = [body.expression_hinted(one, None) for one in node.args[1:]]
+    return eager_operands.after(body, defaults, found)
 
 
 def place(body: Builder, outer: Path, target: ast.Attribute | ast.Subscript) -> Path:
@@ -98,7 +93,6 @@ def advice_on_change(name: str, kind: Type) -> str:
         return ""
     if not name.isidentifier():
         return "give it a name, and build another value from that"
-    made = {"NamedTuple": f"{name}._replace(field=...)"}.get(
-        kind.spelled, f"replace({name}, field=...)"
-    )
+    named = kind.spelled == "NamedTuple"
+    made = f"{name}._replace(field=...)" if named else f"replace({name}, field=...)"
     return f"build another value: `{name} = {'(...)' if kind.name == 'tuple' else made}`"

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import ast
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from functools import cached_property
 from typing import Any
 
@@ -140,24 +140,19 @@ def _may_read(node: ast.AST, attribute: str) -> bool:
 def _record(body: Builder, value: Any, kind: RecordType | UnionType, node: ast.expr) -> Expr:
     variants = kind.variants if isinstance(kind, UnionType) else (kind,)
     for variant in variants:
-        if (
-            variant.spelled == "TypedDict"
-            and isinstance(value, Mapping)
-            and set(value) == set(dict(variant.fields))
-        ):
-            args = tuple(plain_value(body, value[n], field, node) for n, field in variant.fields)
-            return Apply(variant, Op.RECORD, args, span=body.span(node))
-        if is_tuple(variant) and isinstance(value, tuple) and len(value) == len(variant.fields):
-            pairs = zip(value, variant.fields, strict=True)
-            args = tuple(plain_value(body, item, field, node) for item, (_, field) in pairs)
-            return Apply(variant, Op.RECORD, args, span=body.span(node))
-        if is_record_class(type(value)) and is_instance(value, variant):
+        names = [name for name, _ in variant.fields]
+        if variant.spelled == "TypedDict" and isinstance(value, Mapping) and {*value} == {*names}:
+            items: Iterable[Any] = (value[name] for name in names)
+        elif is_tuple(variant) and isinstance(value, tuple) and len(value) == len(names):
+            items = value
+        elif is_record_class(type(value)) and is_instance(value, variant):
             _require_only_fields(body, value, variant, node)
-            args = tuple(
-                plain_value(body, getattr(value, name), field, node)
-                for name, field in variant.fields
-            )
-            return Apply(variant, Op.RECORD, args, span=body.span(node))
+            items = (getattr(value, name) for name in names)
+        else:
+            continue
+        pairs = zip(items, variant.fields, strict=True)
+        args = tuple(plain_value(body, item, field, node) for item, (_, field) in pairs)
+        return Apply(variant, Op.RECORD, args, span=body.span(node))
     body.fail(Code.DECLARATION, f"{value!r} is not a value of the declared type", node)
 
 

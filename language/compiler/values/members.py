@@ -85,23 +85,15 @@ def _of_one(body: Builder, base: Expr, node: ast.Attribute, call: ast.Call | Non
     function = found.fget if isinstance(found, property) else getattr(found, "__func__", found)
     assert function is not None
     name = body.unit.fresh("_receiver")
-    first = (
-        []
-        if isinstance(found, staticmethod)
-        else [ast.copy_location(ast.Name(name, ast.Load()), node)]
-    )
+    receiver = ast.copy_location(ast.Name(name, ast.Load()), node)
+    first = [] if isinstance(found, staticmethod) else [receiver]
     made = ast.Call(node, [*first, *(call.args if call else ())], call.keywords if call else [])
     AS_WRITTEN.set(made, call or node)
-    body.names[name] = (
-        LoadTimeConstant(symbols.class_of(body, base.type))
-        if isinstance(found, classmethod)
-        else base
-    )
+    made = substitute_for(ast.copy_location(made, call or node), call or node)
+    cls = LoadTimeConstant(symbols.class_of(body, base.type))
+    body.names[name] = cls if isinstance(found, classmethod) else base
     try:
-        return body.inline_value(
-            InlineTarget(function, None, None),
-            substitute_for(ast.copy_location(made, call or node), call or node),
-        )
+        return body.inline_value(InlineTarget(function, None, None), made)
     finally:
         del body.names[name]
 
@@ -109,9 +101,8 @@ def _of_one(body: Builder, base: Expr, node: ast.Attribute, call: ast.Call | Non
 def with_receiver(call: ast.Call) -> ast.Call:
     """`x.f(a)` with the arguments of `f(x, a)`."""
     assert isinstance(call.func, ast.Attribute)
-    return ast.copy_location(
-        ast.Call(call.func, [call.func.value, *call.args], call.keywords), call
-    )
+    args = [call.func.value, *call.args]
+    return ast.copy_location(ast.Call(call.func, args, call.keywords), call)
 
 
 def require_order(body: Builder, kind: RecordType, node: ast.expr) -> None:

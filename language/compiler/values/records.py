@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import dataclasses
+from functools import partial
 from typing import NoReturn
 
 from ...base.diagnostics import Code
@@ -27,9 +28,8 @@ def made(body: Builder, cls: type, node: ast.Call) -> Expr:
     if missing := sorted(getattr(cls, "__abstractmethods__", ())) * (not issubclass(cls, tuple)):
         message = f"{cls.__name__} is abstract, so Python makes no instance of it"
         body.fail(Code.CALL, message, node, f"define `{missing[0]}` in {cls.__name__}")
-    exact = kind.spelled == "NamedTuple" and not (
-        node.keywords or getattr(cls, "_field_defaults", None)
-    )
+    optional = node.keywords or getattr(cls, "_field_defaults", None)
+    exact = kind.spelled == "NamedTuple" and not optional
     node = tuples.unstarred(body, node, len(kind.fields) if exact else None)
     if init := own_method(cls, "__init__"):
         return hooks.run_constructor(body, kind, init, {}, node)
@@ -71,9 +71,8 @@ def is_argument(cls: type, field: str) -> bool:
 
 
 def _finished(body: Builder, kind: RecordType, args: dict[str, Expr], node: ast.Call) -> Expr:
-    if kind.spelled != "NamedTuple" and (
-        after := symbols.special_method(body, kind, "__post_init__")
-    ):
+    after = kind.spelled != "NamedTuple" and symbols.special_method(body, kind, "__post_init__")
+    if after:
         return hooks.run_constructor(body, kind, after, args, edited(node, args=[], keywords=[]))
     return Apply(kind, Op.RECORD, tuple(args.values()), span=body.span(node))
 
@@ -87,11 +86,8 @@ def by_name(body: Builder, cls: type, node: ast.Call) -> dict[str, ast.expr]:
     for keyword in node.keywords:
         if keyword.arg is None:
             refuse_spread(body, cls, keyword)
-        if (
-            keyword.arg not in field_names(cls)
-            or keyword.arg in given
-            or not is_argument(cls, keyword.arg)
-        ):
+        known = keyword.arg in field_names(cls) and is_argument(cls, keyword.arg)
+        if not known or keyword.arg in given:
             body.fail(Code.CALL, f"{what} has no further field {keyword.arg!r}", node)
         given[keyword.arg] = keyword.value
     return given
@@ -107,14 +103,8 @@ def replaced(body: Builder, node: ast.Call, expected: Type | None, named: bool =
         able = [one for one in base.type.variants if all(map(one.field, names))]
         # What `_replace` raises depends on the version of Python, and a handler may catch it.
         able = able if able and not named else list(base.type.variants)
-        return none_checks.by_variant(
-            body,
-            base,
-            able,
-            lambda one: _replaced(body, one, node, named),
-            node.args[0],
-            ", ".join(names),
-        )
+        use = partial(_replaced, body, node=node, named=named)
+        return none_checks.by_variant(body, base, able, use, node.args[0], ", ".join(names))
     return _replaced(body, base, node, named)
 
 
@@ -134,11 +124,8 @@ def _replaced(body: Builder, base: Expr, node: ast.Call, named: bool) -> Expr:
     for name, field in base.type.fields:
         if name in given:
             new = given.pop(name)
-            value = (
-                body.expression_hinted(new, field)
-                if is_none(new) or needs_hint(new)
-                else body.expression(new)
-            )
+            hinted = is_none(new) or needs_hint(new)
+            value = body.expression_hinted(new, field) if hinted else body.expression(new)
             args.append(body.coerce(value, field, node, f"{base.type.name}.{name}"))
         else:
             args.append(Apply(field, Op.FIELD, (base,), name=name, span=span))

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Callable
+from dataclasses import replace
 
 from ...base.diagnostics import Code
 from ...evaluation.traps import TIE
@@ -63,12 +64,10 @@ def _computed_key(body: Builder, value: Expr, among: LazyIterable, at: ast.expr)
         return None
     block, zero = blocks.PureBlock(body, at), construct.integer(0)
     several = construct.calculated(Op.LT, 1, construct.size(among.binders[0].source))
-    unused = (
-        construct.tuple_display([zero] * len(construct.fields_of(key)))
-        if is_tuple(key.type)
-        else zero
-    )
-    return block.either(several, key, unused)
+    if not is_tuple(key.type):
+        return block.either(several, key, zero)
+    zeros = construct.tuple_display([zero] * len(construct.fields_of(key)))
+    return block.either(several, key, zeros)
 
 
 def _item_key(body: Builder, source: ast.expr, item: Expr) -> Callable[[Expr], Expr] | None:
@@ -94,9 +93,7 @@ def _less(block: blocks.PureBlock, left: Expr, right: Expr) -> Expr:
 
 def _numbered(block: blocks.PureBlock, key: Expr) -> Expr:
     if is_positional(key.type):
-        return construct.tuple_display(
-            [_numbered(block, part) for part in construct.fields_of(key)]
-        )
+        return construct.tuple_display([_numbered(block, one) for one in construct.fields_of(key)])
     if isinstance(key.type, BoolType):
         return block.body.require_int(key, block.node)
     return key
@@ -109,9 +106,8 @@ def _has_no_first(body: Builder, elements: LazyIterable) -> bool:
         source = binder.source
         whole = isinstance(source, Apply) and source.op in (Op.RANGE, Op.DOMAIN)
         counted = whole or ordering.is_counted(body.unit, source)
-        return not isinstance(source.type, SeqType) and (
-            not counted or bool(symmetric_sorts(binder.type))
-        )
+        in_order = counted and not symmetric_sorts(binder.type)
+        return not (isinstance(source.type, SeqType) or in_order)
 
     binders = elements.binders
     return ordering.any_loose(body.unit, binders) or any(map(unordered, binders))
@@ -167,8 +163,7 @@ def in_order(block: blocks.PureBlock, elements: LazyIterable, node: ast.Call) ->
 
 def _held(block: blocks.PureBlock, elements: LazyIterable) -> LazyIterable:
     """The same elements, from a collection that can be counted inside a loop over them."""
-    items = block.collected(*elements)
-    return streams.over(block, items)
+    return streams.over(block, block.collected(*elements))
 
 
 def _counted(block: blocks.PureBlock, elements: LazyIterable, most: int) -> Expr:
@@ -261,8 +256,7 @@ def first(body: Builder, node: ast.Call) -> Expr:
     found = block.empty(elements.value.type, 1)
     waiting = [
         construct.where(
-            Binder(one.name, one.type, one.source, _is_empty(found)),
-            one.condition or construct.truth(True),
+            replace(one, condition=_is_empty(found)), one.condition or construct.truth(True)
         )
         for one in elements.binders
     ]
@@ -293,9 +287,8 @@ def _only(
         fields = dict(zip(dict(item.type.fields), construct.fields_of(item), strict=True))
         read = _fields_read(block.body.node, block.node)
         if read and read <= fields.keys():
-            seen = block.gathered(
-                [binder], construct.tuple_display([fields[name] for name in sorted(read)])
-            )
+            shown = construct.tuple_display([fields[name] for name in sorted(read)])
+            seen = block.gathered([binder], shown)
     block.require(construct.calculated(Op.LE, construct.size(seen), 1), TIE + function)
     if tried and seen is candidates and isinstance(check := block.out[-1], Bind):
         block.body.unit[OrderTracker].picks[block.span, binder.name] = check.name

@@ -26,9 +26,8 @@ def with_item(block: blocks.PureBlock, items: Expr, index: Expr, item: Expr | No
     at = from_front(block, items, index)
     middle = [] if item is None else [block.listed(item)]
     rest = block.drop(items, construct.calculated(Op.ADD, at, 1))
-    return block.within(
-        block.joined(block.take(items, at), *middle, rest), most_elements(items.type)
-    )
+    whole = block.joined(block.take(items, at), *middle, rest)
+    return block.within(whole, most_elements(items.type))
 
 
 def first_index(block: blocks.PureBlock, items: Expr, item: Expr) -> Expr:

@@ -101,9 +101,8 @@ def listed(body: Builder, node: ast.expr, expected: Type | None = None) -> Expr:
                 advice = "its distinct elements are `Set(...)`"
                 body.fail(Code.TYPE, "a sequence is needed, this is a bag", node, advice)
     if (count_of := _ARRANGEMENTS.get(id(body.called(node)))) and is_positional(made.value.type):
-        most = count_of(
-            most_elements(made.binders[-1].source.type), len(construct.fields_of(made.value))
-        )
+        length = len(construct.fields_of(made.value))
+        most = count_of(most_elements(made.binders[-1].source.type), length)
         return block.done(block.collected(*made, blocks.capacity_for(body, max(1, most))))
     return block.done(block.collected(*made))
 
@@ -268,9 +267,8 @@ def is_elements(body: Builder, node: ast.expr) -> bool:
 
 def is_stable(body: Builder, node: ast.expr, items: Expr, later: Sequence[ast.AST]) -> bool:
     """True if later code cannot change the elements that an iterable has yet to give."""
-    if isinstance(node, ast.List | ast.Tuple | ast.ListComp) or any(
-        body.is_call_of(node, one) for one in (list, tuple, sorted, range)
-    ):
+    copied = any(body.is_call_of(node, one) for one in (list, tuple, sorted, range))
+    if copied or isinstance(node, ast.List | ast.Tuple | ast.ListComp):
         return True
     changed = {one.root for part in later for one in effects_of(body, part)} - {None}
     parts = [one for part in later for one in ast.walk(part)]

@@ -30,9 +30,8 @@ def bind(body: Builder, target: ast.expr, value: Expr, checks: list[Stmt] | None
     elif isinstance(target, ast.Tuple | ast.List):
         if checks is not None and is_mixed(getattr(value.type, "inner", value.type)):
             value = as_sequence(body, none_checks.present(body, value, target, _UNPACKED))
-        if checks is not None and (
-            is_tagged(value.type) or getattr(value.type, "spelled", "") == "tuple"
-        ):
+        varying = is_tagged(value.type) or getattr(value.type, "spelled", "") == "tuple"
+        if checks is not None and varying:
             pairs = list(_split_sequence(body, target, value, checks))
         else:
             pairs = _split(body, target, value)

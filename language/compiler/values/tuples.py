@@ -11,6 +11,7 @@ from ...evaluation.traps import ARGUMENTS
 from ...ir.nodes import Apply, Bind, Const, Do, Expr, Local, Op, SourceSpan
 from ...ir.types import BOOL, IntType, OptionType, RecordType, SeqType, Type, is_tuple
 from ...ir.unions import is_mixed, is_tagged
+from ...syntax.templates import located
 from ..analysis import ordering
 from ..core import construct, symbols
 from ..core.builder import Builder
@@ -21,11 +22,9 @@ from . import eager_operands, none_checks, unions
 
 def _all_parts(whole: Expr) -> Sequence[Expr]:
     """The fields, for a caller that evaluates every one in order."""
-    return (
-        whole.args
-        if isinstance(whole, Apply) and whole.op is Op.RECORD
-        else construct.fields_of(whole)
-    )
+    if isinstance(whole, Apply) and whole.op is Op.RECORD:
+        return whole.args
+    return construct.fields_of(whole)
 
 
 def as_sequence(body: Builder, whole: Expr, node: ast.expr, element: Type | None = None) -> Expr:
@@ -33,17 +32,12 @@ def as_sequence(body: Builder, whole: Expr, node: ast.expr, element: Type | None
     if not is_positional(whole.type):
         return whole
     items = list(_all_parts(whole))
-    tagged = element is not None and is_tagged(SeqType(element, 0))
-    if tagged and element:
+    fitting = False
+    if element is not None and is_tagged(SeqType(element, 0)):
         items = [unions.wrapped(body, item, element, node) for item in items]
-    if items and not (
-        tagged
-        and element
-        and all(
-            fits(item.type, element) or (is_none(item) and isinstance(element, OptionType))
-            for item in items
-        )
-    ):
+        optional = isinstance(element, OptionType)
+        fitting = all(fits(item.type, element) or (optional and is_none(item)) for item in items)
+    if items and not fitting:
         element = _common(body, items, node)
     element = element or BLANK_LIST.element
     args = tuple(body.coerce(item, element, node, "") for item in items)
@@ -129,10 +123,8 @@ def unstarred(body: Builder, call: ast.Call, count: int | None = None) -> ast.Ca
     for one in call.args:
         if isinstance(one, ast.Starred) and is_positional((whole := _starred(body, one)).type):
             for at in range(len(construct.fields_of(whole))):
-                item = ast.copy_location(
-                    ast.Subscript(one.value, ast.Constant(at), ast.Load()), one
-                )
-                args.append(ast.fix_missing_locations(item))
+                item = ast.Subscript(one.value, ast.Constant(at), ast.Load())
+                args.append(located(item, one))
         elif (
             isinstance(one, ast.Starred)
             and one is call.args[-1]
@@ -173,9 +165,8 @@ def subscript(body: Builder, whole: Expr, node: ast.Subscript) -> Expr:
         if ends[2] == 0:
             body.fail(Code.TYPE, "the step of a slice cannot be zero", node)
         kept = items[slice(*ends)]
-        return eager_operands.after(
-            body, [] if kept else [whole], construct.tuple_display(kept, span)
-        )
+        made = construct.tuple_display(kept, span)
+        return eager_operands.after(body, [] if kept else [whole], made)
     index = body.int_expression(node.slice)
     if isinstance(index, Const) and isinstance(index.value, int):
         if not -len(items) <= index.value < len(items):
@@ -209,9 +200,7 @@ def order(body: Builder, op: Op, left: Expr, right: Expr, node: ast.expr) -> Exp
         result = body.ordered(op, *pairs.pop(), node)
     for a, b in reversed(pairs):
         same = construct.comparison(Op.EQ, *body.unify(a, b, node), span)
-        one, other = (
-            none_checks.present(body, item, node, "an item in {} is None") for item in (a, b)
-        )
+        one, other = (none_checks.present(body, x, node, "an item in {} is None") for x in (a, b))
         result = construct.conditional(same, result, body.ordered(Op.LT, one, other, node), span)
     return result
 

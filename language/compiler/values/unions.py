@@ -47,14 +47,11 @@ def wrapped(body: Builder, value: Expr, target: Type, node: ast.expr) -> Expr:
 
 def testable(body: Builder, value: Expr, named: Sequence[RecordType], node: ast.expr) -> Expr:
     """A plain value in a union with the classes that it is tested for."""
-    if (
-        isinstance(value.type, RecordType | UnionType)
-        or SpecFeature.MIXED not in body.shape.resolver.features
-    ):
+    mixing = SpecFeature.MIXED in body.shape.resolver.features
+    if not mixing or isinstance(value.type, RecordType | UnionType):
         return value
-    kind = hooks.mixed_type(body, [value.type, *named, INT], node) or hooks.mixed_type(
-        body, [value.type, construct.TEXT], node
-    )
+    kind = hooks.mixed_type(body, [value.type, *named, INT], node)
+    kind = kind or hooks.mixed_type(body, [value.type, construct.TEXT], node)
     return wrapped(body, value, kind or value.type, node)
 
 

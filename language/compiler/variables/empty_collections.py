@@ -10,7 +10,7 @@ import ast
 from typing import cast
 
 from ...base.diagnostics import Code
-from ...ir.nodes import Apply, Binder, Comprehension, Expr, Fold, Local, Op
+from ...ir.nodes import Apply, Comprehension, Expr, Fold, Local, Op
 from ...ir.types import (
     BOOL,
     DictType,
@@ -99,13 +99,11 @@ def _converted(block: blocks.PureBlock, value: Expr, target: Type) -> Expr:
         case MapType(key, old), MapType(_, new):
             binder, item = block.each(construct.domain(key))
             entry = block.fitted(Apply(old, Op.GET, (block.let(value), item)), new)
-            binders: tuple[Binder, ...] = (binder,)
-            return Comprehension(target, Fold.MAP, binders, entry, span=span)
+            return Comprehension(target, Fold.MAP, (binder,), entry, span=span)
         case RecordType(), RecordType(_, fields) if is_tuple(target):
             pairs = zip(construct.fields_of(block.let(value)), fields, strict=True)
-            return construct.tuple_display(
-                [block.fitted(item, kind) for item, (_, kind) in pairs], span
-            )
+            items = [block.fitted(item, kind) for item, (_, kind) in pairs]
+            return construct.tuple_display(items, span)
     advice = "say the type where it is first set: `found: list[Node] = []`"
     block.body.fail(Code.TYPE, "an empty collection of what?", block.node, advice)
 

@@ -52,9 +52,8 @@ def store_local(body: Builder, name: str, value: Expr, node: ast.expr) -> Stmt:
         value = unions.wrapped(body, value, unit.types[name], node)
     kind = unit.store(name, value.type)
     if kind is None and is_tuple(value.type) and name in unit.types and name not in unit.hints:
-        unit.types[name] = (
-            hooks.mixed_type(body, [unit.types[name], value.type], node) or unit.types[name]
-        )
+        old = unit.types[name]
+        unit.types[name] = hooks.mixed_type(body, [old, value.type], node) or old
         unit.grown.append(name)
         kind = unit.store(name, value.type)
     if kind is None:

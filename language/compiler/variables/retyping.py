@@ -58,10 +58,8 @@ def as_source(body: Builder, target: ast.Name, value: Expr) -> Expr:
     if key in unit[ElementTypes].known and isinstance(value.type, SetType):
         return body.listed(symbols.named(body, value, target))
     old = unit.types.get(found.name) if isinstance(found, Local) else None
-    mixed = {type(old), type(value.type)} == {SetType, SeqType} and key not in unit[
-        ElementTypes
-    ].known
-    if mixed and idioms.is_only_iterated(body.node, name):
+    mixed = {type(old), type(value.type)} == {SetType, SeqType}
+    if mixed and key not in unit[ElementTypes].known and idioms.is_only_iterated(body.node, name):
         unit[ElementTypes].known[key] = value.type
         raise Retranslate
     return value

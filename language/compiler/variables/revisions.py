@@ -57,9 +57,8 @@ def restart(body: Builder, changes: dict[ast.AST, ast.AST], *first: ast.stmt) ->
         return made
 
     original = body.sources.function(body.function)[0]
-    body.unit[RewrittenFunctions].functions[original] = edited(
-        body.node, body=changed([*first, *body.node.body])
-    )
+    revised = edited(body.node, body=changed([*first, *body.node.body]))
+    body.unit[RewrittenFunctions].functions[original] = revised
     raise Retranslate
 
 
@@ -98,11 +97,8 @@ def unbound(body: Builder, node: ast.Name) -> NoReturn:
     name, nodes = node.id, body.node.body
     keep_loop_name(body, name)
     nested = assigned_in([one for one in nodes if own_statements(one)])
-    other = any(
-        name in (getattr(one, "name", None), _LATE.get(one))
-        for one in ast.walk(body.node)
-        if one is not body.node
-    )
+    inner = (one for one in ast.walk(body.node) if one is not body.node)
+    other = any(name in (getattr(one, "name", None), _LATE.get(one)) for one in inner)
     given = any(getattr(one, "arg", "") == name for one in ast.walk(body.node.args))
     if name in nested and not (other or given or name in body.failed):
         target = noted(edited(node, ctx=ast.Store()), _LATE, name)
@@ -129,9 +125,8 @@ def present(body: Builder, value: Expr, node: ast.Name) -> Expr:
         _refuse(body, node)  # A later store gives it a type, and starts the unit again.
     if not isinstance(value.type, OptionType):
         return value
-    body.unit[
-        RetainedChecks
-    ].late_reads += 1  # Like an assertion, the read has to survive constant folding.
+    # Like an assertion, the read has to survive constant folding.
+    body.unit[RetainedChecks].late_reads += 1
     label = UNBOUND + node.id
     return Apply(value.type.inner, Op.NARROW, (value,), label=label, span=body.span(node))
 

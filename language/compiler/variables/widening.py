@@ -61,13 +61,8 @@ def passes(body: Builder, loop: ast.For, most: int, names: Mapping[str, Meaning]
 def _shared(unit: CompileUnit, outer: set[str]) -> object:
     """The roots and orders of outer locals. In `c = b; b = a`, they move one name a pass."""
     known = unit[AliasTable]
-    roots = {
-        (local, fact)
-        for local, facts in known.facts.items()
-        if local in outer
-        for fact in facts
-        if not is_link(fact)
-    }
+    facts = ((local, fact) for local in outer for fact in known.facts.get(local, ()))
+    roots = {(local, fact) for local, fact in facts if not is_link(fact)}
     return roots, _of(known.orders, outer), {token: at for token, at in known.places.items() if at}
 
 

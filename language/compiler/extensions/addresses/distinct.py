@@ -23,11 +23,8 @@ def of_loop(body: Builder, node: ast.For, source: Expr) -> loop_elements.LoopEle
         match first:
             case ast.Assign([ast.Name(name)], ast.Subscript(whole, ast.Name(key))):
                 read = {getattr(one, "id", "") for one in ast.walk(whole)}
-                if (
-                    stored[name] > 1
-                    or read & {*assigned_in([node])}
-                    or not symbols.position(body, whole)
-                ):
+                varies = stored[name] > 1 or read & {*assigned_in([node])}
+                if varies or not symbols.position(body, whole):
                     return None
                 path = aliases.path_of(body.unit, body.peek(whole))
                 if path is None or aliases.routes_in(body.unit, path.type):
@@ -36,9 +33,8 @@ def of_loop(body: Builder, node: ast.For, source: Expr) -> loop_elements.LoopEle
                 keyed = key == ast.unparse(node.target) and key not in stored
                 keyed = keyed and isinstance(path.type, DictType | MapType)
                 if indexed or (keyed and _is_distinct(body, node, source)):
-                    return loop_elements.LoopElement(
-                        body, name, aliases.positions(path), set(body.unit[AliasTable].places)
-                    )
+                    barred = set(body.unit[AliasTable].places)
+                    return loop_elements.LoopElement(body, name, aliases.positions(path), barred)
     return None
 
 

@@ -42,32 +42,24 @@ def as_wanted(body: Builder, node: ast.expr, value: Expr) -> Expr:
     want = want_of(node)
     if want is AddressMode.ADDRESS:
         whole = looked_up(body, value, node) if is_address(value.type) else value
-        if isinstance(
-            without_none(whole.type), UnionType
-        ):  # The route keeps what a test has shown.
+        # The route keeps what a test has shown.
+        if isinstance(without_none(whole.type), UnionType):
             value = narrowing.narrowed(body, node, whole)
         return taken(body, value, node)
     if want is AddressMode.KEYS:
-        want = (
-            AddressMode.OUTER if isinstance(value.type, DictType | MapType) else AddressMode.VALUE
-        )
+        keyed = isinstance(value.type, DictType | MapType)
+        want = AddressMode.OUTER if keyed else AddressMode.VALUE
     if want is AddressMode.VALUE or is_address(value.type):
         value = looked_up(body, value, node)
-    return (
-        value
-        if want in (AddressMode.VALUE, AddressMode.OUTER)
-        else _elements(body, value, node, want)
-    )
+    if want in (AddressMode.VALUE, AddressMode.OUTER):
+        return value
+    return _elements(body, value, node, want)
 
 
 def taken(body: Builder, value: Expr, node: ast.expr) -> Expr:
     """The address of a mutable object in the state. Any other value stays as it is."""
-    path = aliases.state_path(body, value)
-    if (
-        path is None
-        or is_tuple(without_none(value.type))
-        or aliases.is_immutable(without_none(value.type))
-    ):
+    path, kind = aliases.state_path(body, value), without_none(value.type)
+    if path is None or is_tuple(kind) or aliases.is_immutable(kind):
         return value
     block = blocks.PureBlock(body, node)
     made = _address(block, path, ())
@@ -114,10 +106,9 @@ def _along(block: blocks.PureBlock, root: Var, steps: tuple[Apply, ...]) -> Expr
     route, routes = _present(route), block.body.unit.routes
     if route not in routes:
         routes.append(route)
-        block.body.unit[OptionalTypes].known, block.body.unit[ElementTypes].known = (
-            {},
-            {},
-        )  # They may hold shorter addresses.
+        # They may hold shorter addresses.
+        block.body.unit[OptionalTypes].known = {}
+        block.body.unit[ElementTypes].known = {}
         raise Retranslate
     own = [construct.integer(1), *(block.fitted(key, with_none(key.type)) for key in keys)]
     slots = (own if one == route else [construct.integer(0), *_no_keys(one)] for one in routes)
@@ -140,10 +131,9 @@ def _elements(body: Builder, value: Expr, node: ast.expr, want: AddressMode) -> 
     whole = narrowing.narrowed(body, node, value)
     path = aliases.state_path(body, whole)
     match path and whole.type, want:
-        case (SeqType(element, spelled="list"), AddressMode.ELEMENTS | AddressMode.LIST) | (
-            SeqType(element, spelled="deque" | "tuple"),
-            AddressMode.ELEMENTS,
-        ):
+        case SeqType(element, spelled="list"), AddressMode.ELEMENTS | AddressMode.LIST:
+            form = "[E for _at in R]"
+        case SeqType(element, spelled="deque" | "tuple"), AddressMode.ELEMENTS:
             form = "[E for _at in R]"
         case DictType(value=element) | MapType(value=element), AddressMode.ENTRIES:
             form = "{_at: E for _at in D}"
@@ -191,9 +181,8 @@ def looked_up(body: Builder, value: Expr, node: ast.expr) -> Expr:
     if is_address(kind):
         return _object(block, value, routes)
     if is_tuple(kind):
-        return construct.tuple_display(
-            [looked_up(body, one, node) for one in construct.fields_of(value)], block.span
-        )
+        items = [looked_up(body, one, node) for one in construct.fields_of(value)]
+        return construct.tuple_display(items, block.span)
     whole = noted(symbols.named(body, value, node), WANT, AddressMode.OUTER)
     if isinstance(kind, SeqType):
         made = _computed(body, "[_one for _one in D]", node, D=whole)
@@ -253,11 +242,6 @@ def linked(body: Builder, node: ast.stmt, emit: Callable[[ast.stmt], None]) -> a
     parts = [edited(held.get(one, one), ctx=ast.Store()) for one in parts]
     emit(edited(node, targets=parts if target in held else [edited(target, elts=parts)]))
     for name, value in held.items():
-        emit(
-            edited(
-                node,
-                targets=[noted(name, requests.LINKED, False)],
-                value=noted(value, WANT, AddressMode.OUTER),
-            )
-        )
+        second = noted(name, requests.LINKED, False)
+        emit(edited(node, targets=[second], value=noted(value, WANT, AddressMode.OUTER)))
     return located(ast.Pass(), node)

@@ -37,9 +37,7 @@ def _resolved(body: Builder, node: ast.stmt, out: list[Stmt]) -> ast.stmt:
         return node
     if not (symbols.position(body, receiver) or symbols.constant_named(body, root_of(receiver))):
         return node
-    if effects_of(body, receiver) or any(
-        effects_of(body, one) for one in (*call.args, *call.keywords)
-    ):
+    if any(effects_of(body, one) for one in (receiver, *call.args, *call.keywords)):
         return node
     kind = body.peek(receiver).type
     plain = without_none(kind)

@@ -63,9 +63,8 @@ def before(body: Builder, node: ast.stmt) -> list[Stmt]:
             if roots <= {name, None}:  # A change inside an object does not move it.
                 continue
             read = located(ast.Name(name, ast.Load()), node)
-            if local.name in body.unit[AliasTable].stale and (
-                value := path_aliases.current(body, local.name, read)
-            ):
+            stale = local.name in body.unit[AliasTable].stale
+            if stale and (value := path_aliases.current(body, local.name, read)):
                 facts = body.unit[AliasTable].facts[local.name]
                 out.append(body.store_local(local.name, value, read))
                 body.unit[AliasTable].facts[local.name] = facts
@@ -77,12 +76,10 @@ def _is_only_name(body: Builder, local: str, among: set[str]) -> bool:
 
     `among` are the locals from before the removal, whose own temporary is never read.
     """
-    unit = body.unit
-    others = map(local_of, unit[AliasTable].facts.get(local, ()))
-    return local not in unit[AliasTable].stale and not any(
-        one in unit[AliasTable].facts and SAME not in unit[AliasTable].facts[one]
-        for one in among & {*others}
-    )
+    table = body.unit[AliasTable]
+    others = among & {*map(local_of, table.facts.get(local, ()))}
+    taken = any(one in table.facts and SAME not in table.facts[one] for one in others)
+    return local not in table.stale and not taken
 
 
 def _note_reread(body: Builder, node: ast.Assign) -> None:
@@ -114,19 +111,12 @@ class _AliasRelocation:
     """One statement, and one second name that it may concern."""
 
     def __init__(self, body: Builder, node: ast.stmt, name: str, local: Local, path: Expr) -> None:
-        self.body, self.node, self.path = (
-            body,
-            noted(node, _FOLLOWED, {name, *(_FOLLOWED.get(node) or ())}),
-            path,
-        )
+        self.body, self.path = body, path
+        self.node = noted(node, _FOLLOWED, {name, *(_FOLLOWED.get(node) or ())})
         self.name = located(ast.Name(name, ast.Load()), node)
-        self.kept = noted(
-            located(ast.Pass(), node), _KEPT, {local.name: body.unit[AliasTable].facts[local.name]}
-        )
-        self.freed = [
-            self.node,
-            noted(located(ast.Pass(), node), _FREED, (local, path, set(body.unit.names))),
-        ]
+        nothing = located(ast.Pass(), node)
+        self.kept = noted(nothing, _KEPT, {local.name: body.unit[AliasTable].facts[local.name]})
+        self.freed = [self.node, noted(nothing, _FREED, (local, path, set(body.unit.names)))]
 
     def branch(self) -> ast.If | None:
         match self.node:
@@ -193,9 +183,8 @@ class _AliasRelocation:
         stays = [node, written(f"X = D[{index}]", node, **holes)]
         if index == "K":
             stays = [node, self.kept]
-        either = self._if(
-            written("False" if index == _OPENED else "K == P", node, **holes), self.freed, stays
-        )
+        hit = written("False" if index == _OPENED else "K == P", node, **holes)
+        either = self._if(hit, self.freed, stays)
         first = [written(form, node, **holes) for form in forms]
         return self._if(ast.Constant(True), [*first, noted(either, requests.SPLITS, True)], [])
 
@@ -244,18 +233,11 @@ def thinning(body: Builder, node: ast.stmt) -> ast.stmt:
     left, index = body.new_name(whole, "left"), body.new_name(whole, "index")
     holes = {"C": whole, "L": left, "I": index, "X": node.target}
     first = [written(form, node.target, **holes) for form in ("I = len(C) - L", "X = C[I]")]
-    return noted(
-        edited(
-            node,
-            target=edited(left, ctx=ast.Store()),
-            iter=written("range(len(C), 0, -1)", node.iter, C=whole),
-            body=[*first, *node.body],
-        ),
-        loop_sources.INDEXED,
-        loop_sources.IndexedCollection(
-            whole, len(body.unit[AliasTable].changes), frozenset(map(body.span, removals))
-        ),
-    )
+    distances = written("range(len(C), 0, -1)", node.iter, C=whole)
+    target = edited(left, ctx=ast.Store())
+    made = edited(node, target=target, iter=distances, body=[*first, *node.body])
+    since, excused = len(body.unit[AliasTable].changes), frozenset(map(body.span, removals))
+    return noted(made, loop_sources.INDEXED, loop_sources.IndexedCollection(whole, since, excused))
 
 
 def _removals(nodes: list[ast.stmt], text: str) -> list[ast.stmt]:

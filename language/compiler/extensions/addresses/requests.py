@@ -38,6 +38,7 @@ from ...core.context import PersistentAnalysis
 from ...dispatch import hooks
 
 _RANKING = sorted, min, max
+_OF_KEYS = len, list, choose, *_RANKING
 _OF_FIRST = (
     list, next, choose, iter, reversed, enumerate, itertools.combinations, itertools.cycle,
     itertools.islice, itertools.pairwise, itertools.permutations,
@@ -78,9 +79,7 @@ def prepare(body: Builder, call: ast.Call | None = None) -> None:
     """Give a body the function with its requests, if the unit is translated with addresses."""
     if body.unit.lost is None:
         return
-    result = call is not None and any(
-        want_of(one) is not AddressMode.VALUE for one in (call, call.func)
-    )
+    result = call is not None and {want_of(call), want_of(call.func)} != {AddressMode.VALUE}
     key = body.node, result
     if key not in body.unit[AddressRequests].functions:
         body.unit[AddressRequests].functions[key] = _AddressRewriter(body, result).function()
@@ -184,11 +183,8 @@ class _AddressRewriter:
     def _copied(self, node: Any) -> Any:
         match node:
             case [ast.stmt(), *_]:
-                return [
-                    self._statement(part)
-                    for one in self._rereading(node)
-                    for part in self._hoisted(one)
-                ]
+                parts = (part for one in self._rereading(node) for part in self._hoisted(one))
+                return [self._statement(part) for part in parts]
             case list():
                 return [self._copied(one) for one in node]
             case ast.expr():
@@ -211,9 +207,8 @@ class _AddressRewriter:
             (name,) = scopes.names_in(again.targets[0])
             self.names.add(name)
             self.own.discard(name)
-            hidden = any(
-                isinstance(one, ast.Try | ast.FunctionDef) for one in own_statements(self.body.node)
-            )
+            inner = own_statements(self.body.node)
+            hidden = any(isinstance(one, ast.Try | ast.FunctionDef) for one in inner)
             if name in self.varying and (hidden or not _rename_last_value(out, name)):
                 self.varying.remove(name)
             out.append(noted(again, REREADS, True))
@@ -223,11 +218,8 @@ class _AddressRewriter:
         """True if the function may change an object after it has stored it in the state."""
         body, name = self.body, ast.unparse(again.targets[0])
         local = getattr(root_of(again.value), "id", "") in self.own
-        if (
-            local
-            or hasattr(body.function, "enclosing")
-            or any(is_property(body, one) for one in ast.walk(again))
-        ):
+        nested = hasattr(body.function, "enclosing")
+        if local or nested or any(is_property(body, one) for one in ast.walk(again)):
             return False
         for node in (one for one in own_statements(body.node) if isinstance(one, ast.stmt)):
             if (node.lineno, node.col_offset) > (again.lineno, again.col_offset):
@@ -289,11 +281,8 @@ class _AddressRewriter:
             case _:
                 return []
         again = any(getattr(one, "id", "") == name.id for one in ast.walk(value))
-        if (
-            again
-            or not (name.id in self.names and self._is_made(new))
-            or effects_of(self.body, value)
-        ):
+        wanted = not again and name.id in self.names and self._is_made(new)
+        if not wanted or effects_of(self.body, value):
             return []
         return [written(form, value, X=name, T=test, O=old, N=new) for form in forms]
 
@@ -311,24 +300,19 @@ class _AddressRewriter:
                 return edited(node, targets=[target], value=value)
             case ast.AugAssign(target, ast.Add(), value) if self._is_kept(target):
                 if isinstance(target, ast.Name):
-                    target, value = (
-                        self._as(target, AddressMode.OUTER),
-                        self._as(value, AddressMode.ELEMENTS),
-                    )
-                    return edited(node, target=target, value=value)
+                    target = self._as(target, AddressMode.OUTER)
+                    return edited(node, target=target, value=self._as(value, AddressMode.ELEMENTS))
             case ast.For(ast.Name(), ast.Tuple(items) | ast.List(items)) if all(
                 isinstance(one, ast.Name) for one in items
             ) and not any(map(scopes.jumps, node.body)):
                 self.names.update(map(ast.unparse, items if self._is_wanted(node.target) else ()))
-                return noted(
-                    self._with(node), references.BY_NAME, True
-                )  # It is written out, so locals can take part.
+                # It is written out, so locals can take part.
+                return noted(self._with(node), references.BY_NAME, True)
             case ast.For(target, source) if self._is_wanted(target):
                 if unfiltered := self._unfiltered(node):
                     return self._statement(unfiltered)
-                return self._with(
-                    node, iter=self._whole(source) or self._as(source, AddressMode.ELEMENTS)
-                )
+                source = self._whole(source) or self._as(source, AddressMode.ELEMENTS)
+                return self._with(node, iter=source)
             case ast.Return(ast.expr() as value) if self.result:
                 return edited(node, value=self._as(value, AddressMode.ADDRESS))
         return self._with(node)
@@ -408,12 +392,7 @@ class _AddressRewriter:
                     self.names |= {one.id for one in (left, right) if isinstance(one, ast.Name)}
             case ast.Compare(_, [ast.In() | ast.NotIn()], [ast.Name() as whole]):
                 return self._with(node, comparators=[noted(whole, WANT, AddressMode.KEYS)])
-            case ast.Call(_, [ast.Name() as whole]) if self._called(node) in (
-                len,
-                list,
-                choose,
-                *_RANKING,
-            ):
+            case ast.Call(_, [ast.Name() as whole]) if self._called(node) in _OF_KEYS:
                 return self._with(node, args=[noted(whole, WANT, AddressMode.KEYS)])
             case ast.ListComp() | ast.GeneratorExp() | ast.SetComp() | ast.DictComp():
                 return self._with(node, generators=self._generators(node.generators))
@@ -464,11 +443,8 @@ class _AddressRewriter:
             case ast.Dict(keys, values) if all(keys):
                 return self._with(node, values=self._each(values, AddressMode.ADDRESS))
             case ast.BinOp(left, ast.Add(), right):
-                return edited(
-                    node,
-                    left=self._as(left, AddressMode.LIST),
-                    right=self._as(right, AddressMode.LIST),
-                )
+                left, right = self._as(left, AddressMode.LIST), self._as(right, AddressMode.LIST)
+                return edited(node, left=left, right=right)
             case ast.IfExp(_, then, orelse):
                 return self._with(node, body=self._as(then, want), orelse=self._as(orelse, want))
             case ast.BoolOp(ast.Or(), [first, other]) if not effects_of(self.body, first):
@@ -490,37 +466,28 @@ class _AddressRewriter:
         if called in _RANKING:
             args = self._each(args, AddressMode.ELEMENTS if len(args) == 1 else AddressMode.ADDRESS)
             return self._with(_with_key(node), args=args)
-        if (
-            called in _OF_FIRST
-            or (called is tuple and want is AddressMode.ELEMENTS)
-            or called in _OF_ALL
-        ):
-            others = self._each(
-                args[1:], AddressMode.ELEMENTS if called in _OF_ALL else AddressMode.ADDRESS
-            )
+        if called in (*_OF_FIRST, *_OF_ALL) or (called is tuple and want is AddressMode.ELEMENTS):
+            later = AddressMode.ELEMENTS if called in _OF_ALL else AddressMode.ADDRESS
+            others = self._each(args[1:], later)
             return self._with(node, args=[*self._each(args[:1], AddressMode.ELEMENTS), *others])
         if called in _FILTERS and len(args) == 2:
             test = _identity(node) if ast.unparse(args[0]) == "None" else self._copied(args[0])
             return self._with(node, args=[test, self._as(args[1], AddressMode.ELEMENTS)])
         match node.func:
             case ast.Attribute(inner, "copy") if not args and called is None:
-                return self._with(
-                    node, func=edited(node.func, value=self._as(inner, AddressMode.LIST))
-                )
+                want = AddressMode.LIST
             case ast.Attribute(inner, "values" | "items") if want is AddressMode.ELEMENTS:
-                return self._with(
-                    node, func=edited(node.func, value=self._as(inner, AddressMode.ENTRIES))
-                )
+                want = AddressMode.ENTRIES
             case ast.Attribute(inner, name) if (
                 name not in vars(list) | vars(dict)
                 and record_methods(self.body, name)
                 and not self._is_path(inner)
             ):
-                return self._with(
-                    node, func=edited(node.func, value=self._as(inner, AddressMode.OUTER))
-                )
-        self._receiver(node.func)
-        return None
+                want = AddressMode.OUTER
+            case _:
+                self._receiver(node.func)
+                return None
+        return self._with(node, func=edited(node.func, value=self._as(inner, want)))
 
 
 def _rename_last_value(nodes: list[ast.stmt], name: str) -> bool:

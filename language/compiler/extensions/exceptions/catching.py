@@ -71,14 +71,10 @@ def _noting(
     body: Builder, node: ast.Try, flag: ast.Name, inner: list[ast.stmt], *leave: ast.stmt
 ) -> list[ast.stmt]:
     """Statements inside a `try` whose handlers only note their number and leave."""
-    handlers = [
-        noted(
-            edited(one, body=[_store(flag, ast.Constant(number)), *leave]),
-            _CAUGHT,
-            _classes(body, one),
-        )
-        for number, one in enumerate(node.handlers, 1)
-    ]
+    handlers = []
+    for number, one in enumerate(node.handlers, 1):
+        noting = edited(one, body=[_store(flag, ast.Constant(number)), *leave])
+        handlers.append(noted(noting, _CAUGHT, _classes(body, one)))
     return [located(ast.Try(inner, handlers, [], []), inner[0])] if inner else []
 
 
@@ -119,10 +115,8 @@ def _opened(body: Builder, node: ast.Try) -> list[ast.stmt]:
                 body.fail(Code.SUBSET, message, first, "compute its parts in locals first")
         case ast.Raise():
             return _raised(body, node, first, caught)
-        case ast.If(test=head):
-            then, orelse = (
-                [edited(node, body=[*arm, *more])] for arm in (first.body, first.orelse)
-            )
+        case ast.If(head, yes, no):
+            then, orelse = ([edited(node, body=[*arm, *more])] for arm in (yes, no))
             made = [edited(first, body=then, orelse=orelse)]
         case ast.For(iter=head) | ast.While(test=head) | ast.Match(subject=head):
             made = _compound(body, node, first, caught)

@@ -103,17 +103,13 @@ def _helpers(body: Builder, function: Any, node: ast.AST) -> Iterator[Any]:
     elif isinstance(node, ast.Attribute):
         owners = (*body.shape.spec.__mro__, *body.shape.resolver.records.values())
         found += [inspect.getattr_static(one, node.attr, None) for one in owners]
-    found += [
-        own_method(one, name)
-        for one in filter(is_record_class, found)
-        for name in ("__init__", "__post_init__")
-    ]
+    records = filter(is_record_class, found)
+    found += [own_method(one, name) for one in records for name in ("__init__", "__post_init__")]
     if SpecFeature.SPECIAL in body.shape.resolver.features:
         classes = map(original_class, body.shape.resolver.records.values())
         found += [own_method(cls, name) for cls in classes for name in _special(node, cls)]
-    return filter(
-        is_helper, (getattr(f, "fget", getattr(f, "__func__", f)) for f in map(uncached, found))
-    )
+    functions = (getattr(f, "fget", getattr(f, "__func__", f)) for f in map(uncached, found))
+    return filter(is_helper, functions)
 
 
 def _special(node: ast.AST, cls: type) -> list[str]:
@@ -121,11 +117,8 @@ def _special(node: ast.AST, cls: type) -> list[str]:
     if isinstance(node, ast.Subscript):
         return ["__getitem__", "__setitem__", "__delitem__"]
     if isinstance(node, ast.BinOp | ast.AugAssign | ast.Compare):
-        return [
-            one
-            for one in dir(cls)
-            if one[:2] == "__" and not one.endswith(("item__", "init__", "call__"))
-        ]
+        special = (one for one in dir(cls) if one[:2] == "__")
+        return [one for one in special if not one.endswith(("item__", "init__", "call__"))]
     return []
 
 
@@ -155,10 +148,8 @@ def _raises(body: Builder, work: list[tuple[Any, ast.AST]], caught: Classes) -> 
             raised = [class_of(function, part)] if type(part) is ast.Raise else _own(function, part)
             if any(one is None or issubclass(one, caught) for one in raised):
                 return True
-            for helper in {
-                *_helpers(body, function, part),
-                *_implicit(body, function, part),
-            } - seen:
+            helpers = {*_helpers(body, function, part), *_implicit(body, function, part)}
+            for helper in helpers - seen:
                 seen.add(helper)
                 with contextlib.suppress(SourceError):
                     work += [(helper, one) for one in body.sources.function(helper)[0].body]

@@ -103,16 +103,12 @@ def _formula(block: blocks.PureBlock, node: ast.expr) -> FloatFormula | Expr:
             return _applied(block, _OPERATORS[type(op)], left, right)
         case ast.UnaryOp(_, operand):
             return _applied(block, operator.neg, operand)
-        case ast.Call(name) if symbols.constant_value(body, name) in _MEANS:
-            divide = (
-                _mean if symbols.constant_value(body, name) is statistics.mean else operator.truediv
-            )
+        case ast.Call(name) if (mean := symbols.constant_value(body, name)) in _MEANS:
+            divide = _mean if mean is statistics.mean else operator.truediv
             return FloatFormula(divide, _of_items(block, node, "[*data]", "sum(S)", "len(S)"))
         case ast.Call(name) if symbols.constant_value(body, name) is statistics.median:
-            both = " + ".join(_MEDIANS.values())
-            return FloatFormula(
-                lambda total: total / 2, _of_items(block, node, "sorted(data)", both)
-            )
+            ints = _of_items(block, node, "sorted(data)", " + ".join(_MEDIANS.values()))
+            return FloatFormula(lambda total: total / 2, ints)
         case ast.Call(name, args):
             return _applied(block, symbols.constant_value(body, name), *args)
     found = symbols.constant_value(body, node)
@@ -138,14 +134,10 @@ def _tabulated(block: blocks.PureBlock, formula: FloatFormula, instead: int) -> 
         return found if abs(found) <= construct.LIMIT else None
 
     def table(read: Callable[[Any], int]) -> Expr:
-        return hooks.tabulated(
-            block.body,
-            block.node,
-            lambda *row: read(computed(*row)),
-            *ints,
-            most=MOST,
-            advice=_ADVICE,
-        )
+        def entry(*row: int) -> int:
+            return read(computed(*row))
+
+        return hooks.tabulated(block.body, block.node, entry, *ints, most=MOST, advice=_ADVICE)
 
     block.require(table(lambda one: one is not None), NO_NUMBER)
     return block.done(table(lambda one: instead if one is None else one))

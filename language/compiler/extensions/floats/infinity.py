@@ -68,9 +68,7 @@ def translated(body: Builder, node: MaybeInfinite, _: Type | None) -> Expr:
 def _added(body: Builder, node: ast.BinOp) -> Expr:
     block, calculated = blocks.PureBlock(body, node), construct.calculated
     kind = IntType(-_LARGE, _LARGE)
-    a, b = (
-        block.let(block.fitted(body.int_expression(one), kind)) for one in (node.left, node.right)
-    )
+    a, b = (block.let(block.fitted(body.int_expression(x), kind)) for x in (node.left, node.right))
     b = calculated(Op.NEG, b) if isinstance(node.op, ast.Sub) else b
     up = calculated(Op.EQ, calculated(Op.MAX, a, b), _LARGE)
     down = calculated(Op.EQ, calculated(Op.MIN, a, b), -_LARGE)
@@ -112,25 +110,15 @@ def revise(body: Builder, met: ast.expr) -> NoReturn:
         if -1 not in signs.values():
             admit(body)
         message = "negative infinity can only be compared, or start a minimum or maximum in a local"
-        body.fail(
-            Code.SUBSET,
-            message,
-            met,
-            "use a small int or `None`",
-        )
+        body.fail(Code.SUBSET, message, met, "use a small int or `None`")
     changes: dict[ast.AST, ast.AST] = {}
+    blank = MaybeInfinite.__new__(MaybeInfinite)
     for one in extended:
         if isinstance(one, ast.BinOp):
-            made = edited(
-                MaybeInfinite.__new__(MaybeInfinite), value=edited(one), sign=0, adds=True
-            )
+            made = edited(blank, value=edited(one), sign=0, adds=True)
             changes[one] = ast.copy_location(made, one)
     for one in (operands ^ (extended - stores)) | signs.keys():
-        made = edited(
-            MaybeInfinite.__new__(MaybeInfinite),
-            value=edited(changes.get(one, one)),
-            sign=signs.get(one, 0),
-        )
+        made = edited(blank, value=edited(changes.get(one, one)), sign=signs.get(one, 0))
         made.each = getattr(parents[one], "args", []) == [one] and one in operands
         changes[one] = ast.copy_location(made, one)
     revisions.restart(body, changes)
@@ -138,13 +126,12 @@ def revise(body: Builder, met: ast.expr) -> NoReturn:
 
 def _group(body: Builder, node: ast.AST) -> tuple[list[ast.expr], ast.expr | None]:
     """The operands that an operation only compares or selects, and where the selected one goes."""
+    parents = parents_in(body.node)
     match node:
         case ast.Assign([ast.Name() as target], value):
             return [value], target
-        case ast.Name(ctx=ast.Store()) if isinstance(
-            whole := parents_in(body.node)[node], ast.Tuple
-        ):
-            match parents_in(body.node)[whole]:
+        case ast.Name(ctx=ast.Store()) if isinstance(whole := parents[node], ast.Tuple):
+            match parents[whole]:
                 case ast.Assign([_], ast.Tuple(values)) if len(values) == len(whole.elts):
                     if not any(isinstance(one, ast.Starred) for one in values):
                         return [values[whole.elts.index(node)]], node
@@ -176,9 +163,8 @@ def added(body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.
         for known, factor in ((first, a), (second, b)):
             fine = [finite, construct.negation(known), construct.calculated(Op.LT, 0, factor)]
             block.require(construct.junction(Op.OR, fine), OTHER_TYPE)
-    return block.done(
-        block.either(finite, body.binary(sign, a, b, node), Apply(INFINITY, Op.RECORD))
-    )
+    number = body.binary(sign, a, b, node)
+    return block.done(block.either(finite, number, Apply(INFINITY, Op.RECORD)))
 
 
 @hooks.sum_of_floats.register

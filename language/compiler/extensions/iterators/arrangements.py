@@ -112,9 +112,8 @@ def _selections(
         binder, at = block.below(size(items)) if indexed else block.each(items)
         for other in taken[-1:] if rising else taken:
             apart = construct.negation(block.equal(other, at))
-            binder = construct.where(
-                binder, construct.comparison(Op.LT, other, at) if rising else apart
-            )
+            test = construct.comparison(Op.LT, other, at) if rising else apart
+            binder = construct.where(binder, test)
         binders.append(binder)
         taken.append(at)
     values = [block.at(items, at) for at in taken] if indexed else taken

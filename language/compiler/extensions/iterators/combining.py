@@ -30,9 +30,8 @@ def _zipped(
         least = construct.calculated(Op.MIN, least, size(one))
         most = construct.calculated(Op.MAX, most, size(one))
     binder, at = block.below(least if strict is None else block.either(strict, most, least))
-    return LazyIterable(
-        (*binders, binder), construct.tuple_display([block.at(one, at) for one in sources])
-    )
+    items = construct.tuple_display([block.at(one, at) for one in sources])
+    return LazyIterable((*binders, binder), items)
 
 
 def _side_by_side(block: blocks.PureBlock, nodes: list[ast.expr]) -> LazyIterable:
@@ -97,10 +96,8 @@ def _map(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     if len(sources) == 1:
         made = streams.evaluated(body, sources[0])
         return LazyIterable(made.binders, arguments.applied(body, function, made.value))
-    made = _side_by_side(block, sources)
-    return LazyIterable(
-        made.binders, arguments.applied(body, function, *construct.fields_of(made.value))
-    )
+    binders, row = _side_by_side(block, sources)
+    return LazyIterable(binders, arguments.applied(body, function, *construct.fields_of(row)))
 
 
 @ITERATORS.entry(filter)
@@ -129,9 +126,8 @@ def _product(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
         body.fail(Code.CALL, "`repeat` must be a positive constant", given["repeat"], advice)
     sources = [streams.once(block, body.source_of(one), binders) for one in node.args]
     each = [block.each(one) for one in sources * times.value]
-    return LazyIterable(
-        (*binders, *(one for one, _ in each)), construct.tuple_display([one for _, one in each])
-    )
+    items = construct.tuple_display([one for _, one in each])
+    return LazyIterable((*binders, *(one for one, _ in each)), items)
 
 
 @ITERATORS.entry(itertools.chain)

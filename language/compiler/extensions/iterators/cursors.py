@@ -43,9 +43,8 @@ def revise(body: Builder, source: ast.expr) -> None:
     own = body.sources.function(body.function)[0]
     nested = (one for one in parents if isinstance(one, ast.Lambda | ast.FunctionDef | ast.Try))
     uses = {one for one in parents if getattr(one, "id", "") == name} - {target}
-    if body.node is not revisions.latest(body.unit, own) or any(
-        uses.intersection(ast.walk(one)) for one in nested
-    ):
+    enclosed = any(uses.intersection(ast.walk(one)) for one in nested)
+    if enclosed or body.node is not revisions.latest(body.unit, own):
         return
     index = body.new_name(source, f"{name}_in_{source.lineno}_")
     changes: dict[ast.AST, ast.AST] = {}
@@ -65,9 +64,8 @@ def revise(body: Builder, source: ast.expr) -> None:
             source = arguments.given(body, cast(ast.Call, source), "iterable")["iterable"]
         listed = streams.items_of(blocks.PureBlock(body, source), source, [])
         items = written("[*S]", source, S=source)
-        if aliases.holds_live(element_type(listed.type)) or not streams.is_stable(
-            body, source, body.peek(items), later
-        ):
+        live = aliases.holds_live(element_type(listed.type))
+        if live or not streams.is_stable(body, source, body.peek(items), later):
             return
     changes[store] = written("S, K = X, -1", store, S=target, K=index, X=located(items, source))
     revisions.restart(body, changes)
@@ -110,8 +108,7 @@ def _growing(body: Builder, node: ast.For, emit: Callable[[ast.stmt], None]) -> 
     ):
         return None
     holes = {"S": node.iter, "K": body.new_name(node.iter, "index"), "T": node.target}
-    first, test, *turn = (
-        written(form, node.iter, **holes) for form in ("K = 0", "K < len(S)", "T = S[K]", "K += 1")
-    )
+    forms = "K = 0", "K < len(S)", "T = S[K]", "K += 1"
+    first, test, *turn = (written(form, node.iter, **holes) for form in forms)
     emit(first)
     return located(ast.While(test, [*turn, *node.body], node.orelse), node)

@@ -45,10 +45,8 @@ def indexed(block: blocks.PureBlock, node: ast.expr, binders: list[Binder]) -> I
     body, calculated = block.body, construct.calculated
     function = symbols.endless_function(body, node)
     if function is itertools.count:
-        start, step = (
-            streams.once(block, body.int_expression(one), binders)
-            for one in progression(body, node)
-        )
+        given = progression(body, node)
+        start, step = (streams.once(block, body.int_expression(one), binders) for one in given)
         return InfiniteIterator(
             lambda at: calculated(Op.ADD, start, calculated(Op.MUL, at, step)), lambda most: most
         )
@@ -73,10 +71,8 @@ def stream(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     if symbols.endless_function(body, node) is None:
         given = arguments.given(body, node, "object", "times=")
         return body.stream(written("[object] * times", node, **given))
-    source, limit = (
-        indexed(block, node, binders),
-        symbols.limit_of(body, node, symbols.WHILE_LIMIT),
-    )
+    source = indexed(block, node, binders)
+    limit = symbols.limit_of(body, node, symbols.WHILE_LIMIT)
     binder, at = block.below(source.among(construct.integer(limit + 1)))
     block.require(construct.calculated(Op.LT, at, limit), ENDLESS)
     binder = construct.where(binder, block.done(construct.truth(True)))
@@ -103,10 +99,8 @@ def as_while(body: Builder, node: ast.For, emit: Callable[[ast.stmt], None]) -> 
             source = located(ast.List([source], ast.Load()), call)
         copy = written("[*S]", call, S=source)
         if not streams.is_stable(body, source, body.peek(copy), [node]):
-            message = "the loop may change what it runs over"
-            body.fail(
-                Code.ALIAS, message, source, f"run over a copy: `list({ast.unparse(source)})`"
-            )
+            advice = f"run over a copy: `list({ast.unparse(source)})`"
+            body.fail(Code.ALIAS, "the loop may change what it runs over", source, advice)
         test = saved(copy)
         turn, step = (saved(located(ast.Constant(one), call)) for one in (0, 1))
         value = written("S[K % len(S)]", call, S=test, K=turn)

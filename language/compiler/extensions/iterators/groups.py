@@ -44,9 +44,8 @@ def stream(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     each, item = block.each(block.take(rest, calculated(Op.ADD, last, 1)))
     alike = Comprehension(BOOL, Fold.ALL, (each,), block.equal(key(item), key(own)))
     group = block.take(rest, block.count([construct.where(ends, alike)]))
-    return LazyIterable(
-        (*binders, construct.where(binder, begins)), construct.tuple_display([key(own), group])
-    )
+    pair = construct.tuple_display([key(own), group])
+    return LazyIterable((*binders, construct.where(binder, begins)), pair)
 
 
 def _is_read_in_turn(body: Builder, call: ast.Call) -> bool:
@@ -69,7 +68,6 @@ def _is_read_in_turn(body: Builder, call: ast.Call) -> bool:
                 if len(uses) != 1 or (later and uses[0] not in ast.walk(later[0].iter)):
                     return not uses
                 streams.IS_ITERATOR.set(uses[0], True)
-                return escaping_iterators.runs_once(
-                    parents, uses[0], later[0] if later else scope, loop
-                )
+                within = later[0] if later else scope
+                return escaping_iterators.runs_once(parents, uses[0], within, loop)
     return False

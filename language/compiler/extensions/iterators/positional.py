@@ -40,9 +40,8 @@ def transposed(block: blocks.PureBlock, node: ast.expr) -> LazyIterable:
     inside = Comprehension(BOOL, Fold.ALL, (other,), construct.calculated(Op.LT, at, length))
     binder = construct.where(binder, construct.calculated(Op.LT, 0, construct.size(rows)))
     column = block.done(block.collected([each], block.at(row_items, at)))
-    return LazyIterable(
-        (*binders, construct.where(binder, inside)), streams.as_tuple(body, column, node)
-    )
+    binders.append(construct.where(binder, inside))
+    return LazyIterable(tuple(binders), streams.as_tuple(body, column, node))
 
 
 def one_of_each(block: blocks.PureBlock, node: ast.expr) -> LazyIterable:
@@ -70,9 +69,7 @@ def one_of_each(block: blocks.PureBlock, node: ast.expr) -> LazyIterable:
 def unzipped(body: Builder, node: ast.expr) -> Expr | None:
     """The right side of `a, b = zip(*pairs)`, whose columns need no common type; else None."""
     match node:
-        case ast.Call(name, [ast.Starred(source)], []) if body.meaning(name) == LoadTimeConstant(
-            zip
-        ):
+        case ast.Call(_, [ast.Starred(source)], []) if body.is_call_of(node, zip):
             block = blocks.PureBlock(body, node)
             rows = block.let(streams.sequence(body, source))
         case _:
@@ -83,9 +80,8 @@ def unzipped(body: Builder, node: ast.expr) -> Expr | None:
     columns = []
     for at in range(len(construct.fields_of(first))):
         each, row = block.each(rows)
-        columns.append(
-            streams.as_tuple(body, block.collected([each], construct.fields_of(row)[at]), node)
-        )
+        column = block.collected([each], construct.fields_of(row)[at])
+        columns.append(streams.as_tuple(body, column, node))
     return block.done(construct.tuple_display(columns))
 
 
@@ -96,17 +92,15 @@ def _with_replacement(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     items = streams.once(block, streams.sequence(body, given["iterable"]), binders)
     count = body.int_expression(given["r"])
     if not (isinstance(count, Const) and isinstance(count.value, int) and count.value > 0):
-        body.fail(
-            Code.CALL, "`r` must be a positive constant", given["r"], "use a number or a parameter"
-        )
+        advice = "use a number or a parameter"
+        body.fail(Code.CALL, "`r` must be a positive constant", given["r"], advice)
     taken: list[Expr] = [construct.integer(0)]
     for _ in range(count.value):
         binder, at = block.below(construct.size(items))
         binders.append(construct.where(binder, construct.calculated(Op.LE, taken[-1], at)))
         taken.append(at)
-    return LazyIterable(
-        tuple(binders), construct.tuple_display([block.at(items, at) for at in taken[1:]])
-    )
+    selected = construct.tuple_display([block.at(items, at) for at in taken[1:]])
+    return LazyIterable(tuple(binders), selected)
 
 
 @ITERATORS.entry(itertools.accumulate)
@@ -163,9 +157,8 @@ def _islice(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     start = ends.get("start", construct.integer(0))
     if "stop" in ends and symbols.endless_function(body, source):
         elements = endless.indexed(block, source, binders)
-        binder, at = streams.counting(
-            block, elements.among(calculated(Op.SUB, ends["stop"], start))
-        )
+        count = elements.among(calculated(Op.SUB, ends["stop"], start))
+        binder, at = streams.counting(block, count)
         item = elements.at(calculated(Op.ADD, start, at))
     else:
         items = streams.items_of(block, source, binders)

@@ -74,9 +74,7 @@ def require_defaults(body: Builder, record: RecordType, given: dict[str, ast.exp
 def limit_of(body: Builder, queue: ast.expr) -> int:
     """The `maxlen` of a variable or field, or 0."""
     match body.interim.get(getattr(queue, "id", ""), queue):
-        case ast.Attribute(ast.Name(owner), name) if isinstance(
-            body.names.get(owner), SpecReference
-        ):
+        case ast.Attribute(ast.Name(owner), name) if type(body.names.get(owner)) is SpecReference:
             return _limit(body, name)
         case ast.Attribute(record, name) if name in body.shape.resolver.sliding_fields:
             kind = body.peek(record).type
@@ -124,9 +122,9 @@ def appended(body: Builder, node: ast.stmt) -> list[ast.stmt] | None:
     if not (most := limit_of(body, queue)):
         return None
     lines = "_item = V", f"if len(Q) == {most}: Q.{_OPPOSITE[name]}()", f"Q.{name}(_item)"
-    if any(
-        getattr(one, "attr", "") == getattr(queue, "attr", None) for one in [*ast.walk(queue)][1:]
-    ) or any(isinstance(one, ast.Call) for one in ast.walk(queue)):
+    inner = [*ast.walk(queue)][1:]
+    repeated = any(getattr(one, "attr", "") == getattr(queue, "attr", None) for one in inner)
+    if repeated or any(isinstance(one, ast.Call) for one in ast.walk(queue)):
         owner = ast.unparse(getattr(queue, "value", queue))
         message = "dropping an element may change which deque this is"
         body.fail(Code.SUBSET, message, queue, f"name its record first: `owner = {owner}`")

@@ -23,9 +23,8 @@ from ...functions.inlining import child_body, value_of_call
 def attribute(body: Builder, node: ast.Attribute) -> Expr:
     """Inline a `cached_property`. It cannot read the state, and its value cannot be changed."""
     owner = next(one for one in body.shape.spec.__mro__ if node.attr in vars(one))
-    target = InlineTarget(
-        vars(owner)[node.attr].fget, owner, SpecReference(after=False, state=False)
-    )
+    parameters = SpecReference(after=False, state=False)
+    target = InlineTarget(vars(owner)[node.attr].fget, owner, parameters)
     called = ast.copy_location(ast.Call(node, [], []), node)
     made = value_of_call(body, child_body(body, target, called), target, called)
     if not aliases.holds_live(made.type):
@@ -55,9 +54,8 @@ def call(body: Builder, function: Any, node: ast.Call) -> Expr:
     made = body.inline_value(InlineTarget(function, None, None), node)
     given = [*node.args, *(one.value for one in node.keywords)]
     for value in (made, *(body.peek(one) for one in given)):
-        fixed = aliases.is_value(body.unit, value) and not any(
-            map(aliases.holds_live, inner_types(value.type))
-        )
+        flat = not any(map(aliases.holds_live, inner_types(value.type)))
+        fixed = flat and aliases.is_value(body.unit, value)
         if aliases.holds_live(value.type) and not fixed:
             body.fail(Code.ALIAS, "a cache cannot keep a value that may change", node, advice)
     return made

@@ -42,7 +42,5 @@ def _repeats_object(value: object) -> bool:
     """True if a constant holds a mutable object in two places."""
     fixed = tuple, frozenset, range
     parts = (one for one in parts_of(value) if is_table(one) and not isinstance(one, fixed))
-    mutable = [
-        one for one in parts if isinstance(one, COLLECTIONS) or spelling(type(one)) == "mutable"
-    ]
+    mutable = [x for x in parts if isinstance(x, COLLECTIONS) or spelling(type(x)) == "mutable"]
     return len(set(map(id, mutable))) < len(mutable)

@@ -40,14 +40,12 @@ COUNTS: dict[type, str] = {
 
 
 @OPERATORS.entry(*((Counter, sign) for sign in COUNTS))
-def _binary(
-    body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr
-) -> Expr | None:
+def _binary(body: Builder, sign: ast.AST, left: Expr, right: Expr, node: ast.expr) -> Expr | None:
     both = is_counter(left) and is_counter(right)
     return combined(body, sign, left, right, node) if both else None
 
 
-def combined(body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr) -> Expr:
+def combined(body: Builder, sign: ast.AST, left: Expr, right: Expr, node: ast.expr) -> Expr:
     """`+`, `-`, `&` or `|`, which keep only positive counts."""
     count = COUNTS[type(sign)]
     form = f"C({{_key: {count} for _key in {{*A, *B}} if {count} > 0}})"
@@ -97,11 +95,8 @@ def _filled(body: Builder, form: str, left: Expr, right: Expr, node: ast.expr) -
 @hooks.augment_counter.register
 def augmented(body: Builder, node: ast.AugAssign) -> list[Stmt]:
     """An operator with `=`, in place."""
-    lines = (
-        f"_new = {ast.unparse(ast.BinOp(ast.Name('D'), node.op, ast.Name('V')))}",
-        "D.clear()",
-        "D.update(_new)",
-    )
+    operation = ast.unparse(ast.BinOp(ast.Name("D"), node.op, ast.Name("V")))
+    lines = f"_new = {operation}", "D.clear()", "D.update(_new)"
     first, *calls = (written(line, node, D=node.target, V=node.value) for line in lines)
     return body.block([first, *(ast.copy_location(ast.Expr(one), node) for one in calls)], None)[0]
 

@@ -126,9 +126,8 @@ def _returns(scope: Do, stmts: Sequence[Stmt]) -> Iterator[Bind]:
         case [*_, If(_, then, orelse)]:
             yield from (*_returns(scope, then), *_returns(scope, orelse))
         case [*_, Bind(name, _, value) as last] if isinstance(source := bare(value), Local):
-            if name == getattr(_own_result(scope), "name", "") and source.name in _bound(
-                scope.body
-            ):
+            own = source.name in _bound(scope.body)
+            if own and name == getattr(_own_result(scope), "name", ""):
                 yield last
 
 
@@ -255,9 +254,7 @@ class _DefaultInsertions:
         name, steps, value = store_of(stmt)
         if isinstance(stmt, Mutate) and name in _observed(stmt.args):
             self.refuse("the same statement looks at its keys", stmt.span)
-        values = [
-            part for part in children(getattr(stmt, "binder", stmt)) if isinstance(part, Expr)
-        ]
+        values = [one for one in children(getattr(stmt, "binder", stmt)) if isinstance(one, Expr)]
         first = self.before([*steps, *values] if value is None else [value, *steps], known)
         self.follow(stmt)
         return [*(one for one in first if not steps or store_of(one)[:2] != (name, steps)), stmt]

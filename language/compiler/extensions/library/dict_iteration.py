@@ -36,10 +36,8 @@ def over_keys(
     values, live = view in ("values", "items"), live and isinstance(whole.type, DictType)
     if values or live:
         body.shape.resolver.features.add(SpecFeature.DICTS)
-        walked = (
-            dict_loops.IteratedDict(one, ast.unparse(source), values, live)
-            for one in _owners(body, whole)
-        )
+        text = ast.unparse(source)
+        walked = (dict_loops.IteratedDict(one, text, values, live) for one in _owners(body, whole))
         body.unit[dict_loops.IteratedDicts].dicts.setdefault(body.span(node), []).extend(walked)
     return _rewritten(node, source, view)
 
@@ -56,8 +54,7 @@ def _owners(body: Builder, whole: Expr) -> list[Expr]:
 
 @lru_cache(maxsize=1024)
 def _rewritten(node: ast.For, source: ast.expr, view: str) -> ast.For:
-    made = edited(node)
-    made.iter = source
+    made = edited(node, iter=source)
     if view not in ("values", "items"):
         return made
     key, target, template = written("_key", node.target), node.target, "T = V"
@@ -65,7 +62,7 @@ def _rewritten(node: ast.For, source: ast.expr, view: str) -> ast.For:
         case "items", ast.Tuple([ast.Name() as key, target]):
             pass
         case "items", _:
-            key, target, template = written("_key", node.target), node.target, "T = K, V"
+            template = "T = K, V"
     entry = noted(written("D[K]", node.iter, D=source, K=key), dict_reads.PRESENT, True)
     made.target = written("K = 0", node.target, K=key).targets[0]
     made.body = [written(template, node.target, T=target, K=key, V=entry), *node.body]
@@ -125,8 +122,6 @@ def _origin(expr: Expr, loop: For) -> Expr:
     if not (once and values):
         return expr
     at = next(at for at, one in enumerate(loop.body) if getattr(one, "name", "") == expr.name)
-    return (
-        _origin(values[0], replace(loop, body=loop.body[:at]))
-        if not reads(values[0]) & locals_bound(loop.body[at:])
-        else expr
-    )
+    if reads(values[0]) & locals_bound(loop.body[at:]):
+        return expr
+    return _origin(values[0], replace(loop, body=loop.body[:at]))

@@ -32,11 +32,8 @@ def by_value(body: Builder, members: type[Enum], node: ast.Call) -> Expr:
         body.fail(Code.CALL, f"{members.__name__}() takes the value of a member", node)
     if issubclass(members, Flag):
         return hooks.call_on_scalars(body, members, node)
-    value, every, span = (
-        body.expression(node.args[0]),
-        enumerations.listed(body, members, node),
-        body.span(node),
-    )
+    value, span = body.expression(node.args[0]), body.span(node)
+    every = enumerations.listed(body, members, node)
     assert isinstance(every.type, SeqType)
     held, places = Local(value.type, body.unit.fresh("value")), IntType(0, len(members))
     index: Expr = Const(places, len(members))
@@ -61,9 +58,8 @@ def order(body: Builder, op: Op, left: Expr, right: Expr, node: ast.expr) -> Exp
     known = isinstance(left, Const) and isinstance(right, Const)
     if not known and all(one < other for one, other in pairwise(ranks)):
         return Apply(BOOL, op, (left, right), span=span)  # their order is that of definition
-    return construct.comparison(
-        op, enumerations.number(left, ranks, span), enumerations.number(right, ranks, span), span
-    )
+    a, b = (enumerations.number(one, ranks, span) for one in (left, right))
+    return construct.comparison(op, a, b, span)
 
 
 @lru_cache
@@ -92,15 +88,12 @@ def value_of(body: Builder, member: Expr, node: ast.Attribute) -> Expr:
         return hooks.apply_to_scalars(body, node, operator.attrgetter("name"), member)
     if all(type(one) is str for one in given):
         return texts.of_member(body, member, given)
-    values = given if all(type(one) is int for one in given) else None
-    if values is None and all(
-        isinstance(one, Hashable) and not isinstance(one, float) for one in given
-    ):
-        return hooks.tabulated(body, node, operator.attrgetter(node.attr), member)
-    if values is None:
+    if not all(type(one) is int for one in given):
+        if all(isinstance(one, Hashable) and not isinstance(one, float) for one in given):
+            return hooks.tabulated(body, node, operator.attrgetter(node.attr), member)
         message = f"the values of {member.type.name} are not all ints"
         body.fail(Code.TYPE, message, node, "compare the members themselves")
-    if max(map(abs, values)) > construct.LIMIT:
+    if max(map(abs, given)) > construct.LIMIT:
         message = f"a value of {member.type.name} is beyond -2**62 .. 2**62"
         body.fail(Code.RANGE, message, node, "give its members smaller values")
-    return enumerations.number(member, values, body.span(node))
+    return enumerations.number(member, given, body.span(node))

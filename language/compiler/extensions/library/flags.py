@@ -50,9 +50,8 @@ def contains(body: Builder, _: ast.In, part: Expr, whole: Expr, node: ast.expr) 
     if not symbols.is_flag(body, whole):
         return None
     if part.type != whole.type:
-        body.fail(
-            Code.TYPE, f"{describe(whole.type)} is needed, this is {describe(part.type)}", node
-        )
+        message = f"{describe(whole.type)} is needed, this is {describe(part.type)}"
+        body.fail(Code.TYPE, message, node)
     block = blocks.PureBlock(body, node)
     part = block.let(part)
     return block.done(block.equal(body.binary(ast.BitAnd(), part, whole, node), part))

@@ -23,7 +23,7 @@ from ...core.alias_facts import DEQUE
 from ...core.builder import Builder
 from ...core.construct import integer, size
 from ...core.context import LazyIterable
-from ...core.typing_rules import is_blank, is_positional, most_elements
+from ...core.typing_rules import is_positional, most_elements
 from ...dispatch import blocks, hooks
 from ...dispatch.tables import FUNCTIONS, ITERATORS
 from ...values import arguments, selection, slices, streams
@@ -61,8 +61,7 @@ def changed(
     label = EMPTY_HEAP + symbols.label_for(body, old, cast(ast.Attribute, node.func).value)
     old = block.let(old)
     if name == "append":
-        hint = None if is_blank(old.type) else element_type(old.type)
-        item = arguments.item(body, node.args[0], hint)
+        item = arguments.item(body, node.args[0], arguments.element_hint(old))
         heap = block.local(block.joined(old, block.listed(item)))
         _rise(block, heap, _position(block, heap, size(old)), integer(0))
     elif name == "pop":
@@ -74,11 +73,8 @@ def changed(
         heap, inner = block.local(old), blocks.PureBlock(body, node)
         parents = construct.calculated(Op.FLOORDIV, size(old), 2)
         binder, done = block.below(parents)
-        _sink(
-            inner,
-            heap,
-            construct.calculated(Op.SUB, parents, construct.calculated(Op.ADD, done, 1)),
-        )
+        top = construct.calculated(Op.SUB, parents, construct.calculated(Op.ADD, done, 1))
+        _sink(inner, heap, top)
         block.loop([binder], *inner.out)
     new = name != "append" or aliases.is_new(body.unit, item)
     kind = element_type(heap.type)
@@ -166,17 +162,14 @@ def merged(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
 
 def _is_plain_key(kind: Type) -> bool:
     if isinstance(kind, RecordType):
-        positional = is_positional(kind)
-        return positional and all(_is_plain_key(one) for _, one in kind.fields)
+        return is_positional(kind) and all(_is_plain_key(one) for _, one in kind.fields)
     return isinstance(kind, IntType | NodeType) or is_string(kind)
 
 
 @FUNCTIONS.entry(heapq.nsmallest, heapq.nlargest)
 def _extremes(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
-    block, given = (
-        blocks.PureBlock(body, node),
-        arguments.given(body, node, "n", "iterable", "key="),
-    )
+    block = blocks.PureBlock(body, node)
+    given = arguments.given(body, node, "n", "iterable", "key=")
     count = block.let(construct.calculated(Op.MAX, body.int_expression(given.pop("n")), 0))
     largest = body.called(node) is heapq.nlargest
     keys = f"f(key={'key' if 'key' in given else None}, reverse={largest})"

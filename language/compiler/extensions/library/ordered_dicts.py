@@ -24,11 +24,8 @@ from ...values import arguments, dict_making, dict_reads, streams
 def made(body: Builder, node: ast.Call, kind: DictType, *, keys: bool = False) -> Expr:
     """The items in the arguments of `OrderedDict` or `update`; with `keys`, of `fromkeys`."""
     result, block = dicts.empty(kind), blocks.PureBlock(body, node)
-    if (
-        len(node.args) > 1 + keys
-        or not all(one.arg and not keys for one in node.keywords)
-        or (keys and not node.args)
-    ):
+    named = all(one.arg and not keys for one in node.keywords)
+    if not (named and keys <= len(node.args) <= 1 + keys):
         body.fail(Code.CALL, f"{ast.unparse(node.func)}() takes one collection here", node)
     if node.args:
         source = _pairs(block, node, keys=keys)
@@ -38,10 +35,8 @@ def made(body: Builder, node: ast.Call, kind: DictType, *, keys: bool = False) -
         key, value = construct.fields_of(pair)
         result = dict_making.gathered(body, result, [binder], key, value, node)
     for one in node.keywords:
-        key, value = (
-            body.constant(one.arg, node),
-            dict_making.value_for(body, one.value, None),
-        )
+        key = body.constant(one.arg, node)
+        value = dict_making.value_for(body, one.value, None)
         result = dict_making.with_item(body, result, key, value, node)
     return block.done(result)
 
@@ -105,25 +100,17 @@ def _end(body: Builder, whole: Expr, node: ast.Call) -> Expr:
     """The key that `popitem` removes. An empty dict fails like a read of an absent key."""
     block, key = blocks.PureBlock(body, node), dicts.type_of(whole).key
     last = block.let(_is_last(body, arguments.given(body, node, "last=")))
-    found = block.at(
-        dicts.keys(whole), block.either(last, construct.integer(-1), construct.integer(0))
-    )
+    index = block.either(last, construct.integer(-1), construct.integer(0))
+    found = block.at(dicts.keys(whole), index)
     nothing = construct.none(with_none(key))
     empty = construct.calculated(Op.EQ, dicts.size(whole), 0)
-    block.local(
-        dicts.item(
-            whole,
-            block.either(empty, nothing, found),
-            symbols.label_of(block.body, whole),
-            block.span,
-        )
-    )
+    read = block.either(empty, nothing, found)
+    block.local(dicts.item(whole, read, symbols.label_of(body, whole), block.span))
     return block.done(found)
 
 
 @FUNCTIONS.entry(OrderedDict, OrderedDict.fromkeys)
 def _constructed(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
-    start = dicts.type_of(
-        dict_reads.of_family(dict_making.empty_dict(body, expected), dicts.ORDERED)
-    )
+    empty = dict_making.empty_dict(body, expected)
+    start = dicts.type_of(dict_reads.of_family(empty, dicts.ORDERED))
     return made(body, node, start, keys=body.called(node) == OrderedDict.fromkeys)

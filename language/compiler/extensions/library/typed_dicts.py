@@ -43,7 +43,7 @@ from ...checks import sharing
 from ...core import construct, symbols
 from ...core.builder import Builder
 from ...core.context import KeywordArguments, LoadTimeConstant
-from ...core.typing_rules import is_blank, join, typed_dict
+from ...core.typing_rules import is_blank, join, typed_dict, without_none
 from ...dispatch import blocks, hooks
 from ...values import dict_making, fields, none_checks, records, texts
 from ...values.dict_making import with_item
@@ -55,24 +55,19 @@ def _record(body: Builder, node: ast.expr) -> RecordType | None:
         return None
     if not isinstance(body.meaning(node), Expr | None):
         return None
-    kind = body.peek(node).type
-    kind = getattr(kind, "inner", kind)
+    kind = without_none(body.peek(node).type)
     return kind if type(kind) is RecordType else None
 
 
 def _attributes(body: Builder, whole: ast.expr, *, named_tuple: bool) -> dict[str, ast.expr] | None:
     """The fields of a record that holds neither collections nor records, which `asdict` copies."""
     kind = _record(body, whole)
-    if kind is None or kind.spelled not in (
-        ("NamedTuple",) if named_tuple else ("dataclass", "mutable")
-    ):
+    spellings = ("NamedTuple",) if named_tuple else ("dataclass", "mutable")
+    if kind is None or kind.spelled not in spellings:
         return None
     if has_identity(body.shape.resolver.records[kind.name]):  # It may be a plain class.
         return None
-    if any(
-        inner_types(getattr(one, "inner", one)) or isinstance(one, RecordType)
-        for _, one in kind.fields
-    ):
+    if any(inner_types(without_none(one)) or isinstance(one, RecordType) for _, one in kind.fields):
         return None
     return {name: located(ast.Attribute(whole, name, ast.Load()), whole) for name, _ in kind.fields}
 
@@ -83,17 +78,13 @@ def known(body: Builder, node: ast.expr) -> dict[str, ast.expr] | None:
         case ast.Name(name) if isinstance(
             given := getattr(body.names.get(name), "value", None), KeywordArguments
         ):
-            none = located(ast.Constant(None), node)
-            return {
-                k: symbols.named(body, v, node) if v else none for k, v in given._values.items()
-            }
+            none, values = located(ast.Constant(None), node), given._values
+            return {k: symbols.named(body, v, node) if v else none for k, v in values.items()}
         case ast.Call(ast.Attribute(whole, "_asdict"), [], []):
             return _attributes(body, whole, named_tuple=True)
         case ast.Call(_, [whole], []) if body.called(node) is dataclasses.asdict:
             return _attributes(body, whole, named_tuple=False)
-    if not symbols.has_typed_dicts(body):
-        return None
-    if (kind := typed_dict(_record(body, node))) is None:
+    if not symbols.has_typed_dicts(body) or (kind := typed_dict(_record(body, node))) is None:
         return None
     return {
         name: located(ast.Subscript(node, ast.Constant(name), ast.Load()), node)
@@ -167,9 +158,8 @@ def as_stores(body: Builder, node: ast.stmt) -> ast.stmt:
     if not typed_dict(_record(body, whole)):
         return node
     targets: list[ast.expr] = [ast.Subscript(whole, key, ast.Store()) for key in given.keys if key]
-    return located(
-        ast.Assign([ast.Tuple(targets, ast.Store())], ast.Tuple(given.values, ast.Load())), node
-    )
+    values = ast.Tuple(given.values, ast.Load())
+    return located(ast.Assign([ast.Tuple(targets, ast.Store())], values), node)
 
 
 @hooks.with_known_keys.register
@@ -222,10 +212,8 @@ def display(body: Builder, node: ast.Dict, kind: RecordType) -> Expr:
 @hooks.inferred_typed_dict.register
 def inferred(body: Builder, entries: Mapping[Any, Type]) -> RecordType | None:
     """A TypedDict for a dict whose keys are names, if its values have no common type."""
-    if not all(
-        type(key) is str and key.isidentifier() and not hasattr(FrozenEntries, key)
-        for key in entries
-    ):
+    named = all(type(key) is str and key.isidentifier() for key in entries)
+    if not named or any(hasattr(FrozenEntries, key) for key in entries):
         return None
     if all(join(*pair) for pair in combinations(entries.values(), 2)):
         return None
@@ -238,13 +226,11 @@ def inferred(body: Builder, entries: Mapping[Any, Type]) -> RecordType | None:
             return OptionType(widened(kind.inner))
         if isinstance(kind, SeqType | SetType):
             make = resolver.list_of if isinstance(kind, SeqType) else resolver.set_of
-            return replace(
-                make(widened(kind.element)),
-                spelled=kind.spelled or ("list" if isinstance(kind, SeqType) else "set"),
-            )
-        return (
-            resolver.resolve(str) if is_string(kind) else INT if isinstance(kind, IntType) else kind
-        )
+            spelled = kind.spelled or ("list" if isinstance(kind, SeqType) else "set")
+            return replace(make(widened(kind.element)), spelled=spelled)
+        if is_string(kind):
+            return resolver.resolve(str)
+        return INT if isinstance(kind, IntType) else kind
 
     keys = tuple(sorted(entries))
     own, name = tuple((key, widened(entries[key])) for key in keys), "_".join(("dict_of", *keys))
@@ -259,31 +245,23 @@ def inferred(body: Builder, entries: Mapping[Any, Type]) -> RecordType | None:
 
 def _as_record(body: Builder, node: ast.Dict) -> RecordType | None:
     keys = [key.value if isinstance(key, ast.Constant) else None for key in node.keys]
-    if (
-        len(keys) < 2
-        or any(type(key) is not str for key in keys)
-        or any(map(scopes.is_none, node.values))
-    ):
+    named = all(type(key) is str for key in keys)
+    if len(keys) < 2 or not named or any(map(scopes.is_none, node.values)):
         return None
     names = dict(body.unit.names)
     kinds = [dict_making.value_for(body, one, None).type for one in node.values]
     body.unit.names = names
-    # A field takes a copy, where Python would share a collection.
-    return (
-        None
-        if any(map(may_be_live, kinds))
-        else inferred(body, dict(zip(keys, kinds, strict=True)))
-    )
+    if any(map(may_be_live, kinds)):  # A field takes a copy, where Python would share a collection.
+        return None
+    return inferred(body, dict(zip(keys, kinds, strict=True)))
 
 
 @hooks.record_of_dict.register
 def _record_of_dict(body: Builder, cls: type, kind: RecordType, node: ast.Call) -> Expr:
     """`Record(..., **d)`. It traps for a key too many or too few, where Python raises."""
     *named, last = node.keywords
-    block, taken = (
-        blocks.PureBlock(body, node),
-        records.by_name(body, cls, edited(node, keywords=named)),
-    )
+    block = blocks.PureBlock(body, node)
+    taken = records.by_name(body, cls, edited(node, keywords=named))
     whole = block.let(none_checks.operand(body, last.value))
     plain = isinstance(whole.type, DictType) and is_string(whole.type.key)
     if not plain or aliases.holds_live(dicts.type_of(whole).value):
@@ -317,20 +295,12 @@ def _require_keys(block: blocks.PureBlock, test: Expr, message: str) -> None:
 def _copied_entries(body: Builder, value: Expr, target: Type, node: ast.expr) -> Expr:
     """A dict with fixed keys, copied into a plain dict or another TypedDict with these keys."""
     own, wanted = typed_dict(value.type), typed_dict(target)
-    if (
-        own
-        and isinstance(plain := getattr(target, "inner", target), DictType)
-        and plain.family == "dict"
-    ):
+    if own and isinstance(plain := without_none(target), DictType) and plain.family == "dict":
         made = dicts.empty(plain)
         for (name, _), part in zip(own.fields, construct.fields_of(value), strict=True):
             made = with_item(body, made, construct.string(name, None), part, node)
         return sharing.converted(body, value, made, plain, node)
-    if (
-        not (own and wanted)
-        or own == wanted
-        or dict(own.fields).keys() != dict(wanted.fields).keys()
-    ):
+    if not (own and wanted) or own == wanted or {*dict(own.fields)} != {*dict(wanted.fields)}:
         return value
     pairs = zip(construct.fields_of(value), wanted.fields, strict=True)
     args = (body.coerce(one, kind, node, f"{wanted.name}.{name}") for one, (name, kind) in pairs)

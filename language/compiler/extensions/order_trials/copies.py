@@ -157,10 +157,8 @@ class _ShadowWrite(DictEncoder):
                 return self.convert(self.apply(Op.UNION, old, *args), old.type, self.label)
             case Change.DISCARD | Change.REMOVE:
                 binder, other = self.each("other", old)
-                binder = construct.where(
-                    binder, construct.negation(self.apply(Op.EQ, other, *args))
-                )
-                return Comprehension(old.type, Fold.SET, (binder,), other)
+                differs = construct.negation(self.apply(Op.EQ, other, *args))
+                return Comprehension(old.type, Fold.SET, (construct.where(binder, differs),), other)
         self._needs(construct.calculated(Op.LT, 0, construct.size(old)))
         op, count = (Op.DROP, 1) if change is Change.POP_FIRST else (Op.TAKE, -1)
         return self.apply(op, old, construct.integer(count))

@@ -66,11 +66,8 @@ def orders_of(body: Builder, block: Block, loops: set[LoopKey]) -> int:
             rounds = min(most_elements(stmt.binder.source.type), MOST_ORDERS.bit_length())
             count *= orders_of(body, stmt.body, loops) ** rounds
             if loop_key(stmt) in loops:
-                count *= (
-                    max(1, rounds)
-                    if loop_key(stmt) in body.unit[OrderTracker].picks
-                    else math.factorial(rounds)
-                )
+                picks = loop_key(stmt) in body.unit[OrderTracker].picks
+                count *= max(1, rounds) if picks else math.factorial(rounds)
     return min(count, MOST_ORDERS + 1)
 
 
@@ -130,9 +127,8 @@ class LoopOrderTrials:
                 out.append(stmt)
             elif isinstance(stmt, If):
                 after = copies.live(block[at + 1 :], later)
-                then, orelse = (
-                    self._until_choice(a, after, compared) for a in (stmt.then, stmt.orelse)
-                )
+                arms = stmt.then, stmt.orelse
+                then, orelse = (self._until_choice(arm, after, compared) for arm in arms)
                 out.append(If(stmt.condition, then, orelse))
             else:
                 place = construct.integer(next(self.places))
@@ -187,17 +183,10 @@ class LoopOrderTrials:
         pick.require(calculated(Op.LE, product, MOST_ORDERS), TOO_MANY_ORDERS)
         at = pick.local(calculated(Op.MOD, self.digits, base))
         others = pick.joined(pick.take(rest, at), pick.drop(rest, calculated(Op.ADD, at, 1)))
-        rounds = (
-            calculated(Op.MIN, left, 1)
-            if loop_key(loop) in self.body.unit[OrderTracker].picks
-            else left
-        )
+        picks = loop_key(loop) in self.body.unit[OrderTracker].picks
+        rounds, _ = block.below(calculated(Op.MIN, left, 1) if picks else left)
         block.loop(
-            [
-                construct.where(
-                    block.below(rounds)[0], construct.junction(Op.AND, set_loops.stops_of(loop))
-                )
-            ],
+            [construct.where(rounds, construct.junction(Op.AND, set_loops.stops_of(loop)))],
             *pick.out,
             _set(self.product, product),
             _set(self.digits, calculated(Op.FLOORDIV, self.digits, base)),

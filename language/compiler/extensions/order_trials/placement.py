@@ -91,9 +91,8 @@ class _OrderCheckInserter:
                 return (If(self.inside(test), *arms, stmt.span),)
             case For(binder, inner):
                 loop = For(self.inside(binder), self.block(inner, live([stmt], later)), stmt.span)
-                return (
-                    _watched(self.body, loop) if loop_key(stmt) in self.doubts.guards else (loop,)
-                )
+                doubted = loop_key(stmt) in self.doubts.guards
+                return _watched(self.body, loop) if doubted else (loop,)
         return (self.inside(stmt),)
 
     def _doubted(self, block: Block) -> list[For]:
@@ -122,10 +121,8 @@ class _OrderCheckInserter:
         scratch = {name for loop in loops for name in self._scratch(loop)}
         tied = any(loop_key(loop) in self.body.unit[OrderTracker].picks for loop in loops)
         kept = live(block if isinstance(head, For) else block[1:], later)
-        drains = any(
-            self.body.unit[OrderTracker].drained.get(loop_key(one), ()) == head.span
-            for one in loops
-        )
+        drained = self.body.unit[OrderTracker].drained
+        drains = any(drained.get(loop_key(one), ()) == head.span for one in loops)
         if not (head is loops[0] or drains or scratch & kept or (tied and isinstance(head, If))):
             return 0
         length = 1
@@ -142,9 +139,8 @@ class _OrderCheckInserter:
         joint = set(map(loop_key, loops))
         if permutations.orders_of(self.body, block, joint) > MOST_ORDERS:
             joint = {loop_key(one) for one in loops if one is block[0] or self._holds_scratch(one)}
-        inner = _OrderCheckInserter(
-            self.body, SuspectLoops(self.doubts.orders - joint, self.doubts.guards)
-        )
+        others = SuspectLoops(self.doubts.orders - joint, self.doubts.guards)
+        inner = _OrderCheckInserter(self.body, others)
         loose = self._loose(loops[0]) if block == (loops[0],) else frozenset()
         trials = permutations.LoopOrderTrials(self.body, loops[0].span, joint)
         return trials.check(inner.block(block, later), later, loose)

@@ -13,7 +13,7 @@ from ....ir.capacity import is_open
 from ....ir.nodes import Action, Apply, Bind, Do, Expr, For, If, Local, Op, Refinement, Stmt
 from ....ir.walk import locals_read, rewritten, statements_of
 from ...analysis.ordering import OrderTracker
-from ...core.context import CompileUnit, LoopKey
+from ...core.context import CompileUnit, LoopKey, loop_key
 
 N = TypeVar("N")
 
@@ -27,9 +27,7 @@ def lifted(unit: CompileUnit, root: N, found: set[LoopKey]) -> N:
         out: list[Stmt] = []
         value = _flat(unit, store.value, out)
         loops = (one for one in statements_of(out) if isinstance(one, For))
-        found.update(
-            {(one.span, one.binder.name) for one in loops} & unit[OrderTracker].picks.keys()
-        )
+        found.update({*map(loop_key, loops)} & unit[OrderTracker].picks.keys())
         return *out, replace(store, value=value)
 
     if not unit[OrderTracker].picks or isinstance(root, Refinement):
@@ -69,16 +67,14 @@ def _flat(unit: CompileUnit, value: Expr, out: list[Stmt]) -> Expr:
         return *inner, last
 
     match value if _has_tie(unit, value) else None:
-        case Do(
-            _, body, last
-        ):  # The same expression may stand elsewhere too, so it gets new names.
+        case Do(_, body, last):
+            # The same expression may stand elsewhere too, so it gets new names.
             body = tuple(one for one in body if not _is_check(unit, one))
             own = (one.name for one in statements_of(body) if isinstance(one, Bind))
             names = {name: unit.fresh(name) for name in dict.fromkeys(own)}
+            block = (*body, *arm(last))
             out += rewritten(
-                (*body, *arm(last)),
-                Local | Bind,
-                lambda n: replace(n, name=names.get(n.name, n.name)),
+                block, Local | Bind, lambda n: replace(n, name=names.get(n.name, n.name))
             )
         case Apply(op=Op.IF, args=(test, then, orelse)):
             out.append(If(_flat(unit, test, out), arm(then), arm(orelse)))
