@@ -7,7 +7,7 @@ import traceback
 from functools import cache
 from pathlib import Path
 
-_CALLERS = [Path(__file__).with_name(one) for one in ("awaiting", "replaying", "scheduling")]
+_CALLERS = [Path(__file__).with_name(one) for one in ("coroutines", "lockstep", "scheduling")]
 """Places whose frames only forward an adapter's exceptions."""
 
 

@@ -1,0 +1,12 @@
+"""The place of an exception is a line of the user's code."""
+
+import pytest
+
+from quorate.harness import coroutines, lockstep, scheduling
+from quorate.harness.user_errors import is_users
+
+
+@pytest.mark.parametrize("package", [coroutines, lockstep, scheduling])
+def test_code_that_only_calls_adapters_is_not_blamed(package):
+    assert not is_users(package.__file__)
+    assert is_users(__file__)
