@@ -267,7 +267,7 @@ class Model:
         logs = {e.name: e for e in self.nearest.logs} if self.nearest else {}
         found = self._named("log", name, {n: e.map for n, e in logs.items()}, "log map")
         if not isinstance(found, LogMap):
-            raise UsageError(f"{name}: is not a LogMap (quorate.traces.LogMap)")
+            raise UsageError(f"{name}: is not a LogMap (quorate.harness.LogMap)")
         return found, logs[name].parameters if name in logs else {}
 
     def _named(self, family: str, name: str, entries: Mapping[str, str], what: str) -> Any:
@@ -532,24 +532,30 @@ def _outside(manifest: Manifest) -> dict[str, Callable[..., Any]]:
         source, subject = place.rsplit(":", 1) if ":" in place else (place, "")
         module = loading.load_module(_beside(manifest, source, "invariants"))
         functions = [one for one in vars(module).items() if _property(*one) is not None]
-        functions = [one for one in functions if subject in ("", subject_of(one[1]))]
+        functions = [one for one in functions if not subject or _is_about(one[1], subject)]
         if not functions:
             raise ManifestError(f"{where} invariants: {place!r} has no properties")
         for key, function in functions:
             name = given_name(function) or key
             if every.setdefault(name, function) is not function:
                 raise ManifestError(f"{where} invariants: two properties are called {name!r}")
-    words = {name: {name, subject_of(function)} for name, function in every.items()}
+    found = dict(every)
     for word in manifest.without:
-        if not any(word in known for known in words.values()):
+        if not (named := {n for n, one in every.items() if word == n or _is_about(one, word)}):
             hint = "" if every else "`without` lists exceptions to the modules in `invariants`"
             raise ManifestError(f"{where} without: {unknown('property', word, every, hint)}")
-    found = {name: every[name] for name in every if words[name].isdisjoint(manifest.without)}
+        found = {name: one for name, one in found.items() if name not in named}
     for entry in manifest.properties:
         place, name = loading.split(entry.target)
         module = loading.load_module(_beside(manifest, place, "invariants"))
         found[entry.name] = loading.member(module, name, "property")
     return found
+
+
+def _is_about(function: Callable[..., Any], word: str) -> bool:
+    """True if the word is the name of a property's subject, or another name in its module."""
+    kind = getattr(sys.modules.get(function.__module__), word, None)
+    return subject_of(function) in (word, isinstance(kind, type) and kind.__name__)
 
 
 def _beside(manifest: Manifest, place: str, *packages: str) -> str:

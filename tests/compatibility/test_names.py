@@ -109,3 +109,16 @@ def test_stored_files_that_name_old_modules_still_load(tmp_path):
         spark.log_map("quorate.implementations.pyspark.log_map:log_map")[0]
         is spark.log_map("spark")[0]
     )
+
+
+def test_a_manifest_selects_invariants_by_the_old_names_of_their_types(tmp_path):
+    (tmp_path / "mine.py").write_text(
+        "from quorate.models.paxos.spec import Paxos\nclass Mine(Paxos): ...\n"
+    )
+    (tmp_path / "manifest.toml").write_text(
+        '[model]\nname = "mine"\ntitle = "Mine"\nspec = "mine:Mine"\nwithout = ["Learning"]\n'
+        'invariants = ["quorate.invariants.consensus", "quorate.invariants.paxos:Voters"]\n'
+    )
+    found = registry.find(str(tmp_path / "mine.py")).outside
+    assert {"Agreement", "VotesSafe"} <= found.keys()
+    assert "learners-agree" not in found
