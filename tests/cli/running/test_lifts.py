@@ -99,7 +99,7 @@ class Door(Spec):
         return Badges(people=self.callers, most=self.seats, badge=badge)
 """,
     "specs/porter.py": """
-from quorate.harness.adapter import IGNORE, Control, StepRefused, any_of
+from quorate.harness import IGNORE, Control, StepRefused, any_of
 
 class Session:
     def __init__(self, seats, ajar):

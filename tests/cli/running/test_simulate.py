@@ -57,7 +57,7 @@ def test_where_the_implementation_parts_from_the_spec_is_said(quorate: Quorate) 
 
 
 STRANGE = """
-from quorate.implementations import sessions
+from quorate.harness import sessions
 from quorate.implementations.raft.adapter import RaftSession
 
 
@@ -116,7 +116,7 @@ def test_wrong_input_is_refused(quorate: Quorate, words: tuple[str, ...], said: 
 
 ODD = """
 import sys
-from quorate.implementations import sessions
+from quorate.harness import sessions
 from quorate.implementations.raft.adapter import RaftSession
 
 

@@ -39,7 +39,7 @@ SLOW_SPEC = "open('ready', 'w').close()\nimport time\ntime.sleep(60)\n"
 # An interrupt comes while an object goes: Python drops what is raised there.
 GOES = """
 import os, signal, time
-from quorate.cli import interrupts
+from quorate.cli.terminal import interrupts
 
 class Goes:
     def __del__(self):

@@ -131,7 +131,7 @@ def test_what_a_spec_prints_stays_off_stdout(tmp_path: Path) -> None:
 def test_what_an_adapter_prints_stays_off_stdout(quorate: Quorate, lock: str) -> None:
     assert quorate("check", lock, "--flaw", "steal", "--trace-dir", "kept").status == 1
     Path("loud.py").write_text(
-        "from quorate.traces import Control\n"
+        "from quorate.harness import Control\n"
         "class Adapter:\n    control = Control.IN_PROCESS\n"
         "    def start(self, parameters, flaws):\n"
         "        print('loud')\n        raise ValueError('no')\n"

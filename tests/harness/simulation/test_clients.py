@@ -21,7 +21,8 @@ __all__ = ["own_imports", "quorate"]
 
 TWICE = """
 from dataclasses import replace
-from quorate.implementations import raft, sessions
+from quorate.harness import sessions
+from quorate.implementations import raft
 from quorate.implementations.raft.adapter import RaftSession
 
 

@@ -38,7 +38,7 @@ def test_a_map_of_ones_own_can_read_a_single_job_line_by_line(tmp_path):
     own = tmp_path / "own_spark_map.py"
     own.write_text(
         "from quorate.integrations.pyspark.log_map import read\n"
-        "from quorate.traces import LogMap\n"
+        "from quorate.harness import LogMap\n"
         "log_map = LogMap(read=read, unlogged=())\n"
     )
     sizes = "--set stages=3 --set sources=2 --set workers=4 --set partitions=4 --set max_backups=9"

@@ -8,7 +8,7 @@ import pytest
 from typer.testing import CliRunner
 
 from quorate.checkers.specs.explorer.distributed import actors as team
-from quorate.cli.commands import app
+from quorate.cli.commands.table import app
 from quorate.support.ray.connection import connect
 from quorate.tests.checkers.specs.explorer.store.small import checker, facts, fast_instances
 from quorate.tests.depth import when_deep
