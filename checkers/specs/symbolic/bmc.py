@@ -112,24 +112,19 @@ class _BmcGoal:
     """The length of the run that reaches it, in states."""
 
 
+@dataclass
 class _BoundedModelChecker:
-    def __init__(
-        self,
-        instance: Instance,
-        selection: PropertySelection,
-        max_depth: int | None,
-        deadline: Deadline,
-        progress: Callable[[str], None] | None,
-    ) -> None:
-        self.instance = instance
-        self.selection = selection
-        self.properties = selection.chosen
-        self.max_depth = max_depth
-        self.deadline = deadline
-        self.progress = progress
+    instance: Instance
+    selection: PropertySelection
+    max_depth: int | None
+    deadline: Deadline
+    progress: Callable[[str], None] | None
+
+    def __post_init__(self) -> None:
+        self.properties = self.selection.chosen
         self.queries: list[SolverQuery] = []
-        self.solver = SmtSolver(deadline, self.queries)
-        self.confirmed = TraceConfirmer(instance, ENGINE, selection.chosen)
+        self.solver = SmtSolver(self.deadline, self.queries)
+        self.confirmed = TraceConfirmer(self.instance, ENGINE, self.properties)
         self.depth = 0  # levels whose states have all been looked at
         self.violations: list[Violation] = []
         self.found: dict[str, PropertyVerdict] = {}
@@ -203,10 +198,7 @@ class _BoundedModelChecker:
         arrives = bits.both(formulas.at(formulas.transition, level), formulas.state(level + 1).fits)
         steps = self.solver.literal(arrives)
         moves = self.solver.literal(bits.both(steps, formulas.differ(level + 1, level)))
-        goals = [
-            *self._goals_of_steps(level, steps),
-            *self._goals_of_states(level + 1, (moves,)),
-        ]
+        goals = [*self._goals_of_steps(level, steps), *self._goals_of_states(level + 1, (moves,))]
         self._find(goals)
         if self.violations:
             self.depth += 1
@@ -245,9 +237,8 @@ class _BoundedModelChecker:
         for item, predicate in (*wanted, constraint):
             traps = bits.some(condition for condition, _ in predicate.traps)
             if item is not None:
-                yield from self._goal(
-                    item, False, level, self._shown(item, predicate), given, level
-                )
+                shown = self._shown(item, predicate)
+                yield from self._goal(item, False, level, shown, given, level)
             yield from self._goal(item, True, level, traps, given, level)
 
     def _goals_of_steps(self, level: int, steps: z3.BoolRef) -> Iterator[_BmcGoal]:
@@ -337,9 +328,8 @@ class _BoundedModelChecker:
         if goal.item is not None and not goal.valueless:
             trace = self._trace(goal)
             self.found[goal.item.name] = PropertyVerdict.VIOLATED
-            self.violations.append(
-                Violation(goal.item.name, goal.item.kind.value, trace, trace.claim)
-            )
+            violation = Violation(goal.item.name, goal.item.kind.value, trace, trace.claim)
+            self.violations.append(violation)
             return
         if any(violation.kind in assertions.TRAP_KINDS for violation in self.violations):
             return
@@ -368,10 +358,8 @@ class _BoundedModelChecker:
             what += " inside the constraint"
         covered = f"no run of {what} is longer than {self.depth}: all are covered"
         answers = {p.name: self.found[p.name] for p in self.properties}
-        complete = self.covered and self.depth > 0
-        answers |= assertions.answers(
-            self.instance.ir, self.violations, complete=complete and not self.trapped
-        )
+        complete = self.covered and self.depth > 0 and not self.trapped
+        answers |= assertions.answers(self.instance.ir, self.violations, complete=complete)
         return CheckResult(
             engine=ENGINE,
             verdict=verdict,
@@ -419,9 +407,7 @@ class _BoundedModelChecker:
             return Verdict.INCONCLUSIVE, reason
         if not undecided:
             return Verdict.HOLDS, ""
-        witnesses = remark_lines(
-            (name, NOT_EXPANDED) for name in undecided if name not in self.claims
-        )
+        witnesses = remark_lines((n, NOT_EXPANDED) for n in undecided if n not in self.claims)
         return conclusion((), reason, *witnesses, *self._no_lasso())
 
     def _no_lasso(self) -> Iterator[str]:

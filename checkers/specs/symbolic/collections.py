@@ -7,11 +7,12 @@ order.
 from __future__ import annotations
 
 from collections.abc import Iterable
+from dataclasses import replace
 
 from ....language.ir.types import BagType, SetType
 from . import bits, numbers
 from .bits import Bit
-from .compare import chosen_slot, equal, less, only_if
+from .compare import chosen_slot, copies_in, equal, less, only_if
 from .numbers import SmtInt
 from .shapes import (
     Collection,
@@ -63,17 +64,14 @@ def contains(collection: Collection, element: Symbolic) -> Bit:
 
 def count(bag: Symbolic, element: Symbolic) -> SmtInt:
     """The number of copies of an element in a bag."""
-    found = numbers.known(0)
     match bag:
         case DenseBag(domain, copies):
+            found = numbers.known(0)
             for value, number in zip(domain.constants, copies, strict=True):
                 found = numbers.chosen(equal(value, element), number, found)
             return found
         case SparseBag(slots):
-            for slot in slots:
-                is_it = bits.both(slot.present, equal(slot.element, element))
-                found = numbers.chosen(is_it, slot.copies, found)
-            return found
+            return copies_in(slots, element)
     raise AssertionError(f"not a bag: {bag!r}")
 
 
@@ -141,9 +139,8 @@ def with_copies(bag: Symbolic, element: Symbolic, there: Bit, number: SmtInt) ->
         case DenseBag(domain, copies):
             more = numbers.chosen(there, number, numbers.known(0))
             pairs = zip(domain.constants, copies, strict=True)
-            return DenseBag(
-                domain, tuple(numbers.chosen(equal(v, element), more, n) for v, n in pairs)
-            )
+            counts = (numbers.chosen(equal(v, element), more, n) for v, n in pairs)
+            return DenseBag(domain, tuple(counts))
         case SparseBag(slots):
             new = SetSlot(bits.both(there, _any_of(number)), element, number)
             return SparseBag(_inserted(slots, new))
@@ -157,14 +154,8 @@ def added(collection: Symbolic, element: Symbolic, there: Bit = True) -> SetOrBa
             pairs = zip(members, domain.constants, strict=True)
             return DenseSet(domain, tuple(_or_equal(m, v, element, there) for m, v in pairs))
         case DenseBag(domain, copies):
-            counts = zip(copies, domain.constants, strict=True)
-            return DenseBag(
-                domain,
-                tuple(
-                    numbers.plus(n, numbers.of_bit(bits.both(there, equal(v, element))))
-                    for n, v in counts
-                ),
-            )
+            hits = (bits.both(there, equal(v, element)) for v in domain.constants)
+            return DenseBag(domain, tuple(map(_one_more, copies, hits)))
         case SparseSet(slots):
             known = bits.some(bits.both(s.present, equal(s.element, element)) for s in slots)
             new = bits.both(there, bits.negation(known))
@@ -173,11 +164,7 @@ def added(collection: Symbolic, element: Symbolic, there: Bit = True) -> SetOrBa
             matches = [bits.both(s.present, equal(s.element, element)) for s in slots]
             new = bits.both(there, bits.negation(bits.some(matches)))
             more = tuple(
-                SetSlot(
-                    s.present,
-                    s.element,
-                    numbers.plus(s.copies, numbers.of_bit(bits.both(there, match))),
-                )
+                SetSlot(s.present, s.element, _one_more(s.copies, bits.both(there, match)))
                 for s, match in zip(slots, matches, strict=True)
             )
             return SparseBag(_inserted(more, SetSlot(new, element)))
@@ -212,17 +199,14 @@ def removed(collection: Symbolic, element: Symbolic) -> SetOrBag:
     match collection:
         case DenseSet(domain, members):
             pairs = zip(members, domain.constants, strict=True)
-            return DenseSet(
-                domain,
-                tuple(bits.both(m, bits.negation(equal(v, element))) for m, v in pairs),
-            )
+            left = (bits.both(m, bits.negation(equal(v, element))) for m, v in pairs)
+            return DenseSet(domain, tuple(left))
         case DenseBag(domain, copies):
             counts = zip(copies, domain.constants, strict=True)
             return DenseBag(domain, tuple(_one_less(n, equal(v, element)) for n, v in counts))
         case SparseSet(slots):
-            return SparseSet(
-                _kept(slots, [bits.negation(equal(s.element, element)) for s in slots])
-            )
+            keep = [bits.negation(equal(s.element, element)) for s in slots]
+            return SparseSet(_kept(slots, keep))
         case SparseBag(slots):
             matches = [equal(s.element, element) for s in slots]
             reduced = tuple(
@@ -231,6 +215,10 @@ def removed(collection: Symbolic, element: Symbolic) -> SetOrBag:
             )
             return SparseBag(_kept(reduced, [_any_of(s.copies) for s in reduced]))
     raise AssertionError(f"not a set or bag: {collection!r}")
+
+
+def _one_more(number: SmtInt, condition: Bit) -> SmtInt:
+    return numbers.plus(number, numbers.of_bit(condition))
 
 
 def _one_less(number: SmtInt, condition: Bit) -> SmtInt:
@@ -280,13 +268,11 @@ def kept_if(collection: Symbolic, other: Collection, inside: bool) -> DenseSet |
     match collection:
         case DenseSet(domain, members):
             pairs = zip(members, domain.constants, strict=True)
-            return DenseSet(
-                domain,
-                tuple(
-                    False if m is False else bits.both(m, _membership(other, v, inside, place))
-                    for place, (m, v) in enumerate(pairs)
-                ),
+            left = (
+                False if m is False else bits.both(m, _membership(other, v, inside, place))
+                for place, (m, v) in enumerate(pairs)
             )
+            return DenseSet(domain, tuple(left))
         case SparseSet(slots):
             keep = [bits.same(contains(other, slot.element), inside) for slot in slots]
             return SparseSet(_kept(slots, keep))
@@ -322,8 +308,6 @@ def limited(bag: Symbolic, most: int) -> Symbolic:
         case DenseBag(domain, copies):
             return DenseBag(domain, tuple(numbers.narrowed(n, 0, most) for n in copies))
         case SparseBag(slots):
-            reduced = (
-                SetSlot(s.present, s.element, numbers.narrowed(s.copies, 0, most)) for s in slots
-            )
+            reduced = (replace(s, copies=numbers.narrowed(s.copies, 0, most)) for s in slots)
             return SparseBag(tuple(reduced))
     raise AssertionError(f"not a bag: {bag!r}")

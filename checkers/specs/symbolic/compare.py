@@ -84,9 +84,8 @@ def _equal_slots(first: tuple[SetSlot, ...], second: tuple[SetSlot, ...]) -> Bit
     parts: list[Bit] = []
     for one, other in zip(first, second, strict=False):
         there = bits.same(one.present, other.present)
-        alike = bits.both(
-            equal(one.element, other.element), numbers.equal(one.copies, other.copies)
-        )
+        same_element = equal(one.element, other.element)
+        alike = bits.both(same_element, numbers.equal(one.copies, other.copies))
         parts.append(bits.both(there, bits.implies(one.present, alike)))
     shorter = min(len(first), len(second))
     parts += [bits.negation(slot.present) for slot in (*first[shorter:], *second[shorter:])]
@@ -158,20 +157,10 @@ def _less_slots(first: tuple[SetSlot, ...], second: tuple[SetSlot, ...]) -> Bit:
     """At the largest element of which there are not as many in both, the second has more."""
     found: list[Bit] = []
     for place, slot in enumerate(second):
-        more = numbers.less(_copies(first, slot.element), slot.copies)
-        found.append(
-            bits.every(
-                (
-                    slot.present,
-                    more,
-                    *(_alike_above(slot, one, second) for one in first),
-                    *(
-                        bits.implies(one.present, _as_many(first, one))
-                        for one in second[place + 1 :]
-                    ),
-                )
-            )
-        )
+        more = numbers.less(copies_in(first, slot.element), slot.copies)
+        of_first = (_alike_above(slot, one, second) for one in first)
+        of_second = (bits.implies(one.present, _as_many(first, one)) for one in second[place + 1 :])
+        found.append(bits.every((slot.present, more, *of_first, *of_second)))
     return bits.some(found)
 
 
@@ -182,10 +171,11 @@ def _alike_above(slot: SetSlot, one: SetSlot, second: tuple[SetSlot, ...]) -> Bi
 
 
 def _as_many(slots: tuple[SetSlot, ...], one: SetSlot) -> Bit:
-    return numbers.equal(_copies(slots, one.element), one.copies)
+    return numbers.equal(copies_in(slots, one.element), one.copies)
 
 
-def _copies(slots: tuple[SetSlot, ...], element: Symbolic) -> SmtInt:
+def copies_in(slots: tuple[SetSlot, ...], element: Symbolic) -> SmtInt:
+    """The number of copies of an element in the slots of a set or bag."""
     count = numbers.known(0)
     for slot in slots:
         is_it = bits.both(slot.present, equal(slot.element, element))
@@ -206,7 +196,7 @@ def chosen(condition: Bit, then: Symbolic, otherwise: Symbolic) -> Symbolic:
             present = bits.chosen(condition, there, also)
             return SmtOption(present, _chosen_part(condition, one, other))
         case SmtRecord(), SmtRecord():
-            return _chosen_record(condition, then, otherwise)
+            return SmtRecord(_chosen_all(condition, then.fields, otherwise.fields))
         case SmtUnion(tag, records), SmtUnion(other_tag, others):
             pairs = zip(records, others, strict=True)
             merged = tuple(_chosen_variant(condition, a, b) for a, b in pairs)
@@ -216,10 +206,8 @@ def chosen(condition: Bit, then: Symbolic, otherwise: Symbolic) -> Symbolic:
         case SmtSequence(length, items), SmtSequence(other_length, others):
             common = min(len(items), len(others))
             merged_items = _chosen_all(condition, items[:common], others[:common])
-            rest = (*items[common:], *others[common:])
-            return SmtSequence(
-                numbers.chosen(condition, length, other_length), (*merged_items, *rest)
-            )
+            merged_length = numbers.chosen(condition, length, other_length)
+            return SmtSequence(merged_length, (*merged_items, *items[common:], *others[common:]))
     return _chosen_collection(condition, then, otherwise)
 
 
@@ -248,16 +236,12 @@ def _chosen_part(
     return chosen(condition, then, otherwise)
 
 
-def _chosen_record(condition: Bit, then: SmtRecord, otherwise: SmtRecord) -> SmtRecord:
-    return SmtRecord(_chosen_all(condition, then.fields, otherwise.fields))
-
-
 def _chosen_variant(
     condition: Bit, then: SmtRecord | None, otherwise: SmtRecord | None
 ) -> SmtRecord | None:
     if then is None or otherwise is None:
         return otherwise if then is None else then
-    return _chosen_record(condition, then, otherwise)
+    return SmtRecord(_chosen_all(condition, then.fields, otherwise.fields))
 
 
 def _chosen_all(
@@ -271,9 +255,7 @@ def _chosen_slots(
 ) -> tuple[SetSlot, ...]:
     """Slot by slot; where one has fewer, what is more is there only if that one is chosen."""
     common = min(len(then), len(otherwise))
-    merged = [
-        chosen_slot(condition, a, b) for a, b in zip(then[:common], otherwise[:common], strict=True)
-    ]
+    merged = [chosen_slot(condition, a, b) for a, b in zip(then, otherwise, strict=False)]
     opposite = bits.negation(condition)
     merged += [only_if(condition, slot) for slot in then[common:]]
     merged += [only_if(opposite, slot) for slot in otherwise[common:]]

@@ -49,9 +49,8 @@ def place_of(span: SourceSpan | None) -> str:
 
 def conjuncts(item: Property) -> tuple[PropertyConjunct, ...]:
     """The parts that a property's `and` and `all` join, those inside others included."""
-    return tuple(
-        PropertyConjunct(item, expr, expr.span or item.span) for expr in _parts(item.predicate)
-    )
+    parts = _parts(item.predicate)
+    return tuple(PropertyConjunct(item, expr, expr.span or item.span) for expr in parts)
 
 
 def _parts(expr: Expr) -> Iterator[Expr]:

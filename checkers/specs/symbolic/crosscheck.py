@@ -75,11 +75,9 @@ def cross_checked(instance: Instance, result: CheckResult, deadline: Deadline) -
 
 def _withdrawn(result: CheckResult) -> CheckResult:
     """The result without its claims about all states."""
-    return replace(
-        result,
-        properties={
-            name: PropertyVerdict.INCONCLUSIVE if answer in _OF_ALL_STATES else answer
-            for name, answer in result.properties.items()
-        },
-        violations=tuple(one for one in result.violations if one.kind != "sometimes"),
-    )
+    properties = {
+        name: PropertyVerdict.INCONCLUSIVE if answer in _OF_ALL_STATES else answer
+        for name, answer in result.properties.items()
+    }
+    runs = tuple(one for one in result.violations if one.kind != "sometimes")
+    return replace(result, properties=properties, violations=runs)

@@ -38,7 +38,7 @@ from . import bits, compare, numbers
 from .bits import Bit
 from .collections import Item, items, of_items
 from .numbers import SmtInt
-from .operators import OperatorEncoder, as_bit, as_collection
+from .operators import OperatorEncoder, as_bit, as_collection, as_number
 from .shapes import SetSlot, SmtMap, SparseSet, Symbolic, is_dense
 from .types import TypeEncoder
 
@@ -163,10 +163,9 @@ class ExpressionEncoder:
         if isinstance(condition, bool):
             self.run(then if condition else orelse, frame)
             return
-        before = frame.locals
         ends = []
         for arm, taken in ((then, condition), (orelse, bits.negation(condition))):
-            inner = SmtScope(frame.variables, frame.after, dict(before))
+            inner = frame.inner()
             with self.path.under(taken):
                 self.run(arm, inner)
             ends.append(inner.locals)
@@ -245,7 +244,7 @@ class ExpressionEncoder:
                 return self._quantified(expr, frame)
             case Fold.SUM:
                 terms = [
-                    numbers.chosen(there, _number(body), numbers.known(0))
+                    numbers.chosen(there, as_number(body), numbers.known(0))
                     for there, body in self._bodies(expr, frame)
                 ]
                 return numbers.total(terms)
@@ -277,7 +276,7 @@ class ExpressionEncoder:
         best: SmtInt | None = None
         some: Bit = False
         for there, body in self._bodies(expr, frame):
-            number = _number(body)
+            number = as_number(body)
             if best is None:
                 best = number
             else:
@@ -291,7 +290,7 @@ class ExpressionEncoder:
         if some is True and best is not None:
             return best
         with self.path.under(bits.negation(some)):
-            default = _number(self.value(expr.default, frame))
+            default = as_number(self.value(expr.default, frame))
         return default if best is None else numbers.chosen(some, best, default)
 
     def _map(self, expr: Comprehension, frame: SmtScope) -> SmtMap:
@@ -323,7 +322,6 @@ class ExpressionEncoder:
     def _inside(
         self, expr: Comprehension, frame: SmtScope, depth: int, bound: Bit
     ) -> Iterator[Item]:
-        place = len(self.path.conditions)
         rest = self._bodies(expr, frame, depth + 1)
         while True:
             place = len(self.path.conditions)
@@ -343,8 +341,3 @@ def merged(
     for name in then.keys() & otherwise.keys():
         found[name] = compare.chosen(condition, then[name], otherwise[name])
     return found
-
-
-def _number(value: Symbolic) -> SmtInt:
-    assert isinstance(value, SmtInt)
-    return value

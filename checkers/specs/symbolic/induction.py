@@ -9,6 +9,7 @@ the first k levels are searched.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
 
 from ....language.evaluation.traps import ASSERTIONS
 from ....language.instance import Instance
@@ -74,29 +75,23 @@ def prove(
     if not selection.chosen and not assertions.asserts(instance.ir):
         raise UsageError(f"{instance.name}: there is no invariant to prove among what is checked")
     deadline = Deadline(time_limit or SECONDS)
-    return cross_checked(
-        instance, _InductionProof(instance, selection, k, deadline, progress).run(), deadline
-    )
+    result = _InductionProof(instance, selection, k, deadline, progress).run()
+    return cross_checked(instance, result, deadline)
 
 
+@dataclass
 class _InductionProof:
-    def __init__(
-        self,
-        instance: Instance,
-        selection: PropertySelection,
-        k: int,
-        deadline: Deadline,
-        progress: Callable[[str], None] | None,
-    ) -> None:
-        self.instance = instance
-        self.selection = selection
-        self.k = k
-        self.deadline = deadline
-        self.progress = progress
-        self.parts = tuple(part for item in selection.chosen for part in conjuncts(item))
+    instance: Instance
+    selection: PropertySelection
+    k: int
+    deadline: Deadline
+    progress: Callable[[str], None] | None
+
+    def __post_init__(self) -> None:
+        self.parts = tuple(part for item in self.selection.chosen for part in conjuncts(item))
         self.queries: list[SolverQuery] = []
         self.obligations: list[ProofObligation] = []
-        self.confirmed = TraceConfirmer(instance, ENGINE, selection.chosen)
+        self.confirmed = TraceConfirmer(self.instance, ENGINE, self.selection.chosen)
         self.violations: list[Violation] = []
         self.unproved: list[Violation] = []
         self.depth = 0  # levels that were searched: none where there is no initial state

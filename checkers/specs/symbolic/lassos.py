@@ -76,9 +76,8 @@ class LassoSearch:
         deadline: Deadline,
         queries: list[SolverQuery],
     ) -> None:
-        self.claims = [
-            LivenessFormulas(one, formulas) for one in confirmed.properties if one.kind.of_runs
-        ]
+        claims = (one for one in confirmed.properties if one.kind.of_runs)
+        self.claims = [LivenessFormulas(one, formulas) for one in claims]
         self.searched = 0
         self.exhausted = not self.claims
         self._formulas = formulas
@@ -112,13 +111,9 @@ class LassoSearch:
 
     def _fair_lasso(self, item: Property, wanted: z3.BoolRef, last: int) -> Violation | None:
         solver, confirmed = self._solver, self._confirmed
-        due = [
-            obligation for obligation in self._known if obligation.fairness.name in item.fairness
-        ]
+        due = [one for one in self._known if one.fairness.name in item.fairness]
         while True:
-            solver.add(
-                bits.implies(wanted, bits.every(self._fair(obligation, last) for obligation in due))
-            )
+            solver.add(bits.implies(wanted, bits.every(self._fair(one, last) for one in due)))
             if not solver.finds(f"{item.name}: a lasso of {counted(last, 'state')}", wanted):
                 return None
             model = solver.model()
@@ -194,9 +189,8 @@ class LassoSearch:
 
     def _fair(self, obligation: FairnessObligation, last: int) -> Bit:
         known = self._known[obligation]
-        owed = (self._recurs if obligation.fairness.strong else self._stays)(
-            bits.some(known.enabling)
-        )
+        enabled = bits.some(known.enabling)
+        owed = self._recurs(enabled) if obligation.fairness.strong else self._stays(enabled)
         return bits.implies(owed, self._recurs(known.taken, last))
 
     def _learn(self, obligation: FairnessObligation, state: State) -> bool:
@@ -205,11 +199,8 @@ class LassoSearch:
         if obligation not in self._known:
             self._known[obligation] = _FairnessFormulas(self._taken(obligation))
         known = self._known[obligation]
-        enabled = bits.term(
-            bits.some(
-                bits.both(given, self._leaves(step)) for step, _, given in self._steps(obligation)
-            )
-        )
+        ways = (bits.both(given, self._leaves(step)) for step, _, given in self._steps(obligation))
+        enabled = bits.term(bits.some(ways))
         solver = SmtSolver(self._deadline, self._queries)
         solver.add(formulas.before.fits)
         solver.add(system.is_state(system.known(state).variables, formulas.before))
@@ -223,9 +214,8 @@ class LassoSearch:
 
     def _taken(self, obligation: FairnessObligation) -> Bit:
         """That a step meets an obligation, with unknowns of its own: it may meet several."""
-        taken = bits.term(
-            bits.some(bits.both(given, to) for _, to, given in self._steps(obligation))
-        )
+        ways = (bits.both(given, to) for _, to, given in self._steps(obligation))
+        taken = bits.term(bits.some(ways))
         own = [
             (one, z3.Const(numbered(added(name, "duty"), len(self._known)), one.sort()))
             for name, one in _inputs(taken).items()
@@ -237,11 +227,10 @@ class LassoSearch:
         """Yield each action of an obligation: its step, that it leads to `y`, and arguments."""
         formulas, fairness = self._formulas, obligation.fairness
         constant = formulas.system.types.constant
+        actions = (obligation.action,) if obligation.action else fairness.actions
         for step, leads in zip(formulas.steps, formulas.transitions, strict=True):
             assert step.action is not None
-            if step.action.name in (
-                (obligation.action,) if obligation.action else fairness.actions
-            ):
+            if step.action.name in actions:
                 types = {one.name: one.type for one in step.action.parameters}
                 names = types if fairness.per is None else fairness.per
                 given = bits.every(

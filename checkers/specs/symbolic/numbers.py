@@ -183,7 +183,7 @@ def modulo(first: SmtInt, second: SmtInt) -> SmtInt:
         second,
         interval,
         lambda a, b: a % b if b else 0,
-        lambda a, b: _signed_modulo(a, b) if signed else z3.URem(a, b),
+        lambda a, b: a % b if signed else z3.URem(a, b),  # Z3's bvsmod: the sign of the divisor
     )
 
 
@@ -193,11 +193,6 @@ def _shift(first: SmtInt, second: SmtInt) -> int | None:
     if isinstance(first.term, int) or not isinstance(divisor, int) or divisor.bit_count() != 1:
         return None
     return divisor.bit_length() - 1 if size > 8 and 1 < divisor < 2**size else None
-
-
-def _signed_modulo(first: z3.BitVecRef, second: z3.BitVecRef) -> z3.BitVecRef:
-    result: z3.BitVecRef = first % second  # Z3's bvsmod: the sign of the divisor
-    return result
 
 
 def quotient(first: SmtInt, second: SmtInt) -> SmtInt:

@@ -52,7 +52,7 @@ class OperatorEncoder:
     def apply(self, expr: Apply, args: list[Symbolic]) -> Symbolic:
         """The value of an operator applied."""
         if expr.op in _NUMERIC:
-            return _NUMERIC[expr.op](*(_number(arg) for arg in args))
+            return _NUMERIC[expr.op](*(as_number(arg) for arg in args))
         match expr.op:
             case Op.CHECK:
                 self._note(TrapKind(expr.name), expr, bits.negation(as_bit(args[0])))
@@ -66,7 +66,7 @@ class OperatorEncoder:
             case Op.LE:
                 return bits.negation(compare.less(args[1], args[0]))
             case Op.FLOORDIV | Op.MOD:
-                first, second = _number(args[0]), _number(args[1])
+                first, second = as_number(args[0]), as_number(args[1])
                 self._note(TrapKind.DIVISION, expr, numbers.equal(second, numbers.known(0)))
                 apply = numbers.quotient if expr.op is Op.FLOORDIV else numbers.modulo
                 return apply(first, second)
@@ -124,8 +124,7 @@ class OperatorEncoder:
             case _ if source == target:
                 return value, True
             case IntType(), IntType(low, high):
-                number = _number(value)
-                return self._bounded(number, low, high)
+                return self._bounded(as_number(value), low, high)
             case OptionType(inner), OptionType(wanted):
                 assert isinstance(value, SmtOption)
                 if value.inner is None:
@@ -141,7 +140,7 @@ class OperatorEncoder:
                 made = [self.coerced(item, *pair) for item, pair in pairs]
                 return SmtRecord(tuple(v for v, _ in made)), bits.every(f for _, f in made)
             case EnumType(), EnumType():
-                return _renumbered(_number(value), source, target)
+                return _renumbered(as_number(value), source, target)
             case RecordType(name), UnionType(variants):
                 assert isinstance(value, SmtRecord)
                 tag = target.tag(name)
@@ -153,9 +152,8 @@ class OperatorEncoder:
             case MapType(_, inner), MapType(_, wanted):
                 assert isinstance(value, SmtMap)
                 made = [self.coerced(v, inner, wanted) for v in value.values]
-                return SmtMap(value.domain, tuple(v for v, _ in made)), bits.every(
-                    f for _, f in made
-                )
+                values = tuple(v for v, _ in made)
+                return SmtMap(value.domain, values), bits.every(f for _, f in made)
         return self._coerced_collection(value, source, target)
 
     def _bounded(self, number: SmtInt, low: int, high: int) -> tuple[SmtInt, Bit]:
@@ -229,7 +227,7 @@ class OperatorEncoder:
         if expr.op is Op.CONCAT:
             assert isinstance(args[1], SmtSequence)
             return sequences.joined(first, args[1])
-        index = _number(args[1])
+        index = as_number(args[1])
         if expr.op is Op.TAKE:
             return sequences.take(first, index)
         if expr.op is Op.DROP:
@@ -248,7 +246,7 @@ class OperatorEncoder:
                 return collections.of_items(kind, there, self.types)
             case Op.RANGE:
                 assert isinstance(kind, SetType)
-                return self._range(kind, _number(args[0]), _number(args[1]))
+                return self._range(kind, as_number(args[0]), as_number(args[1]))
             case Op.CONTAINS:
                 return collections.contains(as_collection(args[0]), args[1])
             case Op.SIZE:
@@ -344,7 +342,8 @@ def _trimmed(collection: Symbolic, capacity: int | None) -> Symbolic:
     return collection if capacity is None else collections.cut(collection, capacity + 1)
 
 
-def _number(value: Symbolic) -> SmtInt:
+def as_number(value: Symbolic) -> SmtInt:
+    """A value that is a number."""
     assert isinstance(value, SmtInt)
     return value
 

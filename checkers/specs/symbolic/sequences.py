@@ -11,10 +11,8 @@ from .shapes import SmtSequence, Symbolic
 def place(sequence: SmtSequence, index: SmtInt) -> tuple[SmtInt, Bit]:
     """The position that an index means, counted from 0, and whether there is one."""
     position = from_start(sequence, index)
-    inside = bits.both(
-        numbers.no_more(numbers.known(0), position), numbers.less(position, sequence.length)
-    )
-    return position, inside
+    from_zero = numbers.no_more(numbers.known(0), position)
+    return position, bits.both(from_zero, numbers.less(position, sequence.length))
 
 
 def from_start(sequence: SmtSequence, index: SmtInt) -> SmtInt:

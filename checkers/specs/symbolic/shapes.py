@@ -115,20 +115,8 @@ class SparseBag:
     slots: tuple[SetSlot, ...]
 
 
-Symbolic: TypeAlias = (
-    Bit
-    | SmtInt
-    | SmtOption
-    | SmtRecord
-    | SmtUnion
-    | SmtMap
-    | SmtSequence
-    | DenseSet
-    | SparseSet
-    | DenseBag
-    | SparseBag
-)
 Collection = DenseSet | SparseSet | DenseBag | SparseBag | SmtSequence
+Symbolic: TypeAlias = Bit | SmtInt | SmtOption | SmtRecord | SmtUnion | SmtMap | Collection
 
 
 @dataclass(frozen=True, eq=False)

@@ -29,8 +29,7 @@ from . import bits, collections, numbers, sequences
 from .bits import Bit
 from .expressions import ExpressionEncoder, SmtScope, merged
 from .names import added, numbered
-from .numbers import SmtInt
-from .operators import as_collection, looked_up, with_value
+from .operators import as_collection, as_number, looked_up, with_value
 from .shapes import SmtMap, SmtSequence, Symbolic
 from .types import TypeEncoder
 
@@ -126,30 +125,21 @@ class StatementEncoder:
         made.enabled = bits.both(made.enabled, bits.implies(path, condition))
 
     def _branch(
-        self,
-        condition: Bit,
-        then: tuple[Stmt, ...],
-        orelse: tuple[Stmt, ...],
-        made: SmtActionEffect,
+        self, test: Bit, then: tuple[Stmt, ...], orelse: tuple[Stmt, ...], made: SmtActionEffect
     ) -> None:
-        if isinstance(condition, bool):
-            self._run(then if condition else orelse, made)
+        if isinstance(test, bool):
+            self._run(then if test else orelse, made)
             return
         before = made.frame
         ends = []
-        for arm, taken in ((then, condition), (orelse, bits.negation(condition))):
+        for arm, taken in ((then, test), (orelse, bits.negation(test))):
             made.frame = SmtScope(dict(before.variables), before.after, dict(before.locals))
             with self._expressions.path.under(taken):
                 self._run(arm, made)
             ends.append(made.frame)
-        made.frame = self._merged(condition, *ends)
-
-    def _merged(self, condition: Bit, then: SmtScope, otherwise: SmtScope) -> SmtScope:
-        return SmtScope(
-            merged(condition, then.variables, otherwise.variables),
-            then.after,
-            merged(condition, then.locals, otherwise.locals),
-        )
+        one, other = ends
+        variables = merged(test, one.variables, other.variables)
+        made.frame = SmtScope(variables, before.after, merged(test, one.locals, other.locals))
 
     def _loop(self, loop: For, made: SmtActionEffect) -> None:
         binder = loop.binder
@@ -188,8 +178,7 @@ class StatementEncoder:
         for step in place.steps:
             where = expressions.value(step.key if isinstance(step, Key) else step.index, frame)
             if isinstance(current, SmtSequence):
-                assert isinstance(where, SmtInt)
-                where, inside = sequences.place(current, where)
+                where, inside = sequences.place(current, as_number(where))
                 expressions.trap(TrapKind.INDEX, stmt, bits.negation(inside))
             holders.append((current, where))
             inner = _held(current, where)
@@ -211,41 +200,23 @@ class StatementEncoder:
                 return collections.empty(kind, self.types)
             case SeqType() if stmt.change is Change.CLEAR:
                 return SmtSequence(numbers.known(0), ())
+            case SetType() | BagType() if stmt.change in (Change.DISCARD, Change.REMOVE):
+                if stmt.change is Change.REMOVE:
+                    there = collections.contains(as_collection(old), args[0])
+                    self._expressions.trap(TrapKind.MISSING, stmt, bits.negation(there))
+                return collections.removed(old, args[0])
+            case SetType(_, capacity) if stmt.change is Change.ADD:
+                return self._capped(stmt, collections.added(old, args[0]), capacity)
             case SetType(_, capacity):
-                return self._changed_set(stmt, capacity, old, args[0])
-            case BagType() as kind:
-                return self._changed_bag(stmt, kind, old, args[0])
+                return self._capped(stmt, collections.united(old, as_collection(args[0])), capacity)
+            case BagType(_, copies, capacity):
+                full = numbers.less(numbers.known(copies - 1), collections.count(old, args[0]))
+                self._expressions.trap(TrapKind.BOUND, stmt, full)
+                new = collections.added(old, args[0])
+                return self._capped(stmt, collections.limited(new, copies), capacity)
             case SeqType(_, capacity):
                 return self._changed_sequence(stmt, capacity, old, args)
         raise AssertionError(f"not a collection that changes in place: {stmt.place.type}")
-
-    def _changed_set(
-        self, stmt: Mutate, capacity: int | None, old: Symbolic, argument: Symbolic
-    ) -> Symbolic:
-        if stmt.change in (Change.DISCARD, Change.REMOVE):
-            self._missing(stmt, old, argument)
-            return collections.removed(old, argument)
-        if stmt.change is Change.ADD:
-            new = collections.added(old, argument)
-        else:
-            new = collections.united(old, as_collection(argument))
-        return self._capped(stmt, new, capacity)
-
-    def _changed_bag(
-        self, stmt: Mutate, kind: BagType, old: Symbolic, element: Symbolic
-    ) -> Symbolic:
-        if stmt.change in (Change.DISCARD, Change.REMOVE):
-            self._missing(stmt, old, element)
-            return collections.removed(old, element)
-        full = numbers.less(numbers.known(kind.copies - 1), collections.count(old, element))
-        self._expressions.trap(TrapKind.BOUND, stmt, full)
-        new = collections.added(old, element)
-        return self._capped(stmt, collections.limited(new, kind.copies), kind.capacity)
-
-    def _missing(self, stmt: Mutate, old: Symbolic, element: Symbolic) -> None:
-        if stmt.change is Change.REMOVE:
-            there = collections.contains(as_collection(old), element)
-            self._expressions.trap(TrapKind.MISSING, stmt, bits.negation(there))
 
     def _capped(self, stmt: Mutate, new: Symbolic, capacity: int | None) -> Symbolic:
         capped, fits = self._expressions.operators.capped(new, capacity, [])
@@ -274,8 +245,7 @@ def _held(holder: Symbolic, where: Symbolic) -> Symbolic | None:
     if isinstance(holder, SmtMap):
         return looked_up(holder, where)
     assert isinstance(holder, SmtSequence)
-    assert isinstance(where, SmtInt)
-    return sequences.at(holder, where)
+    return sequences.at(holder, as_number(where))
 
 
 def _replaced(holder: Symbolic, where: Symbolic, new: Symbolic) -> Symbolic:
@@ -283,5 +253,4 @@ def _replaced(holder: Symbolic, where: Symbolic, new: Symbolic) -> Symbolic:
     if isinstance(holder, SmtMap):
         return with_value(holder, where, new)
     assert isinstance(holder, SmtSequence)
-    assert isinstance(where, SmtInt)
-    return sequences.with_item(holder, where, new)
+    return sequences.with_item(holder, as_number(where), new)

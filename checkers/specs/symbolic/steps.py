@@ -80,9 +80,8 @@ class InductionStepChecker:
     def _condition(self, part: PropertyConjunct) -> Bit:
         """That a conjunct holds in `x`, and has a value."""
         predicate = self.formulas.predicate(part.expr, steps=False)
-        return bits.every(
-            (predicate.holds, *(bits.negation(condition) for condition, _ in predicate.traps))
-        )
+        has_value = (bits.negation(condition) for condition, _ in predicate.traps)
+        return bits.every((predicate.holds, *has_value))
 
     def _action(self, place: int) -> str:
         return self.confirmed.instance.ir.actions[place].name
@@ -216,9 +215,7 @@ def judged(
             answers = find_reachable(
                 confirmed.instance, firsts, max_states=REACH_STATES, time_limit=limit
             )
-    except Limit.TIME.reached():
-        return [unproved(one, confirmed, unreachable=False) for one in found]
-    except SpecErrors:  # too large for the explorer
+    except (*Limit.TIME.reached(), SpecErrors):  # or too large for the explorer
         return [unproved(one, confirmed, unreachable=False) for one in found]
     return [
         unproved(one, confirmed, unreachable=answer.unreachable)

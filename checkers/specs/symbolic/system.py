@@ -108,14 +108,14 @@ class SmtTransitionSystem:
     def _step(
         self,
         action: Action | None,
-        parameters: Mapping[str, Symbolic],
+        values: Mapping[str, Symbolic],
         body: SmtActionEffect,
         fits: Bit,
     ) -> SmtTransition:
         fine = bits.every((fits, *body.fits))
         endings = tuple((bits.both(fine, e.condition), e.trap) for e in body.endings)
         enabled = bits.both(fine, body.enabled)
-        return SmtTransition(action, parameters, body, enabled, endings, body.frame.variables, fine)
+        return SmtTransition(action, values, body, enabled, endings, body.frame.variables, fine)
 
     def predicate(
         self, expr: Expr, before: SymbolicState, after: SymbolicState | None = None
@@ -140,6 +140,6 @@ class SmtTransitionSystem:
 
 def holds(bit: Bit, model: z3.ModelRef) -> bool:
     """Evaluate a bit in a model."""
-    return (
-        bit if isinstance(bit, bool) else bool(z3.is_true(model.eval(bit, model_completion=True)))
-    )
+    if isinstance(bit, bool):
+        return bit
+    return bool(z3.is_true(model.eval(bit, model_completion=True)))

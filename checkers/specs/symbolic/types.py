@@ -86,9 +86,8 @@ class TypeEncoder:
             case NodeType():
                 return numbers.known(value.index)
             case OptionType(inner):
-                return SmtOption(
-                    value is not None, self.constant(value, inner) if value is not None else None
-                )
+                there = value is not None
+                return SmtOption(there, self.constant(value, inner) if there else None)
             case RecordType(_, fields):
                 return SmtRecord(tuple(self.constant(field_value(value, n), k) for n, k in fields))
             case UnionType(variants):
@@ -111,22 +110,18 @@ class TypeEncoder:
                 domain = self.domain(element)
                 return DenseSet(domain, tuple(item in value for item in domain.values))
             case SetType(element):
-                ordered = sorted(value, key=order_key)
-                return SparseSet(
-                    tuple(SetSlot(True, self.constant(item, element)) for item in ordered)
-                )
+                ordered = (self.constant(item, element) for item in sorted(value, key=order_key))
+                return SparseSet(tuple(SetSlot(True, item) for item in ordered))
             case BagType(element) if is_dense(kind):
                 domain = self.domain(element)
                 copies = (numbers.known(value.get(item, 0)) for item in domain.values)
                 return DenseBag(domain, tuple(copies))
             case BagType(element):
-                ordered = sorted(value, key=order_key)
-                return SparseBag(
-                    tuple(
-                        SetSlot(True, self.constant(item, element), numbers.known(value[item]))
-                        for item in ordered
-                    )
+                slots = (
+                    SetSlot(True, self.constant(item, element), numbers.known(value[item]))
+                    for item in sorted(value, key=order_key)
                 )
+                return SparseBag(tuple(slots))
         raise AssertionError(f"not a type: {kind!r}")
 
     def fresh(self, kind: Type, name: str) -> tuple[Symbolic, Bit]:
@@ -185,9 +180,8 @@ class TypeEncoder:
                 made = [numbers.fresh(numbered(name, i), 0, copies) for i in places]
                 counts = tuple(count for count, _ in made)
                 there = [numbers.less(numbers.known(0), count) for count in counts]
-                return DenseBag(domain, counts), bits.every(
-                    (*(fits for _, fits in made), _few(there, capacity))
-                )
+                fine = bits.every((*(fits for _, fits in made), _few(there, capacity)))
+                return DenseBag(domain, counts), fine
             case SetType(element, capacity):
                 slots, fits = self._fresh_slots(element, _slots(kind, capacity), 1, name)
                 return SparseSet(slots), fits

@@ -46,12 +46,9 @@ class TransitionUnrolling:
             self.system.step(action, self.before, named("i", action.name))
             for action in instance.ir.actions
         )
-        constraint = instance.ir.constraint
-        self.constraint = (
-            SmtPredicate(True, ())
-            if constraint is None
-            else self.predicate(constraint, steps=False)
-        )
+        self.constraint = SmtPredicate(True, ())
+        if instance.ir.constraint is not None:
+            self.constraint = self.predicate(instance.ir.constraint, steps=False)
         self._unknowns: dict[int, tuple[z3.BoolRef, dict[str, z3.ExprRef]]] = {}
 
     def predicate(self, expr: Expr, *, steps: bool) -> SmtPredicate:
@@ -65,12 +62,9 @@ class TransitionUnrolling:
     @cached_property
     def transitions(self) -> tuple[Bit, ...]:
         """For each action: that it leads from `x` to `y`."""
-        return tuple(
-            bits.every(
-                (self.constraint.holds, s.enabled, self.system.is_state(s.target, self.after))
-            )
-            for s in self.steps
-        )
+        inside, is_state = self.constraint.holds, self.system.is_state
+        ways = ((inside, step.enabled, is_state(step.target, self.after)) for step in self.steps)
+        return tuple(map(bits.every, ways))
 
     @cached_property
     def transition(self) -> Bit:

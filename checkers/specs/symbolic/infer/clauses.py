@@ -84,9 +84,7 @@ def weaker(
                 falses[variables] = _falses((truth,), variables, deadline)
             known = falses[variables]
             false = functools.reduce(operator.and_, (known[one] for one in clause.literals))
-            others = {
-                one: where for one, where in known.items() if one.negated not in clause.literals
-            }
+            others = {one: at for one, at in known.items() if one.negated not in clause.literals}
             for chosen in _covering(others, false, sizes, deadline):
                 found[_named(variables, (*clause.literals, *chosen))] = None
     return list(found)
@@ -167,11 +165,8 @@ def _covering(
 
 def _has_less(chosen: tuple[int, ...], found: set[tuple[int, ...]]) -> bool:
     """True if a proper subset of the choice has already been found."""
-    return any(
-        part in found
-        for size in range(1, len(chosen))
-        for part in itertools.combinations(chosen, size)
-    )
+    subsets = (itertools.combinations(chosen, size) for size in range(1, len(chosen)))
+    return any(not found.isdisjoint(some) for some in subsets)
 
 
 def _named(variables: tuple[str, ...], literals: Sequence[ClauseLiteral]) -> CandidateClause:

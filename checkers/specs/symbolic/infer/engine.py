@@ -187,9 +187,8 @@ class _InvariantSearch:
                     time_limit=self.deadline.check(),
                     progress=self.progress,
                 )
-        result = replace(
-            result, seconds=self.deadline.elapsed, queries=(*self.queries, *result.queries)
-        )
+        queries = (*self.queries, *result.queries)
+        result = replace(result, seconds=self.deadline.elapsed, queries=queries)
         return InferenceResult(found, result, instance, self._learnt(len(choice.clauses)))
 
     def _proof(
@@ -238,14 +237,11 @@ def infer(
         raise UsageError(
             f"{wrong[0]} is not an invariant of {instance.name} (invariants: {', '.join(known)})"
         )
-    deadline = Deadline(time_limit or SECONDS)
+    seconds = time_limit or SECONDS
+    deadline = Deadline(seconds)
     with allowing_interrupts():
         first = explore(
-            instance,
-            workers=1,
-            properties=goals,
-            max_states=MOST_STATES,
-            time_limit=deadline.seconds,
+            instance, workers=1, properties=goals, max_states=MOST_STATES, time_limit=seconds
         )
     if first.verdict in (Verdict.VIOLATED, Verdict.ERROR):
         return InferenceResult(InvariantsModule("", (), {}), first, instance, "")
@@ -255,7 +251,7 @@ def infer(
     try:
         return search.run()
     except Limit.TIME.reached():
-        reason = f"the limit of {counted(deadline.seconds or 0, 'second')} was reached"
+        reason = f"the limit of {counted(seconds, 'second')} was reached"
     except KeyboardInterrupt:
         reason = INTERRUPTED
     return search.so_far(reason, first)

@@ -27,7 +27,7 @@ from ..queries import SmtSolver, SolverAnswer
 from ..unrolling import TransitionUnrolling
 from .clauses import CandidateClause, ClauseTemplate, failing, weaker
 from .patterns import Filling, InvariantGrammar, hole
-from .truth import TruthTable
+from .truth import ClauseLiteral, TruthTable
 
 
 @dataclass(frozen=True)
@@ -195,15 +195,12 @@ class InductiveClauseFilter:
         return self._names[clause, level]
 
     def _holds(self, clause: CandidateClause, level: int) -> Bit:
+        def literal(one: ClauseLiteral, binding: Filling) -> Bit:
+            bit = self._literal(one.pattern, tuple(binding[at] for at in one.at), level)
+            return bit if one.positive else bits.negation(bit)
+
         return bits.every(
-            bits.some(
-                self._literal(one.pattern, tuple(binding[at] for at in one.at), level)
-                if one.positive
-                else bits.negation(
-                    self._literal(one.pattern, tuple(binding[at] for at in one.at), level)
-                )
-                for one in clause.literals
-            )
+            bits.some(literal(one, binding) for one in clause.literals)
             for binding in self.grammar.fillings(clause.variables)
         )
 

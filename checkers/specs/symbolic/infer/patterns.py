@@ -7,7 +7,6 @@ parameter. `Lease(token, client) in messages` is one with two holes; `newest < t
 from __future__ import annotations
 
 import itertools
-import math
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
@@ -138,10 +137,8 @@ class InvariantGrammar:
         self._starts = _constants(instance)
         found: list[_PatternTerm] = []
         for variable, kind in zip(variables, self._kinds, strict=True):
-            self._read(
-                _PatternTerm(f"spec.{variable.name}", Var(variable.type, variable.name), kind),
-                found,
-            )
+            whole = _PatternTerm(f"spec.{variable.name}", Var(variable.type, variable.name), kind)
+            self._read(whole, found)
         of_states = tuple(self._statements(found))
         quorums = [sort for sort in self.ranges if sort in _with_quorums(instance.ir)]
         of_quorums = (one for sort in quorums for one in self._quorums(of_states, sort))
@@ -194,9 +191,7 @@ class InvariantGrammar:
             case EnumType(name, members), _:
                 found += [_PatternTerm(f"{name}.{m}", Const(target, m), kind) for m in members]
             case BoolType(), _:
-                found += [
-                    _PatternTerm(str(value), Const(target, value), kind) for value in (True, False)
-                ]
+                found += [_PatternTerm(str(b), Const(target, b), kind) for b in (True, False)]
             case OptionType(inner), OptionType(wanted):
                 found.append(_PatternTerm("None", Const(target, None), kind))
                 for term in self._filled(inner, wanted):
@@ -245,10 +240,9 @@ class InvariantGrammar:
         for term in terms:
             yield from self._of_one(term)
         for first, second in itertools.combinations_with_replacement(terms, 2):
-            numbers = isinstance(first.kind, OrderedIntType | IntType) and type(first.kind) is type(
-                second.kind
-            )
-            alike = numbers and _range_of(first.kind) == _range_of(second.kind)
+            numbers = isinstance(first.kind, OrderedIntType | IntType)
+            same_kind = numbers and type(first.kind) is type(second.kind)
+            alike = same_kind and _range_of(first.kind) == _range_of(second.kind)
             if alike and (first is not second or first.holes):
                 yield from self._compared(first, second, both=first is not second)
 
@@ -304,9 +298,8 @@ class InvariantGrammar:
                 shown[place] = MEMBER
                 text = f"{{{{{MEMBER} for {MEMBER} in {nodes.source} if {pattern.shown(shown)}}}}}"
                 quorum = Apply(BOOL, Op.QUORUM, (members, domain))
-                yield LiteralPattern(
-                    f"is_quorum({text}, {nodes.source})", quorum, rest, of_quorum=True
-                )
+                call = f"is_quorum({text}, {nodes.source})"
+                yield LiteralPattern(call, quorum, rest, of_quorum=True)
 
     def _equal(self, first: _PatternTerm, second: _PatternTerm) -> LiteralPattern:
         moved = second.moved(len(first.holes))
@@ -319,20 +312,13 @@ class InvariantGrammar:
         """Two ordered values; `both`: the second may also be the smaller one."""
         moved = second.moved(len(first.holes))
         holes = (*first.holes, *second.holes)
-        one, other = first.expr, moved.expr
-        if one.type != other.type:
-            yield LiteralPattern(f"{first.text} == {moved.text}", _same_number(one, other), holes)
-        else:
-            yield LiteralPattern(
-                f"{first.text} == {moved.text}", Apply(BOOL, Op.EQ, (one, other)), holes
-            )
-        yield LiteralPattern(
-            f"{first.text} < {moved.text}", Apply(BOOL, Op.LT, (one, other)), holes
-        )
+        one, other, left, right = first.expr, moved.expr, first.text, moved.text
+        same_type = one.type == other.type
+        equal = Apply(BOOL, Op.EQ, (one, other)) if same_type else _same_number(one, other)
+        yield LiteralPattern(f"{left} == {right}", equal, holes)
+        yield LiteralPattern(f"{left} < {right}", Apply(BOOL, Op.LT, (one, other)), holes)
         if both:
-            yield LiteralPattern(
-                f"{moved.text} < {first.text}", Apply(BOOL, Op.LT, (other, one)), holes
-            )
+            yield LiteralPattern(f"{right} < {left}", Apply(BOOL, Op.LT, (other, one)), holes)
 
     def _elements(self, kind: Any, own: Type) -> list[_PatternTerm]:
         """The forms of a set's elements; none where there is no way to write them."""
@@ -351,21 +337,18 @@ class InvariantGrammar:
     def _records(self, kind: RecordType, own: RecordType) -> list[_PatternTerm]:
         pairs = zip(kind.fields, own.fields, strict=True)
         parts = [self._filled(inner, wanted) for (_, inner), (_, wanted) in pairs]
-        if math.prod(map(len, parts)) == 0:
-            return []
         found = []
         for combined in itertools.islice(itertools.product(*parts), MOST_FORMS):
-            terms, holes = [], 0
+            terms: list[_PatternTerm] = []
+            holes: list[str] = []
             for part in combined:
-                terms.append(part.moved(holes))
-                holes += len(part.holes)
+                terms.append(part.moved(len(holes)))
+                holes += part.holes
             text = f"{kind.name}({', '.join(term.text for term in terms)})"
             if kind.name == "tuple":
                 text = f"({' '.join(f'{term.text},' for term in terms)})"
             made = Apply(own, Op.RECORD, tuple(term.expr for term in terms))
-            found.append(
-                _PatternTerm(text, made, kind, tuple(h for part in combined for h in part.holes))
-            )
+            found.append(_PatternTerm(text, made, kind, tuple(holes)))
         return found
 
 

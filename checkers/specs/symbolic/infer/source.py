@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import builtins
+import itertools
 import keyword
 import re
 import sys
@@ -33,12 +34,8 @@ def module(
 ) -> InvariantsModule:
     """The module that defines an invariant for each clause; `purpose` is its docstring."""
     taken = {item.name for item in grammar.instance.ir.properties}
-    names: list[str] = []
-    number = 0
-    while len(names) < len(clauses):
-        number += 1
-        if f"lemma_{number}" not in taken:
-            names.append(f"lemma_{number}")
+    numbered = (f"lemma_{number}" for number in itertools.count(1))
+    names = list(itertools.islice((name for name in numbered if name not in taken), len(clauses)))
     spec = grammar.instance.spec
     owner = spec.__name__ if spec is not None else "object"
     bodies = [
@@ -104,11 +101,8 @@ def _body(grammar: InvariantGrammar, clause: CandidateClause) -> str:
 
 def _plain(conditions: Sequence[str], conclusions: Sequence[str]) -> str:
     """An implication without variables."""
-    given = " and ".join(conditions)
-    if not conditions:
-        return " or ".join(conclusions)
-    negated = f"not ({given})"
-    return " or ".join((negated, *conclusions))
+    negated = [f"not ({' and '.join(conditions)})"] if conditions else []
+    return " or ".join((*negated, *conclusions))
 
 
 def _wrapped(part: str) -> str:

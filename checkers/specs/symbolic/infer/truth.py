@@ -6,11 +6,11 @@ operation.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 
 from .....language.evaluation.expressions import EvaluationFrame, ExpressionEvaluator
-from .....language.ir.nodes import Apply, Comprehension, Expr, Var
+from .....language.ir.walk import state_read
 from .....language.values.core import State, Value
 from .patterns import Filling, InvariantGrammar, LiteralPattern, hole
 
@@ -61,7 +61,7 @@ class TruthTable:
 
     def _over(self, pattern: LiteralPattern, filling: Filling) -> int:
         """Evaluate a statement once for each distinct value of the variables that it reads."""
-        read = sorted({self._names.index(name) for name in _variables(pattern.expr)})
+        read = sorted(map(self._names.index, state_read(pattern.expr)))
         bound = {hole(number): value for number, value in enumerate(filling)}
         known: dict[tuple[Value, ...], bool] = {}
         digits = []
@@ -73,17 +73,3 @@ class TruthTable:
                 known[seen] = bool(self._expressions.value(pattern.expr, frame))
             digits.append("1" if known[seen] else "0")
         return int("".join(reversed(digits)), 2) if digits else 0
-
-
-def _variables(expr: Expr) -> Iterator[str]:
-    """The state variables that a pattern reads."""
-    match expr:
-        case Var(_, name):
-            yield name
-        case Apply(args=args):
-            for arg in args:
-                yield from _variables(arg)
-        case Comprehension(binders=binders):
-            for binder in binders:
-                if binder.condition is not None:
-                    yield from _variables(binder.condition)

@@ -29,11 +29,8 @@ class _UniversalClause:
 
     def formula(self) -> z3.BoolRef:
         """The clause for Z3."""
-        body = (
-            self.literals[0]
-            if len(self.literals) == 1
-            else joined(self.literals, conjunction=False)
-        )
+        alone = len(self.literals) == 1
+        body = self.literals[0] if alone else joined(self.literals, conjunction=False)
         return z3.ForAll(list(self.variables), body) if self.variables else body
 
 
@@ -53,10 +50,8 @@ def _clauses(formula: z3.BoolRef, names: Iterator[int]) -> list[_UniversalClause
         return _either(operands_of(formula), names)
     if z3.is_quantifier(formula) and formula.is_forall():
         variables, inside = opened(formula, names)
-        return [
-            _UniversalClause((*variables, *c.variables), c.literals)
-            for c in _clauses(inside, names)
-        ]
+        inner = _clauses(inside, names)
+        return [_UniversalClause((*variables, *c.variables), c.literals) for c in inner]
     return [_UniversalClause((), (formula,))]
 
 
@@ -68,12 +63,10 @@ def opened(
     NOTE(names): the part before a `!` is the name in the spec, which cannot contain one. The rest
     names the stage that made the constant, so that no stage captures another's free constants.
     """
+    stems = [formula.var_name(place).partition("!")[0] for place in range(formula.num_vars())]
     variables = tuple(
-        z3.Const(
-            f"{formula.var_name(place).partition('!')[0]}!clause{next(names)}",
-            formula.var_sort(place),
-        )
-        for place in range(formula.num_vars())
+        z3.Const(f"{stem}!clause{next(names)}", formula.var_sort(place))
+        for place, stem in enumerate(stems)
     )
     return variables, z3.substitute_vars(formula.body(), *reversed(variables))
 

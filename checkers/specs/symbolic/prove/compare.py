@@ -32,6 +32,8 @@ from .values import (
     as_set,
 )
 
+_PlainNumber = OrdinalValue | KnownInt | ParamOffset
+
 
 class LogicValueComparer(FreshValueFactory):
     """Values by type, with equality, order and choice."""
@@ -47,10 +49,7 @@ class LogicValueComparer(FreshValueFactory):
                 return _same_term(term_of(first), term_of(second))
             case (MaybeOrdinal() as loose, other) | (other, MaybeOrdinal() as loose):
                 return bits.both(loose.inside, self.equal(loose.point, self._beside(loose, other)))
-            case (
-                (OrdinalValue() | KnownInt() | ParamOffset()),
-                (OrdinalValue() | KnownInt() | ParamOffset()),
-            ):
+            case _ if isinstance(first, _PlainNumber) and isinstance(second, _PlainNumber):
                 return self._same_point(first, second)
             case (SetCardinality(), _) | (_, SetCardinality()) | (SortSize(), _) | (_, SortSize()):
                 return bits.both(self._as_many(first, second), self._as_many(second, first))
@@ -69,10 +68,8 @@ class LogicValueComparer(FreshValueFactory):
                     if p in others
                 )
             case LogicSet(element), LogicSet():
-                return self.for_all(
-                    element,
-                    lambda item: bits.same(first.contains(item), second.contains(item)),
-                )
+                one_has, other_has = first.contains, second.contains
+                return self.for_all(element, lambda x: bits.same(one_has(x), other_has(x)))
             case UnorderedSequence(one), UnorderedSequence(other):
                 if () not in (one.items, other.items):
                     raise NotFirstOrder("the order of a sequence")
@@ -95,9 +92,8 @@ class LogicValueComparer(FreshValueFactory):
             extent = self.extents[first.parameter]
             if second == ParamOffset(first.parameter, extent.above + first.offset):
                 return _same_term(first.term, self.logic.largest(first.parameter))
-        return bits.both(
-            bits.negation(self.less(first, second)), bits.negation(self.less(second, first))
-        )
+        not_below = bits.negation(self.less(first, second))
+        return bits.both(not_below, bits.negation(self.less(second, first)))
 
     def less(self, first: Meaning, second: Meaning) -> Bit:
         """The formula for `<` in an ordered type."""
@@ -127,12 +123,12 @@ class LogicValueComparer(FreshValueFactory):
                 if value - offset < self.extents[parameter].low:
                     return True
                 return bits.both(there, self.logic.less(parameter, point.term, term))
-            case OrdinalValue(parameter, _, term, offset), ParamOffset(other, above) if (
-                parameter == other
+            case OrdinalValue(parameter, _, term, offset), ParamOffset(of, above) if (
+                of == parameter
             ):
                 return self._before_end(parameter, term, above - offset)
-            case ParamOffset(other, above), OrdinalValue(parameter, _, term, offset) if (
-                parameter == other
+            case ParamOffset(of, above), OrdinalValue(parameter, _, term, offset) if (
+                of == parameter
             ):
                 return bits.negation(self._before_end(parameter, term, above - offset + 1))
             case KnownInt(value), ParamOffset(parameter, above):
@@ -233,13 +229,11 @@ class LogicValueComparer(FreshValueFactory):
         match then, otherwise:
             case SortElement(sort, term), SortElement(_, other):
                 return SortElement(sort, _chosen_term(condition, term, other))
-            case OrdinalValue(parameter, low, term, offset), OrdinalValue(
-                _, other_low, other, other_offset
-            ):
-                if offset != other_offset or parameter != otherwise.parameter:
+            case OrdinalValue(parameter, low, term, offset), OrdinalValue():
+                if offset != otherwise.offset or parameter != otherwise.parameter:
                     raise NotFirstOrder("two ordered values of which one has a number added")
-                merged = _chosen_term(condition, term, other)
-                return OrdinalValue(parameter, min(low, other_low), merged, offset)
+                merged = _chosen_term(condition, term, otherwise.term)
+                return OrdinalValue(parameter, min(low, otherwise.low), merged, offset)
             case (UnboundedInt(), _) | (_, UnboundedInt()):
                 return UnboundedInt(_chosen_term(condition, term_of(then), term_of(otherwise)))
             case MaybeOrdinal(), _:
@@ -260,22 +254,14 @@ class LogicValueComparer(FreshValueFactory):
             case LogicUnion(), LogicUnion():
                 return self._chosen_variants(condition, then, otherwise)
             case LogicSet(element), LogicSet():
-                return LogicSet(
-                    element,
-                    lambda x: bits.chosen(condition, then.contains(x), otherwise.contains(x)),
-                )
+                has, other_has = then.contains, otherwise.contains
+                return LogicSet(element, lambda x: bits.chosen(condition, has(x), other_has(x)))
             case UnorderedSequence(one), UnorderedSequence(other):
                 return UnorderedSequence(as_set(self.chosen(condition, one, other)))
             case LogicMap(key, value), LogicMap():
-                return LogicMap(
-                    key,
-                    value,
-                    lambda k: self.chosen(condition, then.get(k), otherwise.get(k)),
-                )
-            case (
-                (KnownInt() | ParamOffset() | SortSize()),
-                (KnownInt() | ParamOffset() | SortSize()),
-            ) if then == otherwise:
+                get, other_get = then.get, otherwise.get
+                return LogicMap(key, value, lambda k: self.chosen(condition, get(k), other_get(k)))
+            case KnownInt() | ParamOffset() | SortSize(), _ if then == otherwise:
                 return then
             case KnownInt(), KnownInt():
                 return UnboundedInt(_chosen_term(condition, term_of(then), term_of(otherwise)))
@@ -323,9 +309,8 @@ def _same_term(first: z3.ExprRef, second: z3.ExprRef) -> Bit:
 
 def _is_member(term: z3.ExprRef) -> bool:
     """True if a term is a constant member of an enumeration."""
-    return bool(
-        term.sort().kind() == z3.Z3_DATATYPE_SORT and term.decl().kind() == z3.Z3_OP_DT_CONSTRUCTOR
-    )
+    in_enum = term.sort().kind() == z3.Z3_DATATYPE_SORT
+    return bool(in_enum and term.decl().kind() == z3.Z3_OP_DT_CONSTRUCTOR)
 
 
 def _chosen_term(condition: z3.BoolRef, then: z3.ExprRef, otherwise: z3.ExprRef) -> z3.ExprRef:

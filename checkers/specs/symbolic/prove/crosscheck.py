@@ -99,15 +99,13 @@ def _others(build: Build, sizes: Mapping[str, int]) -> Iterator[Mapping[str, int
     """Sizes to try beside the one at hand: the smallest, the next larger ones, the others."""
     least = {name: _smallest(build, sizes, name) for name in sizes}
     between = itertools.product(*(range(least[name], size + 3) for name, size in sizes.items()))
+    ascending = sorted(between, key=lambda chosen: (sum(chosen), chosen))
     tried: list[Mapping[str, int]] = [dict(sizes)]
     for other in itertools.chain(
         [least],
         ({**sizes, name: size + 1} for name, size in sizes.items()),
         ({**sizes, name: size} for name, size in least.items()),
-        (
-            dict(zip(sizes, chosen, strict=True))
-            for chosen in sorted(between, key=lambda chosen: (sum(chosen), chosen))
-        ),
+        (dict(zip(sizes, chosen, strict=True)) for chosen in ascending),
     ):
         if other not in tried:
             tried.append(other)

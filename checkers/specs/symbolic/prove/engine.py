@@ -14,8 +14,9 @@
 
 from __future__ import annotations
 
+import itertools
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
 from .....language.evaluation.traps import HIDDEN, has_assertions
 from .....language.instance import Instance
@@ -100,9 +101,8 @@ def prove(
     parts = tuple(part for item in items for part in conjuncts(_asserting(by_name[item.name])))
     try:
         claims = ProofGoals(LogicTransitionSystem(found), parts)
-        return _ParameterizedProof(
-            instance, build, items, claims, deadline, progress, announce
-        ).run()
+        proof = _ParameterizedProof(instance, build, items, claims, deadline, progress, announce)
+        return proof.run()
     except NotFirstOrder as outside:
         where = place_of(outside.span)
         raise UsageError(
@@ -126,9 +126,9 @@ def _refuse_checks(instance: Instance, ir: SpecIR, items: tuple[Property, ...]) 
     claims = (one for one in find(ir.constraint, Apply) if one.name == "assert")
     for one in (*limits, *claims):
         if one.op is Op.CHECK and not one.label.endswith(HIDDEN):
-            what = (
-                "`while` or recursion" if one.name == "limit" else f"`{one.label}` in a constraint"
-            )
+            what = "`while` or recursion"
+            if one.name != "limit":
+                what = f"`{one.label}` in a constraint"
             raise UsageError(
                 f"{instance.name} cannot be proved for any number: --engine {ENGINE} does not "
                 f"take {what} ({place_of(one.span)}); --engine induction does, for the given sizes"
@@ -149,35 +149,30 @@ def _invariants(instance: Instance, names: Sequence[str]) -> tuple[Property, ...
     return tuple(by_name[name] for name in names)
 
 
+@dataclass
 class _ParameterizedProof:
     """A proof under way."""
 
-    def __init__(
-        self,
-        instance: Instance,
-        build: Build,
-        items: tuple[Property, ...],
-        claims: ProofGoals,
-        deadline: Deadline,
-        progress: Callable[[str], None] | None,
-        announce: Callable[[str], None] | None,
-    ) -> None:
-        self.instance = instance
-        self.items = items
-        self.claims = claims
-        self.found = found = claims.theory.lifted
-        self.deadline = deadline
-        self.progress = progress
-        self.announce = announce
-        self.asked = ProofQueryRunner(deadline)
+    instance: Instance
+    build: Build
+    items: tuple[Property, ...]
+    claims: ProofGoals
+    deadline: Deadline
+    progress: Callable[[str], None] | None
+    announce: Callable[[str], None] | None
+
+    def __post_init__(self) -> None:
+        instance, claims = self.instance, self.claims
+        self.found = claims.theory.lifted
+        self.asked = ProofQueryRunner(self.deadline)
         self.conditions: list[list[ProofQuery]] = []  # of each conjunct, and last of the assertions
         self.left = set(range(len(claims.items)))  # the places of those that follow from no others
         self.answers: dict[ProofQuery, SolverAnswer] = {}
         self.fragment: list[str] = []
         self.evidence = VacuityCheck()
-        self.sizes = {name: instance.parameters[name] for name in (*found.nodes, *found.ordered)}
+        self.sizes = {name: instance.parameters[name] for name in self._any_value}
         self.examples = SmallCounterexampleFinder(
-            build, self.sizes, claims.items, ENGINE, deadline, self.asked.queries
+            self.build, self.sizes, claims.items, ENGINE, self.deadline, self.asked.queries
         )
         self.ranked = LivenessProver(instance, claims, self._ask)
         self.others: tuple[OtherSizeCheck, ...] | None = None  # before they were explored
@@ -456,12 +451,11 @@ class _ParameterizedProof:
         return violations, (*steps, *self.states.values())
 
     def _obligations(self) -> Iterator[ProofObligation]:
-        for questions in self.conditions:
-            for question in questions:
-                if question in self.answers:
-                    claim, answer = question.claim, self.answers[question].of_a_proof
-                    one = claim.item
-                    yield ProofObligation(one.item.name, one.text, one.place, claim.action, answer)
+        for question in itertools.chain(*self.conditions):
+            if question in self.answers:
+                claim, answer = question.claim, self.answers[question].of_a_proof
+                one = claim.item
+                yield ProofObligation(one.item.name, one.text, one.place, claim.action, answer)
 
     def _why_not(self, obligations: Sequence[ProofObligation]) -> str:
         """The claims that failed, and what the instance does not show."""

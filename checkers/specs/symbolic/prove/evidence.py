@@ -48,21 +48,16 @@ def evidence(
     Its node sets are finite and its quorums the majorities, two of which always share a node; its
     integers are ordered: so it is a model of the axioms.
     """
-    seen = [
-        item.name
-        for item in instance.ir.properties
-        if item.kind in (PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP)
-    ]
+    kinds = (PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP)
+    seen = [item.name for item in instance.ir.properties if item.kind in kinds]
     result = explored(instance, [*(item.name for item in items), *seen], time_limit)
     broken = tuple(v for v in result.violations if v.kind != "sometimes")
     shown = ", ".join(f"{name}={value}" for name, value in instance.parameters.items())
     off = {one.name for one in instance.ir.actions if Require(Const(BOOL, False)) in one.body}
     idle = [name for name, times in result.coverage.items() if not times and name not in off]
     lines = [f"a model of the axioms: {shown}, {result.distinct_states:,} states of it explored"]
-    lines += [
-        f"{name} is reached there in {counted(n - 1, 'step')}"
-        for name, n in result.witnesses.items()
-    ]
+    for name, length in result.witnesses.items():
+        lines.append(f"{name} is reached there in {counted(length - 1, 'step')}")
     empty = []
     if idle and not broken:
         names = ", ".join(idle)

@@ -102,9 +102,8 @@ class SmallCounterexampleFinder:
         try:
             self._starts(instance, [one for one in claims if not one.action], deadline, queries)
             parts = [part for item in items for part in conjuncts(item)]
-            steps = InductionStepChecker(
-                TransitionUnrolling(instance, deadline), parts, confirmed, deadline, queries
-            )
+            formulas = TransitionUnrolling(instance, deadline)
+            steps = InductionStepChecker(formulas, parts, confirmed, deadline, queries)
             broken = self._broken(steps, [one for one in claims if one.action])
         finally:
             sizes = ", ".join(f"{name}={value}" for name, value in instance.parameters.items())

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
+from functools import partial
 from typing import Any, TypeGuard
 
 import z3
@@ -50,6 +51,7 @@ from .unknowns import MOST
 from .values import (
     KnownInt,
     LogicMap,
+    LogicNumber,
     LogicOption,
     LogicRecord,
     LogicSet,
@@ -193,9 +195,8 @@ class LogicExpressionEncoder:
                 case LogicMap(get=get):
                     return replace(old, get=lambda k: joined(get(k), lambda v: part(v).get(k)))
                 case UnorderedSequence(members):
-                    return UnorderedSequence(
-                        as_set(joined(members, lambda whole: part(whole).members))
-                    )
+                    new = joined(members, lambda whole: part(whole).members)
+                    return UnorderedSequence(as_set(new))
                 case LogicSet(element, has):
                     return LogicSet(
                         element, lambda x: as_bit(joined(has(x), lambda v: part(v).contains(x)))
@@ -238,10 +239,8 @@ class LogicExpressionEncoder:
             case Op.CHECK:  # see `asserted.py`
                 return True
             case Op.DOMAIN:
-                kind = element_of(expr.type)
-                return LogicSet(
-                    kind, lambda x: self.meanings.fits(x, kind, exactly=True), whole=True
-                )
+                kind, fits = element_of(expr.type), self.meanings.fits
+                return LogicSet(kind, lambda x: fits(x, kind, exactly=True), whole=True)
             case Op.LT | Op.LE if any(map(_is_extreme, expr.args)):
                 first, second = expr.args if expr.op is Op.LT else reversed(expr.args)
                 return bits.same(self._below(first, frame, second, frame), expr.op is Op.LT)
@@ -322,11 +321,9 @@ class LogicExpressionEncoder:
                 return OrdinalValue(parameter, low, term, offset + value)
             case Op.SUB, OrdinalValue(parameter, low, term, offset), KnownInt(value):
                 return OrdinalValue(parameter, low, term, offset - value)
-            case (Op.ADD, ParamOffset() | SortSize() as size, KnownInt(value)) | (
-                Op.ADD,
-                KnownInt(value),
-                ParamOffset() | SortSize() as size,
-            ):
+            case Op.ADD, ParamOffset() | SortSize() as size, KnownInt(value):
+                return replace(size, above=size.above + value)
+            case Op.ADD, KnownInt(value), ParamOffset() | SortSize() as size:
                 return replace(size, above=size.above + value)
             case Op.SUB, ParamOffset() | SortSize() as size, KnownInt(value):
                 return replace(size, above=size.above - value)
@@ -396,16 +393,7 @@ class LogicExpressionEncoder:
             case MapType(_, inner), MapType(key, wanted):
                 assert isinstance(value, LogicMap)
                 return LogicMap(key, wanted, lambda k: self._coerced(value.get(k), inner, wanted))
-        if isinstance(
-            value,
-            OrdinalValue
-            | MaybeOrdinal
-            | KnownInt
-            | UnboundedInt
-            | ParamOffset
-            | SortSize
-            | SetCardinality,
-        ):
+        if isinstance(value, LogicNumber):
             return value  # its bounds are looked at where it is stored
         raise NotFirstOrder("a change of type")
 
@@ -439,15 +427,7 @@ class LogicExpressionEncoder:
     def fitted(self, value: Meaning, kind: Any) -> Meaning:
         """A value as one of the type of the place where it is stored."""
         match kind, value:
-            case OrderedIntType(), (
-                OrdinalValue()
-                | MaybeOrdinal()
-                | KnownInt()
-                | UnboundedInt()
-                | ParamOffset()
-                | SortSize()
-                | SetCardinality()
-            ):
+            case OrderedIntType(), _ if isinstance(value, LogicNumber):
                 return self.meanings.point(value, kind)
             case IntType(), _ if is_wide(kind):
                 return UnboundedInt(integers.term_of(value))
@@ -505,24 +485,20 @@ class LogicExpressionEncoder:
         return self._of_two(expr.op, first, second)
 
     def _of_two(self, op: Op, first: LogicSet, second: LogicSet) -> Meaning:
+        one, other = first.contains, second.contains
         match op:
             case Op.SUBSET:
                 return self.meanings.for_all(
-                    first.element, lambda x: bits.implies(first.contains(x), second.contains(x))
+                    first.element, lambda x: bits.implies(one(x), other(x))
                 )
             case Op.QUORUM:
                 return self._quorum(first, second)
             case Op.UNION:
                 return united(first, second)
             case Op.INTERSECTION:
-                return LogicSet(
-                    first.element, lambda x: bits.both(first.contains(x), second.contains(x))
-                )
+                return LogicSet(first.element, lambda x: bits.both(one(x), other(x)))
             case Op.DIFFERENCE:
-                return LogicSet(
-                    first.element,
-                    lambda x: bits.both(first.contains(x), bits.negation(second.contains(x))),
-                )
+                return LogicSet(first.element, lambda x: bits.both(one(x), bits.negation(other(x))))
         raise NotFirstOrder(f"the operator {op.value}")
 
     def _range(self, expr: Apply, args: list[Meaning]) -> Meaning:
@@ -531,9 +507,8 @@ class LogicExpressionEncoder:
         match first, last, element:
             case KnownInt(start), KnownInt(stop), IntType() if stop - start <= MOST:
                 return self._written(element, map(KnownInt, range(start, stop)))
-        if not isinstance(element, OrderedIntType) or any(
-            isinstance(end, MaybeOrdinal) for end in args
-        ):
+        loose = any(isinstance(end, MaybeOrdinal) for end in args)
+        if loose or not isinstance(element, OrderedIntType):
             raise NotFirstOrder("a range of numbers that are not ordered values of a parameter")
         extent = self.meanings.extents[element.parameter]
         if element.low < extent.low or element.above > extent.above:
@@ -547,34 +522,25 @@ class LogicExpressionEncoder:
 
     def _quorum(self, part: LogicSet, whole: LogicSet) -> Bit:
         """A set is a quorum where all members of one of the axioms' quorums are in it."""
-        if (
-            not whole.whole
-            or part.element != whole.element
-            or not isinstance(part.element, NodeType)
-        ):
+        of_all = whole.whole and part.element == whole.element
+        if not of_all or not isinstance(part.element, NodeType):
             raise NotFirstOrder("a quorum of something other than all nodes")
         sort, logic = part.element.sort.name, self.meanings.logic
         quorum = logic.variable(logic.quorums(sort), "quorum")
         node = logic.variable(logic.sort(sort), sort)
         inside = part.contains(SortElement(sort, node))
-        return exists(
-            [quorum], forall([node], bits.implies(logic.member(sort, quorum, node), inside))
-        )
+        all_inside = forall([node], bits.implies(logic.member(sort, quorum, node), inside))
+        return exists([quorum], all_inside)
 
     # --- Comprehensions ---
 
     def _comprehension(self, expr: Comprehension, frame: LogicScope) -> Meaning:
+        some, body = partial(self._some, expr.binders, frame), expr.body
         match expr.fold:
             case Fold.ANY:
-                return self._some(expr.binders, frame, lambda inner: self.bit(expr.body, inner))
+                return some(lambda inner: self.bit(body, inner))
             case Fold.ALL:
-                return bits.negation(
-                    self._some(
-                        expr.binders,
-                        frame,
-                        lambda inner: bits.negation(self.bit(expr.body, inner)),
-                    )
-                )
+                return bits.negation(some(lambda inner: bits.negation(self.bit(body, inner))))
             case Fold.SET:
                 return self._set(expr, frame)
             case Fold.MAP:
@@ -582,19 +548,12 @@ class LogicExpressionEncoder:
                 kind: Any = expr.type
 
                 def get(key: Meaning) -> Meaning:
-                    return self.fitted(
-                        self.value(expr.body, frame.binding(binder.name, key)), kind.value
-                    )
+                    value = self.value(body, frame.binding(binder.name, key))
+                    return self.fitted(value, kind.value)
 
                 return LogicMap(kind.key, kind.value, get)
             case Fold.SUM:
-                return _zero_unless(
-                    self._some(
-                        expr.binders,
-                        frame,
-                        lambda inner: self._is_positive(expr.body, inner),
-                    )
-                )
+                return _zero_unless(some(lambda inner: self._is_positive(body, inner)))
         raise NotFirstOrder(f"{expr.fold.value}(...) over a set")
 
     def _is_positive(self, expr: Expr, frame: LogicScope) -> Bit:
@@ -614,10 +573,9 @@ class LogicExpressionEncoder:
         if not more and isinstance(body, Local) and body.name == first.name:
             source = self._source(first, frame)
 
-            def admitted(x: Meaning) -> Bit:
-                return bits.both(source.contains(x), self._condition(first, frame, x))
-
-            return LogicSet(element, admitted)
+            return LogicSet(
+                element, lambda x: bits.both(source.contains(x), self._condition(first, frame, x))
+            )
 
         def contains(x: Meaning) -> Bit:
             return self._some(
@@ -709,20 +667,8 @@ _OPERATORS: dict[Op, Callable[[LogicExpressionEncoder, Apply, list[Meaning]], Me
     **dict.fromkeys((Op.ADD, Op.SUB), LogicExpressionEncoder.sum_of),
     **dict.fromkeys((Op.FIELD, Op.IS, Op.IS_NONE, Op.NARROW), LogicExpressionEncoder.part),
     **dict.fromkeys((Op.GET, Op.WITH, Op.EACH), LogicExpressionEncoder.on_map),
-    **dict.fromkeys(
-        (
-            Op.SET,
-            Op.SEQ,
-            Op.CONCAT,
-            Op.RANGE,
-            Op.CONTAINS,
-            Op.SIZE,
-            Op.SUBSET,
-            Op.QUORUM,
-            Op.UNION,
-            Op.INTERSECTION,
-            Op.DIFFERENCE,
-        ),
-        LogicExpressionEncoder.on_set,
-    ),
+    **dict.fromkeys((Op.SET, Op.SEQ, Op.RANGE), LogicExpressionEncoder.on_set),
+    **dict.fromkeys((Op.CONTAINS, Op.SIZE, Op.SUBSET, Op.QUORUM), LogicExpressionEncoder.on_set),
+    **dict.fromkeys((Op.UNION, Op.INTERSECTION, Op.DIFFERENCE), LogicExpressionEncoder.on_set),
+    Op.CONCAT: LogicExpressionEncoder.on_set,
 }

@@ -105,9 +105,8 @@ def generalize_sizes(
 
     def sample(other: Instance, ir: SpecIR) -> _ResizedSpec:
         more = {name: other.parameters[name] - size for name, size in sizes.items()}
-        return _ResizedSpec(
-            {name: by for name, by in more.items() if by}, _provable(ir, properties)
-        )
+        grown = {name: by for name, by in more.items() if by}
+        return _ResizedSpec(grown, _provable(ir, properties))
 
     computed = _computed_from(instance)
     for name, size in sizes.items():
@@ -225,6 +224,7 @@ def _ordered(root: Any) -> Iterator[OrderedIntType]:
     return (kind for kind in types_of(root) if isinstance(kind, OrderedIntType))
 
 
+@dataclass
 class _SizeGeneralizer:
     """Goes through IRs side by side: that with the sizes at hand, and those of the samples.
 
@@ -232,22 +232,14 @@ class _SizeGeneralizer:
     another way than by moving with it.
     """
 
-    def __init__(
-        self,
-        sizes: Mapping[str, int],
-        samples: Sequence[_ResizedSpec],
-        nodes: Sequence[str] = (),
-        *,
-        strict: bool = False,
-    ) -> None:
-        self._sizes = sizes
-        self._samples = samples
-        self._nodes = nodes
-        self._strict = strict
+    sizes: Mapping[str, int]
+    samples: Sequence[_ResizedSpec]
+    nodes: Sequence[str] = ()
+    strict: bool = False
 
     def spec(self, ir: SpecIR) -> Any:
         """The spec without its sizes."""
-        others = [one.ir for one in self._samples]
+        others = [one.ir for one in self.samples]
         for place, other in enumerate(others):  # what is never enabled is left out of the IR
             here, there = ({each.name: each.span for each in one.actions} for one in (ir, other))
             if here.keys() != there.keys():
@@ -266,14 +258,12 @@ class _SizeGeneralizer:
                 return self._literal(one, others, span)
             case NodeSort():
                 return one
-            case SetType(element) | BagType(element):
+            case SetType(element) | BagType(element) | SeqType(element):
                 self._require_alike(one, others, span)
                 inner = self._same(element, [other.element for other in others], span)
+                if isinstance(one, SeqType):
+                    return dataclasses.replace(one, element=inner)
                 return dataclasses.replace(one, element=inner, capacity=None)
-            case SeqType(element):
-                self._require_alike(one, others, span)
-                inner = self._same(element, [other.element for other in others], span)
-                return dataclasses.replace(one, element=inner)
             case tuple():
                 for place, other in enumerate(others):
                     if not isinstance(other, tuple) or len(other) != len(one):
@@ -302,9 +292,9 @@ class _SizeGeneralizer:
     def _integers(self, one: IntType, others: Sequence[Any], span: SourceSpan | None) -> Any:
         self._require_alike(one, others, span)
         name = self._moving(one.high, [other.high for other in others], one.low)
-        if not name or name in self._nodes or any(other.low != one.low for other in others):
+        if not name or name in self.nodes or any(other.low != one.low for other in others):
             return one  # counts and sums: what is said of one is looked at where it is used
-        return OrderedIntType(name, one.low, one.high - self._sizes[name])
+        return OrderedIntType(name, one.low, one.high - self.sizes[name])
 
     def _literal(self, one: Const, others: Sequence[Any], span: SourceSpan | None) -> Const:
         span = one.span or span
@@ -316,16 +306,16 @@ class _SizeGeneralizer:
         name = self._moving(one.value, values) if type(one.value) is int else None
         if name:
             assert isinstance(one.value, int)
-            kind: Any = OrderedIntType(name, 0, one.value - self._sizes[name])
+            kind: Any = OrderedIntType(name, 0, one.value - self.sizes[name])
             return Const(kind, LIMIT, span)
-        if self._strict:
+        if self.strict:
             raise self._differs([value == one.value for value in values].index(False), span)
         return Const(SizeDependentType(), None, span)  # type: ignore[arg-type]
 
     def _moving(self, value: int, others: Sequence[int], least: int | None = None) -> str | None:
         """The parameter with which a number grows by the same, and does not fall below `least`."""
-        for name in self._sizes:
-            grown = [value + sample.more.get(name, 0) for sample in self._samples]
+        for name in self.sizes:
+            grown = [value + sample.more.get(name, 0) for sample in self.samples]
             expected = [one if least is None else max(one, least) for one in grown]
             if expected == list(others) and any(one != value for one in others):
                 return name
@@ -337,9 +327,9 @@ class _SizeGeneralizer:
                 raise self._differs(place, span)
 
     def _differs(self, place: int, span: SourceSpan | None) -> SizeDependentSpec:
-        more = self._samples[place].more
-        other = ", ".join(f"{name}={self._sizes[name] + by}" for name, by in more.items())
-        here = ", ".join(f"{name}={self._sizes[name]}" for name in more)
+        more = self.samples[place].more
+        other = ", ".join(f"{name}={self.sizes[name] + by}" for name, by in more.items())
+        here = ", ".join(f"{name}={self.sizes[name]}" for name in more)
         return SizeDependentSpec(
             f"the spec means something else with {other} than with {here}{_at(span)}"
         )

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import functools
 import itertools
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 
@@ -128,9 +128,8 @@ class FirstOrderSignature:
         """The formula that a node is in a quorum."""
         if sort not in self._quorums:
             quorums = self.quorums(sort)
-            self._quorums[sort] = z3.Function(
-                f"{quorums.name()}.member", quorums, self.sort(sort), z3.BoolSort()
-            )
+            name = f"{quorums.name()}.member"
+            self._quorums[sort] = z3.Function(name, quorums, self.sort(sort), z3.BoolSort())
         return self._quorums[sort](quorum, node)
 
     def quorums(self, sort: str) -> z3.SortRef:
@@ -225,22 +224,16 @@ def forall(variables: Sequence[z3.ExprRef], body: Bit) -> Bit:
 
 def _solved(variables: list[z3.ExprRef], body: Bit) -> tuple[list[z3.ExprRef], Bit]:
     """Variables that a conjunct says what they are, replaced."""
-    again = True
-    while again and not isinstance(body, bool):
-        again = False
-        for part in bits.parts(body):
-            if isinstance(part, bool) or not z3.is_eq(part):
-                continue
-            left, right = part.children()
-            for one, other in ((left, right), (right, left)):
-                match = next((v for v in variables if v.eq(one)), None)
-                if match is not None and not occurs(match, other):
-                    variables = [v for v in variables if not v.eq(match)]
-                    body = simplified(z3.substitute(body, (match, other)))
-                    again = True
-                    break
-            if again:
-                break
+    if isinstance(body, bool):
+        return variables, body
+    for part in bits.parts(body):
+        if isinstance(part, bool) or not z3.is_eq(part):
+            continue
+        left, right = part.children()
+        for one, other in ((left, right), (right, left)):
+            if any(v.eq(one) for v in variables) and not occurs(one, other):
+                rest = [v for v in variables if not v.eq(one)]
+                return _solved(rest, simplified(z3.substitute(body, (one, other))))
     return variables, body
 
 
@@ -262,13 +255,12 @@ def simplified(body: z3.BoolRef) -> Bit:
     return body
 
 
-def _apart(variables: Iterable[z3.ExprRef], body: Bit) -> tuple[Bit, Bit]:
+def _apart(variables: Sequence[z3.ExprRef], body: Bit) -> tuple[Bit, Bit]:
     """The conjuncts that have one of the variables, and the others."""
-    names = list(variables)
     inner: list[Bit] = []
     outer: list[Bit] = []
     for part in bits.parts(body):
-        bound = not isinstance(part, bool) and any(occurs(v, part) for v in names)
+        bound = any(occurs(v, part) for v in variables)
         (inner if bound else outer).append(part)
     return bits.every(inner), bits.every(outer)
 

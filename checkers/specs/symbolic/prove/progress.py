@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 from .....language.evaluation.traps import has_assertions
 from .....language.instance import Instance
@@ -14,10 +14,9 @@ from .....support.limits import Deadline
 from .....support.omissions import Omission, OmissionKind
 from ....errors import InternalDisagreement
 from ....result import ProofObligation, PropertyVerdict, Violation
-from ..queries import SolverAnswer
 from .evidence import explored
 from .obligations import ProofGoal, ProofGoals
-from .queries import ProofQuery
+from .queries import AskSolver
 from .ranking import RankingProof
 
 
@@ -52,12 +51,7 @@ class LivenessProver:
     Raises `NotFirstOrder`.
     """
 
-    def __init__(
-        self,
-        instance: Instance,
-        claims: ProofGoals,
-        ask: Callable[[ProofQuery, Iterable[int]], SolverAnswer],
-    ) -> None:
+    def __init__(self, instance: Instance, claims: ProofGoals, ask: AskSolver) -> None:
         self._instance = instance
         items = (item for item in claims.theory.lifted.ir.properties if item.kind.of_runs)
         self._rankings = {item.name: RankingProof(claims, item, ask) for item in items}
@@ -114,8 +108,7 @@ class LivenessProver:
         """Name the claims that were not tried."""
         claims = (item.name for item in self._instance.ir.properties if item.kind.of_runs)
         if left := ", ".join(name for name in claims if name not in self._rankings):
-            yield OmissionKind.OUT_OF_SCOPE.of(
-                "claims of progress without a ranking, or not asked for", left
-            )
+            what = "claims of progress without a ranking, or not asked for"
+            yield OmissionKind.OUT_OF_SCOPE.of(what, left)
         elif not self._rankings:
             yield OmissionKind.LIVENESS.of()

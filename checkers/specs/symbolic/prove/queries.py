@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import functools
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 
 import z3
@@ -48,6 +48,10 @@ class ProofQuery:
             functools.cache(functools.partial(claim.formulas, cut, few=few))
             for cut, few in (*choices, (frozenset[tuple[str, str]](), True))
         ]
+
+
+AskSolver = Callable[[ProofQuery, Iterable[int]], SolverAnswer]
+"""Asks a question in some of the rounds."""
 
 
 @dataclass

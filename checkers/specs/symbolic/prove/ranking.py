@@ -21,7 +21,7 @@ which each step meets the goal. So 2 and 3 may also assume that none is enabled.
 from __future__ import annotations
 
 import itertools
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
@@ -40,7 +40,7 @@ from .expressions import LogicExpressionEncoder, LogicScope
 from .generalizing import OrderedIntType
 from .logic import exists
 from .obligations import ProofGoal, ProofGoals
-from .queries import PATIENT, QUICK, ProofQuery
+from .queries import PATIENT, QUICK, AskSolver, ProofQuery
 from .theory import LogicState, LogicTransition
 from .values import LogicSet, Meaning, NotFirstOrder, as_bit, describe
 
@@ -75,12 +75,7 @@ class RankingProof:
     `failed` has the conditions that something goes against.
     """
 
-    def __init__(
-        self,
-        claims: ProofGoals,
-        item: Property,
-        ask: Callable[[ProofQuery, Iterable[int]], SolverAnswer],
-    ) -> None:
+    def __init__(self, claims: ProofGoals, item: Property, ask: AskSolver) -> None:
         self.item = item
         self.notes: list[str] = []
         self.failed: dict[ProofGoal, str] = {}
@@ -256,9 +251,8 @@ class RankingProof:
             if isinstance(one, OrderedIntType):
                 extent = self._meanings.extents.get(one.parameter)
                 if extent is None or one.low < extent.low or one.above > extent.above:
-                    raise NotFirstOrder(
-                        f"{what} more {describe(one)} than the state has", where.span
-                    )
+                    more = f"{what} more {describe(one)} than the state has"
+                    raise NotFirstOrder(more, where.span)
 
     def _value(self, expr: Expr, world: LogicState) -> Meaning:
         frame = LogicScope(world.variables, None, self._arguments)
@@ -319,6 +313,5 @@ class RankingProof:
 
     def _question(self, what: str, action: str, bad: Sequence[Bit]) -> ProofQuery:
         about = PropertyConjunct(self.item, self.item.predicate, None)
-        return ProofQuery(
-            self._claims.claim(about, action, [*bad], self._given), f"{action}: {what}"
-        )
+        claim = self._claims.claim(about, action, [*bad], self._given)
+        return ProofQuery(claim, f"{action}: {what}")

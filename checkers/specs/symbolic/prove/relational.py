@@ -19,6 +19,9 @@ import z3
 from ..terms import applications, innermost_function, joined, negated, operands_of, operator_of
 from .logic import occurs
 
+_Bound = tuple[z3.ExprRef, ...]
+"""The variables of the enclosing quantifiers."""
+
 
 @dataclass(frozen=True)
 class _ExistenceAxiom:
@@ -73,9 +76,7 @@ class RelationalEncoder:
 
     # --- Formulas, in negation normal form ---
 
-    def _formula(
-        self, formula: z3.ExprRef, positive: bool, bound: tuple[z3.ExprRef, ...]
-    ) -> z3.BoolRef:
+    def _formula(self, formula: z3.ExprRef, positive: bool, bound: _Bound) -> z3.BoolRef:
         if z3.is_quantifier(formula):
             return self._quantified(formula, positive, bound)
         operator = operator_of(formula)
@@ -92,30 +93,20 @@ class RelationalEncoder:
             return self._connective(formula, positive, bound)
         return self._literal(formula if positive else negated(formula), bound)
 
-    def _connective(
-        self, formula: z3.ExprRef, positive: bool, bound: tuple[z3.ExprRef, ...]
-    ) -> z3.BoolRef:
+    def _connective(self, formula: z3.ExprRef, positive: bool, bound: _Bound) -> z3.BoolRef:
         """If-and-only-if, and if-then-else of formulas: both ways are written out."""
         if z3.is_eq(formula):
-            left, right = formula.children()
-            one = z3.And(self._formula(left, True, bound), self._formula(right, positive, bound))
-            return z3.Or(
-                one,
-                z3.And(
-                    self._formula(left, False, bound), self._formula(right, not positive, bound)
-                ),
-            )
-        condition, then, otherwise = formula.children()
+            test, then = formula.children()
+            otherwise, sign = then, not positive
+        else:
+            test, then, otherwise = formula.children()
+            sign = positive
         return z3.Or(
-            z3.And(self._formula(condition, True, bound), self._formula(then, positive, bound)),
-            z3.And(
-                self._formula(condition, False, bound), self._formula(otherwise, positive, bound)
-            ),
+            z3.And(self._formula(test, True, bound), self._formula(then, positive, bound)),
+            z3.And(self._formula(test, False, bound), self._formula(otherwise, sign, bound)),
         )
 
-    def _quantified(
-        self, formula: z3.QuantifierRef, positive: bool, bound: tuple[z3.ExprRef, ...]
-    ) -> z3.BoolRef:
+    def _quantified(self, formula: z3.QuantifierRef, positive: bool, bound: _Bound) -> z3.BoolRef:
         variables = [self._variable(formula, i) for i in range(formula.num_vars())]
         body = z3.substitute_vars(formula.body(), *reversed(variables))
         universal = formula.is_forall() is positive
@@ -169,18 +160,15 @@ class RelationalEncoder:
 
     # --- Literals ---
 
-    def _literal(self, literal: z3.BoolRef, bound: tuple[z3.ExprRef, ...]) -> z3.BoolRef:
+    def _literal(self, literal: z3.BoolRef, bound: _Bound) -> z3.BoolRef:
         split = next(applications([literal], z3.Z3_OP_ITE), None)
         if split is not None:
             condition, then, otherwise = split.children()
-            return self._formula(
-                z3.Or(
-                    z3.And(condition, z3.substitute(literal, (split, then))),
-                    z3.And(negated(condition), z3.substitute(literal, (split, otherwise))),
-                ),
-                True,
-                bound,
+            either = z3.Or(
+                z3.And(condition, z3.substitute(literal, (split, then))),
+                z3.And(negated(condition), z3.substitute(literal, (split, otherwise))),
             )
+            return self._formula(either, True, bound)
         applied = innermost_function(literal)
         if applied is None:
             return literal

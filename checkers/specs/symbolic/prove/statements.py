@@ -57,6 +57,10 @@ class AbstractedStatement:
     span: SourceSpan | None
 
 
+def _left_out(outside: NotFirstOrder, instead: str) -> AbstractedStatement:
+    return AbstractedStatement(str(outside), instead, outside.span)
+
+
 @dataclass
 class LogicActionEffect:
     """A body that has been run: the state that it leaves, where `enabled`.
@@ -149,8 +153,8 @@ class LogicStatementEncoder:
             case Require(condition):
                 for part in conjuncts(condition):
                     self._require(part, made)
-            case If(condition, then, orelse):
-                self._branch(self._condition(condition, made), then, orelse, made)
+            case If(condition):
+                self._branch(self._condition(condition, made), stmt, made)
             case Choose():
                 self._choose(stmt, made)
             case Bind(name, kind, value):
@@ -164,9 +168,7 @@ class LogicStatementEncoder:
         try:
             bit = self._expressions.bit(condition, made.frame)
         except NotFirstOrder as outside:
-            made.left_out.append(
-                AbstractedStatement(str(outside), "the guard is left out", outside.span)
-            )
+            made.left_out.append(_left_out(outside, "the guard is left out"))
             return
         made.enabled.append(bits.implies(bits.every(self._path), bit))
 
@@ -174,9 +176,7 @@ class LogicStatementEncoder:
         try:
             return self._expressions.bit(condition, made.frame)
         except NotFirstOrder as outside:
-            made.left_out.append(
-                AbstractedStatement(str(outside), "either arm is possible", outside.span)
-            )
+            made.left_out.append(_left_out(outside, "either arm is possible"))
             return bits.fresh_bit(self._fresh("either"))
 
     def _fresh(self, what: str) -> str:
@@ -190,9 +190,7 @@ class LogicStatementEncoder:
             self._meanings.require_words(found)
             return found
         except NotFirstOrder as outside:
-            made.left_out.append(
-                AbstractedStatement(str(outside), "it may be any value", outside.span)
-            )
+            made.left_out.append(_left_out(outside, "it may be any value"))
             return self._meanings.unknown(kind, self._fresh("any"))
 
     def _temporary(self, value: Expr, kind: Any, made: LogicActionEffect) -> Meaning:
@@ -221,18 +219,12 @@ class LogicStatementEncoder:
                 return MaybeOrdinal(point, there, bits.fresh_bit(self._fresh("above")))
         raise NotFirstOrder("a temporary collection of computed numbers")
 
-    def _branch(
-        self,
-        condition: Bit,
-        then: tuple[Stmt, ...],
-        orelse: tuple[Stmt, ...],
-        made: LogicActionEffect,
-    ) -> None:
+    def _branch(self, condition: Bit, stmt: If, made: LogicActionEffect) -> None:
         if isinstance(condition, bool):
-            self._run(then if condition else orelse, made)
+            self._run(stmt.then if condition else stmt.orelse, made)
             return
         before, ends = made.frame, []
-        for arm, taken in ((then, condition), (orelse, bits.negation(condition))):
+        for arm, taken in ((stmt.then, condition), (stmt.orelse, bits.negation(condition))):
             made.frame = before
             self._path.append(taken)
             self._run(arm, made)
@@ -296,17 +288,12 @@ class LogicStatementEncoder:
             assert isinstance(more, LogicSet)
             return united(old, more)
         item = self._stored(stmt.args[0], kind.element, made)
+        has, equal = old.contains, self._meanings.equal
         if stmt.change is Change.ADD:
-            return LogicSet(
-                kind.element,
-                lambda x: bits.either(old.contains(x), self._meanings.equal(x, item)),
-            )
+            return LogicSet(kind.element, lambda x: bits.either(has(x), equal(x, item)))
         if stmt.change is Change.REMOVE:
-            self._partial(made, old.contains(item), old.contains(item))
-        return LogicSet(
-            kind.element,
-            lambda x: bits.both(old.contains(x), bits.negation(self._meanings.equal(x, item))),
-        )
+            self._partial(made, has(item), has(item))
+        return LogicSet(kind.element, lambda x: bits.both(has(x), bits.negation(equal(x, item))))
 
 
 def _has_integers(kind: Any) -> bool:

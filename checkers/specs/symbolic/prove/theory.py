@@ -34,9 +34,7 @@ class LogicTransition:
     enabled: Bit
     after: LogicState
     left_out: tuple[AbstractedStatement, ...]
-    failures: tuple[
-        tuple[SourceSpan | None, Bit], ...
-    ]  # the condition under which an assertion fails
+    failures: tuple[tuple[SourceSpan | None, Bit], ...]  # when each assertion fails
     raises: Bit  # true at least where it raises another exception
     returns: Bit  # true at least where it does not
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import itertools
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator, Mapping
+from dataclasses import replace
 from typing import Any
 
 import z3
@@ -46,6 +47,9 @@ from .values import (
     as_tuple,
     describe,
 )
+
+_Columns = tuple[z3.ExprRef, ...]
+"""The arguments of a relation or function."""
 
 MOST = 9
 """The largest number, counted from the least value, that an ordered type has a name for."""
@@ -115,9 +119,8 @@ class FreshValueFactory(ABC):
         return there, self.as_point(parameter, low, max(low, value))
 
     def as_point(self, parameter: str, low: int, value: int) -> OrdinalValue:
-        return OrdinalValue(
-            parameter, low, self.logic.number(parameter, self.extents[parameter].low, value)
-        )
+        term = self.logic.number(parameter, self.extents[parameter].low, value)
+        return OrdinalValue(parameter, low, term)
 
     @abstractmethod
     def chosen(self, condition: Bit, then: Meaning, otherwise: Meaning) -> Meaning:
@@ -125,36 +128,28 @@ class FreshValueFactory(ABC):
 
     # --- Unknowns ---
 
-    def unknown(
-        self,
-        kind: Any,
-        name: str,
-        columns: tuple[z3.ExprRef, ...] = (),
-    ) -> Meaning:
+    def unknown(self, kind: Any, name: str, columns: _Columns = ()) -> Meaning:
         """A value of a type that depends on `columns`, and of which nothing is known."""
         match kind:
             case BoolType():
                 return self._symbol(name, columns, z3.BoolSort())
             case NodeType(sort):
-                return SortElement(
-                    sort.name, self._symbol(name, columns, self.logic.sort(sort.name))
-                )
+                term = self._symbol(name, columns, self.logic.sort(sort.name))
+                return SortElement(sort.name, term)
             case EnumType():
                 sort = self.logic.members(kind)[0].sort()
                 return SortElement(kind.name, self._symbol(name, columns, sort))
             case OrderedIntType(parameter, low, _):
-                return OrdinalValue(
-                    parameter, low, self._symbol(name, columns, self.logic.sort(parameter))
-                )
+                term = self._symbol(name, columns, self.logic.sort(parameter))
+                return OrdinalValue(parameter, low, term)
             case IntType() if is_wide(kind):
                 return UnboundedInt(self._symbol(name, columns, z3.IntSort()))
             case OptionType(inner):
                 present = self._symbol(f"{name}.present", columns, z3.BoolSort())
                 return LogicOption(present, self.unknown(inner, f"{name}.value", columns))
             case RecordType(_, fields):
-                return LogicRecord(
-                    tuple(self.unknown(k, f"{name}.{n}", columns) for n, k in fields)
-                )
+                parts = (self.unknown(k, f"{name}.{n}", columns) for n, k in fields)
+                return LogicRecord(tuple(parts))
             case UnionType(variants):
                 return self._unknown_variant(variants, name, columns)
             case SetType(element):
@@ -163,13 +158,13 @@ class FreshValueFactory(ABC):
                 return LogicMap(key, value, lambda k: self._at(k, key, value, name, columns))
         raise NotFirstOrder(describe(kind))
 
-    def _symbol(self, name: str, columns: tuple[z3.ExprRef, ...], sort: z3.SortRef) -> z3.ExprRef:
+    def _symbol(self, name: str, columns: _Columns, sort: z3.SortRef) -> z3.ExprRef:
         if not columns:
             return z3.Const(name, sort)
         return z3.Function(name, *(column.sort() for column in columns), sort)(*columns)
 
     def _unknown_variant(
-        self, variants: tuple[RecordType, ...], name: str, columns: tuple[z3.ExprRef, ...]
+        self, variants: tuple[RecordType, ...], name: str, columns: _Columns
     ) -> LogicUnion:
         cases: dict[int, tuple[Bit, LogicRecord]] = {}
         other: list[Bit] = []
@@ -182,18 +177,14 @@ class FreshValueFactory(ABC):
             other.append(bits.negation(is_it))
         return LogicUnion(cases)
 
-    def _holds(
-        self, item: Meaning, element: Any, name: str, columns: tuple[z3.ExprRef, ...]
-    ) -> Bit:
+    def _holds(self, item: Meaning, element: Any, name: str, columns: _Columns) -> Bit:
         """Membership in a set that is an unknown: a relation for each form of its elements."""
         return bits.some(
             bits.both(when, self._symbol(f"{name}{form}", (*columns, *terms), z3.BoolSort()))
             for when, form, terms in self.forms(item, element)
         )
 
-    def _at(
-        self, key: Meaning, kind: Any, value: Any, name: str, columns: tuple[z3.ExprRef, ...]
-    ) -> Meaning:
+    def _at(self, key: Meaning, kind: Any, value: Any, name: str, columns: _Columns) -> Meaning:
         found: Meaning | None = None
         for when, form, terms in self.forms(key, kind):
             here = self.unknown(value, f"{name}{form}", (*columns, *terms))
@@ -201,7 +192,7 @@ class FreshValueFactory(ABC):
         assert found is not None
         return found
 
-    def forms(self, value: Meaning, kind: Any) -> Iterator[tuple[Bit, str, tuple[z3.ExprRef, ...]]]:
+    def forms(self, value: Meaning, kind: Any) -> Iterator[tuple[Bit, str, _Columns]]:
         """The forms a value may have, and when: a name for each, and the terms it is made of."""
         match kind, value:
             case BoolType(), _:
@@ -225,9 +216,8 @@ class FreshValueFactory(ABC):
                         yield bits.both(present, when), f".some{form}", terms
             case RecordType(_, fields), LogicRecord(parts):
                 pairs = zip(parts, fields, strict=True)
-                for combined in itertools.product(
-                    *(tuple(self.forms(p, k)) for p, (_, k) in pairs)
-                ):
+                of_fields = (tuple(self.forms(p, k)) for p, (_, k) in pairs)
+                for combined in itertools.product(*of_fields):
                     when = bits.every(one for one, _, _ in combined)
                     form = "".join(name for _, name, _ in combined)
                     yield when, form, tuple(t for _, _, terms in combined for t in terms)
@@ -304,14 +294,11 @@ class FreshValueFactory(ABC):
                 ]
                 return [QuantifiedValues((), LogicOption(False, None)), *present]
             case RecordType(_, fields):
-                return self._products(
-                    [self.cases(field, f"{name}.{n}", exactly=exactly) for n, field in fields]
-                )
+                parts = [self.cases(field, f"{name}.{n}", exactly=exactly) for n, field in fields]
+                return self._products(parts)
             case UnionType(variants):
                 return [
-                    QuantifiedValues(
-                        case.variables, LogicUnion({place: (True, as_tuple(case.value))}), case.fits
-                    )
+                    replace(case, value=LogicUnion({place: (True, as_tuple(case.value))}))
                     for place, variant in enumerate(variants)
                     for case in self.cases(variant, name, exactly=exactly)
                 ]

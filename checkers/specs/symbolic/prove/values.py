@@ -148,16 +148,13 @@ class LogicMap:
     get: Callable[[Meaning], Meaning]
 
 
+LogicNumber: TypeAlias = (
+    OrdinalValue | MaybeOrdinal | KnownInt | UnboundedInt | ParamOffset | SortSize | SetCardinality
+)
 Meaning: TypeAlias = (
     Bit
     | SortElement
-    | OrdinalValue
-    | MaybeOrdinal
-    | KnownInt
-    | UnboundedInt
-    | ParamOffset
-    | SortSize
-    | SetCardinality
+    | LogicNumber
     | LogicOption
     | LogicRecord
     | LogicUnion
