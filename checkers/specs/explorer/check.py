@@ -78,18 +78,14 @@ def _goals(compiled: CompiledCheck, deadlock: bool) -> SearchGoals:
 class CheckAttempt:
     """One search with its judging. A check begins another if its symmetry reduction is in doubt."""
 
-    def __init__(
-        self, compiled: CompiledCheck, options: ExplorerOptions, spent: float = 0.0
-    ) -> None:
+    def __init__(self, compiled: CompiledCheck, options: ExplorerOptions, spent: float = 0) -> None:
         self.compiled = compiled
         self.options = options
         self.upgrade = JitTierUpgrade(compiled)
         search: Callable[..., BreadthFirstSearch] = BreadthFirstSearch
         self.unskipped = ""
         if options.partial_order:
-            from .partial_order.search import (
-                search_factory,  # other checks do not pay for the import
-            )
+            from .partial_order.search import search_factory  # other checks do not pay for it
 
             deadline = Deadline(options.limits.seconds or None, spent)
             search, self.unskipped = search_factory(compiled, options.deadlock, deadline)
@@ -97,9 +93,8 @@ class CheckAttempt:
         functions = compiled.functions()
         self._code = [compiled.native, *compiled.abstract]
         if options.deadlock and compiled.native.bounds:
-            self._code.append(
-                compile_quickly(without_bounds(compiled.native.spec), once=options.once)
-            )
+            spec = without_bounds(compiled.native.spec)
+            self._code.append(compile_quickly(spec, once=options.once))
             functions = replace(functions, unbounded=self._code[-1].addresses["expand"])
         unbounded = functions.unbounded
 
@@ -119,12 +114,8 @@ class CheckAttempt:
             checkpoint=options.checkpoint,
             hopeless=self._reason_to_stop,
         )
-        self.judge = PropertyJudge(
-            compiled,
-            self.search,
-            TraceBuilder(compiled, ENGINE),
-            witness_traces=options.witness_traces,
-        )
+        witness = TraceBuilder(compiled, ENGINE)
+        self.judge = PropertyJudge(compiled, self.search, witness, options.witness_traces)
         may_be_huge = bool(options.checkpoint or options.team or options.limits.max_states)
         self.growth = GrowthMonitor(
             compiled, self.search, measures=not options.once, may_be_huge=may_be_huge
@@ -137,13 +128,9 @@ class CheckAttempt:
         from .distributed.driver import DistributedStateStore
         from .distributed.shard import PortableCode
 
-        program, folder = (
-            PortableCode.of(functions, self._code),
-            options.checkpoint.folder if options.checkpoint else None,
-        )
-        return DistributedStateStore(
-            options.team, program, options.workers, options.limits.memory_bytes, folder
-        )
+        program, memory = PortableCode.of(functions, self._code), options.limits.memory_bytes
+        folder = options.checkpoint.folder if options.checkpoint else None
+        return DistributedStateStore(options.team, program, options.workers, memory, folder)
 
     def _reason_to_stop(self, states: int) -> SearchEnd | None:
         return self.growth.reason_to_stop(states)

@@ -34,10 +34,8 @@ def fits(
     `SymmetryUnsound`).
     """
     native, names = compiled.native, names_of(compiled.properties, compiled.refinements)
-    places = [
-        (p.word, p.shift, p.layout.width, p.layout.words)
-        for p in native.codec.layout.parts.values()
-    ]
+    parts, capacities = native.codec.layout.parts, compiled.instance.capacities
+    places = [(p.word, p.shift, p.layout.width, p.layout.words) for p in parts.values()]
     identity = {
         **_of_instance(compiled.instance),
         "properties": sorted(names),
@@ -45,19 +43,14 @@ def fits(
         "source": _digest(print_ir(restricted_to(compiled.instance.ir, names))),
         "doubts": doubts,
         "text": _digest(f"{print_ir(native.spec)}{places}"),
-        "rooms": sorted(
-            [*_stored(key), size] for key, size in compiled.instance.capacities.items()
-        ),
+        "rooms": sorted([*_stored(key), size] for key, size in capacities.items()),
     }
     identity = json.loads(json.dumps(identity))
     saved = checkpoint.summary.get("search")
     if saved and not checkpoint.has_begun:
         if saved["doubts"] > doubts:
-            _require_same(
-                checkpoint,
-                saved,
-                {name: identity[name] for name in ("properties", *options, "source")},
-            )
+            chosen = {name: identity[name] for name in ("properties", *options, "source")}
+            _require_same(checkpoint, saved, chosen)
             return False
         _require_same(checkpoint, saved, identity)
         logging.getLogger("quorate").info(

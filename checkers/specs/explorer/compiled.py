@@ -55,33 +55,17 @@ class CompiledCheck:
         try:
             ir = restricted_to(instance.ir, names)
             reduction = SymmetryReduction.of(ir, doubted, any_order=any_order) if symmetry else None
-            return cls._compiled(instance, ir, reduction, once, marked, lenient)
+            ir = ir if reduction is None else reduction.ir
+            possible = PropertyKind.ALWAYS_POSSIBLE
+            subsets = tuple(dict.fromkeys(p.by for p in ir.properties if p.kind is possible))
+            universe = instance.universe
+            native = compile_quickly(
+                ir, universe=universe, subsets=subsets, once=once, marked=marked, lenient=lenient
+            )
+            abstract = tuple(compile_quickly(r.abstract, abstract=True) for r in ir.refinements)
         except LayoutError as error:
             advice = "give it tighter bounds: between(...), at_most(...)"
             raise SpecErrors([Diagnostic(Code.SIZE, str(error), error.span, advice)]) from None
-
-    @classmethod
-    def _compiled(
-        cls,
-        instance: Instance,
-        ir: SpecIR,
-        reduction: SymmetryReduction | None,
-        once: bool,
-        marked: bool,
-        lenient: bool,
-    ) -> CompiledCheck:
-        ir = ir if reduction is None else reduction.ir
-        possible = PropertyKind.ALWAYS_POSSIBLE
-        subsets = tuple(dict.fromkeys(p.by for p in ir.properties if p.kind is possible))
-        native = compile_quickly(
-            ir,
-            universe=instance.universe,
-            subsets=subsets,
-            once=once,
-            marked=marked,
-            lenient=lenient,
-        )
-        abstract = tuple(compile_quickly(r.abstract, abstract=True) for r in ir.refinements)
         symmetric = reduction is not None and "canonical" in native.addresses
         return cls(instance, ir.properties, ir.refinements, native, abstract, symmetric, reduction)
 
@@ -138,9 +122,7 @@ class CompiledCheck:
 
     def mask(self, kind: PropertyKind) -> int:
         """The predicates of a kind, or the step properties, as a mask of their numbers."""
-        names = self.native.predicate_names
-        if kind.of_steps:
-            names = self.native.step_names
+        names = self.native.step_names if kind.of_steps else self.native.predicate_names
         return sum(1 << i for i, name in enumerate(names) if self._named(name).kind is kind)
 
     def unpack(self, words: Words) -> State:

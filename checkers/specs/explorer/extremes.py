@@ -63,11 +63,8 @@ def still_growing(compiled: CompiledCheck, search: BreadthFirstSearch) -> dict[s
     for third in (1, 2, 3):
         first, last = starts[depth * third // 3 - 1 :][:2]
         for start in (0, first):
-            scan.add(
-                rows := rows_of(
-                    space.states(range(start, last, 1 + (last - start) // _PART)), words
-                )
-            )
+            sample = space.states(range(start, last, 1 + (last - start) // _PART))
+            scan.add(rows := rows_of(sample, words))
         # The scan does not know the length of a string.
         latest = [compiled.unpack(row) for row in rows[:: 1 + len(rows) // _LATEST].tolist()]
         states = (*scan.states(), *latest)
@@ -130,32 +127,20 @@ class _ExtremeValueScan:
                     self._visit(_inside(part, cases[name]), among[tags == tag], f"{path}.{name}")
             case ArrayLayout(header=None) as array:
                 for index in range(array.count):
-                    self._visit(_inside(part, _item(array, index)), among, f"{path}[]")
+                    self._visit(_inside(part, array.position(index)), among, f"{path}[]")
             case ArrayLayout(header=FieldPosition() as header) as array:
                 sizes = self._codes(_inside(part, header), among)
                 self._note(sizes, among, path)
                 for index in range(int(sizes.max())):
-                    item = _inside(part, _item(array, index))
+                    item = _inside(part, array.position(index))
                     self._visit(item, among[sizes > index], f"{path}[]")
             case BitLayout(kind=SetType(capacity=int())) as bits:
                 words = self._rows[among, part.word : part.word + bits.size]
                 words = self._codes(part, among)[:, None] if bits.small else words
-                self._note(
-                    np.unpackbits(np.ascontiguousarray(words).view(np.uint8), axis=1).sum(axis=1),
-                    among,
-                    path,
-                )
+                members = np.unpackbits(np.ascontiguousarray(words).view(np.uint8), axis=1)
+                self._note(members.sum(axis=1), among, path)
                 self._note(words[:, -1], among, f"{path}[]")  # the longest element comes last
 
 
 def _inside(outer: FieldPosition, inner: FieldPosition) -> FieldPosition:
     return FieldPosition(inner.layout, outer.word + inner.word, outer.shift + inner.shift)
-
-
-def _item(array: ArrayLayout, index: int) -> FieldPosition:
-    if array.small:
-        return FieldPosition(array.item, 0, array.origin + index * array.step)
-    if not array.item.small:
-        return FieldPosition(array.item, array.lead + index * array.stride, 0)
-    word, slot = divmod(index + array.lead, array.per_word)
-    return FieldPosition(array.item, word, slot * array.step)

@@ -59,9 +59,8 @@ def forecast(now: SearchProgress, before: SearchProgress | None = None) -> Searc
         return ForecastRange(so_far + least / _DRIFT, so_far + most * _DRIFT)
 
     seconds = extended(now.seconds, done, pace)
-    return SearchForecast(
-        ForecastRange(low, high), seconds, extended(now.memory_bytes, now.distinct, each)
-    )
+    memory = extended(now.memory_bytes, now.distinct, each)
+    return SearchForecast(ForecastRange(low, high), seconds, memory)
 
 
 def total_states(levels: Sequence[int]) -> ForecastRange:

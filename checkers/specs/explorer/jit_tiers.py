@@ -75,11 +75,9 @@ class JitTierUpgrade:
 
     def _functions(self) -> SpecEntryPoints:
         made, before = self._made, self._compiled
-        self._compiled = replace(
-            before,
-            native=made.get(id(before.native), before.native),
-            abstract=tuple(made.get(id(spec), spec) for spec in before.abstract),
-        )
+        native = made.get(id(before.native), before.native)
+        abstract = tuple(made.get(id(spec), spec) for spec in before.abstract)
+        self._compiled = replace(before, native=native, abstract=abstract)
         return self._compiled.functions()
 
     def settle(self) -> None:

@@ -33,9 +33,8 @@ class CheckpointAndCluster:
         self._validate(options)
         actors = self.actors
         if folder := self.resume or self.checkpoint:
-            checkpoint = Checkpoint(
-                Path(folder), resume=bool(self.resume), every=self.checkpoint_every
-            )
+            resume = bool(self.resume)
+            checkpoint = Checkpoint(Path(folder), resume=resume, every=self.checkpoint_every)
             options = replace(options, checkpoint=stack.enter_context(closing(checkpoint)))
             take_capacities(instance, checkpoint)
             if checkpoint.levels:
@@ -58,11 +57,8 @@ class CheckpointAndCluster:
         return parts
 
     def _validate(self, options: ExplorerOptions) -> None:
-        if (
-            self.resume
-            and self.checkpoint
-            and Path(self.resume).resolve() != Path(self.checkpoint).resolve()
-        ):
+        folders = [Path(one) for one in (self.resume, self.checkpoint) if one]
+        if len(folders) == 2 and folders[0].resolve() != folders[1].resolve():
             raise UsageError("--resume goes on saving to its own folder: leave out --checkpoint")
         if self.checkpoint_every is not None and not (self.checkpoint or self.resume):
             raise UsageError("--checkpoint-every needs --checkpoint DIR")

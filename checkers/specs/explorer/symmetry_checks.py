@@ -92,9 +92,8 @@ class _SymmetrySpotCheck:
         self._same_bits("constraint", (state,), (image,))
         if ours and self._native.step_names:
             for after in self._chance.sample(ours, min(_STEPS, len(ours))):
-                self._same_bits(
-                    "steps", (state, after), (image, _renamed(self._native, after, renaming))
-                )
+                renamed = _renamed(self._native, after, renaming)
+                self._same_bits("steps", (state, after), (image, renamed))
         for number, abstract in enumerate(self._compiled.abstract):
             if self._abstract(number, abstract, state) != self._abstract(number, abstract, image):
                 self._differs("refinement", self._compiled.refinements[number].name, state)
@@ -205,13 +204,10 @@ def _expanded(native: NativeSpec, state: Words, function: int | None = None) -> 
     capacity = _CAPACITY
     while True:
         out = (ctypes.c_uint64 * (capacity * words))()
-        count = call(
-            ctypes.addressof(source),
-            ctypes.addressof(out),
-            capacity,
-            ctypes.addressof(coverage),
-            ctypes.addressof(trap),
+        state_at, out_at, coverage_at, trap_at = map(
+            ctypes.addressof, (source, out, coverage, trap)
         )
+        count = call(state_at, out_at, capacity, coverage_at, trap_at)
         if trap.value:
             return None
         if count >= 0:

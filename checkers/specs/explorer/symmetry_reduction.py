@@ -112,9 +112,7 @@ def _named(
     ir: SpecIR, doubted: Sequence[For | Fairness]
 ) -> Iterator[tuple[frozenset[str], Diagnostic]]:
     """The sorts whose nodes a claim of progress follows along a run, with the reason."""
-    followed = [
-        (claim.parameters, claim.span, f"{claim.name} is claimed") for claim in ir.properties
-    ]
+    followed = [(one.parameters, one.span, f"{one.name} is claimed") for one in ir.properties]
     followed += [
         (key, one.span, f"a loop has to be judged by {one.name}, which is assumed")
         for _, one, key in roles(ir)
@@ -165,10 +163,8 @@ def _check(label: str, found: OrderDependence) -> Bind:
     other, *second = _again(pair, names, "other")
     claim, copy = CommuteCondition(*first), CommuteCondition(*second)
     excuses = [Apply(BOOL, Op.NOT, (test,)) for test in (*claim.tests, *copy.tests)]
-    excuses += [
-        Apply(BOOL, Op.NOT, (Apply(BOOL, Op.EQ, both),))
-        for both in zip(claim.same, copy.same, strict=True)
-    ]
+    same = (Apply(BOOL, Op.EQ, both) for both in zip(claim.same, copy.same, strict=True))
+    excuses += [Apply(BOOL, Op.NOT, (test,)) for test in same]
     alike = [Apply(BOOL, Op.EQ, both) for both in zip(claim.alike, copy.alike, strict=True)]
     held: Expr = Apply(BOOL, Op.OR, (*excuses, Apply(BOOL, Op.AND, tuple(alike))))
     if claim.binds:

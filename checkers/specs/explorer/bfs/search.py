@@ -380,20 +380,19 @@ class BreadthFirstSearch:
         if not stage:
             self._count()
         figures = self.figures
-        self._progress(
-            SearchProgress(
-                figures.distinct,
-                figures.generated,
-                figures.depth,
-                frontier=self.space.frontier(),
-                rate=figures.distinct / max(figures.seconds, 1e-9),
-                memory_bytes=peak_memory(),
-                seconds=self._earlier + self.deadline.elapsed,
-                stage=stage,
-                levels=tuple(self.space.levels) if figures.depth < _DEEP else (),
-                engine_bytes=figures.engine_bytes,
-            )
+        now = SearchProgress(
+            figures.distinct,
+            figures.generated,
+            figures.depth,
+            frontier=self.space.frontier(),
+            rate=figures.distinct / max(figures.seconds, 1e-9),
+            memory_bytes=peak_memory(),
+            seconds=self._earlier + self.deadline.elapsed,
+            stage=stage,
+            levels=tuple(self.space.levels) if figures.depth < _DEEP else (),
+            engine_bytes=figures.engine_bytes,
         )
+        self._progress(now)
 
     def _gather_findings(self, level: int) -> None:
         """Gather what was found on a level: in its states, and in the steps that lead there.

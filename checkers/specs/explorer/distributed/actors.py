@@ -73,26 +73,19 @@ class RayShardHosts:
             taken[place] += 1
             actor = ray.remote(num_cpus=0)(ShardHost)
             self.handles[number] = actor.options(scheduling_strategy=place.placement()).remote()
+        shares = [(one, taken[one]) for one in self._places if one is not None]
         return [
-            ActorResources(
-                max(1, min(64, one.cores // taken[one])), int(_SHARE * one.memory / taken[one])
-            )
-            for one in self._places
-            if one is not None
+            ActorResources(max(1, min(64, one.cores // actors)), int(_SHARE * one.memory / actors))
+            for one, actors in shares
         ]
 
     def call(
         self, method: str, arguments: Sequence[Sequence[Any] | None], **options: Any
     ) -> list[Any]:
         """See `ShardHosts`."""
-        asked = zip(self.handles, arguments, strict=True)
-        return self._get(
-            [
-                getattr(one, method).remote(*given, **options)
-                for one, given in asked
-                if given is not None
-            ]
-        )
+        hosts = zip(self.handles, arguments, strict=True)
+        asked = [(getattr(one, method), given) for one, given in hosts if given is not None]
+        return self._get([function.remote(*given, **options) for function, given in asked])
 
     def exchange(self, *, expand: bool) -> list[ShardReport]:
         """See `ShardHosts`."""

@@ -55,9 +55,8 @@ class DistributedStateStore:
         self._given = workers, memory
         self._shares: list[list[int]] = []  # of the parts in each level
         self._disk = SpillFile(folder or spill_folder())
-        self._log: list[
-            tuple[SavedStateBlock, int, int]
-        ] = []  # without data, which has offset and size
+        # Records without their data, of which each has the offset and the size.
+        self._log: list[tuple[SavedStateBlock, int, int]] = []
         self._initial: Sequence[Words] = ()
         self._masks: dict[int, int] = {}
         self._closed = ExpandCounters([0] * program.functions.counters, 0, RAW_LIMIT)
@@ -83,13 +82,10 @@ class DistributedStateStore:
             except ActorLostError:
                 self._losses += 1
                 self._sent, self._reports, self._is_ready = self.exchanged(), [], False
-                logging.getLogger("quorate").warning(
-                    "note: a worker of the cluster was lost; going on from depth %d",
-                    len(self.levels),
-                )
-        raise StateStoreError(
-            f"the cluster lost a worker {ATTEMPTS} times at depth {len(self.levels)}"
-        )
+                note = "note: a worker of the cluster was lost; going on from depth %d"
+                logging.getLogger("quorate").warning(note, len(self.levels))
+        depth = len(self.levels)
+        raise StateStoreError(f"the cluster lost a worker {ATTEMPTS} times at depth {depth}")
 
     def _set_up(self) -> None:
         workers, memory = self._given
@@ -189,9 +185,8 @@ class DistributedStateStore:
         if closed or not every:
             return self._closed
         coverage = [sum(counts) for counts in zip(*(one.coverage for one in every), strict=True)]
-        return ExpandCounters(
-            coverage, sum(one.cut for one in every), max(one.successors for one in every)
-        )
+        cut, successors = sum(one.cut for one in every), max(one.successors for one in every)
+        return ExpandCounters(coverage, cut, successors)
 
     def distinct(self) -> int:
         """See `StateStore`."""

@@ -97,9 +97,7 @@ class StateShard(LocalStateStore):
         deadline = Deadline(ROUND)
         self._review()
         self._speed_up()
-        while expand and not self._is_done and not any(self._parcels):
-            if deadline.is_over:
-                break
+        while expand and not (self._is_done or any(self._parcels) or deadline.is_over):
             self._expand(_QUANTUM, None)
             self._is_done = self._frontier.is_expanded()
         if (self._is_done or not expand) and self._table.count():
@@ -134,17 +132,11 @@ class StateShard(LocalStateStore):
             count = min(step, keys.size - first)
             states = self._stored.rows(KeyArray(keys.address + 8 * first, count), worker)
             places, divided = AlignedBuffer(self._parts), ctypes.create_string_buffer(len(states))
-            route(address_of(states), count, words, self._parts, places.address, 0)
+            arguments = address_of(states), count, words, self._parts, places.address
+            route(*arguments, 0)
             starts = list(accumulate(places.words, initial=0))
             places.words[:] = starts[:-1]
-            route(
-                address_of(states),
-                count,
-                words,
-                self._parts,
-                places.address,
-                ctypes.addressof(divided),
-            )
+            route(*arguments, ctypes.addressof(divided))
             for parcel, start, end in zip(parcels, starts, starts[1:], strict=False):
                 if end > start:
                     piece = memoryview(divided)[8 * words * start : 8 * words * end]
@@ -174,10 +166,8 @@ class StateShard(LocalStateStore):
         ]
         while todo := [piece for rest in self._encode(todo) for piece in rest]:
             self._grow_tree(None)
-        ranges = self._stored.sorter.sort(
-            [KeyArray(keys.address, count)], lambda _: scratch.address
-        )
-        self._stored.add_new(ranges, None)
+        sources = [KeyArray(keys.address, count)]
+        self._stored.add_new(self._stored.sorter.sort(sources, lambda _: scratch.address), None)
         self._memory.note_peak(keys.size + scratch.size)
 
     def _encode(self, pieces: list[tuple[KeyArray, bytes]]) -> list[list[tuple[KeyArray, bytes]]]:

@@ -202,9 +202,8 @@ class BackgroundSpecBuild:
         code = None if self.call is None else self.call.answer()
         if code is None:
             code = object_code(self.text.text, FAST)
-        return self.spec.source.linked(
-            FAST, _CachedObjectCode(self.text.names, self.text.traps, code)
-        )
+        entry = _CachedObjectCode(self.text.names, self.text.traps, code)
+        return self.spec.source.linked(FAST, entry)
 
     def give_up(self) -> None:
         """Do without."""
@@ -277,22 +276,14 @@ class _CompilationInput:
     ) -> _CompilationInput:
         states = len(state_properties(ir)) + len(excuses(ir))
         if max(states, len(step_properties(ir))) > MOST_PROPERTIES:
-            raise NativeCompileError(
-                f"more than {MOST_PROPERTIES} properties at once: choose some of them"
-            )
+            told = f"more than {MOST_PROPERTIES} properties at once: choose some of them"
+            raise NativeCompileError(told)
         wanted = tuple(tuple(names) for names in subsets)
         kinds = " abstract" * abstract + " marked" * marked + " lenient" * lenient
-        return cls(
-            ir,
-            layout or StateLayout.of(ir.variables),
-            universe or Universe.of(ir),
-            wanted,
-            folder or cache_directory(),
-            abstract,
-            marked,
-            lenient,
-            _facts(ir, wanted, layout) + kinds,
-        )
+        facts = _facts(ir, wanted, layout) + kinds
+        layout = layout or StateLayout.of(ir.variables)
+        universe, folder = universe or Universe.of(ir), folder or cache_directory()
+        return cls(ir, layout, universe, wanted, folder, abstract, marked, lenient, facts)
 
     def key(self, level: int) -> str:
         return hashlib.sha256(f"{level}\0{self.facts}".encode()).hexdigest()[:40]
@@ -300,14 +291,8 @@ class _CompilationInput:
     @functools.cached_property
     def text(self) -> LlvmModuleText:
         """The LLVM IR, which code of every level is made from."""
-        return module_text(
-            self.ir,
-            self.layout,
-            self.subsets,
-            abstract=self.abstract,
-            marked=self.marked,
-            lenient=self.lenient,
-        )
+        kinds = {"abstract": self.abstract, "marked": self.marked, "lenient": self.lenient}
+        return module_text(self.ir, self.layout, self.subsets, **kinds)
 
     def kept(self, level: int) -> NativeSpec | None:
         """The code of a level that the cache has, if it is sound."""
@@ -320,9 +305,8 @@ class _CompilationInput:
 
     def compiled(self, level: int, *, kept: bool = True) -> NativeSpec:
         """The code of a level, made now."""
-        entry = _CachedObjectCode(
-            self.text.names, self.text.traps, object_code(self.text.text, level)
-        )
+        text = self.text
+        entry = _CachedObjectCode(text.names, text.traps, object_code(text.text, level))
         return self.linked(level, entry, kept=kept)
 
     def linked(self, level: int, entry: _CachedObjectCode, *, kept: bool = True) -> NativeSpec:
@@ -398,10 +382,7 @@ def _load(path: Path, key: str) -> _CachedObjectCode | None:
         facts = json.loads(header)
         if facts["key"] != key or facts["sha256"] != hashlib.sha256(code).hexdigest():
             return None
-        traps = tuple(
-            Trap(TrapKind(kind), subject, message, line)
-            for kind, subject, message, line in facts["traps"]
-        )
+        traps = tuple(Trap(TrapKind(kind), *rest) for kind, *rest in facts["traps"])
         return _CachedObjectCode(tuple(facts["names"]), traps, code)
     except (ValueError, KeyError, TypeError):
         return None

@@ -7,16 +7,12 @@ import logging
 import math
 import sys
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
 from .....language.ir.capacity import OutOfCapacity, has_built_strings, is_open
 from .....language.ir.nodes import PropertyKind
 from .....support.memory import free_memory
 from ..bfs.search import BreadthFirstSearch, SearchEnd, SearchProgress
 from ..compiled import CompiledCheck
-
-if TYPE_CHECKING:
-    pass
 
 CHECK_AFTER = 3.0
 """Seconds of a search before it first looks for values that keep growing."""
@@ -100,9 +96,8 @@ class GrowthMonitor:
         """Look at the values of the variables without bounds."""
         instance = self.compiled.instance
         types = [one.type for one in instance.ir.variables]
-        unbounded = any(map(is_open, types)) or (
-            not complete and any(map(has_built_strings, types))
-        )
+        has_strings = not complete and any(map(has_built_strings, types))
+        unbounded = has_strings or any(map(is_open, types))
         if not self._measures or instance.shape is None or not unbounded:
             return
         if "numpy" not in sys.modules and free_memory() < _NUMPY:

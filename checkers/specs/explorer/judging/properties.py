@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
+
 from .....language.ir.nodes import Property, PropertyKind
 from .....traces.trace import Trace
 from ....result import NOT_EXPANDED, PropertyVerdict, unreached
@@ -20,23 +22,18 @@ def claims_progress(compiled: CompiledCheck) -> bool:
     return any(item.kind.of_runs for item in compiled.properties)
 
 
+@dataclass
 class PropertyJudge:
     """Fills `verdicts` from the findings and the stored states of a search."""
 
-    def __init__(
-        self,
-        compiled: CompiledCheck,
-        search: BreadthFirstSearch,
-        witness: TraceBuilder,
-        *,
-        witness_traces: bool,
-    ) -> None:
-        self.compiled = compiled
-        self.search = search
-        self.witness = witness
+    compiled: CompiledCheck
+    search: BreadthFirstSearch
+    witness: TraceBuilder
+    witness_traces: bool
+
+    def __post_init__(self) -> None:
         self.verdicts = PropertyVerdicts()
-        self._with_witness_traces = witness_traces
-        self._reporter = ViolationReporter(compiled, search, witness, self.verdicts)
+        self._reporter = ViolationReporter(self.compiled, self.search, self.witness, self.verdicts)
 
     def judge(self, reason: SearchEnd) -> None:
         """Decide all. Raises SpecErrors, OutOfCapacity, SymmetryUnsound, StateStoreError."""
@@ -83,7 +80,7 @@ class PropertyJudge:
         if finding is not None:
             verdicts.properties[name] = PropertyVerdict.REACHED
             verdicts.witness_lengths[name] = finding.level
-            if self._with_witness_traces:
+            if self.witness_traces:
                 verdicts.witness_traces[name] = self._witness_trace(item, finding)
         elif whole:
             verdicts.properties[name] = PropertyVerdict.UNREACHED
@@ -98,9 +95,8 @@ class PropertyJudge:
         if item.kind.of_steps:
             path = path_to(self.search.space, finding.before, finding.level - 1)
             return self.witness.step(path, finding.after, item, holds=True)
-        return self.witness.state(
-            path_to(self.search.space, finding.after, finding.level), item, holds=True
-        )
+        path = path_to(self.search.space, finding.after, finding.level)
+        return self.witness.state(path, item, holds=True)
 
     def _decide_on_graph(self) -> None:
         """Decide always-possible properties and claims of progress."""

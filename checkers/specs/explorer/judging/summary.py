@@ -59,9 +59,8 @@ def result_of(
 ) -> CheckResult:
     """The result of a search that ended for `reason`. See `CheckResult` for `unskipped`."""
     stop = "" if verdicts.violations else _stop(search, reason, verdicts)
-    verdict, why = conclusion(
-        verdicts.violations, *([stop] if stop else remark_lines(verdicts.open.items()))
-    )
+    reasons = [stop] if stop else remark_lines(verdicts.open.items())
+    verdict, why = conclusion(verdicts.violations, *reasons)
     empty = [OmissionKind.EMPTY_CLAIM.of(*one) for one in verdicts.empty.items()]
     left_out = _left_out(compiled, search)
     figures = search.figures

@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import replace
-from typing import TYPE_CHECKING
+from dataclasses import dataclass, replace
 
 from .....language.base.diagnostics import Code, Diagnostic, SpecErrors
 from .....language.ir.capacity import OutOfCapacity, StringFact
@@ -20,9 +19,6 @@ from ..lowering.context import OVER_CAPACITY
 from ..threads.workers import Words
 from .verdicts import PropertyVerdicts
 
-if TYPE_CHECKING:
-    pass
-
 
 def require_set_capacity(compiled: CompiledCheck, search: BreadthFirstSearch) -> None:
     """Raise SpecErrors where a local set was too large for compiled code."""
@@ -37,20 +33,14 @@ def require_set_capacity(compiled: CompiledCheck, search: BreadthFirstSearch) ->
             raise SpecErrors([Diagnostic(Code.SIZE, f"a set has {OVER_CAPACITY}", place, advice)])
 
 
+@dataclass
 class ViolationReporter:
     """Adds findings to `verdicts` as violations."""
 
-    def __init__(
-        self,
-        compiled: CompiledCheck,
-        search: BreadthFirstSearch,
-        witness: TraceBuilder,
-        verdicts: PropertyVerdicts,
-    ) -> None:
-        self.compiled = compiled
-        self.search = search
-        self.witness = witness
-        self.verdicts = verdicts
+    compiled: CompiledCheck
+    search: BreadthFirstSearch
+    witness: TraceBuilder
+    verdicts: PropertyVerdicts
 
     def report(self, finding: SearchHit) -> None:
         """Turn a finding into a violation with its trace.
@@ -124,9 +114,8 @@ class ViolationReporter:
                 try:
                     instance.evaluator().successors(self.compiled.unpack(finding.before))
                 except OutOfCapacity as short:
-                    if (
-                        short.capacity.key is not StringFact.JOINED
-                    ):  # Otherwise CPython names the string.
+                    # For a joined string, CPython goes on to name it.
+                    if short.capacity.key is not StringFact.JOINED:
                         raise
             trace, trap = self.witness.trap(self._path(finding.before, finding.level))
             self.verdicts.add(assertions.failure(trace))

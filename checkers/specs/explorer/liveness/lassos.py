@@ -19,9 +19,8 @@ from ..kernels.graph import fields as f
 from ..threads.workers import Words
 from .stored_graph import StoredGraph, words_at
 
-_UNMET = (
-    0  # owed like an obligation, whose numbers begin with 1: a state in which the goal is false
-)
+# Owed like an obligation, whose numbers begin with 1: a state in which the goal is false.
+_UNMET = 0
 _TIDIED = 200  # steps of the longest loop from which detours are removed
 
 
@@ -160,9 +159,8 @@ class LassoBuilder:
         return words_at(self._graph[f.OBLIGATIONS] + 8 * size * number, size)
 
     def _is_strong(self, obligation: int) -> bool:
-        return bool(
-            words_at(self._obligation(obligation)[f.OBLIGATION_ROLE], f.ROLE_WORDS)[f.ROLE_STRONG]
-        )
+        role = words_at(self._obligation(obligation)[f.OBLIGATION_ROLE], f.ROLE_WORDS)
+        return bool(role[f.ROLE_STRONG])
 
     def exits(self, number: int) -> StateExits:
         """The steps of a stored state."""

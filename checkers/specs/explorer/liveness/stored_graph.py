@@ -169,9 +169,8 @@ class StoredGraph:
             self.run("index", 0, self.states)
 
     def _bytes(self) -> int:
-        tables = (8 * self[f.WORDS] + (12 if self[f.RANKS] else 8)) * self.states + 4 * self[
-            f.SLOTS
-        ]
+        each = 8 * self[f.WORDS] + (12 if self[f.RANKS] else 8)
+        tables = each * self.states + 4 * self[f.SLOTS]
         stacks = 4 * (self[f.MOST_HEIGHT] + self[f.MOST_ROOTS]) + 8 * self[f.MOST_DEPTH]
         obligations = 8 * (f.OBLIGATION_KEY + self[f.KEY_WORDS]) * self[f.OBLIGATION_COUNT]
         return tables + stacks + obligations + 10 * self[f.RING_WORDS]

@@ -87,9 +87,8 @@ def _decided(
                     continue
                 level, state = found
                 trace = witness.out_of_reach(path_to(graph.search.space, state, level), item)
-                yield LivenessAnswer(
-                    item.name, Violation(item.name, item.kind.value, trace, trace.claim)
-                )
+                violation = Violation(item.name, item.kind.value, trace, trace.claim)
+                yield LivenessAnswer(item.name, violation)
 
 
 def violated_properties(

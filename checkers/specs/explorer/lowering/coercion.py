@@ -111,11 +111,8 @@ def _union(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refus
 def _set(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refuse) -> LlvmValue:
     assert isinstance(layout.kind, SetType)
     target = collections.element_layout(layout)
-    if (
-        isinstance(value.layout, BitLayout)
-        and isinstance(layout, BitLayout)
-        and value.layout.element == target
-    ):
+    source = value.layout
+    if isinstance(source, BitLayout) and isinstance(layout, BitLayout) and source.element == target:
         capacity = layout.kind.capacity
         if capacity is not None and capacity < layout.count:
             fn.when(fn.compare("slt", capacity, collections.size(fn, value)), bound)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 
 from .....language.ir.types import BagType, IntType, SeqType, SetType
 from ..states.layout import (
@@ -11,6 +12,7 @@ from ..states.layout import (
     WORD,
     ArrayLayout,
     BitLayout,
+    FieldPosition,
     StructLayout,
     ValueLayout,
     layout_of,
@@ -40,6 +42,9 @@ from .order import equal, from_ordinal, less, ordinal
 Refuse = Callable[[], None]
 """Writes the code of a trap, which does not come back."""
 
+LoopBody = Callable[[LlvmValue, str], None]
+"""Writes the code for an element, given the block after the loop."""
+
 FULL = 2
 """Returned by the insertion helpers when there is no room. Success is 0."""
 
@@ -49,9 +54,7 @@ def element_layout(layout: ValueLayout) -> ValueLayout:
     match layout:
         case BitLayout(element=element):
             return element
-        case ArrayLayout(kind=BagType(), item=StructLayout(parts=parts)) if (
-            layout.header is not None
-        ):
+        case ArrayLayout(kind=BagType(), item=StructLayout(parts=parts), header=FieldPosition()):
             return parts[KEY].layout
         case ArrayLayout(kind=BagType(element)):
             return layout_of(element)
@@ -201,9 +204,7 @@ def _call(
 # Iteration
 
 
-def iterate(
-    fn: LlvmFunction, collection: LlvmValue, body: Callable[[LlvmValue, str], None]
-) -> None:
+def iterate(fn: LlvmFunction, collection: LlvmValue, body: LoopBody) -> None:
     """The body for each element in canonical order; it gets the block after the loop too."""
     match collection.layout:
         case BitLayout(small=True):
@@ -227,11 +228,7 @@ def iterate(
 
 
 def _iterate_word(
-    fn: LlvmFunction,
-    bits: BitLayout,
-    word: Word,
-    base: Word,
-    body: Callable[[LlvmValue, str], None],
+    fn: LlvmFunction, bits: BitLayout, word: Word, base: Word, body: LoopBody
 ) -> None:
     left = fn.variable(word)
 
@@ -253,12 +250,8 @@ def iterate_counts(
 
     def dense(index: Word, after: str) -> None:
         count = item_of(fn, bag, index).raw
-        element = element_layout(layout)
-
-        def there() -> None:
-            body(from_ordinal(fn, element, index), count, after)
-
-        fn.when(fn.compare("ne", count, 0), there)
+        there = fn.compare("ne", count, 0)
+        fn.when(there, lambda: body(from_ordinal(fn, element_layout(layout), index), count, after))
 
     def sparse(index: Word, after: str) -> None:
         entry = item_of(fn, bag, index)
@@ -356,9 +349,8 @@ def add_copies(
     if layout.header is not None:
         name = "add" if copies == 1 else "add_many"
         slot = fn.variable(copies)
-        status = _change(
-            fn, name, place, element, lambda h: _fill_add(h, layout, copies == 1), extra=slot
-        )
+        fill = partial(_fill_add, layout=layout, single=copies == 1)
+        status = _change(fn, name, place, element, fill, extra=slot)
         fn.when(fn.compare("eq", status, FULL), full)
         return
     item = item_place(fn, place, ordinal(fn, element))
@@ -394,9 +386,8 @@ def _change(
 ) -> Word:
     """Call a helper that changes the sparse collection at an address; its status."""
     layout = place.layout
-    parameters = f"ptr %at, {parameter(element.layout, 'element')}" + (
-        ", ptr %extra" if extra else ""
-    )
+    more = ", ptr %extra" if extra else ""
+    parameters = f"ptr %at, {parameter(element.layout, 'element')}{more}"
     helper = fn.module.helper((name, layout), parameters, "i64", fill)
     arguments = f", {argument(element)}" + (f", ptr {extra}" if extra else "")
     if not layout.small:
@@ -507,11 +498,8 @@ def combine(
     fn: LlvmFunction, how: str, a: LlvmValue, b: LlvmValue, layout: ValueLayout, full: Refuse
 ) -> LlvmValue:
     """`union`, `intersection` or `difference` of two sets, in a layout of the caller's choice."""
-    if (
-        isinstance(layout, BitLayout)
-        and isinstance(a.layout, BitLayout)
-        and isinstance(b.layout, BitLayout)
-    ):
+    both_dense = isinstance(a.layout, BitLayout) and isinstance(b.layout, BitLayout)
+    if both_dense and isinstance(layout, BitLayout):
         return _combine_bits(fn, how, a, b, layout)
     result = temporary(fn, layout)
 

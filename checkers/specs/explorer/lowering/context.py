@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
@@ -10,7 +11,6 @@ from .....language.ir.capacity import has_built_strings, is_growable
 from .....language.ir.nodes import (
     Apply,
     Assign,
-    Binder,
     Comprehension,
     Do,
     Expr,
@@ -164,19 +164,13 @@ def most_elements(expr: Expr) -> int:
         case Apply(_, Op.COERCE, (inner,)):
             return min(most_elements(inner), _most_of(expr.type))
         case Comprehension(_, Fold.SET, binders):
-            return min(_rounds(binders), _most_of(expr.type))
+            rounds = math.prod(most_elements(binder.source) for binder in binders)
+            return min(rounds, _most_of(expr.type))
         case Local() if isinstance(expr.type, SetType | BagType) and expr.type.capacity is None:
             return min(LOCAL_CAPACITY, _most_of(expr.type))
         case Do(_, _, result):
             return most_elements(result)
     return _most_of(expr.type)
-
-
-def _rounds(binders: tuple[Binder, ...]) -> int:
-    count = 1
-    for binder in binders:
-        count *= most_elements(binder.source)
-    return count
 
 
 def _most_of(kind: Type) -> int:

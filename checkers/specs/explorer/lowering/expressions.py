@@ -345,11 +345,9 @@ def _field(cx: LoweringContext, expr: Apply) -> LlvmValue:
             union = lower(cx, source)
             assert isinstance(inner.type, RecordType)
             _check_variant(cx, union, inner)
-            if not union.layout.small and inner.type.name not in union.known:
-                return part_named(
-                    cx.fn, shapes.variant_place(cx.fn, union, inner.type.name), expr.name
-                )
-            return part_named(cx.fn, shapes.variant(cx.fn, union, inner.type.name), expr.name)
+            in_place = not union.layout.small and inner.type.name not in union.known
+            variant = shapes.variant_place if in_place else shapes.variant
+            return part_named(cx.fn, variant(cx.fn, union, inner.type.name), expr.name)
     return part_named(cx.fn, lower(cx, inner), expr.name)
 
 
@@ -422,8 +420,7 @@ def _range(cx: LoweringContext, expr: Apply) -> LlvmValue:
 def _set_operator(cx: LoweringContext, expr: Apply) -> LlvmValue:
     left, right = (lower(cx, arg) for arg in expr.args)
     layout = result_layout(expr)
-    fn = cx.fn
-    return collections.combine(fn, expr.op.value, left, right, layout, cx.overflow("set"))
+    return collections.combine(cx.fn, expr.op.value, left, right, layout, cx.overflow("set"))
 
 
 def _size(cx: LoweringContext, expr: Apply) -> LlvmValue:
@@ -642,10 +639,8 @@ def _selection(cx: LoweringContext, expr: Comprehension) -> LlvmValue | None:
     (binder,) = expr.binders
     conditions = conjuncts(binder.condition)
     layout = result_layout(binder.source)
-    if (
-        not isinstance(layout, BitLayout)
-        or cx.tables.masks(binder.name, binder.type, conditions)[1]
-    ):
+    dense = isinstance(layout, BitLayout)
+    if not dense or cx.tables.masks(binder.name, binder.type, conditions)[1]:
         return None
     source = lower(cx, binder.source)
     return narrowed(cx, source, binder.name, binder.type, conditions)[0]
@@ -768,12 +763,11 @@ def for_each(cx: LoweringContext, binder: Binder, body: Callable[[], None]) -> N
         body()
         cx.fn.begin(following)
 
-    match binder.source:
-        case Apply(op=Op.DOMAIN | Op.RANGE):
-            each_element(cx, binder.source, bound)
-        case _:
-            value = snapshot(cx, lower(cx, binder.source))
-            collections.iterate(cx.fn, value, lambda element, _: bound(element))
+    if _lazy(binder.source):
+        each_element(cx, binder.source, bound)
+    else:
+        value = snapshot(cx, lower(cx, binder.source))
+        collections.iterate(cx.fn, value, lambda element, _: bound(element))
     cx.locals.pop(binder.name, None)
 
 

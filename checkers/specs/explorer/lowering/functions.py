@@ -135,7 +135,8 @@ class SpecFunctionEmitter:
         self._predicates("predicates", states, of_steps=False)
         self._predicates("steps", step_properties(self.spec), of_steps=True)
         if self.spec.constraint is not None:
-            self._constraint(self.spec.constraint)
+            parameters = "ptr noalias %state, ptr noalias %trap"
+            self._predicate("constraint", parameters, self.spec.constraint, internal=False)
         for number, refinement in enumerate(self.spec.refinements):
             self._abstract(number, refinement)
         sorts = tuple(sort for sort in self.spec.sorts if not sort.ordered)
@@ -172,9 +173,8 @@ class SpecFunctionEmitter:
             cx.step_ends_at(after)
             if self.roles:
                 place = fn.offset("%taken", first + len(self.bounds))
-                successors.log = log = StepLogEmitter(
-                    cx, self.roles, action, place, successors.full
-                )
+                log = StepLogEmitter(cx, self.roles, action, place, successors.full)
+                successors.log = log
                 cx.on_cut = lambda beyond: log(-1 - self.bounds.index(beyond), 1)
             for one in late:
                 write_guard(cx, one, after)
@@ -223,9 +223,7 @@ class SpecFunctionEmitter:
         fn = self.module.function("initial", parameters, "i64", internal=False)
         on_trap, end = fn.block(), fn.block()
         cx = self._context(fn, on_trap)
-        working = WorkingState.of(
-            fn, self.layout, {variable.name for variable in self.spec.variables}
-        )
+        working = WorkingState.of(fn, self.layout, {one.name for one in self.spec.variables})
         for slot, words in working.slots():
             fn.clear(slot, words)
         places = working.places({})
@@ -285,11 +283,11 @@ class SpecFunctionEmitter:
         if part.layout.small:
             return fn.masked(difference(part.word), signed(part.bits))
         total = fn.variable(0)
-        fn.count(
-            part.word,
-            part.word + part.layout.words,
-            lambda word, _: fn.store(total, fn.either(fn.load(total), difference(word))),
-        )
+
+        def include(word: Word, _after: str) -> None:
+            fn.store(total, fn.either(fn.load(total), difference(word)))
+
+        fn.count(part.word, part.word + part.layout.words, include)
         return fn.load(total)
 
     def _conditions(self, name: str, flips: dict[Expr | None, int]) -> None:
@@ -316,10 +314,6 @@ class SpecFunctionEmitter:
         first = fn.compare("eq", fn.load("%trap"), 0)
         fn.when(first, lambda: fn.store("%trap", fn.load(cx.trap_slot)))
         fn.give(0)
-
-    def _constraint(self, expr: Expr) -> None:
-        parameters = "ptr noalias %state, ptr noalias %trap"
-        self._predicate("constraint", parameters, expr, internal=False)
 
     def _abstract(self, number: int, refinement: Refinement) -> None:
         parameters = "ptr noalias %state, ptr noalias %out, ptr noalias %trap"
@@ -422,10 +416,7 @@ def most_successors(action: Action) -> int | None:
     """An upper bound on an action's successors, or None if it makes choices."""
     if has_choice(action.body):
         return None
-    most = 1
-    for parameter in action.parameters:
-        most *= cardinality(parameter.type)
-    return most
+    return math.prod(cardinality(parameter.type) for parameter in action.parameters)
 
 
 def _split(action: Action) -> tuple[list[Require], list[Require], tuple[Stmt, ...]]:
@@ -440,6 +431,10 @@ def _split(action: Action) -> tuple[list[Require], list[Require], tuple[Stmt, ..
         # One by one, since one of them may say which values are to be tried.
         early = [Require(condition) for condition in guards(early)]
     return early, late, rest
+
+
+_Bind = Callable[[LlvmValue], None]
+"""Writes the code for one value of a parameter."""
 
 
 @dataclass
@@ -494,9 +489,7 @@ class _ParameterLoopEmitter:
             self._members(parameter, source, unbound, bound)
         fn.jump(following)
 
-    def _numbers(
-        self, parameter: Parameter, source: Apply, bound: Callable[[LlvmValue], None]
-    ) -> None:
+    def _numbers(self, parameter: Parameter, source: Apply, bound: _Bind) -> None:
         """Run through a range, or trap if it is huge: nothing interrupts the steps of one state."""
         cx, fn = self.cx, self.cx.fn
         first, last = (word_of(cx, end) for end in source.args)
@@ -510,9 +503,7 @@ class _ParameterLoopEmitter:
         ready: list[Require] = []
         left: list[Require] = []
         for guard in self.guards:
-            early = not left or (
-                cannot_trap(guard.condition) and all(cannot_trap(g.condition) for g in left)
-            )
+            early = not left or all(cannot_trap(one.condition) for one in (guard, *left))
             if early and not locals_read(guard) & unbound:
                 ready.append(guard)
             else:
@@ -543,13 +534,7 @@ class _ParameterLoopEmitter:
         """True if there are too many bindings to enumerate in each state."""
         return math.prod(cardinality(one.type) for one in self.parameters) > MOST_TRIED
 
-    def _members(
-        self,
-        parameter: Parameter,
-        source: Expr,
-        unbound: set[str],
-        bound: Callable[[LlvmValue], None],
-    ) -> None:
+    def _members(self, parameter: Parameter, source: Expr, unbound: set[str], bound: _Bind) -> None:
         cx, fn, kind = self.cx, self.cx.fn, parameter.type
         elements = lower(cx, source)
         if isinstance(source.type, SeqType):

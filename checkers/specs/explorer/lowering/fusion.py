@@ -38,14 +38,9 @@ def _can(expr: Comprehension, position: int, source: Comprehension) -> bool:
     if source.fold is not Fold.SET or not cannot_trap(source):
         return False
     inner = locals_bound(source)
-    others = replace(
-        expr,
-        binders=(
-            *expr.binders[:position],
-            replace(expr.binders[position], source=expr.body),
-            *expr.binders[position + 1 :],
-        ),
-    )
+    binders = list(expr.binders)
+    binders[position] = replace(binders[position], source=expr.body)
+    others = replace(expr, binders=tuple(binders))
     short = len(list(parts_of(source.body))) <= _BODY and not locals_bound(source.body)
     return short and not inner & locals_bound(others)
 
@@ -59,10 +54,5 @@ def _in_place(expr: Comprehension, position: int, source: Comprehension) -> Comp
     rest, body = substituted(later, binder.name, source.body)
     *first, last = source.binders
     both = conjunction([*conjuncts(last.condition), *conjuncts(condition)])
-    binders = (
-        *expr.binders[:position],
-        *first,
-        replace(last, condition=both),
-        *rest,
-    )
+    binders = (*expr.binders[:position], *first, replace(last, condition=both), *rest)
     return replace(expr, binders=binders, body=body)

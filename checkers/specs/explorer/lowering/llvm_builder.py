@@ -109,9 +109,8 @@ class LlvmModule:
             f"[{', '.join(f'i64 {signed(word)}' for word in words)}]\n"
             for words, name in self._tables.items()
         ]
-        return (
-            INTRINSICS + "".join(tables) + "\n".join(function.text() for function in self.functions)
-        )
+        functions = "\n".join(function.text() for function in self.functions)
+        return INTRINSICS + "".join(tables) + functions
 
 
 class LlvmFunction:
@@ -338,9 +337,8 @@ class LlvmFunction:
         return self._named(f"load i1, ptr {pointer}")
 
     def store_bit(self, pointer: Pointer, value: Bit) -> None:
-        self._write(
-            f"store i1 {str(value).lower() if isinstance(value, bool) else value}, ptr {pointer}"
-        )
+        given = str(value).lower() if isinstance(value, bool) else value
+        self._write(f"store i1 {given}, ptr {pointer}")
 
     def pointer_slot(self) -> Pointer:
         """Stack space for an address, not initialised."""
@@ -361,10 +359,8 @@ class LlvmFunction:
             for i, value in enumerate(values):
                 self.store(self.offset(target, i), value)
             return
-        call = "call void @llvm.memmove.p0.p0.i64"
-        self._write(
-            f"{call}(ptr align 8 {target}, ptr align 8 {source}, i64 {words * 8}, i1 false)"
-        )
+        arguments = f"ptr align 8 {target}, ptr align 8 {source}, i64 {words * 8}, i1 false"
+        self.call_void("llvm.memmove.p0.p0.i64", arguments)
 
     def clear(self, target: Pointer, words: int) -> None:
         """Set words to 0."""
@@ -372,8 +368,9 @@ class LlvmFunction:
             for i in range(words):
                 self.store(self.offset(target, i), 0)
             return
-        call = "call void @llvm.memset.p0.i64"
-        self._write(f"{call}(ptr align 8 {target}, i8 0, i64 {words * 8}, i1 false)")
+        self.call_void(
+            "llvm.memset.p0.i64", f"ptr align 8 {target}, i8 0, i64 {words * 8}, i1 false"
+        )
 
     def call(self, name: str, arguments: str) -> Word:
         """Call a function that gives a word. `arguments` as in LLVM IR, with types."""

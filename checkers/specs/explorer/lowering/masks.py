@@ -8,6 +8,7 @@ and `any(...)` asks whether that is empty.
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import product
@@ -90,9 +91,7 @@ class MaskTableBuilder:
         test = keys.replaced(condition)
         if test is None:
             return None
-        count, elements = 1, self._all(kind)
-        for key in keys.found:
-            count *= cardinality(key.type)
+        count, elements = math.prod(cardinality(key.type) for key in keys.found), self._all(kind)
         words = (len(elements) + WORD - 1) // WORD
         large = count > MOST_ROWS or count * words > MOST_WORDS
         if large or count * admitted.bit_count() > MOST_EVALUATIONS:
@@ -153,9 +152,7 @@ class _MaskKeyExtractor:
         if isinstance(node, Const) or not isinstance(node, Expr):
             return mapped(node, self._replaced)
         if locals_read(node) & self._inner or not reads_names(node):
-            if isinstance(node, Local):
-                return node
-            return mapped(node, self._replaced)
+            return node if isinstance(node, Local) else mapped(node, self._replaced)
         if enumerable(node.type) and cardinality(node.type) <= MOST_ROWS and cannot_trap(node):
             if node not in self.found:
                 self.found.append(node)

@@ -108,9 +108,9 @@ def from_ordinal(fn: LlvmFunction, layout: ValueLayout, position: Word) -> LlvmV
         case ScalarLayout() | NullableLayout() | BitLayout():
             return decoded(fn, layout, position)
         case StructLayout(kind=RecordType(_, fields)):
-            rest, bits = position, 0
+            rest = position
             known: dict[str, LlvmValue] = {}
-            total: Word = bits
+            total: Word = 0
             for place, (name, kind) in reversed(list(enumerate(fields))):
                 radix = cardinality(kind)
                 digit = fn.op("urem", rest, radix) if place else rest
@@ -149,8 +149,8 @@ def _union_at(fn: LlvmFunction, layout: StructLayout, position: Word) -> LlvmVal
 
 def _items_at(fn: LlvmFunction, layout: ArrayLayout, position: Word, count: int) -> LlvmValue:
     """An array whose first `count` items are the digits of a number, the last the lowest."""
-    rest, total = position, 0
-    result: Word = total
+    rest = position
+    result: Word = 0
     radix = cardinality(layout.item.kind)
     for index in reversed(range(count)):
         digit = fn.op("urem", rest, radix)
@@ -248,9 +248,9 @@ def _fill_compare(fn: LlvmFunction, a: LlvmValue, b: LlvmValue) -> None:
     match a.layout:
         case StructLayout(kind=RecordType(_, fields), parts=parts):
             for name, _ in fields:
-                _settle(fn, part_of(fn, a, parts[name]), part_of(fn, b, parts[name]))
+                _settle_part(fn, a, b, parts[name])
         case StructLayout(parts=parts):
-            _settle(fn, part_of(fn, a, parts[TAG]), part_of(fn, b, parts[TAG]))
+            _settle_part(fn, a, b, parts[TAG])
             tag = part_of(fn, a, parts[TAG]).raw
             for number, name in _alternatives(a.layout):
                 here = fn.compare("eq", tag, number)
@@ -294,9 +294,8 @@ def _compare_arrays(fn: LlvmFunction, a: LlvmValue, b: LlvmValue) -> None:
         fn.count(0, array.count, entry)
         return
     left, right = length_of(fn, a), length_of(fn, b)
-    lengths = _compare(
-        fn, LlvmValue(array.header.layout, left), LlvmValue(array.header.layout, right)
-    )
+    header = array.header.layout
+    lengths = _compare(fn, LlvmValue(header, left), LlvmValue(header, right))
     if isinstance(array.kind, SeqType):
         _settle_by(fn, lengths)
         fn.count(0, left, lambda i, _: _settle(fn, item_of(fn, a, i), item_of(fn, b, i)))

@@ -92,11 +92,8 @@ class NodeRenamingEmitter:
                 return LlvmValue(layout, self._node(fn, sort, value.raw, permutation))
             case NullableLayout():
                 return self._nullable(fn, value, permutation)
-            case StructLayout(kind=RecordType()):
-                parts = [
-                    self.value(fn, part_named(fn, value, name), permutation)
-                    for name, _ in _fields(layout.kind)
-                ]
+            case StructLayout(kind=RecordType(_, fields)):
+                parts = [self.value(fn, part_named(fn, value, n), permutation) for n, _ in fields]
                 return shapes.record(fn, layout, parts)
             case StructLayout():
                 return self._alternative(fn, value, permutation)
@@ -206,7 +203,8 @@ class NodeRenamingEmitter:
         """A map, or a dense bag: items move with their keys."""
         layout = value.layout
         assert isinstance(layout, ArrayLayout)
-        key = layout.kind.key if isinstance(layout.kind, MapType) else _element(layout.kind)
+        assert isinstance(layout.kind, MapType | BagType)
+        key = layout.kind.key if isinstance(layout.kind, MapType) else layout.kind.element
         images = self.images(key) if layout.count <= UNROLLED else None
         if layout.small and images is not None:
             result: Word = 0
@@ -260,16 +258,6 @@ class NodeRenamingEmitter:
 
             collections.iterate(fn, value, move)
         return read(fn, place)
-
-
-def _fields(kind: Type) -> tuple[tuple[str, Type], ...]:
-    assert isinstance(kind, RecordType)
-    return kind.fields
-
-
-def _element(kind: Type) -> Type:
-    assert isinstance(kind, BagType)
-    return kind.element
 
 
 def _shifted(image: RenamedOrdinal | None, by: int) -> RenamedOrdinal | None:

@@ -6,6 +6,7 @@ from ..states.layout import ArrayLayout, ValueLayout
 from .access import (
     LlvmValue,
     MemoryLocation,
+    clear,
     code,
     decoded,
     item_of,
@@ -60,11 +61,7 @@ def pop_last(fn: LlvmFunction, place: MemoryLocation, missing: Refuse) -> None:
     length = length_of(fn, read(fn, place))
     fn.when(fn.compare("eq", length, 0), missing)
     last = fn.sub(length, 1)
-    item = item_place(fn, place, last)
-    if item.layout.small:
-        put(fn, item, 0)
-    else:
-        fn.clear(item.pointer, item.layout.words)
+    clear(fn, item_place(fn, place, last))
     set_length(fn, place, last)
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from .....language.ir.types import RecordType, UnionType
-from ..states.layout import TAG, VALUE, WORD, ArrayLayout, NullableLayout, ValueLayout
+from ..states.layout import TAG, VALUE, WORD, ArrayLayout, NullableLayout, StructLayout, ValueLayout
 from .access import (
     LlvmValue,
     MemoryLocation,
@@ -15,7 +15,6 @@ from .access import (
     decoded,
     item_of,
     item_place,
-    item_shift,
     part_named,
     part_place,
     put,
@@ -56,12 +55,18 @@ def tagged(fn: LlvmFunction, layout: ValueLayout, value: LlvmValue) -> LlvmValue
     name = value.layout.kind.name
     number = struct.kind.tag(name)
     assert number is not None
+    return _with_tag(fn, struct, number, name, value)
+
+
+def _with_tag(
+    fn: LlvmFunction, struct: StructLayout, tag: int, name: str, value: LlvmValue
+) -> LlvmValue:
     if struct.small:
-        bits = fn.either(code(fn, value), fn.left(number, struct.parts[TAG].shift))
+        bits = fn.either(code(fn, value), fn.left(tag, struct.parts[TAG].shift))
         return LlvmValue(struct, bits, {name: value})
     place = temporary(fn, struct)
     write(fn, part_place(fn, place, struct.parts[name]), value)
-    put(fn, part_place(fn, place, struct.parts[TAG]), number)
+    put(fn, part_place(fn, place, struct.parts[TAG]), tag)
     return LlvmValue(struct, place.pointer, {name: value})
 
 
@@ -99,14 +104,7 @@ def present(fn: LlvmFunction, layout: ValueLayout, value: LlvmValue) -> LlvmValu
     """An option that is a value."""
     if isinstance(layout, NullableLayout):
         return LlvmValue(layout, fn.add(code(fn, value), 1), {VALUE: value})
-    struct = structure(layout)
-    if struct.small:
-        bits = fn.either(code(fn, value), fn.left(1, struct.parts[TAG].shift))
-        return LlvmValue(struct, bits, {VALUE: value})
-    place = temporary(fn, struct)
-    write(fn, part_place(fn, place, struct.parts[VALUE]), value)
-    put(fn, part_place(fn, place, struct.parts[TAG]), 1)
-    return LlvmValue(struct, place.pointer, {VALUE: value})
+    return _with_tag(fn, structure(layout), 1, VALUE, value)
 
 
 def is_none(fn: LlvmFunction, option: LlvmValue) -> Bit:
@@ -131,18 +129,12 @@ def each(fn: LlvmFunction, layout: ValueLayout, value: LlvmValue) -> LlvmValue:
     """A map with one value at every key."""
     assert isinstance(layout, ArrayLayout)
     if layout.small:
-        ones = sum(1 << _constant(item_shift(fn, layout, index)) for index in range(layout.count))
-        return decoded(
-            fn, layout, fn.mul(code_in(fn, value, layout.item), ones) if layout.item.width else 0
-        )
+        ones = sum(1 << layout.origin + index * layout.step for index in range(layout.count))
+        bits = fn.mul(code_in(fn, value, layout.item), ones) if layout.item.width else 0
+        return decoded(fn, layout, bits)
     place = temporary(fn, layout)
     fn.count(0, layout.count, lambda index, _: write(fn, item_place(fn, place, index), value))
     return read(fn, place)
-
-
-def _constant(word: Word) -> int:
-    assert isinstance(word, int)
-    return word
 
 
 def get(fn: LlvmFunction, mapping: LlvmValue, key: LlvmValue) -> LlvmValue:

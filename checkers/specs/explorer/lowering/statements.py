@@ -179,13 +179,10 @@ class StatementEmitter:
                 self._choose(stmt.binder, rest, following, then)
                 return
             if has_choice((stmt,)):
-                self._with_choices(stmt, following, partial(self._rest, rest, then))
+                self._with_choices(stmt, following, partial(self.run, rest, then=then))
                 return
             self._simple(stmt, following)
         then(following)
-
-    def _rest(self, rest: tuple[Stmt, ...], then: Then, following: str) -> None:
-        self.run(rest, following, then)
 
     def _simple(self, stmt: Stmt, following: str) -> None:
         """A statement without choices inside."""
@@ -199,12 +196,8 @@ class StatementEmitter:
             case Bind():
                 bind(self.cx, stmt)
             case If(test, yes, no):
-                branches(
-                    self.cx,
-                    test,
-                    lambda: self._all(yes, following),
-                    lambda: self._all(no, following),
-                )
+                arms = (partial(self._all, arm, following) for arm in (yes, no))
+                branches(self.cx, test, *arms)
             case For(binder, inner):
                 for_each(self.cx, binder, lambda: self._all(inner, following))
 
@@ -399,17 +392,11 @@ class StatementEmitter:
                     fn.when(fn.negated(there), cx.refuse(TrapKind.MISSING, stmt))
 
     def _unite(self, place: MemoryLocation, value: LlvmValue, full: collections.Refuse) -> None:
-        fn = self.cx.fn
-        if (
-            isinstance(place.layout, BitLayout)
-            and isinstance(value.layout, BitLayout)
-            and place.layout.small
-        ):
+        fn, layout = self.cx.fn, place.layout
+        if isinstance(layout, BitLayout) and isinstance(value.layout, BitLayout) and layout.small:
             put(fn, place, fn.either(read(fn, place).raw, value.raw))
-            capacity = (
-                place.layout.kind.capacity if isinstance(place.layout.kind, SetType) else None
-            )
-            if capacity is not None and capacity < place.layout.count:
+            capacity = layout.kind.capacity if isinstance(layout.kind, SetType) else None
+            if capacity is not None and capacity < layout.count:
                 size = collections.size(fn, read(fn, place))
                 fn.when(fn.compare("slt", capacity, size), full)
             return

@@ -104,9 +104,8 @@ class SymmetryEmitter:
     # The canonical form
 
     def _canonical(self) -> None:
-        fn = self.module.function(
-            "canonical", "ptr noalias %state, ptr noalias %out", "void", internal=False
-        )
+        parameters = "ptr noalias %state, ptr noalias %out"
+        fn = self.module.function("canonical", parameters, "void", internal=False)
         keys, order = fn.slot(self.total), fn.slot(self.total)
         for number, sort in enumerate(self.sorts):
             start = self.starts[sort.name]
@@ -138,11 +137,9 @@ class SymmetryEmitter:
             for position in range(lo + 1, hi):
                 before = fn.load(fn.offset(keys, position - 1))
                 same = fn.compare("eq", before, fn.load(fn.offset(keys, position)))
-                tied = (
-                    same
-                    if tied is False
-                    else fn.compare("ne", fn.either(fn.word(tied), fn.word(same)), 0)
-                )
+                if tied is not False:
+                    same = fn.compare("ne", fn.either(fn.word(tied), fn.word(same)), 0)
+                tied = same
         fn.when(tied, then)
 
     def _range(self, number: int) -> tuple[int, int]:
@@ -190,9 +187,8 @@ class SymmetryEmitter:
                 fn.store(own, fn.add(mixed(fn, fn.add(colour, _SELF)), 1))
                 hashed_state = fn.call(name, f"ptr %state, ptr {colours}")
                 fn.store(own, colour)
-                fn.store(
-                    fn.offset(better, fn.add(node, lo)), mixed(fn, fn.add(hashed_state, colour))
-                )
+                target = fn.offset(better, fn.add(node, lo))
+                fn.store(target, mixed(fn, fn.add(hashed_state, colour)))
 
             fn.count(0, hi - lo, recolour)
             for position in range(lo, hi):
@@ -205,17 +201,12 @@ class SymmetryEmitter:
         words = self.layout.words
         labels, candidate = fn.slot(self.total), fn.slot(words)
         relabel = self._relabelling()
-        advance = self.module.helper(
-            ("advance",),
-            "ptr %keys, ptr %labels, ptr %order, i64 %lo, i64 %hi",
-            "i64",
-            _fill_advance,
-        )
+        parameters = "ptr %keys, ptr %labels, ptr %order, i64 %lo, i64 %hi"
+        advance = self.module.helper(("advance",), parameters, "i64", _fill_advance)
+        tables = f"ptr {keys}, ptr {labels}, ptr {order}"
         for number in hashed:
             lo, hi = self._range(number)
-            fn.call(
-                relabel, f"ptr %state, ptr {keys}, ptr {labels}, ptr {order}, i64 {lo}, i64 {hi}"
-            )
+            fn.call(relabel, f"ptr %state, {tables}, i64 {lo}, i64 {hi}")
         more = fn.bit_slot()
         fn.store_bit(more, True)
 
@@ -224,8 +215,7 @@ class SymmetryEmitter:
             done = fn.block()
             for number in hashed:
                 lo, hi = self._range(number)
-                arguments = f"ptr {keys}, ptr {labels}, ptr {order}, i64 {lo}, i64 {hi}"
-                moved = fn.compare("ne", fn.call(advance, arguments), 0)
+                moved = fn.compare("ne", fn.call(advance, f"{tables}, i64 {lo}, i64 {hi}"), 0)
 
                 def found() -> None:
                     fn.store_bit(more, True)
@@ -301,15 +291,12 @@ class SymmetryEmitter:
                 fn.count("%lo", position, earlier)
 
             fn.count("%lo", "%hi", label)
-            self._order_by_label(fn)
+            # Labels are positions in their tie, so ordering by label keeps ties where they are.
+            fn.call(self._sorting(), "ptr %labels, ptr %order, i64 %lo, i64 %hi")
             fn.give(0)
 
         parameters = "ptr %state, ptr %keys, ptr %labels, ptr %order, i64 %lo, i64 %hi"
         return self.module.helper(("relabel",), parameters, "i64", make)
-
-    def _order_by_label(self, fn: LlvmFunction) -> None:
-        """Labels are positions in their tie, so ordering by label keeps ties where they are."""
-        fn.call(self._sorting(), "ptr %labels, ptr %order, i64 %lo, i64 %hi")
 
 
 def _answer(fn: LlvmFunction, name: str) -> None:
@@ -362,9 +349,8 @@ def _fill_advance(fn: LlvmFunction) -> None:
     Each tie is a digit: where it has a next permutation of labels, that is taken and 1 given;
     where not, it starts again and the next tie moves on. 0 where all have started again.
     """
-    name = fn.module.helper(
-        ("permutation",), "ptr %labels, ptr %order, i64 %lo, i64 %hi", "i64", _fill_permutation
-    )
+    parameters = "ptr %labels, ptr %order, i64 %lo, i64 %hi"
+    name = fn.module.helper(("permutation",), parameters, "i64", _fill_permutation)
     start = fn.variable("%lo")
 
     def tie(_after: str) -> None:

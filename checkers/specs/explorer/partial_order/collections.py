@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import operator
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 from functools import partial
 
@@ -77,9 +77,8 @@ class CollectionTermBuilder(TermBuilder):
     ) -> Term:
         """A collection with the part at a key replaced, under a condition."""
         keys = self.listed(key)
-        steps = {
-            (via, k.value): self.both(when, c) for k, c in keys.items() if type(k) is ConstantTerm
-        }
+        known = {k: c for k, c in keys.items() if type(k) is ConstantTerm}
+        steps = {(via, k.value): self.both(when, c) for k, c in known.items()}
         vague = self.both(when, self.any(c for k, c in keys.items() if type(k) is not ConstantTerm))
 
         def blurred(shape: Shape) -> Term:
@@ -236,10 +235,11 @@ class CollectionTermBuilder(TermBuilder):
         def at(step: Step, inner: Type) -> Formula:
             return self.equal(self.part(one, step), self.part(other, step), inner)
 
+        def are(name: str) -> Iterator[Formula]:
+            return (self.truth(self.part(term, (PathStep.IS, name))) for term in (one, other))
+
         def case(name: str, inner: Type) -> Formula:
-            both = self.all(
-                self.truth(self.part(term, (PathStep.IS, name))) for term in (one, other)
-            )
+            both = self.all(are(name))
             return both if both is FALSE else self.both(both, at((PathStep.CASE, name), inner))
 
         match kind:
@@ -254,10 +254,7 @@ class CollectionTermBuilder(TermBuilder):
             case UnionType(variants):
                 return self.any(case(variant.name, variant) for variant in variants)
             case OptionType(inner):
-                some = self.any(
-                    self.truth(self.part(term, (PathStep.IS, ""))) for term in (one, other)
-                )
-                return self.any((self.no(some), case("", inner)))
+                return self.any((self.no(self.any(are(""))), case("", inner)))
             case SetType():
                 return self.both(self.subset(one, other, kind), self.subset(other, one, kind))
             case SeqType(element):

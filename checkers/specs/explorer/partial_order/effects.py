@@ -89,9 +89,8 @@ def transitions(
             run.begin(dict(arguments), constraint)
             run.run(action.body)
             found[number] = _finished(run)
-            written.update(
-                w.place.route for _, w in found[number].writes if w.value not in (NO, EMPTY)
-            )
+            writes = (write for _, write in found[number].writes)
+            written.update(w.place.route for w in writes if w.value not in (NO, EMPTY))
             waiting[number] = run.awaited
             if run.awaited is None:
                 del waiting[number]

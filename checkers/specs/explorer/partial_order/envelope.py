@@ -53,9 +53,8 @@ class PostponedStepGates:
             return circuit.any(gates[at] for at in bits(formula.mask))
         if formula.form in (FormulaKind.TEST, FormulaKind.UNKNOWN):
             return ON
-        least = {FormulaKind.ALL: len(formula.parts), FormulaKind.ANY: 1}.get(
-            formula.form, formula.mask
-        )
+        needed = {FormulaKind.ALL: len(formula.parts), FormulaKind.ANY: 1}
+        least = needed.get(formula.form, formula.mask)
         return circuit.at_least(least, [self.may(part, now=now) for part in formula.parts])
 
     def rises(self, formula: Formula) -> int:

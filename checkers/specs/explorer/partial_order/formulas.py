@@ -114,10 +114,8 @@ class FormulaBuilder:
     def cell(self, place: AccessPath) -> StateCell:
         """The cell at a place."""
         if place not in self._cells:
-            stored = place.route[0][0] is PathStep.VARIABLE
-            self._cells[place] = StateCell(
-                len(place.classes), place if stored else None, exact=stored
-            )
+            stored = place if place.route[0][0] is PathStep.VARIABLE else None
+            self._cells[place] = StateCell(len(place.classes), stored, exact=stored is not None)
         return self._cells[place]
 
     def counter(self, parts: tuple[Formula, ...]) -> StateCell:
@@ -143,10 +141,8 @@ class FormulaBuilder:
         if mask in (0, cell.full):
             return TRUE if mask else FALSE
         if (cell, mask) not in self._made:
-            number = len(self._made) + 2
-            self._made[cell, mask] = Formula(
-                number, FormulaKind.TEST, (), cell, mask, exact=cell.exact
-            )
+            made = Formula(len(self._made) + 2, FormulaKind.TEST, (), cell, mask, exact=cell.exact)
+            self._made[cell, mask] = made
         return self._made[cell, mask]
 
     def unknown(self, basis: ReadSet) -> Formula:
@@ -167,9 +163,8 @@ class FormulaBuilder:
                 case FormulaKind.SOME:
                     made = self._node(FormulaKind.SOME, parts, len(parts) - formula.mask + 1)
                 case form:
-                    made = self._node(
-                        FormulaKind.ANY if form is FormulaKind.ALL else FormulaKind.ALL, parts
-                    )
+                    dual = FormulaKind.ANY if form is FormulaKind.ALL else FormulaKind.ALL
+                    made = self._node(dual, parts)
             formula.opposite, made.opposite = made, formula
         return formula.opposite
 

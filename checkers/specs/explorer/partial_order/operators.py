@@ -200,12 +200,9 @@ class OperatorTermBuilder(CollectionTermBuilder):
     def coerced(self, term: Term, source: Type, target: Type) -> Term:
         """A value in another type. Traps if it does not fit."""
         if is_subtype(source, target) or (isinstance(source, RecordType) and not is_tuple(source)):
-            return {
-                OpaqueTerm(s.basis, source)
-                if isinstance(s, OpaqueTerm) and s.type is None
-                else s: c
-                for s, c in term.items()
-            }
+            untyped = (s for s in term if isinstance(s, OpaqueTerm) and s.type is None)
+            typed: dict[Shape, Shape] = {s: OpaqueTerm(s.basis, source) for s in untyped}
+            return {typed.get(shape, shape): condition for shape, condition in term.items()}
         if isinstance(target, OptionType):
             if not isinstance(source, OptionType):
                 return self.coerced(term, source, target.inner)
@@ -237,10 +234,8 @@ class OperatorTermBuilder(CollectionTermBuilder):
                     step = PathStep.FIELD, name
                     parts[step] = self.coerced(self.part(term, step), old, new)
                 return {RecordTerm(row, parts): TRUE}
-            case QueueTerm(base, _, items) as queue, SeqType(old), SeqType(new) if _holds(
-                base, new
-            ):
-                items = tuple(self.coerced(item, old, new) for item in items)
+            case QueueTerm(base) as queue, SeqType(old), SeqType(new) if _holds(base, new):
+                items = tuple(self.coerced(item, old, new) for item in queue.items)
                 return self._bounded({replace(queue, items=items): TRUE}, target)
             case _, SetType(old) | SeqType(old), SetType(new) | SeqType(new):
                 if is_subtype(old, new):

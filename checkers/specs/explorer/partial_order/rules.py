@@ -188,10 +188,9 @@ class _StubbornRuleBuilder:
     def add_writes(self) -> None:
         """Wire each write to the cells, reads and writes that it touches."""
         run, circuit, envelope = self.run, self.circuit, self.envelope
-        cells = InterferenceIndex(
-            (c.place.route, (c, c.place)) for c in envelope.possible if c.place
-        )
-        self.possible = {c.place.route: gates for c, gates in envelope.possible.items() if c.place}
+        placed = [(cell, cell.place) for cell in envelope.possible if cell.place]
+        cells = InterferenceIndex((place.route, (cell, place)) for cell, place in placed)
+        self.possible = {place.route: envelope.possible[cell] for cell, place in placed}
         watched = InterferenceIndex((route, route) for route in envelope.changed)
         read = InterferenceIndex((route, route) for route in envelope.read)
         writes = InterferenceIndex((write.place.route, write) for write in self.done)

@@ -56,10 +56,8 @@ def search_factory(
     except Limit.TIME.reached():
         return BreadthFirstSearch, "the time ran out while the steps were analysed"
     except (LimitReached, RecursionError):
-        return (
-            BreadthFirstSearch,
-            "the steps have too many cases to analyse; tighter bounds may help",
-        )
+        why = "the steps have too many cases to analyse; tighter bounds may help"
+        return BreadthFirstSearch, why
     return partial(PartialOrderSearch, native, rules), ""
 
 

@@ -59,9 +59,8 @@ def selector() -> LinkedCode:
     module = LlvmModule()
     names = ("tables", "seen", "marks", "verdicts", "scratch")
     parameters = ", ".join(f"ptr noalias %{name}" for name in names)
-    _StubbornSelectEmitter(
-        module.function("select_stubborn", parameters, "i64", internal=False)
-    ).write()
+    fn = module.function("select_stubborn", parameters, "i64", internal=False)
+    _StubbornSelectEmitter(fn).write()
     code = linked(object_code(module.text(), FAST), module.exported(), "selection")
     assert code is not None, "object code made just now cannot be loaded"
     return code

@@ -116,9 +116,8 @@ def type_at(kind: Type | None, step: Step) -> Type | None:
                 return IntType(0, int(capacity))
             return element if which < capacity else None
         case SetType(element, capacity):
-            return IntType(
-                0, min(cardinality(element), INT.high if capacity is None else int(capacity))
-            )
+            most = INT.high if capacity is None else int(capacity)
+            return IntType(0, min(cardinality(element), most))
         case BagType():
             return IntType(0, kind.copies)
         case OptionType():
@@ -178,9 +177,8 @@ class TermBuilder(FormulaBuilder):
             group = {shape: term.pop(shape) for shape in shapes}
             joint: Shape
             if isinstance(key, AccessPath | ConstantTerm):
-                steps = {
-                    s: None for one in shapes if isinstance(one, UpdateTerm) for s in one.parts
-                }
+                updates = (one for one in shapes if isinstance(one, UpdateTerm))
+                steps = dict.fromkeys(step for one in updates for step in one.parts)
                 joint = UpdateTerm(key, {step: self.part(group, step) for step in steps})
             else:
                 joint = OpaqueTerm(self.basis(group), key)

@@ -109,9 +109,8 @@ def graph_of(
             _require_capacity(compiled, search)
             raise no_next_state(instance, compiled.native.traps[search.findings[0].number - 1])
         rows = states_found_by(search)
-        return _expanded(
-            instance, _EdgeEnumerator(compiled, LabelledStepper.of(instance)), rows, reason
-        )
+        expand = _EdgeEnumerator(compiled, LabelledStepper.of(instance))
+        return _expanded(instance, expand, rows, reason)
 
 
 def _require_capacity(compiled: CompiledCheck, search: BreadthFirstSearch) -> None:
@@ -128,9 +127,8 @@ def no_next_state(instance: Instance, trap: Trap) -> SpecProblem:
     """The error for a graph in which a step fails."""
     asserted = trap.kind is TrapKind.ASSERT
     what = "violates an assertion" if asserted else "has a step without a next state"
-    return SpecProblem(
-        f"{instance.name} {what}: {trap.message}; `quorate check` shows the way there"
-    )
+    advice = "`quorate check` shows the way there"
+    return SpecProblem(f"{instance.name} {what}: {trap.message}; {advice}")
 
 
 def _expanded(

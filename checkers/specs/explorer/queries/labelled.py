@@ -7,6 +7,7 @@ successor here begins with the successor that the spec itself has.
 
 from __future__ import annotations
 
+import itertools
 from collections.abc import Container, Sequence
 from dataclasses import dataclass, field, replace
 
@@ -57,9 +58,8 @@ class _StepLabelVariables:
             value = Local(parameter.type, parameter.name)
             given.append(_store(self.parameters[-1], value))
         # Guards come first, as before: compiled code makes its loops of them.
-        return replace(
-            self.action, body=(*body[:guards], *given, *self._with_choices(body[guards:]))
-        )
+        rest = self._with_choices(body[guards:])
+        return replace(self.action, body=(*body[:guards], *given, *rest))
 
     def _with_choices(self, body: Sequence[Stmt]) -> tuple[Stmt, ...]:
         changed: list[Stmt] = []
@@ -120,9 +120,7 @@ class LabelledStepper:
         except _ChoiceInLoopError:
             return None
         more = [
-            variable
-            for one in notes
-            for variable in (*one.parameters, *(v for pair in one.choices for v in pair))
+            variable for one in notes for variable in itertools.chain(one.parameters, *one.choices)
         ]
         spec = SpecIR(ir.name, ir.sorts, (*ir.variables, *more), actions)
         layout = StateLayout.of(ir.variables).extended(more)

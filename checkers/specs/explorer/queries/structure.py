@@ -128,9 +128,7 @@ class _NamelessFingerprint(FingerprintWriter):
 
     def local(self, name: str) -> None:
         """Append the number of a local."""
-        if name not in self._locals:
-            self._locals[name] = len(self._locals)
-        self.out.append(f"local {self._locals[name]}")
+        self.out.append(f"local {self._locals.setdefault(name, len(self._locals))}")
 
     def variable(self, name: str) -> None:
         """Append the number of a state variable, with what it is where it comes first."""

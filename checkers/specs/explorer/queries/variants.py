@@ -82,6 +82,5 @@ class ReachableStates:
         return initial_states(functions.initial, functions.words)
 
     def _compiled(self, ir: SpecIR) -> CompiledCheck:
-        return CompiledCheck.of(
-            replace(self.instance, ir=ir, _reference=None), (), False, once=True
-        )
+        variant = replace(self.instance, ir=ir, _reference=None)
+        return CompiledCheck.of(variant, (), False, once=True)

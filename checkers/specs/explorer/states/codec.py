@@ -114,10 +114,8 @@ class ValuePacker:
             case BitLayout():
                 return self._mask(layout, value)
             case StructLayout():
-                return sum(
-                    self.code(part.layout, item) << part.shift
-                    for part, item in self._filled(layout, value)
-                )
+                filled = self._filled(layout, value)
+                return sum(self.code(part.layout, item) << part.shift for part, item in filled)
             case ArrayLayout(header=header):
                 items = self._items(layout, value)
                 total = sum(
@@ -141,7 +139,7 @@ class ValuePacker:
                 if header is not None:
                     words[0] |= len(items)
                 for index, item in enumerate(items):
-                    self.put(words, _slot(layout, index), item)
+                    self.put(words, layout.position(index), item)
         return words
 
     def _position(self, kind: Type, value: Value) -> int:
@@ -159,10 +157,9 @@ class ValuePacker:
     def _filled(self, layout: StructLayout, value: Value) -> list[tuple[FieldPosition, Value]]:
         """The parts that a value has, with their values."""
         parts = layout.parts
+        is_entry = isinstance(value, tuple) and not isinstance(value, BoxedCollection)
         match layout.kind:
-            case RecordType(_, fields) if isinstance(value, tuple) and not isinstance(
-                value, BoxedCollection
-            ):
+            case RecordType(_, fields) if is_entry:
                 # An entry of a sparse bag: the element and its copies.
                 return [(parts[name], item) for (name, _), item in zip(fields, value, strict=True)]
             case RecordType(_, fields):
@@ -222,7 +219,7 @@ class ValuePacker:
                 return self._struct(layout, words)
             case ArrayLayout(header=header):
                 count = layout.count if header is None else self.get(words, header)
-                items = [self.get(words, _slot(layout, index)) for index in range(count)]
+                items = [self.get(words, layout.position(index)) for index in range(count)]
                 return self._collected(layout, items)
         raise AssertionError(layout)
 
@@ -265,13 +262,3 @@ class ValuePacker:
                 counts = zip(self._domain(element), items, strict=True)
                 return FrozenBag((key, count) for key, count in counts if count)
         return FrozenBag(items)
-
-
-def _slot(array: ArrayLayout, index: int) -> FieldPosition:
-    """The offset of an item from the first word or bit of its array."""
-    if array.small:
-        return FieldPosition(array.item, 0, array.origin + index * array.step)
-    if array.stride:
-        return FieldPosition(array.item, array.lead + index * array.stride, 0)
-    slot = index + array.lead
-    return FieldPosition(array.item, slot // array.per_word, slot % array.per_word * array.step)

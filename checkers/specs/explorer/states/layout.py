@@ -137,6 +137,15 @@ class ArrayLayout(ValueLayout):
     per_word: int
     stride: int
 
+    def position(self, index: int) -> FieldPosition:
+        """The offset of an item from the first word or bit of the array."""
+        if self.small:
+            return FieldPosition(self.item, 0, self.origin + index * self.step)
+        if self.stride:
+            return FieldPosition(self.item, self.lead + index * self.stride, 0)
+        word, slot = divmod(index + self.lead, self.per_word)
+        return FieldPosition(self.item, word, slot * self.step)
+
 
 @dataclass(frozen=True)
 class BitLayout(ValueLayout):
@@ -239,10 +248,11 @@ def _bag(kind: BagType) -> ValueLayout:
     digit = kind.copies.bit_length()
     if enumerable(kind.element) and count <= DENSE_LIMIT:
         few = None if kind.capacity is None or kind.capacity >= count else kind.capacity
+        bits = count * digit
         if (
-            count * digit <= DENSE_ANYWAY
+            bits <= DENSE_ANYWAY
             or few is None
-            or (count * digit <= few * (layout_of(kind.element).width + digit))
+            or bits <= few * (layout_of(kind.element).width + digit)
         ):
             item = layout_of(IntType(0, kind.copies))
             return _array(kind, item, count, length=False, lowest_first=True)
@@ -289,12 +299,11 @@ def enumerable(kind: Type) -> bool:
     match kind:
         case BoolType() | IntType() | EnumType() | NodeType():
             return True
-        case OptionType(inner):
+        case OptionType(inner) | SeqType(inner):
             return enumerable(inner) and layout_of(kind).small
         case RecordType(_, fields):
-            return all(enumerable(field) and layout_of(field).small for _, field in fields) and (
-                layout_of(kind).small
-            )
+            small = all(enumerable(field) and layout_of(field).small for _, field in fields)
+            return small and layout_of(kind).small
         case UnionType(variants):
             return all(enumerable(variant) for variant in variants) and layout_of(kind).small
         case SetType(element, capacity):
@@ -303,8 +312,6 @@ def enumerable(kind: Type) -> bool:
             return enumerable(element) and unbounded and layout_of(kind).small
         case MapType(key, value):
             return enumerable(key) and enumerable(value) and layout_of(kind).small
-        case SeqType(element, _):
-            return enumerable(element) and layout_of(kind).small
         case BagType():
             return False
 
@@ -372,6 +379,5 @@ class StateLayout:
         """The layout with more variables, in words behind those that are there."""
         others = StateLayout.of(variables)
         moved = {n: replace(p, word=p.word + self.words) for n, p in others.parts.items()}
-        return StateLayout(
-            {**self.parts, **moved}, self.words + others.words, self.bits + others.bits
-        )
+        words, bits = self.words + others.words, self.bits + others.bits
+        return StateLayout(self.parts | moved, words, bits)

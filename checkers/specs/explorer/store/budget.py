@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
+
 from ..threads.workers import SearchThreadPool
 from . import table as tables
 from .frontier import PackedFrontier
@@ -9,23 +11,16 @@ from .levels import ClosedLevels
 from .table import VisitedTable
 
 
+@dataclass
 class StoreBudget:
     """Counts the bytes of a store, and gives the table what is left of the `budget`."""
 
-    def __init__(
-        self,
-        budget: int,
-        pool: SearchThreadPool,
-        table: VisitedTable,
-        stored: ClosedLevels,
-        frontier: PackedFrontier,
-    ) -> None:
-        self.budget = budget
-        self.peak = 0
-        self._pool = pool
-        self._table = table
-        self._stored = stored
-        self._frontier = frontier
+    budget: int
+    _pool: SearchThreadPool
+    _table: VisitedTable
+    _stored: ClosedLevels
+    _frontier: PackedFrontier
+    peak: int = 0
 
     def available(self) -> int:
         """The bytes that table and runs may share."""

@@ -44,11 +44,9 @@ class ClosedLevels:
         self._reserve = reservable(budget)
         self._ends: list[list[int]] = []  # of the levels in each arena, behind a 0
         self._trees = 1
-        self.tree = (
-            StateCompressionTree(pool, balanced(self._words), self._reserve)
-            if self._words > 1
-            else None
-        )
+        self.tree: StateCompressionTree | None = None
+        if self._words > 1:
+            self.tree = StateCompressionTree(pool, balanced(self._words), self._reserve)
 
     def equip(self, worker: SearchWorker) -> None:
         """Give the next worker what it needs for the tree."""
@@ -276,17 +274,14 @@ class ClosedLevels:
         if tree is not None:
             if known.tree != self._trees:
                 known = SavedCounts()
-                yield SavedStateBlock(
-                    part, SavedRecordKind.SHAPE, 0, json.dumps(tree.shape).encode()
-                )
+                shape = json.dumps(tree.shape).encode()
+                yield SavedStateBlock(part, SavedRecordKind.SHAPE, 0, shape)
             for start in range(max(known.nodes, 1), tree.nodes, _PAIRS):
                 pairs = tree.pairs(start, min(start + _PAIRS, tree.nodes))
                 yield SavedStateBlock(part, SavedRecordKind.PAIRS, 0, pairs)
         for level in range(known.levels + 1, len(self.sizes) + 1):
-            yield from (
-                SavedStateBlock(part, SavedRecordKind.SEGMENT, level, s.read())
-                for s in self._segments(level)
-            )
+            for segment in self._segments(level):
+                yield SavedStateBlock(part, SavedRecordKind.SEGMENT, level, segment.read())
         saved[part] = self.saved()
 
     def saved(self) -> SavedCounts:

@@ -157,9 +157,8 @@ class LocalStateStore:
             return self._shrink(most) if packed else ExpandStatus.OUT_OF_STATES
         elif status == c.TABLE_FULL and table.is_full():
             return self._grow_table(most)
-        return {c.DONE: ExpandStatus.DONE, c.LEVEL: ExpandStatus.LEVEL}.get(
-            status, ExpandStatus.MORE
-        )
+        reached = {c.DONE: ExpandStatus.DONE, c.LEVEL: ExpandStatus.LEVEL}
+        return reached.get(status, ExpandStatus.MORE)
 
     def _flush(self, sources: Sequence[KeyArray], most: int | None) -> ExpandStatus | None:
         """Add the new ones of some keys to the open level. The table has to be emptied then."""
@@ -216,11 +215,9 @@ class LocalStateStore:
             raise self._memory.shortage()
         self._stored.tree.grow()
         capacity = self._table.capacity
-        return (
-            self._shrink(most)
-            if self._memory.capacity(capacity) < capacity * 7 // 8
-            else ExpandStatus.MORE
-        )
+        if self._memory.capacity(capacity) < capacity * 7 // 8:
+            return self._shrink(most)
+        return ExpandStatus.MORE
 
     def _shrink(self, most: int | None) -> ExpandStatus:
         """Empty the table in the middle of a level."""
@@ -273,9 +270,8 @@ class LocalStateStore:
         """See `StateStore`."""
         pool = self._pool
         coverage = pool.total(c.CLOSED_COVERAGE if closed else c.COVERAGE)
-        return ExpandCounters(
-            coverage, sum(worker[c.CUT] for worker in pool.workers), pool[c.RAW_LIMIT]
-        )
+        cut = sum(worker[c.CUT] for worker in pool.workers)
+        return ExpandCounters(coverage, cut, pool[c.RAW_LIMIT])
 
     def distinct(self) -> int:
         """See `StateStore`."""

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
+
 from .. import control as c
 from ..threads.workers import SearchThreadPool
 from . import table as tables
@@ -27,26 +29,21 @@ _AGAIN = 8  # times the states at which the shape of the tree is looked at again
 _REMEMBERED = 1 << 19, 1 << 24  # bytes of a worker's cache of right steps in a large search
 
 
+@dataclass
 class LevelReorganizer:
     """Packs, unpacks and encodes anew the closed levels of a store, whenever that pays."""
 
-    def __init__(
-        self,
-        pool: SearchThreadPool,
-        table: VisitedTable,
-        stored: ClosedLevels,
-        frontier: PackedFrontier,
-        memory: StoreBudget,
-    ) -> None:
-        self.is_due = False  # the table has become large: the kernels are to stop after this level
-        self.may_unpack = True
-        self.candidates = 0  # keys that the table has collected for the open level
-        self._pool = pool
-        self._table = table
-        self._stored = stored
-        self._frontier = frontier
-        self._memory = memory
-        self._large = self._reshape_at = min(LARGE, table.most // 4)
+    _pool: SearchThreadPool
+    _table: VisitedTable
+    _stored: ClosedLevels
+    _frontier: PackedFrontier
+    _memory: StoreBudget
+    is_due: bool = False  # the table has become large: the kernels are to stop after this level
+    may_unpack: bool = True
+    candidates: int = 0  # keys that the table has collected for the open level
+
+    def __post_init__(self) -> None:
+        self._large = self._reshape_at = min(LARGE, self._table.most // 4)
 
     def note_growth(self) -> None:
         """Note that the table has grown."""

@@ -116,10 +116,8 @@ class SortedKeyRuns:
         todo = sorted((one for run in runs for one in run), key=lambda one: -one.first)
         piece = max(one.count for one in todo)
         most = min(sum(one.count for one in todo), (2 * len(runs) + 1) * piece)
-        held, scratch = (
-            reserve_region(8 * (most + c.PADDING)),
-            reserve_region(scratch_for(most, self._pool)),
-        )
+        held = reserve_region(8 * (most + c.PADDING))
+        scratch = reserve_region(scratch_for(most, self._pool))
         count = 0
         while todo:
             while todo and count + todo[-1].count <= most:

@@ -136,9 +136,8 @@ class KeySorter:
             start, end = (keys.count * (piece + k) // pieces for k in (0, 1))
             size = self.kernels["pack"](keys.keys + 8 * start, end - start, out.address)
             data = ctypes.string_at(out.address, size)
-            segments.append(
-                SortedKeySegment(view[start], view[end - 1], end - start, size, data, home)
-            )
+            first, last = view[start], view[end - 1]
+            segments.append(SortedKeySegment(first, last, end - start, size, data, home))
         return segments
 
     def packed(self, sources: Sequence[KeyArray], home: SpillFile) -> list[SortedKeySegment]:

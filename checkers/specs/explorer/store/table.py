@@ -73,12 +73,8 @@ class VisitedTable:
 
     def fresh(self) -> list[KeyArray]:
         """The keys of each worker that are in no closed level."""
-        return [
-            KeyArray(
-                worker[c.ARENA] + 8 * worker[c.LEVEL_END], worker[c.COUNT] - worker[c.LEVEL_END]
-            )
-            for worker in self._pool.workers
-        ]
+        spans = ((one[c.ARENA], one[c.LEVEL_END], one[c.COUNT]) for one in self._pool.workers)
+        return [KeyArray(arena + 8 * start, end - start) for arena, start, end in spans]
 
     def is_full(self) -> bool:
         """True if too little room is left to be divided among the workers."""

@@ -56,9 +56,8 @@ def fitted(sample: bytes, words: int) -> Shape:
         assert best is not None
         other = trees.pop(best[2])
         # The upper half of a key has fewer values, so that sorted keys differ in the lower one.
-        trees.append(
-            _SampledSubtree(best[0], one.leaves + other.leaves, one.first, best[1], (one, other))
-        )
+        leaves = one.leaves + other.leaves
+        trees.append(_SampledSubtree(best[0], leaves, one.first, best[1], (one, other)))
     return _numbered(trees[0])
 
 

@@ -66,9 +66,8 @@ class SearchWorker:
         self[c.FILTER_BITS] = max(1, FILTER_BITS - (c.filter_words(words) - 1).bit_length())
         self._buffer(c.FILTER, c.filter_words(words) << self[c.FILTER_BITS])
         self._buffer(c.LEVEL_ENDS, MOST_LEVELS)
-        self._buffer(c.SCRATCH, words)
-        self._buffer(c.TARGET, words)
-        self._buffer(c.LAST_STATE, words)
+        for field in (c.SCRATCH, c.TARGET, c.LAST_STATE):
+            self._buffer(field, words)
         self[c.LAST_STALE] = 1
         self[c.READ_WORD], self[c.READ_MASK] = functions.step_reads
         self._buffer(c.CHANGES, 2 << c.CHANGE_BITS)
@@ -143,9 +142,8 @@ class SearchWorker:
         before, held = self[c.RAW], self[c.HELD]
         self._buffer(c.RAW, successors * self._words)
         self._buffer(c.HELD_LIST, successors)
-        self.put(
-            c.HELD_LIST, [at - before + self[c.RAW] for at in self.words_of(c.HELD_LIST)[:held]]
-        )
+        moved = [at - before + self[c.RAW] for at in self.words_of(c.HELD_LIST)[:held]]
+        self.put(c.HELD_LIST, moved)
         self._buffer(c.HASHES, successors + c.BATCH + c.AHEAD)
 
     def hold(self, states: Sequence[Words]) -> None:
