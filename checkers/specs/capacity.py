@@ -43,9 +43,8 @@ def _in_time(
         shorter = {"budget": replace(options["budget"], **shorter)}
     result = check(**options | shorter)
     told = counted(left, "second"), counted(seconds, "second")
-    return replace(
-        result, reason=result.reason.replace(*told), stopped_by=result.stopped_by.replace(*told)
-    )
+    reason, stopped_by = (text.replace(*told) for text in (result.reason, result.stopped_by))
+    return replace(result, reason=reason, stopped_by=stopped_by)
 
 
 def _answer(

@@ -26,7 +26,7 @@ def untried_strings(instance: Instance) -> Iterator[Omission]:
         for action in instance.ir.actions
         for depth, parameter in enumerate(action.parameters)
         if any(map(is_string, parts(parameter.type)))
-        # The IR does not tell `str` from a `ClauseLiteral`.
+        # The IR does not tell `str` from a `Literal`.
         and re.search(r"\bstr\b", str(hints.get(action.name, {}).get(parameter.name)))
         and candidates_of(action, depth) is None
     ]

@@ -71,9 +71,8 @@ def check(
     graph = any(kind.of_runs or kind is PropertyKind.ALWAYS_POSSIBLE for kind in kinds)
     limits = limits._replace(depth=limits.depth or DEEPEST)
     search = InterpretedSearch(machine, names, limits, deadlock=deadlock, graph=graph)
-    under_way = _InterpretedCheck(
-        search, meta, names, [name for name in known if name not in names]
-    )
+    left = [name for name in known if name not in names]
+    under_way = _InterpretedCheck(search, meta, names, left)
     search.on_tick = lambda: under_way.report(progress, announce)
     with machine.entered():
         return under_way.result()
@@ -119,9 +118,8 @@ class _InterpretedCheck:
         stop = "" if self._violations else reason or NO_START * (not search.generated)
         verdict, why = conclusion(self._violations, stop, *remark_lines(self._open.items()))
         growing = self._growing() if reason and verdict is Verdict.INCONCLUSIVE else {}
-        runs = {
-            name: search.run_along(one.path) for name, one in search.witnesses.items() if one.path
-        }
+        paths = {name: one.path for name, one in search.witnesses.items()}
+        runs = {name: search.run_along(path) for name, path in paths.items() if path}
         return CheckResult(
             engine=PYTHON,
             verdict=verdict,
@@ -191,21 +189,15 @@ class _InterpretedCheck:
         trace = None
         if path is not None:
             ending = TrapStep(label, trap) if label and trap else None
-            meta = dataclasses.replace(
-                self._meta,
-                property=name,
-                property_kind=kind,
-                trap=ending,
-                note="" if ending else note,
-            )
+            meta = dataclasses.replace(self._meta, property=name, property_kind=kind, trap=ending)
+            meta = dataclasses.replace(meta, note="" if ending else note)
             snapshots, labels = self._search.run_along(path)
             states = tuple(ExactState.of(self._machine, one) for one in snapshots)
             loop = None if repeated is None else len(labels) - repeated
             trace = Trace(self._machine.program.names, states, tuple(labels), meta, loop)
         if all(one.property != name for one in self._violations):
-            self._violations.append(
-                Violation(name, kind, trace, trace.claim if trace and not trap else note)
-            )
+            message = trace.claim if trace and not trap else note
+            self._violations.append(Violation(name, kind, trace, message))
         if kind != "bounds":
             self._verdicts[name] = PropertyVerdict.VIOLATED
 
@@ -225,11 +217,8 @@ class _InterpretedCheck:
             yield OmissionKind.CONSTRAINT.of()
         for beyond, steps in search.left_out.items():
             yield bound_felt(beyond or "a bound", steps)
-        every = {
-            name: self._machine.arguments(rule)
-            for name, rule in self._machine.rules.actions.items()
-        }
-        for name, one in every.items():
+        for name, rule in self._machine.rules.actions.items():
+            one = self._machine.arguments(rule)
             for place in (f"{name}({parameter})" for parameter in sorted(one.guessed)):
                 yield OmissionKind.UNTRIED_VALUE.of(place, _GUESSED)
             for place in (f"{name}({parameter})" for parameter in sorted(one.narrowed)):

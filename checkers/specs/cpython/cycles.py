@@ -62,9 +62,8 @@ def _where(
             if search.machine.is_true(function, [state], case):
                 found.add(at)
         except Trapped as trapped:
-            raise _ClaimRaised(
-                DecidingRun(claim.name, "trap", PathToState(at), trapped.trap)
-            ) from None
+            finding = DecidingRun(claim.name, "trap", PathToState(at), trapped.trap)
+            raise _ClaimRaised(finding) from None
         search.require_limits()
     return found
 
@@ -92,9 +91,8 @@ def _in_reach(search: InterpretedSearch, claim: PropertyRule) -> LivenessVerdict
     edges_at = enumerate(search.edges or ())
     cut = {at for at, one in edges_at if any(step.label.action in claim.by for step in one.cut)}
     note = MAY_LIE_BEYOND if min(stuck) in leading_to(cut) else ""
-    return LivenessVerdict(
-        DecidingRun(claim.name, claim.kind.value, PathToState(min(stuck)), note=note)
-    )
+    finding = DecidingRun(claim.name, claim.kind.value, PathToState(min(stuck)), note=note)
+    return LivenessVerdict(finding)
 
 
 class _LivenessCheck:
@@ -115,16 +113,12 @@ class _LivenessCheck:
                     targets.setdefault(target, []).append(label)
             beyond = [one.label for one in edges.cut] + [one.label for one in edges.leaving]
             self._enabled.append(self._met_by(beyond, *targets.values()))
-            self._repeatable.append(
-                {
-                    target: (
-                        next(one for one in labels if self._repeats(one)),
-                        self._met_by(labels),
-                    )
-                    for target, labels in targets.items()
-                    if any(map(self._repeats, labels))
-                }
-            )
+            repeatable = {
+                target: (next(filter(self._repeats, labels)), self._met_by(labels))
+                for target, labels in targets.items()
+                if any(map(self._repeats, labels))
+            }
+            self._repeatable.append(repeatable)
 
     def _repeats(self, label: Label) -> bool:
         return not (self._claim.faults_stop and label.kind.is_fault)
@@ -133,14 +127,9 @@ class _LivenessCheck:
         found: frozenset[Obligation] = frozenset()
         for label in (one for group in groups for one in group):
             if label not in self._obligations:
-                given = dict(label.parameters)
+                given, whole = dict(label.parameters), (label.action, label.parameters)
                 self._obligations[label] = frozenset(
-                    (
-                        one,
-                        (label.action, label.parameters)
-                        if one.per is None
-                        else tuple(map(given.get, one.per)),
-                    )
+                    (one, whole if one.per is None else tuple(map(given.get, one.per)))
                     for one in self._fairness
                     if label.action in one.actions
                 )
@@ -176,12 +165,8 @@ class _LivenessCheck:
                 asking = set(search.initial)
             parents = self._waiting(asking & unmet, unmet) if waits else None
             inside = everything if claim.kind is PropertyKind.EVENTUALLY_ALWAYS else unmet
-            parts = [
-                part
-                for part in self._fair_parts(inside if parents is None else set(parents))
-                if part & unmet
-            ]
-            if parts:
+            fair = self._fair_parts(inside if parents is None else set(parents))
+            if parts := [part for part in fair if part & unmet]:
                 return self._lasso(parts, unmet, parents)
             hidden = hidden or not bounds.isdisjoint(parents or ())
         if hidden or (waits and self._begins_in(search.unexpanded)):
@@ -193,10 +178,8 @@ class _LivenessCheck:
             return LivenessVerdict(open=f"a wait begins {place}, {unseen}; {_RAISE}, {_INSTEAD}")
         if not (bounds or any(self._fair_parts(everything))):
             advice = "weaken `once`, or leave the fairness that contradicts them out of `assuming`"
-            return LivenessVerdict(
-                open=f"the claim is empty: no run satisfies its assumptions; {advice}",
-                fair_run=False,
-            )
+            why = "the claim is empty: no run satisfies its assumptions"
+            return LivenessVerdict(open=f"{why}; {advice}", fair_run=False)
         return LivenessVerdict(fair_run=True, remark="" if asked else NEVER_TRUE)
 
     def _wait_at_bound(self, asked: bool) -> str:
@@ -204,11 +187,8 @@ class _LivenessCheck:
         if self._begins_in(one.target for edges in self._edges for one in edges.leaving):
             return "at the constraint"
         lifted = {name for name in machine.rules.actions if not self._is_budget(name)}
-        cut = (
-            state
-            for state, edges in zip(self._search.states, self._edges, strict=True)
-            if edges.cut
-        )
+        pairs = zip(self._search.states, self._edges, strict=True)
+        cut = (state for state, edges in pairs if edges.cut)
         beyond = (one.target for state in cut for one in machine.steps(state, lifted=lifted))
         return "just beyond a `within`" if not asked and self._begins_in(beyond) else ""
 
@@ -246,12 +226,9 @@ class _LivenessCheck:
             inside = todo.pop()
             for part in _components(inside, self._repeatable.__getitem__):
                 self._search.require_limits()
-                steps = (
-                    one for at in part for to, one in self._repeatable[at].items() if to in part
-                )
-                owed = self._owed(
-                    part, frozenset[Obligation]().union(*(obligations for _, obligations in steps))
-                )
+                steps = (step for at in part for step in self._repeatable[at].items())
+                met = (obligations for to, (_, obligations) in steps if to in part)
+                owed = self._owed(part, frozenset[Obligation]().union(*met))
                 if not owed:
                     yield part
                 elif all(fairness.strong for fairness, _ in owed):

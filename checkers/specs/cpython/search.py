@@ -142,9 +142,8 @@ class InterpretedSearch:
             raise LimitReached(f"the limit of {counted(limits.seconds, 'second')} was reached")
         if self._next_check.is_over:
             self._next_check, free = Deadline(_CHECK_EVERY), free_memory()
-            if free < min(_RESERVE, self._free / 2) or self._free - free > (
-                limits.memory or 0.8 * self._free
-            ):
+            most = limits.memory or 0.8 * self._free
+            if free < min(_RESERVE, self._free / 2) or self._free - free > most:
                 raise LimitReached(f"{NO_MEMORY} at {peak_memory() >> 20:,} MiB", Limit.MEMORY)
             self.on_tick()
 
@@ -180,18 +179,16 @@ class InterpretedSearch:
                 found = self._store(target, images, path)
             for claim in self._of_steps:
                 self._judge(claim, [state, target], path)
-            if self.edges is not None:
-                edges.leaving.append(step) if found == OUTSIDE else edges.steps.append(
-                    (found, label)
-                )
+            if self.edges is not None and found == OUTSIDE:
+                edges.leaving.append(step)
+            elif self.edges is not None:
+                edges.steps.append((found, label))
         if edges.cut:
             self.left_out.update(one.beyond for one in edges.cut)
         if self.edges is not None:
             self.edges.append(edges)
-        stuck = self.deadlock and not steps
-        if stuck and not (
-            edges.cut and self.machine.steps(state, lifted=self.machine.rules.actions)
-        ):
+        stuck, actions = self.deadlock and not steps, self.machine.rules.actions
+        if stuck and not (edges.cut and self.machine.steps(state, lifted=actions)):
             self._fail(DecidingRun("deadlock", "deadlock", PathToState(number)))
 
     def _store(self, state: Snapshot, images: Images, path: PathToState) -> int:
@@ -228,10 +225,9 @@ class InterpretedSearch:
             return self._images[before]
         found: list[Image] = []
         for at, (name, abstraction) in enumerate(self._abstractions.items()):
+            earlier = None if before is None else self._images[before][at]
             try:
-                image = abstraction.after(
-                    None if before is None else self._images[before][at], state
-                )
+                image = abstraction.after(earlier, state)
             except Trapped as trapped:
                 self._fail(DecidingRun(name, "trap", path, trapped.trap))
                 image = frozenset()
@@ -242,10 +238,8 @@ class InterpretedSearch:
         return tuple(found)
 
     def _fail(self, finding: DecidingRun) -> None:
-        trap = finding.trap
-        self.failures.setdefault(
-            finding.name if trap is None else f"{finding.name} {trap.kind}", finding
-        )
+        key = finding.name if finding.trap is None else f"{finding.name} {finding.trap.kind}"
+        self.failures.setdefault(key, finding)
 
     def run_along(self, path: PathToState) -> tuple[list[Snapshot], list[Label]]:
         """The states of a path, and the labels between them."""

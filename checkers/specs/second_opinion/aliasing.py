@@ -73,9 +73,8 @@ def _is_object(kind: Type) -> bool:
             return True
         case RecordType(name, fields, spelled):
             python = spelled or name == "tuple"
-            return spelled in ("mutable", "TypedDict") or bool(
-                python and any(_is_object(f) for _, f in fields)
-            )
+            mutable = spelled in ("mutable", "TypedDict")
+            return mutable or bool(python and any(_is_object(f) for _, f in fields))
         case SetType(spelled=spelled) | SeqType(spelled=spelled):
             return bool(spelled)
     return False

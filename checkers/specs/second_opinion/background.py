@@ -60,9 +60,8 @@ class BackgroundCrossCheck:
             except UsageError as error:
                 return SecondOpinion(obstacle=str(error))
             assert isinstance(outline, SpecOutline)
-            return work(
-                CompilerCrossCheck(self._instance, outline.semantics.machine, self._properties)
-            )
+            machine = outline.semantics.machine
+            return work(CompilerCrossCheck(self._instance, machine, self._properties))
 
         return BackgroundTask(compared)
 
@@ -103,9 +102,5 @@ class BackgroundCrossCheck:
         if not traces or found.whole or found.obstacle or max(map(len, traces)) <= found.depth:
             return found
         along = self._awaited(self._begun(lambda one: one.followed(traces, max(self._seconds, 1))))
-        return replace(
-            found,
-            difference=along.difference,
-            obstacle=along.obstacle,
-            failed=found.failed or along.failed,
-        )
+        failed = found.failed or along.failed
+        return replace(found, difference=along.difference, obstacle=along.obstacle, failed=failed)

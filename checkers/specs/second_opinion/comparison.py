@@ -101,9 +101,8 @@ class CompilerCrossCheck:
         return path[::-1]
 
     def _starts(self) -> list[StatePair]:
-        return list(
-            {one.snapshot: one for one in self._comparer.starts() if self._judge(one)}.values()
-        )
+        allowed = filter(self._judge, self._comparer.starts())
+        return list({one.snapshot: one for one in allowed}.values())
 
     def _search(self, begun: float, seconds: float) -> None:
         level = starts = self._starts()
@@ -133,12 +132,9 @@ class CompilerCrossCheck:
 
     def _follow(self, trace: Trace, end: float) -> None:
         """A lasso is followed twice around its loop."""
-        states = map(
-            self._compiled.numbered,
-            trace.states + trace.states[(trace.loop or 0) + 1 :] * trace.is_lasso,
-        )
+        again = trace.states[(trace.loop or 0) + 1 :] * trace.is_lasso
         visits = self._starts()
-        for state in states:
+        for state in map(self._compiled.numbered, trace.states + again):
             if time.thread_time() > end:
                 raise CrossCheckUnavailable("there was no time for all of the counterexample")
             here = {one.snapshot: one for one in visits if one.state == state}

@@ -72,18 +72,7 @@ class MemoizedEvaluator:
         key = action, *[numbers[at] for at in places]
         if key not in self._known:
             found, cut = self.ask(lambda one: one.steps_of(action, self.state(numbers)))
-            self._known[key] = (
-                cut,
-                [
-                    (
-                        one.label,
-                        end
-                        if isinstance(end := one.target, Trap)
-                        else [self._numbered(at, end[at]) for at in places],
-                    )
-                    for one in found
-                ],
-            )
+            self._known[key] = cut, [(one.label, self._change(one.target, places)) for one in found]
         cut, changes = self._known[key]
         steps: list[tuple[Label, Numbers | Trap]] = []
         for label, change in changes:
@@ -92,6 +81,9 @@ class MemoizedEvaluator:
                 after[at] = one
             steps.append((label, change if isinstance(change, Trap) else tuple(after)))
         return ActionSuccessors(steps, cut)
+
+    def _change(self, end: State | Trap, places: list[int]) -> list[int] | Trap:
+        return end if isinstance(end, Trap) else [self._numbered(at, end[at]) for at in places]
 
     def value(self, method: str, name: str, states: Sequence[Numbers], case: Any = ()) -> Any:
         """The answer or the trap of a method of `Semantics`. The constraint has an empty name."""

@@ -58,14 +58,9 @@ def python_graph(
         steps += [one for one in edges.steps if one[0] != OUTSIDE]
         steps += [(numbers.setdefault(to, len(numbers)), label) for label, to in edges.leaving]  # type: ignore[arg-type]
         first.append(len(steps))
-    full = max_states is not None and len(search.states) > max_states
-    limit = (
-        SearchEnd.MAX_STATES
-        if full
-        else SearchEnd.MEMORY
-        if NO_MEMORY in stop
-        else SearchEnd.TIME_LIMIT
-    )
+    limit = SearchEnd.MEMORY if NO_MEMORY in stop else SearchEnd.TIME_LIMIT
+    if max_states is not None and len(search.states) > max_states:
+        limit = SearchEnd.MAX_STATES
     actions = list(machine.rules.actions)
     return _StoredStateGraph(
         instance,

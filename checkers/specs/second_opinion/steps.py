@@ -57,9 +57,8 @@ class StepComparer:
         return tuple([value(snapshot[at], snapshot, at) for at in self._places])
 
     def _numbered(self, snapshot: Snapshot) -> tuple[int | None, ...]:
-        found = [
-            known.get(snapshot[at]) for known, at in zip(self._numbers, self._places, strict=True)
-        ]
+        pairs = zip(self._numbers, self._places, strict=True)
+        found = [known.get(snapshot[at]) for known, at in pairs]
         for place, at in enumerate(self._places if None in found else ()):
             if found[place] is None:
                 value = self.machine.objects.value(snapshot[at], snapshot, at)
@@ -83,10 +82,9 @@ class StepComparer:
         for name, rule in machine.rules.actions.items():
             cuts: list[PrunedStep] = []
             steps = machine.steps(visit.snapshot, [rule], cuts)
+            is_compiled = name in self._actions
             theirs, cut = (
-                self.compiled.successors(name, visit.state)
-                if name in self._actions
-                else ([], False)
+                self.compiled.successors(name, visit.state) if is_compiled else ([], False)
             )
             groups: dict[Any, tuple[Label, list[MachineStep], list[Numbers | Trap]]] = {}
             for step in steps:
@@ -163,10 +161,9 @@ class AbstractStepComparer:
         state = self.comparer.compiled.numbered(image)
         if state in self._mapped:
             return
-        with self.comparer.machine.entered():
-            todo = (
-                self._waiting.pop(state, []) if self._mapped else self._new(self.comparer.starts())
-            )
+        comparer = self.comparer
+        with comparer.machine.entered():
+            todo = self._waiting.pop(state, []) if self._mapped else self._new(comparer.starts())
             self._mapped.add(state)
             while todo:
                 visit = todo.pop()

@@ -33,9 +33,10 @@ def under_python(
     parameters = stored(instance.parameters)
     meta = TraceMeta(instance.name, parameters=parameters, flaws=instance.flaws, engine=PYTHON)
     meta = replace(meta, processes=instance.processes)
+    machine = outline.semantics.machine
     with outline.semantics.guard():
         result = check(
-            outline.semantics.machine,
+            machine,
             meta,
             properties,
             limits,

@@ -62,9 +62,8 @@ class NativeCalls:
 
     def initial(self) -> list[int]:
         """Return the initial states."""
-        while (
-            count := self._functions["initial"](self._out_at, self._capacity, self._trap_at)
-        ) == -1:
+        function = self._functions["initial"]
+        while (count := function(self._out_at, self._capacity, self._trap_at)) == -1:
             self._reserve(8 * self._capacity)
         if self._trap.value:
             raise self._trapped()

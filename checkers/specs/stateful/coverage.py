@@ -82,9 +82,8 @@ class AbstractStateCoverage:
         """Summarise the coverage, with warnings where it is poor."""
         missed = tuple(str(branch) for branch in self.stepper.branches_left())
         branches = len(self.stepper.noted.branches)
-        reach = RandomCoverage(
-            self.runs, self.steps, len(self._places), self.latest, branches, missed
-        )
+        places = len(self._places)
+        reach = RandomCoverage(self.runs, self.steps, places, self.latest, branches, missed)
         return replace(reach, warnings=(*poor_sample(reach), *never_taken(missed, branches)))
 
 
@@ -93,10 +92,8 @@ def poor_sample(reach: RandomCoverage, *, more_runs: bool = True) -> Iterator[st
     if reach.steps < _FEW_STEPS * reach.runs:
         yield f"the runs are nearly empty: {reach.steps / reach.runs:.1f} steps each, on average"
     if more_runs and reach.latest > 0.9 * reach.runs:
-        yield (
-            f"run {reach.latest:,} of {reach.runs:,} still found a new abstract state: "
-            "more runs would see more"
-        )
+        run = f"run {reach.latest:,} of {reach.runs:,}"
+        yield f"{run} still found a new abstract state: more runs would see more"
 
 
 def never_taken(missed: tuple[str, ...], branches: int) -> list[str]:

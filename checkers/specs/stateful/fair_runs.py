@@ -119,9 +119,7 @@ class FairRunTester:
         }
         for claim in self._claims:
             ends = claim.ends
-            told = [
-                f"{words[end]} in {counted(ends[end], 'run')}" for end in _FairRunEnd if ends[end]
-            ]
+            told = [f"{words[end]} in {counted(ends[end], 'run')}" for end in words if ends[end]]
             yield claim.item.name, "; ".join(told) or "no run was continued for it"
 
 
@@ -140,13 +138,9 @@ class _LivenessClaim:
         self._of_step = cache(lambda *step: self._obligations(walker.stepper.label(*step)))
 
     def _obligations(self, label: Label) -> frozenset[int]:
-        numbers = self._numbers
-        found = {
-            numbers.setdefault(d, len(numbers)): d for d in obligations_met(self._fairness, label)
-        }
-        self.strong.update(
-            number for number, obligation in found.items() if obligation.fairness.strong
-        )
+        numbers, met = self._numbers, obligations_met(self._fairness, label)
+        found = {numbers.setdefault(one, len(numbers)): one for one in met}
+        self.strong.update(number for number, one in found.items() if one.fairness.strong)
         return frozenset(found)
 
     def moves(self, state: int) -> list[_StateChange] | None:
@@ -256,9 +250,7 @@ class _BoundLivenessClaim:
             if self.truth(move.state).settled or not self.truth(state).settled:
                 return [move], False
         due = sorted(self._enabled(state))
-        turn = min(
-            due, key=lambda obligation: (met_at.get(obligation, 0), chance.random()), default=None
-        )
+        turn = min(due, key=lambda one: (met_at.get(one, 0), chance.random()), default=None)
         return [one for one in self._moves(state) or () if turn in one.obligations], True
 
     def _after(self, states: Sequence[int]) -> _FairRunEnd:
@@ -319,9 +311,8 @@ class _BoundLivenessClaim:
             return weak | (strong & self._claim.strong) <= taken
 
         # Most loops are unfair without the steps that a bound cuts, which take long to find.
-        return met([self._enabled(one) for one in states]) and met(
-            [self._enabled(one) | self._cut(one) for one in states]
-        )
+        may_be_fair = met([self._enabled(one) for one in states])
+        return may_be_fair and met([self._enabled(one) | self._cut(one) for one in states])
 
 
 def _obligations_of(moves: Sequence[_StateChange]) -> frozenset[int]:

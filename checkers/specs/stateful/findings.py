@@ -72,7 +72,7 @@ class FailureShrinker:
         return self.confirmed(shorter, finding)
 
     def require_capacity(self, walk: RandomWalk, finding: PropertyHit) -> None:
-        """Raise OutOfRoom if a run ended for lack of provisional room: it needs no shrinking."""
+        """Raise OutOfCapacity if a run ended for lack of capacity: it needs no shrinking."""
         if finding.name == BOUNDS and finding.of_step:
             self._confirmed.evaluator.successors(self._stepper.unpack(walk.states[-1]))
 
@@ -121,9 +121,8 @@ class FailureShrinker:
         if confirmed and states[0] not in semantics.initial_states():
             raise self._confirmed.disagreement("a run starts here", states[0])
         run = ReferenceRun((states[0],))
-        for (action, given), packed, state in zip(
-            walk.steps, walk.states[1:], states[1:], strict=True
-        ):
+        steps = zip(walk.steps, walk.states[1:], states[1:], strict=True)
+        for (action, given), packed, state in steps:
             label = self._stepper.label(action, packed | given)
             if confirmed or self._stepper.chooses(action):
                 label = self._taken(semantics, run.last, label, state)

@@ -45,9 +45,8 @@ class BranchArm:
     holds: bool
 
     def __str__(self) -> str:
-        place = (
-            "a condition" if self.span is None else f"{Path(self.span.file).name}:{self.span.line}"
-        )
+        span = self.span
+        place = "a condition" if span is None else f"{Path(span.file).name}:{span.line}"
         return f"{place} {'true' if self.holds else 'false'}"
 
 
@@ -111,11 +110,9 @@ class _SpecInstrumenter:
         match stmt:
             case If(condition, then, orelse):
                 span = condition.span or stmt.span
-                yield dataclasses.replace(
-                    stmt,
-                    then=(self._taken(BranchArm(span, True)), *self._body(then)),
-                    orelse=(self._taken(BranchArm(span, False)), *self._body(orelse)),
-                )
+                then = (self._taken(BranchArm(span, True)), *self._body(then))
+                orelse = (self._taken(BranchArm(span, False)), *self._body(orelse))
+                yield dataclasses.replace(stmt, then=then, orelse=orelse)
             case For(_, body):
                 yield dataclasses.replace(stmt, body=self._body(body))
             case Choose(binder):

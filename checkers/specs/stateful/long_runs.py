@@ -108,11 +108,8 @@ class _LongRandomWalks(RandomSearch):
             return reason
         if self._asked and self._unanswered() == list(self._asked):
             return f"random walks do not show {', '.join(self._asked)}"
-        steps, walks = (
-            counted(self.coverage.steps, "step"),
-            counted(self.coverage.runs, "random walk"),
-        )
-        return f"nothing found in {steps} of {walks}"
+        steps = counted(self.coverage.steps, "step")
+        return f"nothing found in {steps} of {counted(self.coverage.runs, 'random walk')}"
 
     def _result(self, stop: str) -> CheckResult:
         result = super()._result(stop)

@@ -73,9 +73,8 @@ def search(
 
     Raises UsageError, SpecErrors, and InternalDisagreement if the reference rejects a run.
     """
-    return RandomSearch(
-        instance, properties, named, budget or RandomSearchLimits(), against, progress
-    ).run()
+    budget = budget or RandomSearchLimits()
+    return RandomSearch(instance, properties, named, budget, against, progress).run()
 
 
 class RandomSearch:
@@ -103,9 +102,8 @@ class RandomSearch:
         self.walker = RandomWalker(self.stepper, budget.length or LENGTH)
         self.coverage = AbstractStateCoverage(self.stepper)
         self.findings = FailureShrinker(instance, self.ir, self.walker, against, self.engine)
-        claims = [
-            item for item in restricted_to(instance.ir, properties).properties if item.kind.of_runs
-        ]
+        asked = restricted_to(instance.ir, properties).properties
+        claims = [item for item in asked if item.kind.of_runs]
         self.claims = [item.name for item in claims]
         steps = self.walker.length - self.uncounted
         self.fair = FairRunTester(instance, claims, self.walker, self.engine, budget.seed, steps)
@@ -180,9 +178,7 @@ class RandomSearch:
         wanted = self.ir.properties
         if self.against is not None or self.ir.refinements or self.claims or not wanted:
             return False
-        return all(item.kind in WITNESSES for item in wanted) and (
-            len(self.witnesses) == len(wanted)
-        )
+        return len(self.witnesses) == len(wanted) and all(item.kind in WITNESSES for item in wanted)
 
     def _compared(self, walk: RandomWalk) -> str:
         """Replay a run on the implementation. Return the reason if that is inconclusive."""
@@ -230,9 +226,8 @@ class RandomSearch:
 
     def _explained(self, reason: str) -> str:
         """Extend the reason for stopping to the reason for an inconclusive verdict."""
-        found = f": nothing found in {counted(self.coverage.runs, 'run')}" * bool(
-            self.coverage.runs
-        )
+        runs = self.coverage.runs
+        found = f": nothing found in {counted(runs, 'run')}" if runs else ""
         return f"{self._stuck_at}{reason}{found}"
 
     def _verdicts(self) -> dict[str, PropertyVerdict]:
@@ -265,8 +260,7 @@ def judged(
     left = tuple(p.name for p in wanted.properties if p.kind is PropertyKind.ALWAYS_POSSIBLE)
     for name in named:
         if name in left:
-            raise UsageError(
-                f"--engine {ENGINE} cannot check {name}: no single run shows what stays possible"
-            )
+            why = "no single run shows what stays possible"
+            raise UsageError(f"--engine {ENGINE} cannot check {name}: {why}")
     kept = tuple(p for p in wanted.properties if p.name not in left and not p.kind.of_runs)
     return replace(wanted, properties=kept), left

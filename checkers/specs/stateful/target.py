@@ -66,16 +66,15 @@ class HypothesisTarget:
         self._undecided = ""
 
     def judge(self, walk: RandomWalk) -> None:
-        """Raise Found where a run violates something."""
+        """Raise UnshrunkFailure where a run violates something."""
         if walk.finding is not None:
-            raise UnshrunkFailure(
-                PropertyViolated(self._told(self._findings.violated(walk, walk.finding)))
-            )
+            found = self._findings.violated(walk, walk.finding)
+            raise UnshrunkFailure(PropertyViolated(self._told(found)))
 
     def finish(self, walk: RandomWalk) -> None:
         """Record a passing run and replay it on the implementation.
 
-        Raises Found on a divergence, and UsageError if the adapter fails.
+        Raises UnshrunkFailure on a divergence, and UsageError if the adapter fails.
         """
         self.coverage.note(walk, 0)
         if self._against is None:
@@ -84,9 +83,8 @@ class HypothesisTarget:
         if result.outcome is Outcome.INCONCLUSIVE:
             self._undecided = f"the implementation was not compared to the end: {result.reason}"
         elif result.outcome is not Outcome.REPRODUCED:
-            raise UnshrunkFailure(
-                ImplementationDiverged(self._told(self._findings.parted(walk, result)))
-            )
+            found = self._findings.parted(walk, result)
+            raise UnshrunkFailure(ImplementationDiverged(self._told(found)))
 
     def reach(self) -> RandomCoverage:
         """Summarise the coverage, without the advice to take more runs."""

@@ -37,9 +37,8 @@ def condition(text: str, instance: Instance, spec: type) -> Callable[..., Any]:
     universe = instance.universe
     classes = {one.__name__: one for one in (*universe.enums.values(), *universe.records.values())}
     members = {*dir(spec), *instance.parameters, *(one.name for one in instance.ir.variables)}
-    fields = (
-        vars(one).get("__annotations__", ()) for kind in classes.values() for one in kind.__mro__
-    )
+    bases = (one for kind in classes.values() for one in kind.__mro__)
+    fields = (vars(one).get("__annotations__", ()) for one in bases)
     meanings = {name: {f"self.{name}"} for name in members}
     for name, kind in universe.enums.items():
         for member in kind.__members__:

@@ -38,11 +38,13 @@ def disabled_steps(
     enabled = {(one.label.action, one.label.parameters) for one in navigator.moves(state).values()}
     for action in navigator.ir.actions:
         names = [one.name for one in action.parameters]
-        every = [
-            tuple(zip(names, row, strict=True)) for row in semantics.bindings(action.name, state)
+        rows = semantics.bindings(action.name, state)
+        every = [tuple(zip(names, row, strict=True)) for row in rows]
+        off = [
+            Label(action.name, action.kind, one)
+            for one in every
+            if (action.name, one) not in enabled
         ]
-        off = [Label(action.name, action.kind, one) for one in every]
-        off = [one for one in off if (one.action, one.parameters) not in enabled]
         found = [
             DisabledSteps(step_text(one), _guards(navigator, action, one, state))
             for one in off[:MOST]

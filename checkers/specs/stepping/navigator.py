@@ -47,7 +47,7 @@ class NamedPath:
 
 
 class StateNavigator:
-    """The states of an instance. Paths may also begin at `origin`. Methods raise OutOfRoom."""
+    """The states of an instance. Paths may also begin at `origin`. Raises OutOfCapacity."""
 
     def __init__(self, instance: Instance, origin: State | None = None) -> None:
         self.instance, self.ir, self.semantics = instance, instance.ir, instance.evaluator()
@@ -103,9 +103,8 @@ class StateNavigator:
         kinds = ("always", "step", "refinement") if len(states) > 1 else ("always",)
         ir = self.ir if self.instance.compiled else replace(self.ir, refinements=())
         found = property_values(run, self.semantics, ir, self.instance.universe)
-        return {
-            one.name: one.kind for one in found if one.kind in kinds and one.values[-1] is False
-        }
+        false = (one for one in found if one.kind in kinds and one.values[-1] is False)
+        return {one.name: one.kind for one in false}
 
     def path_of(self, trace: Trace) -> tuple[NamedPath, int | None]:
         """The path of a trace, and the first of its steps that the spec does not take."""
@@ -171,11 +170,9 @@ class StateNavigator:
                     return path
             elif kind.of_steps:
                 for name, step in self.moves(state).items():
-                    after = step.target
-                    if (
-                        not isinstance(after, Trap)
-                        and self._value(goal, state, after) is SOUGHT[kind]
-                    ):
+                    if isinstance(step.target, Trap):
+                        continue
+                    if self._value(goal, state, step.target) is SOUGHT[kind]:
                         return path.then(name)
             elif self._value(goal, state) is SOUGHT[kind]:
                 return path
