@@ -204,10 +204,8 @@ def _expanded(native: NativeSpec, state: Words, function: int | None = None) -> 
     capacity = _CAPACITY
     while True:
         out = (ctypes.c_uint64 * (capacity * words))()
-        state_at, out_at, coverage_at, trap_at = map(
-            ctypes.addressof, (source, out, coverage, trap)
-        )
-        count = call(state_at, out_at, capacity, coverage_at, trap_at)
+        results = ctypes.addressof(coverage), ctypes.addressof(trap)
+        count = call(ctypes.addressof(source), ctypes.addressof(out), capacity, *results)
         if trap.value:
             return None
         if count >= 0:

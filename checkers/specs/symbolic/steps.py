@@ -215,7 +215,9 @@ def judged(
             answers = find_reachable(
                 confirmed.instance, firsts, max_states=REACH_STATES, time_limit=limit
             )
-    except (*Limit.TIME.reached(), SpecErrors):  # or too large for the explorer
+    except Limit.TIME.reached():
+        return [unproved(one, confirmed, unreachable=False) for one in found]
+    except SpecErrors:  # too large for the explorer
         return [unproved(one, confirmed, unreachable=False) for one in found]
     return [
         unproved(one, confirmed, unreachable=answer.unreachable)
