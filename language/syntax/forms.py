@@ -65,10 +65,9 @@ def _is_steady(place: ast.expr, field: str) -> bool:
             return _is_steady(inner, field)
         case ast.Subscript(inner, key):
             simple = ast.Name | ast.Constant | ast.Attribute | ast.Tuple | ast.Load
-            return _is_steady(inner, field) and all(
-                isinstance(one, simple) and getattr(one, "attr", None) != field
-                for one in ast.walk(key)
-            )
+            parts = ast.walk(key)
+            fixed = all(isinstance(n, simple) and getattr(n, "attr", None) != field for n in parts)
+            return fixed and _is_steady(inner, field)
     return isinstance(place, ast.Name)
 
 

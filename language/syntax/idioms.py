@@ -256,11 +256,9 @@ def _form(node: Any, skipped: ast.AST, names: dict[str, str]) -> str:
 
 def is_only_iterated(function: ast.FunctionDef, name: str) -> bool:
     """True if a name is read only as the source of loops and comprehensions."""
-    return all(
-        getattr(parent, "iter", None) is node
-        for node, parent in parents_in(function).items()
-        if isinstance(node, ast.Name) and node.id == name and isinstance(node.ctx, ast.Load)
-    )
+    names = (one for one in parents_in(function) if isinstance(one, ast.Name) and one.id == name)
+    reads = (one for one in names if isinstance(one.ctx, ast.Load))
+    return all(getattr(parents_in(function)[one], "iter", None) is one for one in reads)
 
 
 def is_only_searched(function: ast.FunctionDef, node: ast.expr) -> bool:

@@ -124,10 +124,8 @@ def declared(kind: Type) -> Facts:
             inside = _holding([(KEY, declared(kind.key)), (EACH, declared(kind.value))])
             return _as(inside, "dict" if isinstance(kind, DictType) else OWN)
         case RecordType(spelled="plain"):  # NOTE(mixed)
-            return frozenset(
-                (at, BoxedClass(name) if isinstance(name, str) else name)
-                for at, name in declared(kind.fields[0][1])
-            )
+            held = declared(kind.fields[0][1])
+            return frozenset((at, BoxedClass(n) if isinstance(n, str) else n) for at, n in held)
         case RecordType(_, fields) if not freezes(kind):
             return _as(_holding(enumerate(declared(one) for _, one in fields)), _spelled(kind))
         case UnionType(variants):

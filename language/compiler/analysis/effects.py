@@ -227,9 +227,6 @@ def is_changed(body: Builder, target: ast.expr, within: ast.AST) -> bool:
     names = set(scopes.names_in(target))
     if any(effect.root in names and effect.depth for effect in effects_of(body, within)):
         return True
-    return any(
-        isinstance(call, ast.Call)
-        and any(effect.root == ANYWHERE for effect in own_effects(body, call))
-        and any(getattr(part, "id", "") in names for part in ast.walk(call))
-        for call in ast.walk(within)
-    )
+    calls = (one for one in ast.walk(within) if isinstance(one, ast.Call))
+    changing = (c for c in calls if any(one.root == ANYWHERE for one in own_effects(body, c)))
+    return any(getattr(part, "id", "") in names for call in changing for part in ast.walk(call))

@@ -314,11 +314,8 @@ def decided_instance(body: Builder, kind: Type, node: ast.expr) -> bool | None:
         own = int
     named = [getattr(body.meaning(one), "value", None) for one in getattr(node, "elts", [node])]
     plain = (int, str, tuple, list, set, frozenset, dict)
-    if (
-        own
-        and all(one in plain or isinstance(one, EnumMeta) for one in named)
-        and not (own in (int, str) and any(isinstance(one, EnumMeta) for one in named))
-    ):
+    enums = [one for one in named if isinstance(one, EnumMeta)]
+    if own and all(one in (*plain, *enums) for one in named) and not (enums and own in (int, str)):
         return issubclass(own, cast(tuple[type, ...], tuple(named)))
     if any(one in (*plain[2:], bool) for one in named):
         message = f"isinstance() cannot test {describe(kind)} for `{ast.unparse(node)}`"

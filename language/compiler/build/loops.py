@@ -127,12 +127,8 @@ def _carried(body: Builder, node: ast.For | ast.While) -> list[str]:
     for name in sorted(later, key=lambda name: name.lineno):
         if name.lineno > (node.end_lineno or 0):
             first.setdefault(name.id, name.ctx)
-    return [
-        name
-        for name in assigned_in([edited(node, orelse=[])])
-        if isinstance(first.get(name), ast.Load)
-        and getattr(body.names.get(name), "name", "") not in body.unit.defined
-    ]
+    read = (n for n in assigned_in([edited(node, orelse=[])]) if isinstance(first.get(n), ast.Load))
+    return [n for n in read if getattr(body.names.get(n), "name", "") not in body.unit.defined]
 
 
 def _counted(body: Builder, node: ast.While) -> ast.For:

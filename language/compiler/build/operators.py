@@ -106,10 +106,9 @@ def _unmixed(
     if isinstance(sign, ast.BitOr | ast.BitAnd) and is_mixed(right.type):
         left = hooks.mixed_part(body, left, BLANK_SET)
     if not isinstance(sign, ast.Mult | ast.Mod):
-        left, right = (
-            hooks.mixed_part(body, left, right.type),
-            hooks.mixed_part(body, right, left.type),
-        )
+        kind = left.type
+        left = hooks.mixed_part(body, left, right.type)
+        right = hooks.mixed_part(body, right, kind)
     return unions.operands(left, right)
 
 

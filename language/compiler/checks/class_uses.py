@@ -128,10 +128,8 @@ def compared(body: Builder, left: Expr, right: Expr, node: ast.expr) -> None:
 def refuse_counters(body: Builder, left: Expr, right: Expr, node: ast.expr) -> None:
     """Refuse to compare Counters by their items, since Python ignores counts of 0."""
     hooks.require_equality(body, left.type, node)
-    counters = (
-        any(isinstance(kind, DictType) and kind.family == "Counter" for kind in parts(one.type))
-        for one in (left, right)
-    )
+    kinds = (parts(one.type) for one in (left, right))
+    counters = (any(getattr(one, "family", "") == "Counter" for one in each) for each in kinds)
     if all(counters):
         advice = "write `all(a[k] == b[k] for k in {*a, *b})`"
         message = "`==` of Counters inside other values is outside the language"

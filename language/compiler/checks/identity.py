@@ -119,11 +119,9 @@ class AliasingReport:
 
     def _starts_shared(self, form: str, *names: str) -> bool:
         """True if a variable starts with an object of a form's class that has another place."""
-        return any(
-            self._counts[id(one)] > 1 and _class_name(one) == form.split()[0]
-            for name in names
-            for one in parts_of(self._shape.variables[name].initial)
-        )
+        starts = (one for name in names for one in parts_of(self._shape.variables[name].initial))
+        shared = (one for one in starts if self._counts[id(one)] > 1)
+        return any(_class_name(one) == form.split()[0] for one in shared)
 
     @cached_property
     def _counts(self) -> Counter[int]:

@@ -266,11 +266,8 @@ class _StateWrite:
         _give(unit, token, roots - {UNKNOWN})
         table.places[token] = table.places.get(token, frozenset()) | sources | {here}
         for local in map(local_of, roots):
-            if (
-                local in table.facts
-                and local in unit.types
-                and own_forms(unit.types[local]) & forms
-            ):
+            kind = unit.types.get(local)
+            if local in table.facts and kind and own_forms(kind) & forms:
                 table.facts[local] |= {STORED}
 
 

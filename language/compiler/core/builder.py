@@ -103,10 +103,9 @@ class Builder(abc.ABC):
         known = {*self.interim, *_names_in(self.function.__code__)}
         within = [one for one in ast.walk(node) if isinstance(one, ast.expr)]
         values = (self.unit.translated[one] for one in within if one in self.unit.translated)
-        return any(is_address(kind) for one in values for kind in parts(one.type)) or any(
-            isinstance(one, ast.Name) and one.id in self.names and one.id not in known
-            for one in within
-        )
+        names = (one.id for one in within if isinstance(one, ast.Name))
+        addressed = any(is_address(kind) for one in values for kind in parts(one.type))
+        return addressed or any(name in self.names and name not in known for name in names)
 
     def in_source(self, text: str) -> str:
         """Replace the locals that the compiler has introduced by the author's expressions."""

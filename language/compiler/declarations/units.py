@@ -205,10 +205,7 @@ def _live(statements: list[Stmt]) -> tuple[Stmt, ...]:
 
 def never_enabled(action: Action) -> bool:
     """True if the instance's parameters and switches disable an action before it can trap."""
-    return any(
-        # Not a bound: what it leaves out is said, so it has to be met.
-        isinstance(statement, Require)
-        and not statement.beyond
-        and construct.is_false(statement.condition)
-        for statement in action.body
-    ) and completes(unencoded(action).body)
+    # Not a bound: what it leaves out is said, so it has to be met.
+    guards = (one for one in action.body if isinstance(one, Require) and not one.beyond)
+    disabled = any(construct.is_false(one.condition) for one in guards)
+    return disabled and completes(unencoded(action).body)

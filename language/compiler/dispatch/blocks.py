@@ -6,6 +6,7 @@ import ast
 from collections.abc import Sequence
 from dataclasses import replace
 
+from ...base.kinds import SourceSpan
 from ...ir.analysis.definedness import FITS
 from ...ir.capacity import Capacity
 from ...ir.nodes import (
@@ -45,10 +46,10 @@ def capacity_for(body: Builder, most: int) -> int:
 class PureBlock:
     """Collects the pure statements that compute the value of one piece of syntax."""
 
-    def __init__(self, body: Builder, node: ast.expr) -> None:
+    def __init__(self, body: Builder, node: ast.expr, span: SourceSpan | None = None) -> None:
         self.body = body
         self.node = node
-        self.span = body.span(node)
+        self.span = span or body.span(node)
         self.out: list[Stmt] = []
 
     def local(self, value: Expr) -> Local:

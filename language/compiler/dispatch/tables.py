@@ -38,6 +38,7 @@ Operator = Callable[[Builder, Any, Expr, Expr, ast.expr], Expr | None]
 Sign = Callable[[Builder, Expr, ast.UnaryOp], Expr]
 Pattern = Callable[[Builder, Any, Expr, ast.expr], PatternMatch | None]
 Branch = Callable[[Builder, Any, Sequence[ast.stmt], Result], tuple[list[Stmt], bool]]
+IteratorMaker = Callable[[blocks.PureBlock, ast.Call], LazyIterable]
 Outcome = tuple[list[Stmt], Expr | None]
 DictChange = Callable[[Builder, Expr, ast.expr, ast.Call], Outcome | None]
 
@@ -68,7 +69,7 @@ FUNCTIONS: HandlerTable[Any, Function] = HandlerTable()
 """Calls with a value, by the Python function. `signatures.py` has the decorators for it."""
 PROCEDURES: HandlerTable[Any, Callable[[Builder, ast.Call], list[Stmt]]] = HandlerTable()
 """Calls as statements, by the Python function."""
-ITERATORS: HandlerTable[Any, Callable[[blocks.PureBlock, ast.Call], LazyIterable]] = HandlerTable()
+ITERATORS: HandlerTable[Any, IteratorMaker] = HandlerTable()
 """Calls that return an iterator, by the Python function."""
 METHODS: HandlerTable[tuple[type, str], Method] = HandlerTable()
 """Methods that change nothing, by the `python_class` of the receiver and their name."""

@@ -40,9 +40,7 @@ def same(body: Builder, left: ast.expr, right: ast.expr, node: ast.expr) -> Expr
 
 @hooks.class_name.register
 def class_name(body: Builder, node: ast.Attribute) -> Expr | None:
-    """`type(x).__name__`; None for the name of anything else."""
-    if symbols.subject_of(body, node.value) is None:
-        return None
+    """`type(x).__name__`."""
     body.shape.resolver.capacities.learn(StringFact.BUILT)
     return by_class(body, node.value, lambda cls: body.constant(cls.__name__, node))
 
@@ -61,8 +59,6 @@ def by_class(body: Builder, node: ast.expr, use: Callable[[type], Expr]) -> Expr
 @hooks.entry_for_class.register
 def entry_for_class(body: Builder, node: ast.Subscript) -> Expr | None:
     """`TABLE[type(x)]`, or the same of a display of constants; None for other subscripts."""
-    if symbols.subject_of(body, node.slice) is None:
-        return None
     table = symbols.constant_named(body, node.value)
     if isinstance(shown := node.value, ast.Dict):
         keys = [key and getattr(body.meaning(key), "value", None) for key in shown.keys]

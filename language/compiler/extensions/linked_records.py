@@ -7,7 +7,6 @@ import ast
 from ...ir.nodes import Apply, Const, Expr, Op
 from ...ir.types import BOOL, OptionType, RecordType, SeqType, Type, class_name
 from ...schema.recursive_records import is_end
-from ...schema.tables import SpecFeature
 from ..core import construct
 from ..core.builder import Builder
 from ..core.typing_rules import without_none
@@ -17,8 +16,6 @@ from ..dispatch import blocks, hooks
 @hooks.outermost_level.register
 def outermost(body: Builder, value: Expr, node: ast.expr) -> Expr:
     """A chain in its outermost type. Any other value is returned as it is."""
-    if SpecFeature.CHAINS not in body.shape.resolver.features:
-        return value
     whole = body.shape.resolver.record_types.get(class_name(without_none(value.type)))
     return value if whole is None else converted(body, value, whole, node)
 

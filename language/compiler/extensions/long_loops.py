@@ -98,8 +98,5 @@ def _summed(loop: ast.For, names: Mapping[str, Meaning]) -> set[str]:
             ) if name == read:
                 sums[name] = sums.get(name, 0) + 1
     stored = assigned_in(loop.body)
-    return {
-        found.name
-        for name, found in names.items()
-        if isinstance(found, Local) and name in sums and sums[name] == stored[name]
-    }
+    summed = (names.get(name) for name, count in sums.items() if count == stored[name])
+    return {one.name for one in summed if isinstance(one, Local)}

@@ -146,8 +146,7 @@ def _agreeing(
         if isinstance(stmt, Assign | Bind) and store_of(stmt)[0] == name:
             kind = stmt.type if isinstance(stmt, Bind) else stmt.place.type
             stored = stored or first.empty(kind, 1)
-            block = blocks.PureBlock(body, source)
-            block.span = loop.span or block.span
+            block = blocks.PureBlock(body, source, loop.span)
             value = block.let(block.listed(stmt.value))
             unset = construct.calculated(Op.EQ, construct.size(stored), 0)
             agrees = construct.junction(Op.OR, [unset, block.equal(stored, value)])
@@ -171,8 +170,7 @@ def _preparing(body: Builder, claim: CommuteCondition) -> Callable[[Expr], Expr]
 
 def _watched(body: Builder, loop: For, claim: CommuteCondition, source: ast.expr) -> list[Stmt]:
     """Statements that trap unless a claim holds of the elements."""
-    block = blocks.PureBlock(body, source)
-    block.span = loop.span or block.span
+    block = blocks.PureBlock(body, source, loop.span)
     prepared = _preparing(body, claim)
     binder = construct.where(loop.binder, prepared(construct.junction(Op.AND, claim.tests)))
 

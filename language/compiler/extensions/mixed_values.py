@@ -150,13 +150,12 @@ def taken(body: Builder, value: Expr, like: Type) -> Expr:
 @hooks.refuse_mixed.register
 def require_opened(body: Builder, value: Expr, node: ast.expr) -> None:
     """Refuse a mixed value as a collection, if no store so far has put one into it."""
-    if is_mixed(value.type):
-        message = f"no such collection is known to be in this {describe(value.type)}"
-        advice = (
-            "if a step stores one, declare it in the variable's type, "
-            "as in `list[tuple[str, int] | tuple[str, tuple[int, ...]]]`"
-        )
-        body.fail(Code.TYPE, message, node, advice)
+    message = f"no such collection is known to be in this {describe(value.type)}"
+    advice = (
+        "if a step stores one, declare it in the variable's type, "
+        "as in `list[tuple[str, int] | tuple[str, tuple[int, ...]]]`"
+    )
+    body.fail(Code.TYPE, message, node, advice)
 
 
 @hooks.refuse_mixed_change.register

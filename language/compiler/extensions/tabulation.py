@@ -98,12 +98,8 @@ def _joined(block: blocks.PureBlock, operands: list[_TabulatedOperand]) -> Expr:
     """`a + b`, where that is a part of a known string. Any other result asks for the full table."""
     resolver = block.body.shape.resolver
     resolver.capacities.learn(StringFact.BUILT)
-    known = {
-        text[a:b]
-        for text in resolver.texts()
-        for a in range(len(text) + 1)
-        for b in range(a, len(text) + 1)
-    }
+    texts = ((text, range(len(text) + 1)) for text in resolver.texts())
+    known = {text[a:b] for text, ends in texts for a in ends for b in ends[a:]}
     sums = (a + b for a, b in itertools.product(*(one.values for one in operands)))
     results = [one if one in known else None for one in sums]
     kind = strings(one or "" for one in results)

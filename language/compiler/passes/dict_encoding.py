@@ -369,19 +369,14 @@ class DictEncoder:
             case _, OptionType(wanted):
                 return self.convert(self.convert(value, wanted, label), target)
             case UnionType(), _ if variant := variant_for(value.type, target):
-                block = blocks.PureBlock(self.body, ast.Constant(None))
-                block.span = self.span or block.span
+                block = blocks.PureBlock(self.body, ast.Constant(None), self.span)
                 test, inner = construct.opened(value, variant)
                 block.require(test, OTHER_TYPE)
                 return block.done(self.convert(inner, target, label))
             case UnionType(variants), UnionType() if is_mixed(target):
                 at = ast.Constant(None)
-                able = [
-                    one
-                    for one in variants
-                    if (box := variant_for(target, content(one)))
-                    and fits(content(one), content(box))
-                ]
+                boxes = ((one, variant_for(target, content(one))) for one in variants)
+                able = [one for one, box in boxes if box and fits(content(one), content(box))]
                 return hooks.by_mixed_variant(
                     self.body, value, able, lambda one: self.convert(one, target), at
                 )

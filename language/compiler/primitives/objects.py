@@ -37,11 +37,8 @@ def _isinstance(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
     if not isinstance(subject.type, UnionType):
         advice = "leave the test out: the declared type decides it"
         body.fail(Code.TYPE, f"{describe(subject.type)} is not a record", subject_node, advice)
-    tests = [
-        Apply(BOOL, Op.IS, (subject,), name=variant.name, span=span)
-        for variant in named
-        if subject.type.tag(variant.name) is not None
-    ]
+    possible = (one for one in named if subject.type.tag(one.name) is not None)
+    tests = [Apply(BOOL, Op.IS, (subject,), name=one.name, span=span) for one in possible]
     either = construct.junction(Op.OR, tests, span)
     return construct.junction(Op.AND, [*guard, either], span)
 

@@ -9,7 +9,7 @@ from ...evaluation.traps import INFINITE, OTHER_TYPE, may_be_unbound
 from ...ir.dicts import is_needed
 from ...ir.nodes import Apply, Bind, Do, Expr, Op, Stmt
 from ...ir.unions import variant_for
-from ...ir.walk import find, locals_bound, parts_of
+from ...ir.walk import find, locals_bound
 from ..core.builder import Builder
 
 _FAILING = Op.AT, Op.CHECK, Op.FLOORDIV, Op.MOD
@@ -29,11 +29,8 @@ class RetainedChecks:
 
 def evaluated(body: Builder, operands: Iterable[Expr]) -> list[Stmt]:
     """Statements that evaluate the operands with an index, a division or a type check in them."""
-    return [
-        Bind(body.unit.fresh("operand"), one.type, one, one.span)
-        for one in operands
-        if any(isinstance(part, Apply) and _may_fail(part) for part in parts_of(one))
-    ]
+    failing = (one for one in operands if any(map(_may_fail, find(one, Apply))))
+    return [Bind(body.unit.fresh("operand"), one.type, one, one.span) for one in failing]
 
 
 def _may_fail(part: Apply) -> bool:

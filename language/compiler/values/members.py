@@ -68,11 +68,9 @@ def use(
 def only_in(body: Builder, union: UnionType, able: list[RecordType], name: str) -> bool:
     """True if some variants have an attribute, and reading it of any other raises."""
     others = [one for one in union.variants if one not in able]
-    return bool(able) and not any(
-        one.field(name) or hasattr(symbols.class_of(body, one), known)
-        for one in others
-        for known in (name, "__getattr__")
-    )
+    classes = (symbols.class_of(body, one) for one in others)
+    inherited = any(hasattr(cls, name) or hasattr(cls, "__getattr__") for cls in classes)
+    return bool(able) and not (inherited or any(one.field(name) for one in others))
 
 
 def _of_one(body: Builder, base: Expr, node: ast.Attribute, call: ast.Call | None) -> Expr:

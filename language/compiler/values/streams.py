@@ -28,7 +28,7 @@ from ..core.construct import size
 from ..core.context import LazyIterable, LoadTimeConstant, SpecReference
 from ..core.typing_rules import is_blank, is_counter, is_positional, most_elements
 from ..dispatch import blocks
-from ..dispatch.tables import ITERATORS
+from ..dispatch.tables import ITERATORS, IteratorMaker
 from . import arguments
 
 _ARRANGEMENTS = {id(itertools.combinations): math.comb, id(itertools.permutations): math.perm}
@@ -37,9 +37,7 @@ IS_ITERATOR = SyntaxFact[bool]()
 """An expression that is translated as a list is an iterator."""
 
 
-def _maker(
-    body: Builder, node: ast.expr
-) -> Callable[[blocks.PureBlock, ast.Call], LazyIterable] | None:
+def _maker(body: Builder, node: ast.expr) -> IteratorMaker | None:
     if not isinstance(node, ast.Call):
         return None
     if (function := body.called(node)) is not None:

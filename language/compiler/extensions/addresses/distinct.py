@@ -19,7 +19,7 @@ from ...dispatch import hooks
 def of_loop(body: Builder, node: ast.For, source: Expr) -> loop_elements.LoopElement | None:
     """The element of a loop that begins by naming it by its key or index."""
     stored = assigned_in(node.body)
-    for first in node.body[:2] if body.unit.lost is not None else ():
+    for first in node.body[:2]:
         match first:
             case ast.Assign([ast.Name(name)], ast.Subscript(whole, ast.Name(key))):
                 read = {getattr(one, "id", "") for one in ast.walk(whole)}

@@ -211,7 +211,7 @@ def _object(block: blocks.PureBlock, address: Expr, routes: list[Expr]) -> Expr:
 @hooks.same_object.register
 def identical(body: Builder, left: Expr, right: Expr, node: ast.expr) -> Expr | None:
     """`left is right` for two objects of the state. None if their addresses cannot tell."""
-    if body.unit.lost is None or may_be_twice(body.unit, left.type):
+    if may_be_twice(body.unit, left.type):
         return None
     note_identity(body, left.type, node)
     left, right = taken(body, left, node), taken(body, right, node)

@@ -77,8 +77,6 @@ class AddressRequests(PersistentAnalysis):
 @hooks.request_addresses.register
 def prepare(body: Builder, call: ast.Call | None = None) -> None:
     """Give a body the function with its requests, if the unit is translated with addresses."""
-    if body.unit.lost is None:
-        return
     result = call is not None and {want_of(call), want_of(call.func)} != {AddressMode.VALUE}
     key = body.node, result
     if key not in body.unit[AddressRequests].functions:

@@ -40,8 +40,6 @@ _METHODS: dict[Any, str] = {
 def as_method(body: Builder, node: ast.Call) -> ast.Call | None:
     """A call of `heapq` as one of a method that is marked with `heap`; None for other calls."""
     function = global_named(body.function, node.func)
-    if not any(function is one for one in _METHODS):
-        return None
     if not ast.unparse(node.func).endswith(function.__name__):
         return None
     arguments.given(body, node, "heap", *["item"] * (function is heapq.heappush))

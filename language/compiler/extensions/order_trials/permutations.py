@@ -84,9 +84,7 @@ class LoopOrderTrials:
         self.outer = self._block()
 
     def _block(self) -> blocks.PureBlock:
-        block = blocks.PureBlock(self.body, ast.Constant(None))
-        block.span = self.span or block.span
-        return block
+        return blocks.PureBlock(self.body, ast.Constant(None), self.span)
 
     def check(self, block: Block, later: Names, unordered: Names) -> Stmt:
         """A statement that traps unless all orders end alike.
