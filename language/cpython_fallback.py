@@ -73,9 +73,8 @@ def under_cpython(
         spec = with_parameters(spec, parameters or {})
         known = flaws_of(spec)
         check_flaws(spec, known, flaws)
-        program = program_of(
-            spec, {**(parameters or {}), **dict.fromkeys(flaws, True)}, inferred_hint
-        )
+        given = {**(parameters or {}), **dict.fromkeys(flaws, True)}
+        program = program_of(spec, given, inferred_hint)
         machine = SpecMachine(program, {**(properties or {}), **refined_claims(spec)})
         _require_meaning(machine)
     return Instance(

@@ -47,6 +47,8 @@ from .values.universe import Universe
 if TYPE_CHECKING:  # A check that holds may never need the plain engine.
     from .cpython.machine import SpecMachine
 
+_Properties = dict[str, tuple[Callable[..., Any], type | None]]
+
 
 @dataclass(frozen=True)
 class _TranslationSource:
@@ -54,7 +56,7 @@ class _TranslationSource:
 
     ir: SpecIR
     shape: SpecSchema
-    properties: Mapping[str, tuple[Callable[..., Any], type | None]]
+    properties: _Properties
     again: Callable[[CapacityTable], Instance]
     followed: bool
 
@@ -196,9 +198,7 @@ class Instance:
         ir, origin = edit(self.ir), None
         if self._origin is not None and self._origin.ir is self.ir:
             again = self._origin.again
-            origin = replace(
-                self._origin, ir=ir, again=lambda capacities: again(capacities).edited(edit)
-            )
+            origin = replace(self._origin, ir=ir, again=lambda table: again(table).edited(edit))
         return replace(self, ir=ir, _reference=None, _origin=origin)
 
     def unfolded(self, sizes: Iterable[str]) -> SpecIR:
@@ -328,10 +328,8 @@ def check_flaws(spec: type[Spec], known: Mapping[str, str], flaws: tuple[str, ..
             raise UsageError(f"{spec.__name__} has no flaw {flaw!r} (flaws: {allowed})")
 
 
-def _properties(
-    shape: SpecSchema, added: Mapping[str, Callable[..., Any]]
-) -> dict[str, tuple[Callable[..., Any], type | None]]:
-    found: dict[str, tuple[Callable[..., Any], type | None]] = {
+def _properties(shape: SpecSchema, added: Mapping[str, Callable[..., Any]]) -> _Properties:
+    found: _Properties = {
         m.name: (m.function, m.owner) for m in shape.methods if m.mark.role == "property"
     }
     for name, function in added.items():

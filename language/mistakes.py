@@ -240,9 +240,8 @@ def _without_types(written: _ClassSource) -> Iterator[Diagnostic]:
     """Generic mixins whose type of message, say, is not given."""
     given = [*written.node.bases]
     for name, one in written.declarations():
-        if isinstance(vars(written.owner).get(name), NamedMixin) and isinstance(
-            one.value, ast.Call
-        ):
+        is_part = isinstance(vars(written.owner).get(name), NamedMixin)
+        if is_part and isinstance(one.value, ast.Call):
             given += one.value.args
     for node in (one for one in given if not isinstance(one, ast.Subscript)):
         variables = getattr(written.value(node), "__parameters__", ())

@@ -47,24 +47,21 @@ def outline_of(semantics: CPythonSemantics, reason: str = "") -> SpecOutline:
     machine = semantics.machine
     program, rules = machine.program, machine.rules
     variables = (program.variables[name] for name in program.names)
+    actions = tuple(
+        Action(one.name, one.kind, tuple(Parameter(name, OBJECT) for name in one.parameters), ())
+        for one in rules.actions.values()
+    )
+    fairness = (Fairness(f.name, f.strong, f.actions, f.per) for f in rules.fairness.values())
+    refinements = (Refinement(name, SpecIR(name, (), (), ()), ()) for name in rules.refinements)
     return SpecOutline(
         program.spec.__name__,
         tuple(program.sorts.values()),
         tuple(Variable(one.name, OBJECT, _UNSEEN, one.durability) for one in variables),
-        tuple(
-            Action(
-                one.name, one.kind, tuple(Parameter(name, OBJECT) for name in one.parameters), ()
-            )
-            for one in rules.actions.values()
-        ),
+        actions,
         constraint=_UNSEEN if rules.constraints else None,
         properties=tuple(map(_claim, rules.claims.values())),
-        refinements=tuple(
-            Refinement(name, SpecIR(name, (), (), ()), ()) for name in rules.refinements
-        ),
-        fairness=tuple(
-            Fairness(f.name, f.strong, f.actions, f.per) for f in rules.fairness.values()
-        ),
+        refinements=tuple(refinements),
+        fairness=tuple(fairness),
         semantics=semantics,
         reason=reason,
     )

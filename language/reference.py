@@ -18,7 +18,7 @@ from .declare.members import DeclarationError, DeclarationErrors
 from .evaluation.evaluator import IREvaluator
 from .evaluation.traps import is_about_order, is_limit, nothing_to_pop
 from .ir.capacity import OutOfCapacity, StringFact, parts
-from .ir.types import BoolType, DictType, IntType, OptionType, SeqType, SetType
+from .ir.types import BoolType, DictType, IntType, OptionType, SeqType, SetType, is_mutable
 from .schema.checking import StoreTarget, check
 from .values.core import State, Value
 from .values.labels import Label, Transition, Trap, Trapped
@@ -46,9 +46,8 @@ class ReferenceSemantics:
 
     def __init__(self, evaluator: IREvaluator, machine: Callable[[], SpecMachine]) -> None:
         self._evaluator, self._make = evaluator, machine
-        self._places = [
-            StoreTarget(one.type, one.name, evaluator.universe) for one in evaluator.spec.variables
-        ]
+        variables = evaluator.spec.variables
+        self._places = [StoreTarget(one.type, one.name, evaluator.universe) for one in variables]
         self._snapshots: dict[State, Snapshot] = {}
         self.difference = ""
         """The first step or property in which CPython has differed from the IR."""
@@ -99,10 +98,7 @@ class ReferenceSemantics:
     def _model(self) -> Snapshot | None:
         """An initial snapshot, if values show all there is: no order of keys, and no identity."""
         kinds = (part for one in self._places for part in parts(one.type))
-        if any(
-            isinstance(one, DictType) or getattr(one, "spelled", "") in ("mutable", "TypedDict")
-            for one in kinds
-        ):
+        if any(isinstance(one, DictType) or is_mutable(one) for one in kinds):
             return None
         ends = [one.target for one in self._starts or () if not isinstance(one.target, Trap)][:1]
         return next((end for end in ends if self._restored(end, self.values(end)) == end), None)
@@ -175,11 +171,8 @@ class ReferenceSemantics:
         """The evaluator's ends of one call of an action, held against CPython's."""
         assert self.machine is not None
         ends, traps, others = self._note(own), _traps(own), _traps(theirs)
-        if not (
-            same_failure(self.machine, traps, others, again)
-            if traps or others
-            else ends == {one.target for one in theirs}
-        ):
+        agree = ends == {one.target for one in theirs}
+        if not (same_failure(self.machine, traps, others, again) if traps or others else agree):
             label = own[0].label if own else theirs[0].label
             self._differs("the start" if label is _START else str(replace(label, choices=())))
         by_choices = {one.label.choices: one.target for one in own}
@@ -231,11 +224,8 @@ class ReferenceSemantics:
         try:
             yield
         except OutOfCapacity as short:
-            for one in (
-                self._asked([state], steps, list["MachineStep"]())
-                if short.capacity.key is StringFact.JOINED
-                else ()
-            ):
+            joins = short.capacity.key is StringFact.JOINED
+            for one in self._asked([state], steps, list["MachineStep"]()) if joins else ():
                 if not isinstance(one.target, Trap):
                     with contextlib.suppress(Trapped, TypeError):
                         self.checked(self.values(one.target))
@@ -264,9 +254,8 @@ class ReferenceSemantics:
         from .cpython.semantics import CPythonSemantics, ExactState
 
         with contextlib.suppress(*_NO_OPINION):
-            return CPythonSemantics(self.machine).printed(
-                ExactState.of(self.machine, snapshot), label
-            )
+            exact = ExactState.of(self.machine, snapshot)
+            return CPythonSemantics(self.machine).printed(exact, label)
         return ""
 
     # -- properties --------------------------------------------------------------------------------
@@ -339,9 +328,8 @@ class ReferenceSemantics:
             again = partial(own, machine, *snapshots)
             ours = _caught(again)
             traps, others = ([one] if isinstance(one, Trap) else [] for one in (ours, found))
-            if not (
-                same_failure(machine, traps, others, again) if traps or others else ours == found
-            ):
+            fails = traps or others
+            if not (same_failure(machine, traps, others, again) if fails else ours == found):
                 self._differs(name)
             return self._told(found, ours) if isinstance(found, Trap) else found
 

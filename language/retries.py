@@ -48,9 +48,8 @@ def with_capacity(instance: Instance, work: Callable[[], R], seconds: float | No
             raise
         line = f" (line {first.span.line})" if first.span else ""
         advice = f": {first.advice}" if first.advice else ""
-        raise CapacityLimitReached(
-            short, f"with more room, {first.message}{line}{advice}"
-        ) from None
+        why = f"with more room, {first.message}{line}{advice}"
+        raise CapacityLimitReached(short, why) from None
     finally:
         _under_way.reset(token)
 

@@ -18,7 +18,6 @@ class Semantics(Protocol):
 
     def initial_states(self) -> Sequence[State | Trap]:
         """The initial states, in the order of the choices of `start`; duplicates are kept."""
-        ...
 
     def successors(self, state: State) -> Sequence[Transition]:
         """Every enabled transition out of a state, self-loops and duplicates included.
@@ -26,15 +25,12 @@ class Semantics(Protocol):
         Actions in order of definition, bindings of the parameters in canonical order (the first
         parameter outermost), choices in canonical order.
         """
-        ...
 
     def taken(self, state: State, label: Label) -> Sequence[Transition]:
         """The successors with the label's action and parameters."""
-        ...
 
     def cut(self, state: State) -> Sequence[Label]:
         """The actions with parameters, without choices, that end at a `within` in a state."""
-        ...
 
     def holds(
         self,
@@ -49,22 +45,17 @@ class Semantics(Protocol):
         `arguments` are the values of the parameters of a claim of progress.
         Raises `Trapped` where the predicate has no value, KeyError where no property has the name.
         """
-        ...
 
     def demands(
         self, property_name: str, state: State, *, arguments: tuple[Value, ...] = ()
     ) -> bool:
         """The `when` of a property; True without one. Raises `Trapped`."""
-        ...
 
     def settled(self, property_name: str, state: State) -> bool:
         """The `once` of a claim of progress; True without one. Raises `Trapped`."""
-        ...
 
     def allowed(self, state: State) -> bool:
         """The state constraint; True where the spec has none. Raises `Trapped`."""
-        ...
 
     def abstract(self, refinement_name: str, state: State) -> State:
         """The state of the abstract spec that a refinement maps a state to. Raises `Trapped`."""
-        ...

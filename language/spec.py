@@ -43,9 +43,8 @@ class Spec:
             type.__setattr__(cls, CONSTRUCTOR, start(own))
         defer(cls)
         mix_in(cls)
-        if any(
-            isinstance(one, ProcessMethod) for base in cls.__mro__ for one in vars(base).values()
-        ):
+        members = (one for base in cls.__mro__ for one in vars(base).values())
+        if any(isinstance(one, ProcessMethod) for one in members):
             from .process.expansion import expand
 
             expand(cls)
@@ -55,9 +54,8 @@ class Spec:
 
         names = parameter_names(cast(Any, type(self)))
         state = {name: value for name, value in values.items() if name not in names}
-        program = program_of(
-            type(self), {n: values[n] for n in values if n in names}, inferred_hint
-        )
+        given = {name: value for name, value in values.items() if name in names}
+        program = program_of(type(self), given, inferred_hint)
         if unknown := state.keys() - program.variables.keys():
             program_of(type(self), {name: values[name] for name in unknown}, inferred_hint)
         object.__setattr__(self, "__class__", program.by_hand)  # another one, if a flaw is on

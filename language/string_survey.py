@@ -26,9 +26,8 @@ def new_strings(reference: ReferenceSemantics, spec: SpecIR, most: int) -> tuple
     found: set[str] = set()
     if (machine := reference.machine) is None:
         return found, False
-    claims = [
-        machine.rules.claims[p.name] for p in spec.properties if p.kind is PropertyKind.ALWAYS
-    ]
+    invariants = (one for one in spec.properties if one.kind is PropertyKind.ALWAYS)
+    claims = [machine.rules.claims[one.name].function for one in invariants]
     token, steps = surveyed.set(found), 0
     try:
         with (
@@ -39,16 +38,12 @@ def new_strings(reference: ReferenceSemantics, spec: SpecIR, most: int) -> tuple
             seen = set(level)
             for one in level:
                 reference.checked(reference.values(one))
-            while level and all(
-                machine.is_true(c.function, [one]) for one in level for c in claims
-            ):
+            while level and all(machine.is_true(claim, [one]) for one in level for claim in claims):
                 expanded, level = filter(machine.allowed, level), []
                 for end in (step.target for state in expanded for step in machine.steps(state)):
-                    if (
-                        (steps := steps + 1) > MOST_STEPS
-                        or len(found) >= most
-                        or any(len(one) > LONGEST for one in found)
-                    ):
+                    steps += 1
+                    too_long = any(len(one) > LONGEST for one in found)
+                    if steps > MOST_STEPS or len(found) >= most or too_long:
                         return found, steps > MOST_STEPS
                     if not isinstance(end, Trap) and end not in seen:
                         reference.checked(reference.values(end))  # adds its strings to `found`

@@ -153,9 +153,8 @@ class TraceMeta:
             raise TraceError("a trace that ends in a trap is about 'bounds' or an assertion")
         for name, value in self.parameters.items():
             if not isinstance(value, int | bool | str):
-                raise TraceError(
-                    f"parameter {name!r} is {value!r}; a trace stores int, bool and str"
-                )
+                message = f"parameter {name!r} is {value!r}; a trace stores int, bool and str"
+                raise TraceError(message)
 
 
 @dataclass(frozen=True)

@@ -64,9 +64,8 @@ class _FreeParameter(NamedTuple):
         """The value of the parameter that is equal to a given one, if there is one."""
         if isinstance(self.kind, DeclaredInt) and isinstance(value, int | float) and value % 1 == 0:
             value = int(value)
-        inside = (
-            self.span is None or type(value) is not int or self.span[0] <= value <= self.span[1]
-        )
+        is_int = type(value) is int
+        inside = self.span is None or not is_int or self.span[0] <= value <= self.span[1]
         if inside and self.kind.has(value):
             yield value
 
@@ -104,11 +103,10 @@ class ArgumentEnumerator:
                 found.append(_FreeParameter(one, (-math.inf, math.inf)))
             else:
                 large.append(one)
-        return (
-            [*found, _FreeParameter(large[0] if len(large) == 1 else DeclaredUnion(large), None)]
-            if large
-            else found
-        )
+        if large:
+            rest = large[0] if len(large) == 1 else DeclaredUnion(large)
+            found.append(_FreeParameter(rest, None))
+        return found
 
     def bindings(self, snapshot: Snapshot) -> list[Binding]:
         """The bindings to try. Raises DeclarationError if they are not finitely many."""
@@ -121,9 +119,8 @@ class ArgumentEnumerator:
     def binding_of(self, values: list[Any]) -> list[Binding]:
         """The binding with some immutable values, if they are of the types of the parameters."""
         kinds = self._rule.parameters.values()
-        fit = len(values) == len(kinds) and all(
-            k.has(v) for k, v in zip(kinds, values, strict=True)
-        )
+        pairs = zip(kinds, values, strict=True)
+        fit = len(values) == len(kinds) and all(kind.has(value) for kind, value in pairs)
         return [tuple(self._frozen(one, None) for one in values)] if fit else []
 
     def _every(self, kind: DeclaredType) -> list[FrozenObject]:
@@ -144,9 +141,8 @@ class ArgumentEnumerator:
             return
         short = [at for at, one in left.items() if one.span and one.size <= FEW]
         branches = self._exhausted(short[0], left[short[0]], snapshot) if short else None
-        branches = (
-            branches or self._probed(partial, left, snapshot) or self._read(partial, left, snapshot)
-        )
+        branches = branches or self._probed(partial, left, snapshot)
+        branches = branches or self._read(partial, left, snapshot)
         at = min(left, key=lambda at: left[at].size)
         for place, options in branches or self._exhausted(at, left[at], snapshot):
             for one in options:
@@ -178,15 +174,8 @@ class ArgumentEnumerator:
         except ProbeRangeSplit as split:
             kind, span = left[at := probes[id(split.probe)]]
             assert span is not None
-            return [
-                (
-                    at,
-                    [
-                        _FreeParameter(kind, (span[0], split.at - 1)),
-                        _FreeParameter(kind, (split.at, span[1])),
-                    ],
-                )
-            ]
+            halves = (span[0], split.at - 1), (split.at, span[1])
+            return [(at, [_FreeParameter(kind, half) for half in halves])]
         except ProbeValueNeeded:
             pass
         return []
@@ -232,10 +221,8 @@ class ArgumentEnumerator:
     def _fitting(
         self, open_: _FreeParameter, met: list[tuple[SnapshotReader, list[Any]]]
     ) -> list[FrozenObject]:
-        pairs = (
-            (one, thawing) for thawing, values in met for v in values for one in open_.admitted(v)
-        )
-        return list(dict.fromkeys(self._frozen(one, thawing) for one, thawing in pairs))
+        pairs = ((one, reader) for reader, seen in met for v in seen for one in open_.admitted(v))
+        return list(dict.fromkeys(self._frozen(one, reader) for one, reader in pairs))
 
     def _exhausted(self, at: int, open_: _FreeParameter, snapshot: Snapshot) -> Options:
         """All values of a parameter."""
@@ -254,11 +241,9 @@ class ArgumentEnumerator:
 
 
 def _variants(kind: DeclaredType) -> list[DeclaredType]:
-    return (
-        [v for one in kind.variants for v in _variants(one)]
-        if isinstance(kind, DeclaredUnion)
-        else [kind]
-    )
+    if not isinstance(kind, DeclaredUnion):
+        return [kind]
+    return [variant for one in kind.variants for variant in _variants(one)]
 
 
 def _samples(kind: DeclaredType) -> Iterator[Any]:

@@ -249,9 +249,9 @@ class DeclaredRecord(DeclaredType):
 
     def made(self, items: tuple[Any, ...]) -> Any:
         """An object with some fields."""
-        return (
-            items if self.cls is tuple else self.cls(**dict(zip(self.fields, items, strict=True)))
-        )
+        if self.cls is tuple:
+            return items
+        return self.cls(**dict(zip(self.fields, items, strict=True)))
 
     def _items(self, value: Any) -> dict[Any, Any] | None:
         """The fields of a value; None if it is of another class."""
@@ -348,11 +348,9 @@ class DeclaredCollection(DeclaredType):
 
     def values(self) -> Iterator[Any]:
         """All subsets or sequences."""
-        items = list(self.element.values())
+        items, is_set = list(self.element.values()), self.cls in _SETS
         for length in range((len(items) if self.most is None else self.most) + 1):
-            rows = (
-                combinations(items, length) if self.cls in _SETS else product(items, repeat=length)
-            )
+            rows = combinations(items, length) if is_set else product(items, repeat=length)
             yield from map(self.cls, rows)
 
     def has(self, value: Any) -> bool:
@@ -386,9 +384,8 @@ class DeclaredCollection(DeclaredType):
             made: Any = FrozenSet(frozen) if self.cls in _SETS else FrozenSeq(frozen)
         elif self.is_library:
             items = (set if self.cls is Set else list)(self.admitted(x, subject) for x in value)
-            made = held(
-                StateSet if self.cls is Set else StateSeq, CollectionOwner(self, subject), items
-            )
+            owner = CollectionOwner(self, subject)
+            made = held(StateSet if self.cls is Set else StateSeq, owner, items)
         else:
             made = self.cls(self.admitted(item, subject) for item in value)
             made = deque(made, value.maxlen) if type(made) is type(value) is deque else made
@@ -407,9 +404,8 @@ class DeclaredCollection(DeclaredType):
     def _bag(self, value: Any, subject: str, mode: StoreMode) -> Any:
         value = value.frozen() if isinstance(value, Bag) else value
         counts: Counter[Any] = Counter()
-        for item, copies in (
-            value.items() if isinstance(value, Mapping) else ((x, 1) for x in value)
-        ):
+        pairs = value.items() if isinstance(value, Mapping) else ((x, 1) for x in value)
+        for item, copies in pairs:
             counts[self.admitted(item, subject)] += copies
         self.require_size(len(counts), subject, max(counts.values(), default=0))
         if mode is StoreMode.FROZEN:
@@ -458,9 +454,8 @@ class DeclaredMap(DeclaredType):
         """Every key, in the canonical order. Raises TypeError if they are too many."""
         if self.key.count > 2**16 and not isinstance(self.key, DeclaredStr):
             raise TypeError("it needs every key of its type, and they are too many")
-        return in_order(
-            self.key.stored(one, "a key", StoreMode.FROZEN) for one in self.key.values()
-        )
+        keys = (self.key.stored(one, "a key", StoreMode.FROZEN) for one in self.key.values())
+        return in_order(keys)
 
     def admitted(self, item: Any, subject: str) -> Any:
         """A copy of a value."""

@@ -72,10 +72,9 @@ def _claim(at: TracebackType, error: BaseException) -> str:
     """The text of the `assert` that failed, or else `raise` with the class of the exception."""
     if isinstance(error, AssertionError):
         with contextlib.suppress(OSError, SyntaxError, ValueError):
+            line = at.tb_lineno
             for node in ast.walk(ast.parse(read_source(at.tb_frame.f_code.co_filename))):
-                if isinstance(node, ast.Assert) and node.lineno <= at.tb_lineno <= (
-                    node.end_lineno or 0
-                ):
+                if isinstance(node, ast.Assert) and node.lineno <= line <= (node.end_lineno or 0):
                     return " ".join(ast.unparse(ast.Assert(node.test)).replace('"', "'").split())
     return f"raise {type(error).__name__}"
 

@@ -97,9 +97,8 @@ def _is_mutable(value: object) -> bool:
         hash(value)
     except TypeError:
         return True
-    return isinstance(value, MutableCollection | Iterator) or (
-        has_identity(value) and not isinstance(value, Enum)
-    )
+    is_object = has_identity(value) and not isinstance(value, Enum)
+    return is_object or isinstance(value, MutableCollection | Iterator)
 
 
 def _reader(value: object) -> Callable[[Any], Any]:

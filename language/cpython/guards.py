@@ -12,7 +12,7 @@ from collections import Counter, OrderedDict, deque
 from collections.abc import Iterable, Iterator, Mapping
 from functools import lru_cache
 from types import CodeType, FunctionType, MappingProxyType, MethodType
-from typing import Any
+from typing import Any, NamedTuple
 
 from ..base.diagnostics import read_source
 from ..declare.declarations import require
@@ -21,18 +21,21 @@ from .reachable_code import nested
 
 _DEEPEST = 4  # helpers within helpers
 _STORES = {dis.opmap[f"{a}_{b}"] for a in ("STORE", "DELETE") for b in ("ATTR", "SUBSCR")}
+_READERS = {*dir(tuple), *dir(frozenset), *dir(MappingProxyType)}
+_READERS |= {"total", "most_common", "maxlen", "__name__"}
 _MUTATORS = {
     *(name for one in (list, set, deque, OrderedDict, Counter, heapq, bisect) for name in dir(one)),
     *("setattr", "delattr", "next", "lose_volatile"),
-} - {
-    *dir(tuple),
-    *dir(frozenset),
-    *dir(MappingProxyType),
-    "total",
-    "most_common",
-    "maxlen",
-    "__name__",
-}
+} - _READERS
+
+
+class _GuardSearch(NamedTuple):
+    """The search for the guard of a parameter, in a function `depth` helpers below the step."""
+
+    function: FunctionType
+    name: str
+    changes: frozenset[str]
+    depth: int
 
 
 class _UnboundNameError(Exception):
@@ -46,11 +49,8 @@ class GuardError(Exception):
 def mutating_names(functions: Iterable[FunctionType]) -> frozenset[str]:
     """The names of the methods and functions that may change an object, Python's and these."""
     codes = [(one.__name__, list(nested(one.__code__))) for one in functions]
-    found = _MUTATORS | {
-        name
-        for name, own in codes
-        if any(not _STORES.isdisjoint(code.co_code[::2]) for code in own)
-    }
+    storing = (name for name, own in codes for code in own if _STORES & {*code.co_code[::2]})
+    found = _MUTATORS.union(storing)
     while more := {
         name
         for name, own in codes
@@ -80,7 +80,7 @@ def guarded_values(
     Raises GuardError.
     """
     body = _body(function.__code__) if depth < _DEEPEST else []
-    return _of_block(function, body, name, dict(known), changes, depth)
+    return _of_block(_GuardSearch(function, name, changes, depth), body, dict(known))
 
 
 def _branches(statement: ast.stmt) -> list[list[ast.stmt]]:
@@ -93,24 +93,14 @@ def _branches(statement: ast.stmt) -> list[list[ast.stmt]]:
     return []
 
 
-def _of_block(
-    function: FunctionType,
-    block: list[ast.stmt],
-    name: str,
-    known: dict[str, Any],
-    changes: frozenset[str],
-    depth: int,
-) -> list[Any] | None:
+def _of_block(at: _GuardSearch, block: list[ast.stmt], known: dict[str, Any]) -> list[Any] | None:
+    _, name, changes, _ = at
     for statement in block:
-        call = getattr(statement, "value", None)
-        if isinstance(statement, ast.Expr | ast.Assign) and isinstance(call, ast.Call):
-            found = _of_call(function, call, name, known, changes, depth)
-            if found is not None:
-                return found
-        branches = [
-            _of_block(function, one, name, dict(known), changes, depth)
-            for one in _branches(statement)
-        ]
+        match statement:
+            case ast.Expr(ast.Call() as call) | ast.Assign(value=ast.Call() as call):
+                if (found := _of_call(at, call, known)) is not None:
+                    return found
+        branches = [_of_block(at, one, dict(known)) for one in _branches(statement)]
         test: Any = getattr(statement, "test", None) or getattr(statement, "subject", statement)
         if branches and None not in branches and not _may_change(test, changes):
             return [value for one in branches for value in one or ()]
@@ -124,14 +114,9 @@ def _of_block(
     return None
 
 
-def _of_call(
-    function: FunctionType,
-    call: ast.Call,
-    name: str,
-    known: dict[str, Any],
-    changes: frozenset[str],
-    depth: int,
-) -> list[Any] | None:
+def _of_call(at: _GuardSearch, call: ast.Call, known: dict[str, Any]) -> list[Any] | None:
+    function, name, changes, depth = at
+
     def value(node: ast.expr) -> Any:
         code = _compiled(node)
         names = {one.id for one in ast.walk(node) if isinstance(one, ast.Name)}

@@ -16,6 +16,7 @@ from typing import Any
 from ..declare.binding import integers_of
 from ..declare.declarations import IntBounds, SizeBound
 from ..declare.members import evaluated, member_class, type_variables
+from ..declare.records import options_of
 from ..declare.strings import named_strings
 from ..runtime.collections import Bag, Map, Nodes, Seq, Set
 from ..values.core import Node
@@ -98,9 +99,7 @@ class AnnotationReader:
             return DeclaredMap(_KEYED[origin], inner[0], inner[1], copied=self._copied)
         if issubclass(origin, Nodes):
             return DeclaredCollection(Set, self._read(member_class(hint), {}))
-        given = [
-            known.get(one, one) if isinstance(one, typing.TypeVar) else one for one in arguments
-        ]
+        given = (known.get(t, t) if isinstance(t, typing.TypeVar) else t for t in arguments)
         return self._of_class(origin, tuple(given))
 
     def _of_class(self, cls: type, arguments: tuple[Any, ...]) -> DeclaredType:
@@ -125,9 +124,7 @@ class AnnotationReader:
         key = (cls, repr(arguments)) if arguments else cls
         if key not in self._records:
             known = dict(zip(getattr(cls, "__parameters__", ()), arguments, strict=False))
-            made = is_record_class(cls) and getattr(
-                getattr(as_dataclass(cls), "__dataclass_params__", 0), "init", True
-            )
+            made = is_record_class(cls) and getattr(options_of(cls), "init", True)
             self._records[key] = DeclaredRecord(cls, lambda: self._fields(cls, known), made=made)
         return self._records[key]
 

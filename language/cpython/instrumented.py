@@ -63,9 +63,7 @@ class SetOrderTrials:
     @cached_property
     def builds_sets(self) -> bool:
         """True if the code may have one of Python's sets that is not in the state."""
-        if self._reach.has_sets:
-            return True
-        return any(map(_builds_set, self._reach.codes()))
+        return self._reach.has_sets or any(map(_builds_set, self._reach.codes()))
 
     @contextlib.contextmanager
     def trying(self, turn: int = 0) -> Iterator[None]:
@@ -108,11 +106,9 @@ class SetOrderTrials:
 
     def popping(self, value: Any) -> Any:
         """`value.pop`, which for a set takes the first element in the order of the trial."""
-        return (
-            partial(vars(self.sets[set])["pop"], value)
-            if issubclass(type(value), set)
-            else value.pop
-        )
+        if issubclass(type(value), set):
+            return partial(vars(self.sets[set])["pop"], value)
+        return value.pop
 
     def has_copy(self, function: Any) -> bool:
         """True if the source of a function is known."""
@@ -181,14 +177,10 @@ def _builds_set(code: CodeType) -> bool:
     """True unless some code makes sets only for `x in {...}`, if at all."""
     steps = [one for one in code.co_code[::2] if one != dis.opmap["CACHE"]]
     made = (after for one, after in pairwise(steps) if one == dis.opmap["BUILD_SET"])
-    constant = (
-        any(type(one) is frozenset for one in code.co_consts) and dis.opmap["GET_ITER"] in steps
-    )
-    return (
-        constant
-        or any(one != dis.opmap["CONTAINS_OP"] for one in made)
-        or bool(_NAMES & {*code.co_names})
-    )
+    constant = any(type(one) is frozenset for one in code.co_consts)
+    if (constant and dis.opmap["GET_ITER"] in steps) or _NAMES & {*code.co_names}:
+        return True
+    return any(one != dis.opmap["CONTAINS_OP"] for one in made)
 
 
 def _set_names(function: FunctionType) -> set[str]:
@@ -204,9 +196,8 @@ def _key(code: CodeType) -> tuple[object, ...]:
 def _compiled(path: str, sets: set[str]) -> dict[tuple[object, ...], CodeType]:
     try:
         with warnings.catch_warnings(action="ignore"):  # The import has shown them.
-            tree = ast.fix_missing_locations(
-                _CodeInstrumenter(sets).visit(ast.parse(read_source(path)))
-            )
+            tree = _CodeInstrumenter(sets).visit(ast.parse(read_source(path)))
+            ast.fix_missing_locations(tree)
             codes = list(nested(compile(tree, path, "exec", dont_inherit=True)))
     except (OSError, SyntaxError, ValueError, RecursionError):
         return {}
@@ -276,8 +267,7 @@ class _CodeInstrumenter(ast.NodeTransformer):
             case ast.Compare(
                 left, [ast.In() | ast.NotIn() | ast.Is() | ast.IsNot() as op], [right]
             ):
-                test = _hook(
-                    "contains" if isinstance(op, ast.In | ast.NotIn) else "is_same", left, right
-                )
+                name = "contains" if isinstance(op, ast.In | ast.NotIn) else "is_same"
+                test = _hook(name, left, right)
                 return test if isinstance(op, ast.In | ast.Is) else ast.UnaryOp(ast.Not(), test)
         return node

@@ -127,9 +127,8 @@ class StateSeq(DerivedSeq):
 
     def __setitem__(self, index: int | slice, item: Any) -> None:
         contents, subject = self.home
-        super().__setitem__(
-            index, item if type(index) is slice else contents.admitted(item, subject)
-        )
+        stored = item if type(index) is slice else contents.admitted(item, subject)
+        super().__setitem__(index, stored)
 
     def _new(self, items: Iterable[Any]) -> Seq[Any]:
         return super()._new(self._copies(items))

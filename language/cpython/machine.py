@@ -68,9 +68,8 @@ class SpecMachine(PropertyEvaluator):
             for name in [] if isinstance(one, Trap) else self.objects.unset(one):
                 advice = "give it one in the class body, or set it in a `@start` method"
                 owner = self.program.variables[name].owner
-                raise DeclarationError(
-                    f"the variable {name} has no initial value", owner, name, advice
-                )
+                message = f"the variable {name} has no initial value"
+                raise DeclarationError(message, owner, name, advice)
         return found
 
     def steps(
@@ -142,10 +141,8 @@ class SpecMachine(PropertyEvaluator):
         rule = self.rules.actions.get(label.action)
         if rule is None:
             return []
-        every = self.arguments(rule).bindings(state)
-        found = [
-            one for one in every if self._label(rule, state, one).parameters == label.parameters
-        ]
+        every, wanted = self.arguments(rule).bindings(state), label.parameters
+        found = [one for one in every if self._label(rule, state, one).parameters == wanted]
         if not found and self.arguments(rule).vary:
             found = self.arguments(rule).binding_of([value for _, value in label.parameters])
         return [step for one in found for step in self.taken(rule, state, one)]
@@ -168,9 +165,8 @@ class SpecMachine(PropertyEvaluator):
             return found
         # Objects lie elsewhere in each run, so Python's own order may have lost some choices.
         first = _ends(tried[0], self.objects)
-        if _ends(found, self.objects) <= first and all(
-            _ends(one, self.objects) == first for one in tried
-        ):
+        same = (_ends(one, self.objects) == first for one in tried)
+        if _ends(found, self.objects) <= first and all(same):
             # The order of the set lives on in that of a dict, where a later step may see it.
             return list(dict.fromkeys(step for one in (*tried, found) for step in one))
         return [MachineStep(self._label(rule, state, binding), self._order_trap())]
@@ -276,11 +272,8 @@ class SpecMachine(PropertyEvaluator):
                     except ActionDisabled as guard:
                         run.stopped = run.stopped or guard
                     except self._failures as error:
-                        found = (
-                            ProbeOutcome.OPEN
-                            if isinstance(error, TypeError)
-                            else ProbeOutcome.FAILS
-                        )
+                        if not isinstance(error, TypeError):
+                            found = ProbeOutcome.FAILS
                     if probing.raised is not None:
                         raise probing.raised
                     if run.stopped is None:

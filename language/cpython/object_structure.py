@@ -64,10 +64,7 @@ def is_value(cls: type) -> bool:
     """True for a class whose objects have no identity, though their parts may."""
     if any(isinstance(one, cached_property) for base in cls.__mro__ for one in vars(base).values()):
         return False
-    return is_frozen(cls) or cls in (
-        types.MethodType,
-        types.BuiltinFunctionType,
-    )
+    return is_frozen(cls) or cls in (types.MethodType, types.BuiltinFunctionType)
 
 
 def is_written_in_python(value: Any) -> bool:

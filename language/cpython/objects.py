@@ -74,9 +74,8 @@ class StateRestorer:
         self._unset = self.store.variable(0, MISSING)
         self._settled: list[set[FrozenObject]] = [{self._unset} for _ in self._names]
         # The attributes as they are, since `vars()` restores all of them first.
-        self._attributes = next(
-            vars(c)["__dict__"] for c in program.spec.__mro__ if "__dict__" in vars(c)
-        ).__get__
+        owner = next(cls for cls in program.spec.__mro__ if "__dict__" in vars(cls))
+        self._attributes = vars(owner)["__dict__"].__get__
         self.cls = self._subclass()
         self._thawing = SnapshotReader((), None, None)  # of the latest object
         self.read: set[int] = set()
@@ -94,9 +93,8 @@ class StateRestorer:
         }
         whole["__delattr__"] = lambda one, name: self._deleted(one, name)
         made = type(spec)(spec.__name__, (spec,), same | whole)
-        for name, value in (
-            body | self.program.parameters | {"_Spec__shape": self.program}
-        ).items():
+        members = body | self.program.parameters | {"_Spec__shape": self.program}
+        for name, value in members.items():
             setattr(made, name, value)
         return made
 
@@ -128,9 +126,8 @@ class StateRestorer:
         The positions of the variables that it uses are added to `read`, behind an `offset`.
         """
         live = object.__new__(self.cls)
-        self._attributes(live)[THAWING] = thawing = self._thawing = SnapshotReader(
-            snapshot, live, sets
-        )
+        thawing = self._thawing = SnapshotReader(snapshot, live, sets)
+        self._attributes(live)[THAWING] = thawing
         thawing.read = (lambda at: self.read.add(at + offset)) if offset else self.read.add
         if self.is_linked(snapshot):  # A change through one variable may show in another.
             self.complete(live)
@@ -180,9 +177,8 @@ class StateRestorer:
                 if id(part) not in seen and can_change(part):
                     seen.add(id(part))
                     todo.append(part)
-        for target in (
-            weakref.ref.__call__(one) for one in todo if issubclass(type(one), weakref.ref)
-        ):
+        weak = (one for one in todo if issubclass(type(one), weakref.ref))
+        for target in map(weakref.ref.__call__, weak):
             if target is not None and id(target) not in seen and can_change(target):
                 found = f"only weak references lead to a {type(target).__name__}"
                 advice = "remove them in the step that drops it"

@@ -98,13 +98,9 @@ class ParameterProbe:
 
 def _is_below(probe: ParameterProbe, other: Any, more: int) -> bool:
     """`probe < other + more`. The ranges are split until the answer is the same for all of them."""
-    theirs = (
-        other._span
-        if type(other) is ParameterProbe
-        else (other, other)
-        if type(other) is int
-        else None
-    )
+    theirs: tuple[float, float] | None = (other, other) if type(other) is int else None
+    if type(other) is ParameterProbe:
+        theirs = other._span
     if probe._span is None or theirs is None:
         _needed()
     (low, high), (least, most) = probe._span, (theirs[0] + more, theirs[1] + more)

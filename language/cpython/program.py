@@ -91,14 +91,11 @@ class SpecProgram:
                     self.variables[name] = SpecVariable(
                         name, owner, ANYTHING, MISSING, shown=False, lazy=value, optional=True
                     )
-        for name, owner in self._started():
-            if name not in self.parameters and not hasattr(self.spec, name):
-                self.variables.setdefault(name, SpecVariable(name, owner, ANYTHING, MISSING))
-        for name, owner in self._asked_for():
-            if name not in self.parameters and not hasattr(self.spec, name):
-                self.variables.setdefault(
-                    name, SpecVariable(name, owner, ANYTHING, MISSING, optional=True)
-                )
+        for optional, found in ((False, self._started()), (True, self._asked_for())):
+            for name, owner in found:
+                if name not in self.parameters and not hasattr(self.spec, name):
+                    variable = SpecVariable(name, owner, ANYTHING, MISSING, optional=optional)
+                    self.variables.setdefault(name, variable)
 
     def _require_assumptions(self, attributes: Sequence[DeclaredAttribute]) -> None:
         state = [a.name for a in attributes if not is_parameter(a) and a.annotation is not MISSING]
@@ -115,9 +112,8 @@ class SpecProgram:
                 value, durability = value.value, value.durability
             if hint is not MISSING and inspect.isroutine(value) and not callable(hint):
                 raise TypeError("it is declared as a variable and as a method")
-            if any(
-                isinstance(part, UniformMap | EmptyCollection) for part in parts_of(value)
-            ) and not typing.get_args(hint):
+            untyped = (isinstance(part, UniformMap | EmptyCollection) for part in parts_of(value))
+            if any(untyped) and not typing.get_args(hint):
                 hint = self.inferred(self.spec, one.name) or hint
             declared = self.hints.read(hint, one.owner)
             if isinstance(value, UniformMap) and not isinstance(declared, DeclaredMap):
@@ -166,10 +162,9 @@ class SpecProgram:
     def undeclared(self) -> Iterator[tuple[str, SourceSpan]]:
         """The attributes that a step assigns, though neither the class nor its start has them."""
         for one in (one for one in self.methods if one.mark.role == "action"):
-            found = _own_attributes(one.function)
-            yield from (
-                at for at in found if at[0] not in self.variables and not hasattr(self.spec, at[0])
-            )
+            for name, span in _own_attributes(one.function):
+                if name not in self.variables and not hasattr(self.spec, name):
+                    yield name, span
 
     @cached_property
     def reach(self) -> ReachableCode:
@@ -309,9 +304,8 @@ def attributes_of(spec: Any) -> tuple[DeclaredAttribute, ...]:
                 continue
             if _is_declared(value):
                 default = getattr(value, "default", False)
-                found[name] = DeclaredAttribute(
-                    name, owner, int if default is None else type(default), value
-                )
+                hint = int if default is None else type(default)
+                found[name] = DeclaredAttribute(name, owner, hint, value)
             elif isinstance(value, ComputedDefault) or not (
                 callable(value) or hasattr(type(value), "__get__")
             ):
@@ -336,11 +330,8 @@ def _own_attributes(function: Any) -> Iterator[tuple[str, SourceSpan]]:
         loaded = before if not isinstance(before, tuple) else before[-1]
         if step.opname == "STORE_ATTR" and loaded in own:
             yield step.argval, span_in(function.__code__, step.positions)
-        before = (
-            step.argval
-            if step.opname.startswith(("LOAD_FAST", "LOAD_DEREF", "STORE_FAST_LOAD"))
-            else None
-        )
+        loads = step.opname.startswith(("LOAD_FAST", "LOAD_DEREF", "STORE_FAST_LOAD"))
+        before = step.argval if loads else None
 
 
 @contextlib.contextmanager

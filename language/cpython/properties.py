@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Coroutine, Iterator, Mapping, Sequence
-from functools import cached_property
+from functools import cached_property, partial
 from typing import Any, Self, TypeVar
 
 from ..base.kinds import TrapKind
@@ -15,6 +15,7 @@ from .runner import SpecCodeRunner
 from .snapshots import Snapshot, SnapshotReader
 
 R = TypeVar("R")
+_Outcome = tuple[R | Trap, Sequence[SnapshotReader]]
 
 
 class PropertyEvaluator(SpecCodeRunner):
@@ -36,9 +37,8 @@ class PropertyEvaluator(SpecCodeRunner):
         if isinstance(value, Iterator | Awaitable) or callable(value):
             if isinstance(value, Coroutine):
                 value.close()
-            raise TypeError(
-                f"{function.__name__}() returns a {type(value).__name__}, which is always true"
-            )
+            kind = type(value).__name__
+            raise TypeError(f"{function.__name__}() returns a {kind}, which is always true")
         return bool(value) or (value is None and function in self._asserting)
 
     @cached_property
@@ -78,25 +78,17 @@ class PropertyEvaluator(SpecCodeRunner):
         found: Any = self._memo.get((function, arguments), whole) if remembers else None
         if found is None:
             self.objects.read = set()
-            found = self._in_any_order(function, states, arguments, finish)
+            found = self._in_any_order(partial(self._called, function, states, arguments, finish))
             if remembers:
                 self._memo.put((function, arguments), whole, self.objects.read, found)
         if isinstance(found, Trap):
             raise Trapped(found)
         return found  # type: ignore[no-any-return]
 
-    def _in_any_order(
-        self,
-        function: Function,
-        states: Sequence[Snapshot],
-        arguments: Sequence[Any],
-        finish: Callable[[Function, Any], R],
-    ) -> R | Trap:
-        found, thawings = self._called(function, states, arguments, finish, None)
+    def _in_any_order(self, call: Callable[..., _Outcome[R]]) -> R | Trap:
+        found, thawings = call(None)
         if self.ordering and any(map(self._has_sets, thawings)):
-            tried = self._in_other_orders(
-                lambda sets: self._called(function, states, arguments, finish, sets)[0]
-            )
+            tried = self._in_other_orders(lambda sets: call(sets)[0])
             if any(_seen(one) != _seen(found) for one in tried):
                 return self._order_trap()
         return found
@@ -108,12 +100,10 @@ class PropertyEvaluator(SpecCodeRunner):
         arguments: Sequence[Any],
         finish: Callable[[Function, Any], R],
         sets: Mapping[type, type] | None,
-    ) -> tuple[R | Trap, Sequence[SnapshotReader]]:
+    ) -> _Outcome[R]:
         run = self._run
-        lives, thawings = zip(
-            *[self.objects.live(one, sets, at * len(one)) for at, one in enumerate(states)],
-            strict=True,
-        )
+        restored = [self.objects.live(one, sets, at * len(one)) for at, one in enumerate(states)]
+        lives, thawings = zip(*restored, strict=True)
         run.stopped = None
         self._runs += 1
         try:

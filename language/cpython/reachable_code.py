@@ -43,6 +43,7 @@ _FORBIDDEN: dict[str, tuple[str, str]] = {
 """Modules and their members, each with what it would bring into a spec, and advice."""
 _CACHED = type(functools.cache(len))
 _OF_IDENTITY = "__hash__", "__eq__", "__repr__", "__deepcopy__"
+_SUSPECT_NAMES = {"open", "input", "id", "hash", "now", "utcnow", "today"}
 
 
 class ForbiddenUse(NamedTuple):
@@ -209,13 +210,9 @@ class ReachableCode:
         scope = function.__globals__
         used = {name: scope[name] for name in code.co_names if name in scope}
         self._todo.extend((value, name) for name, value in used.items())
-        self.named.update(
-            (id(one), one) for one in used.values() if has_identity(one) or callable(one)
-        )
+        self.named |= {id(one): one for one in used.values() if has_identity(one) or callable(one)}
         suspects = any(isinstance(v, ModuleType) or _forbidden(v) for v in used.values())
-        suspects |= not {"open", "input", "id", "hash", "now", "utcnow", "today"}.isdisjoint(
-            code.co_names
-        )
+        suspects |= not _SUSPECT_NAMES.isdisjoint(code.co_names)
         if not suspects and _OUTWARD.isdisjoint(code.co_code[::2]):
             return
         found: Any = None
@@ -223,11 +220,8 @@ class ReachableCode:
             if step.opname in ("STORE_GLOBAL", "DELETE_GLOBAL"):
                 self.rebound.append((scope, step.argval))
             if step.opname in ("LOAD_ATTR", "LOAD_METHOD", "IMPORT_FROM"):
-                found = (
-                    getattr(found, step.argval, None)
-                    if isinstance(found, ModuleType | type)
-                    else None
-                )
+                is_scope = isinstance(found, ModuleType | type)
+                found = getattr(found, step.argval, None) if is_scope else None
             elif step.opname == "LOAD_GLOBAL":
                 found = scope.get(step.argval, getattr(builtins, step.argval, None))
             elif step.opname == "IMPORT_NAME":
@@ -292,9 +286,8 @@ def has_identity(value: Any) -> bool:
 
 
 def _is_routine(value: object) -> bool:
-    return callable(value) or (
-        hasattr(type(value), "__get__") and not dataclasses.is_dataclass(value)
-    )
+    is_descriptor = hasattr(type(value), "__get__") and not dataclasses.is_dataclass(value)
+    return callable(value) or is_descriptor
 
 
 def nested(code: CodeType) -> Iterator[CodeType]:
@@ -308,8 +301,7 @@ def nested(code: CodeType) -> Iterator[CodeType]:
 def span_in(code: CodeType, at: dis.Positions | None = None) -> SourceSpan:
     """The place of an instruction, or the first line of the code."""
     if at is None or at.lineno is None or at.col_offset is None:
-        return original_span(
-            SourceSpan(code.co_filename, code.co_firstlineno, 1, code.co_firstlineno + 1, 1)
-        )
+        line = code.co_firstlineno
+        return original_span(SourceSpan(code.co_filename, line, 1, line + 1, 1))
     end = at.end_lineno or at.lineno, (at.end_col_offset or 0) + 1
     return original_span(SourceSpan(code.co_filename, at.lineno, at.col_offset + 1, *end))

@@ -20,7 +20,7 @@ from ..declare.claims import (
     covered_by,
     separate_for,
 )
-from ..declare.declarations import Condition, MethodRole, mark_of
+from ..declare.declarations import Condition, mark_of
 from ..declare.members import DeclarationError, DeclarationErrors, evaluated
 from ..declare.temporal import fairness_of
 from .declared_types import ANYTHING, DeclaredType
@@ -125,9 +125,8 @@ class SpecRules:
                 bare = one.annotation is one.empty
                 found[one.name] = ANYTHING if bare else self._program.hints.read(hint, owner)
             except Exception as error:  # noqa: BLE001 - whatever the annotation raises
-                raise BadReferenceError(
-                    f"the annotation of {one.name} is wrong: {error}", ""
-                ) from None
+                message = f"the annotation of {one.name} is wrong: {error}"
+                raise BadReferenceError(message, "") from None
         return found
 
     def _of_state(self, name: str, function: Function, owner: type | None) -> Function:
@@ -145,10 +144,11 @@ class SpecRules:
                 raise BadReferenceError(f"it takes {what}", "")
             kinds = {one.name: one.kind for one in self.actions.values()}
             by = allowed_by(spec, mark, kinds) if mark.kind is PropertyKind.ALWAYS_POSSIBLE else ()
-            self._require_value(function, mark)
-            return PropertyRule(
-                name, mark.kind, function, by=by, when=self._condition("when", mark.when, [])
-            )
+            if function.__code__.co_flags & (inspect.CO_GENERATOR | inspect.CO_COROUTINE):
+                # A generator is always true.
+                raise BadReferenceError("calling it would not run its body", "return a bool")
+            when = self._condition("when", mark.when, [])
+            return PropertyRule(name, mark.kind, function, by=by, when=when)
         parameters = self._parameters(function, owner)
         if not 0 < math.prod(one.count for one in parameters.values()) <= MOST_CASES:
             advice = "use nodes, enumerations, bools or bounded ints"
@@ -163,11 +163,6 @@ class SpecRules:
             fairness=assumed_by(spec, owner, mark),
             faults_stop=mark.faults_stop,
         )
-
-    def _require_value(self, function: Any, mark: MethodRole) -> None:
-        """Refuse a generator, which is always true."""
-        if function.__code__.co_flags & (inspect.CO_GENERATOR | inspect.CO_COROUTINE):
-            raise BadReferenceError("calling it would not run its body", "return a bool")
 
     def _condition(self, option: str, given: Condition | None, names: list[str]) -> Function | None:
         """A function of the spec and all arguments of a claim. The condition takes some."""

@@ -96,11 +96,8 @@ class SpecCodeRunner:
 
     def _remembers(self, states: Sequence[Snapshot]) -> bool:
         """True if results in these states may come from the memo, and go into it."""
-        return (
-            self.remembering
-            and self.output is None
-            and not any(map(self.objects.is_linked, states))
-        )
+        linked = map(self.objects.is_linked, states)
+        return self.remembering and self.output is None and not any(linked)
 
     def _require_no_change(self, rule: ActionRule | None) -> None:
         assert self._outside is not None
@@ -143,9 +140,8 @@ class SpecCodeRunner:
     def _order_trap(self) -> Trap:
         line = self.objects.trials.line
         advice = "run over `sorted(...)`, or take any element with `choose(...)`"
-        return Trap(
-            TrapKind.LIMIT, ORDER, f"the result depends on {ORDER} (line {line}); {advice}", line
-        )
+        message = f"the result depends on {ORDER} (line {line}); {advice}"
+        return Trap(TrapKind.LIMIT, ORDER, message, line)
 
 
 class _NullOutput(io.TextIOBase):

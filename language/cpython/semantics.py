@@ -143,9 +143,8 @@ class CPythonSemantics:
 
     def allowed(self, state: State) -> bool:
         """See `Semantics`."""
-        return all(
-            self._is_true(one, [state], ()) for one in self.machine.rules.constraints.values()
-        )
+        constraints = self.machine.rules.constraints.values()
+        return all(self._is_true(one, [state], ()) for one in constraints)
 
     def _is_true(self, function: Any, states: Sequence[State], arguments: Sequence[Value]) -> bool:
         with self._entered():
@@ -193,20 +192,16 @@ class CPythonSemantics:
         """The states of a trace as those of a run, as far as the spec has that run."""
         runs = [[one] for one in dict.fromkeys(self.initial_states()) if one == states[0]]
         for label, wanted in zip(labels, states[1:], strict=True):
-            longer = {
-                (step.target, None if loop is None or len(run) <= loop else run[loop]): [
-                    *run,
-                    step.target,
-                ]
-                for run in reversed(runs)
-                for step in self.taken(run[-1], label)
-                if step.label.is_told_as(label) and step.target == wanted
-            }
+            longer = {}
+            for run in reversed(runs):
+                loop_start = None if loop is None or len(run) <= loop else run[loop]
+                for step in self.taken(run[-1], label):
+                    if step.label.is_told_as(label) and step.target == wanted:
+                        longer[step.target, loop_start] = [*run, step.target]
             if not longer:
                 break
             runs = list(longer.values())[::-1]
         whole = (run for run in runs if loop is not None and len(run) == len(states))
-        found: list[Any] = next(
-            (run for run in whole if run[loop or 0] == run[-1]), runs[0] if runs else []
-        )
+        closed = (run for run in whole if run[loop or 0] == run[-1])
+        found: list[Any] = next(closed, runs[0] if runs else [])
         return [*found, *states[len(found) :]]

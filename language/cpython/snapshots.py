@@ -63,7 +63,7 @@ class FrozenObject:
     cls: Any
     head: Any
     parts: tuple[FrozenObject, ...]
-    thaw: Callable[[FrozenObject, SnapshotReader], Any]
+    thaw: Thaw
     value: Any
     view: Any
     number: int
@@ -72,6 +72,7 @@ class FrozenObject:
     unordered: bool
 
 
+Thaw = Callable[[FrozenObject, "SnapshotReader"], Any]
 Snapshot = tuple[FrozenObject, ...]
 """A state: a `FrozenObject` for each variable."""
 
@@ -180,11 +181,8 @@ class SnapshotStore:
         kind = kind_of(cls)
         if base := open_base(cls):
             kind = object if base is object else None
-        if (
-            isinstance(value, type)
-            and "<locals>" in value.__qualname__
-            and id(value) not in self._by_id
-        ):
+        is_local_class = isinstance(value, type) and "<locals>" in value.__qualname__
+        if is_local_class and id(value) not in self._by_id:
             raise _unstorable("class that a method makes")
         if kind is ATOMS:
             try:
@@ -290,6 +288,7 @@ class SnapshotStore:
 
     def _recipe(self, value: Any) -> Sequence[Any]:
         """A function and its arguments that make an object which is written in C."""
+        name = type(value).__name__
         match value:
             case types.MethodType():
                 return types.MethodType, value.__func__, value.__self__
@@ -308,27 +307,25 @@ class SnapshotStore:
                 return _exception, base, type(value), *given, value.__cause__, value.__context__
             case types.MappingProxyType():
                 return types.MappingProxyType, *gc.get_referents(value)
-            case KeysView() | ValuesView() | ItemsView() if type(value).__name__.startswith(
-                "dict_"
-            ):
-                return getattr(dict, type(value).__name__[5:]), *gc.get_referents(value)
+            case KeysView() | ValuesView() | ItemsView() if name.startswith("dict_"):
+                return getattr(dict, name[5:]), *gc.get_referents(value)
         if isinstance(value, LOCK | REENTRANT):
             return _lock, isinstance(value, REENTRANT), _depth(repr(value))
-        if re.fullmatch(r"(o?dict|set)_\w*iterator", type(value).__name__):  # It would get a list.
-            raise _unstorable(type(value).__name__)
+        if re.fullmatch(r"(o?dict|set)_\w*iterator", name):  # It would get a list.
+            raise _unstorable(name)
         try:
             found = value.__reduce_ex__(4)
         except TypeError:
-            raise _unstorable(type(value).__name__) from None
+            raise _unstorable(name) from None
         if isinstance(found, str):  # a global name
             try:
                 pickle.dumps(value)
             except (pickle.PicklingError, AttributeError):
-                raise _unstorable(type(value).__name__) from None
+                raise _unstorable(name) from None
             return _itself, self._atom(id(value), value).value
         maker, arguments, state, items, pairs = (*found, None, None, None)[:5]
         if items or pairs:
-            raise _unstorable(type(value).__name__)
+            raise _unstorable(name)
         return _reduced, maker, arguments, state
 
     def _atom(self, key: object, value: object) -> FrozenObject:
@@ -340,21 +337,13 @@ class SnapshotStore:
         return found
 
     def _made(
-        self,
-        thaw: Callable[[FrozenObject, SnapshotReader], Any],
-        cls: Any,
-        head: Any,
-        parts: tuple[FrozenObject, ...],
+        self, thaw: Thaw, cls: Any, head: Any, parts: tuple[FrozenObject, ...]
     ) -> FrozenObject:
         key = thaw, cls, head, parts
         return self._table.get(key) or self._table.setdefault(key, self._new(*key))
 
     def _new(
-        self,
-        thaw: Callable[[FrozenObject, SnapshotReader], Any],
-        cls: Any,
-        head: Any,
-        parts: tuple[FrozenObject, ...],
+        self, thaw: Thaw, cls: Any, head: Any, parts: tuple[FrozenObject, ...]
     ) -> FrozenObject:
         made = FrozenObject()
         made.thaw, made.cls, made.head, made.parts = thaw, cls, head, parts

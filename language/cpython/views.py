@@ -122,9 +122,8 @@ class ViewFactory:
             case Bag() | FrozenBag():
                 return FrozenBag({self._view(key): copies for key, copies in value._items.items()})
             case OrderedDict() | OrderedItems():
-                return OrderedItems.of(
-                    {self._view(key): self._view(one) for key, one in value.items()}
-                )
+                items = {self._view(key): self._view(one) for key, one in value.items()}
+                return OrderedItems.of(items)
             case dict() | FrozenMap() | Map() | types.MappingProxyType():
                 return FrozenMap({self._view(key): self._view(one) for key, one in value.items()})
             case Set():

@@ -68,10 +68,7 @@ def require_assumptions(
 
 
 def _parameters_only(
-    spec: type[Any],
-    parameters: Mapping[str, Any],
-    variables: Iterable[str],
-    read: dict[str, None],
+    spec: type[Any], parameters: Mapping[str, Any], variables: Iterable[str], read: dict[str, None]
 ) -> Any:
     """An object with the methods and parameters of a spec, but no state; notes what is read."""
 

@@ -65,12 +65,8 @@ def _checked(attribute: DeclaredAttribute, value: Any) -> Any:
             raise UsageError(f"{name} is one of {allowed}; got {value!r}")
         return value
     message = f"the parameter {name} is neither a node set, an int, a bool nor an enumeration"
-    raise DeclarationError(
-        message,
-        attribute.owner,
-        name,
-        f"make it a constant, without an annotation: `{name} = {value!r}`",
-    )
+    advice = f"make it a constant, without an annotation: `{name} = {value!r}`"
+    raise DeclarationError(message, attribute.owner, name, advice)
 
 
 def _in_range(attribute: DeclaredAttribute, value: int, low: int | None, high: int | None) -> int:

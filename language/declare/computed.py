@@ -163,9 +163,9 @@ def _class_at(path: str, line: int) -> ast.ClassDef | None:
 
 def _stored(node: ast.stmt) -> list[str]:
     match node:
-        case ast.AnnAssign(ast.Name(name), value=ast.expr()) | ast.FunctionDef(name):
+        case ast.AnnAssign(ast.Name(name), value=ast.expr()):
             return [name]
-        case ast.ClassDef(name):
+        case ast.FunctionDef(name) | ast.ClassDef(name):
             return [name]
         case ast.Assign(targets):
             return [n.id for one in targets for n in ast.walk(one) if isinstance(n, ast.Name)]
@@ -203,9 +203,7 @@ def deferred(
         if not plain or own.keys() & _stored(node) or _has_walrus(node):
             message = "a class body that computes with parameters must set each name once"
             raise UsageError(f"{place}: {message}: move this statement into a `@start` method")
-        varying = [
-            name for name, one in own.items() if isinstance(one, (ComputedDefault, *_DECLARED))
-        ]
+        varying = [n for n, one in own.items() if isinstance(one, (ComputedDefault, *_DECLARED))]
         replaced = _stored(node) and all(name in given for name in _stored(node))
         if not replaced and (read := names_read(node, varying)):
             if advice := _misuse(values, node, read):

@@ -381,15 +381,8 @@ def is_quorum(subset: Collection[Any], nodes: Collection[Any]) -> bool:
 @dataclass_transform(frozen_default=True)
 def record(cls: type[T]) -> type[T]:
     """A frozen dataclass whose fields keep to their bounds; a message, a log entry."""
-    for name in (
-        "__post_init__",
-        "__eq__",
-        "__ne__",
-        "__hash__",
-        "__init__",
-        "__new__",
-        "__match_args__",
-    ):
+    fixed = "__post_init__", "__eq__", "__ne__", "__hash__", "__init__", "__new__", "__match_args__"
+    for name in fixed:
         if name in cls.__dict__:
             raise UsageError(f"the record {cls.__name__} defines {name}: a record is plain values")
     if any(is_record(base) for base in cls.__mro__):

@@ -80,10 +80,7 @@ CONSTRUCTOR = "_init_"
 _CONSTANTS: tuple[object, ...] = (typing.ClassVar, typing.Final)
 
 
-_OWN = (
-    "__init__", "__setattr__", "__getattribute__", "__slots__", "lose_volatile",
-    "_state",
-)  # fmt: skip
+_OWN = "__init__", "__setattr__", "__getattribute__", "__slots__", "lose_volatile", "_state"
 
 
 def spec_classes(spec: type) -> list[type]:

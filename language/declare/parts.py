@@ -82,10 +82,8 @@ class _PartProxy:
 def members_of(spec: type) -> set[tuple[str, str]]:
     """The pairs of part and member that a spec class has. A process counts as a part."""
     found = (one for owner in spec.__mro__ for one in vars(owner).items())
-    parts = {
-        (name, own) for name, one in found if isinstance(one, NamedMixin) for own in one.members
-    }
-    return parts | expansion_of(spec).members
+    mixins = ((name, one) for name, one in found if isinstance(one, NamedMixin))
+    return {(name, own) for name, one in mixins for own in one.members} | expansion_of(spec).members
 
 
 def mix_in(spec: Any) -> None:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import dataclasses
-import dis
 import inspect
 import sys
 from types import FunctionType
@@ -15,6 +14,7 @@ from ..ir.types import BoolType, EnumType, IntType, NodeType, RecordType, class_
 from ..values import mutable_records
 from ..values.tuples import as_dataclass, field_names
 from .declarations import is_record
+from .members import assigned
 from .members import own_code as own_code
 from .members import own_method as own_method
 from .plain_classes import admit_as_record
@@ -72,11 +72,8 @@ def why_not_record(cls: Any) -> tuple[str, str] | None:
     if is_typeddict(cls):
         if cls.__optional_keys__:
             return f"{name} has optional keys", "require each key, with a type `... | None`"
-        taken = [
-            key
-            for key in field_names(cls)
-            if hasattr(mutable_records.FrozenEntries, key) or not key.isidentifier()
-        ]
+        entries = mutable_records.FrozenEntries
+        taken = [key for key in field_names(cls) if hasattr(entries, key) or not key.isidentifier()]
         return (f"{name} cannot have the key {taken[0]!r}", "rename it") if taken else None
     frozen = spelling(cls) != "mutable"
     for method in (*_FIXED, *["__init__"] * frozen, *_OF_TUPLES * issubclass(cls, tuple)):
@@ -90,10 +87,8 @@ def why_not_record(cls: Any) -> tuple[str, str] | None:
     if own_method(cls, "__init__"):
         return None
     if not issubclass(cls, tuple):
-        options = options_of(cls)
-        plain = options.eq and all(
-            one.init and one.compare for one in dataclasses.fields(as_dataclass(cls))
-        )
+        options, fields = options_of(cls), dataclasses.fields(as_dataclass(cls))
+        plain = options.eq and all(one.init and one.compare for one in fields)
         if not options.init or (frozen and not plain):
             advice = (
                 f"{REDEFINE}{name}: leave out `eq=`, `init=` and `compare=`; "
@@ -114,7 +109,7 @@ def _unseen(cls: Any) -> tuple[str, str] | None:
         if not (cls.__dictoffset__ or hasattr(cls, field)):
             return f"{name} has no slot for its field {field}", "add it to `__slots__`"
     for maker in filter(None, (own_method(cls, one) for one in ("__init__", "__post_init__"))):
-        for hidden in sorted(_stored(maker) & {*dir(cls)} - {*field_names(cls)}):
+        for hidden in sorted({*assigned(maker.__code__)} & {*dir(cls)} - {*field_names(cls)}):
             if not isinstance(getattr(cls, hidden), property):
                 return f"{maker.__name__} sets {hidden}, which is no field of {name}", "annotate it"
     for method in _OF_TUPLES:
@@ -128,17 +123,12 @@ def _unseen(cls: Any) -> tuple[str, str] | None:
     return None
 
 
-def _stored(function: FunctionType) -> set[str]:
-    return {one.argval for one in dis.get_instructions(function) if one.opname == "STORE_ATTR"}
-
-
 def positional(cls: Any) -> tuple[str, ...]:
     """The fields that the constructor takes by position."""
     if not dataclasses.is_dataclass(as_dataclass(cls)):
         return field_names(cls)
-    return tuple(
-        one.name for one in dataclasses.fields(as_dataclass(cls)) if one.init and not one.kw_only
-    )
+    fields = dataclasses.fields(as_dataclass(cls))
+    return tuple(one.name for one in fields if one.init and not one.kw_only)
 
 
 def family(cls: type) -> list[type]:
@@ -190,6 +180,5 @@ def default_of(cls: Any, name: str) -> Any:
 
 def field_default(field: dataclasses.Field[Any]) -> Any:
     """The value that `field(...)` gives, or `dataclasses.MISSING`."""
-    return (
-        field.default if field.default_factory is dataclasses.MISSING else field.default_factory()
-    )
+    factory = field.default_factory
+    return field.default if factory is dataclasses.MISSING else factory()

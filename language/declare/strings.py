@@ -95,13 +95,10 @@ def _modules(spec: type) -> list[ModuleType]:
 def _folder(module: ModuleType) -> Path | None:
     """The folder of a module, unless it is part of Python or of the language."""
     file = getattr(module, "__file__", None)
-    if (
-        file is None
-        or file.startswith(LANGUAGE_FOLDER)
-        or Path(file).parent == Path(ast.__file__).parent
-    ):
+    if file is None or file.startswith(LANGUAGE_FOLDER):
         return None
-    return Path(file).parent
+    folder = Path(file).parent
+    return None if folder == Path(ast.__file__).parent else folder
 
 
 def _syntax(module: ModuleType) -> ast.AST:
@@ -126,9 +123,7 @@ def _written(node: ast.AST, annotation: bool = False) -> Iterator[str]:
             yield text
         case ast.Expr(value=ast.Constant()) | ast.Raise() | ast.JoinedStr():
             return
-        case ast.If(test=ast.Compare(left=ast.Name("__name__"))) | ast.Assign(
-            [ast.Name("__all__")]
-        ):
+        case ast.If(ast.Compare(ast.Name("__name__"))) | ast.Assign([ast.Name("__all__")]):
             return
         case ast.Assert(test=test):
             children = [test]

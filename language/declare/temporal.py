@@ -99,11 +99,9 @@ def _claim(
     if type(faults_stop) is not bool:
         raise UsageError('faults_stop is True or False: for a condition, write once="method"')
     assuming = _several(runs["assuming"]) if "assuming" in runs else None
-    once = runs.get("once")
-    mark = MethodRole(
-        "property", kind, when=when, once=once, assuming=assuming, faults_stop=faults_stop
-    )
-    return marker(dataclasses.replace(mark, ranking=_several(runs.get("ranking", ()))))
+    once, ranking = runs.get("once"), _several(runs.get("ranking", ()))
+    mark = MethodRole("property", kind, when=when, once=once, assuming=assuming, ranking=ranking)
+    return marker(dataclasses.replace(mark, faults_stop=faults_stop))
 
 
 class ClaimDecorator:

@@ -98,19 +98,14 @@ class IREvaluator:
     def successors(self, state: State) -> list[Transition]:
         """Every enabled transition, in canonical order."""
         variables = self._variables(state)
-        return [
-            transition
-            for action in self.spec.actions
-            for transition in self._transitions(action, variables)
-        ]
+        return [step for one in self.spec.actions for step in self._transitions(one, variables)]
 
     def steps_of(self, action_name: str, state: State) -> tuple[list[Transition], bool]:
         """The transitions of one action, and True if some step of it ends at a bound."""
         action = next(action for action in self.spec.actions if action.name == action_name)
         before = self.left_out.total()
-        return list(
-            self._transitions(action, self._variables(state))
-        ), self.left_out.total() > before
+        found = list(self._transitions(action, self._variables(state)))
+        return found, self.left_out.total() > before
 
     def bindings(self, action_name: str, state: State) -> list[tuple[Value, ...]]:
         """The values of an action's parameters for which it may be enabled, in canonical order."""
@@ -163,23 +158,20 @@ class IREvaluator:
     ) -> bool:
         """The `when` of a property; raises `Trapped`."""
         item = self._properties[property_name]
-        frame = EvaluationFrame(self._variables(state), None, _named(item, arguments))
-        return item.when is None or bool(self._value(item.when, frame))
+        return self._is_true(item.when, state, _named(item, arguments))
 
     def settled(self, property_name: str, state: State) -> bool:
         """The `once` of a claim of progress; raises `Trapped`."""
-        once = self._properties[property_name].once
-        return once is None or bool(
-            self._value(once, EvaluationFrame(self._variables(state), None, {}))
-        )
+        return self._is_true(self._properties[property_name].once, state, {})
 
     def allowed(self, state: State) -> bool:
         """The state constraint; True without one; raises `Trapped`."""
-        if self.spec.constraint is None:
+        return self._is_true(self.spec.constraint, state, {})
+
+    def _is_true(self, test: Expr | None, state: State, names: dict[str, Value]) -> bool:
+        if test is None:
             return True
-        return bool(
-            self._value(self.spec.constraint, EvaluationFrame(self._variables(state), None, {}))
-        )
+        return bool(self._value(test, EvaluationFrame(self._variables(state), None, names)))
 
     def abstract(self, refinement_name: str, state: State) -> State:
         """The abstract state that a refinement maps a state to; raises `Trapped`."""
@@ -204,8 +196,7 @@ class IREvaluator:
     ) -> Iterator[Transition]:
         """The steps of an action with these values of its parameters."""
         for outcome in self._outcomes(action.body, variables, binding):
-            parameters = tuple(binding.items())
-            label = Label(action.name, action.kind, parameters, outcome.choices)
+            label = Label(action.name, action.kind, tuple(binding.items()), outcome.choices)
             yield Transition(label, self._target(outcome))
 
     def _bindings(

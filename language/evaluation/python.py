@@ -229,8 +229,7 @@ class PythonWriter(ABC):
 
     def _choice(self, expr: Apply) -> str:
         condition = self.expr(expr.args[0])
-        arms = map(self._apart, expr.args[1:])
-        (first, then), (second, orelse) = arms
+        (first, then), (second, orelse) = map(self._apart, expr.args[1:])
         if not first and not second:
             return f"({then} if {condition} else {orelse})"
         name = self.fresh()

@@ -82,17 +82,8 @@ ARGUMENTS = "the number of arguments"
 ENDLESS = "an endless iterator"
 NO_NUMBER = "an argument out of range"
 LIMITS = (
-    NO_NUMBER,
-    ENDLESS,
-    ARGUMENTS,
-    OTHER_TYPE,
-    NO_METHOD,
-    OVERFLOW,
-    NEGATIVE,
-    HIDDEN,
-    ORDER_MATTERS,
-    TOO_MANY_ORDERS,
-    INFINITE,
+    *(NO_NUMBER, ENDLESS, ARGUMENTS, OTHER_TYPE, NO_METHOD, OVERFLOW, NEGATIVE),
+    *(HIDDEN, ORDER_MATTERS, TOO_MANY_ORDERS, INFINITE),
     *(TIE + word for word in (*_TIES, "min", "max")),
 )
 """The subjects of the traps at the limits of the engines, which CPython does not have."""
@@ -149,10 +140,8 @@ def trap_at(kind: TrapKind, node: Apply | Comprehension | Assign | Mutate) -> Tr
     if subject.startswith(TIE):
         word = subject.removeprefix(TIE)
         advice = _TIES.get(word, _ANY_BEST.format(word))
-        message = (
-            f"`{word}` in line {line} finds several elements, and a set has no first; {advice}"
-        )
-        return Trap(kind, subject, message, line)
+        message = f"`{word}` in line {line} finds several elements, and a set has no first"
+        return Trap(kind, subject, f"{message}; {advice}", line)
     if subject in _EXPLAINED:
         return Trap(kind, subject, f"in line {line}, {_EXPLAINED[subject]}", line)
     if subject == INFINITE:

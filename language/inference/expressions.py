@@ -36,6 +36,7 @@ from .values import (
 )
 
 _TUPLES = (product, permutations, combinations, combinations_with_replacement)
+_Unpacking = tuple[ast.Tuple | ast.List, Values]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -101,15 +102,11 @@ class InferenceScope:
     owner: type | None
     names: dict[str, Values]
     # For `kind, x = m`, by the first name: the target, and the tuples that `m` may still be.
-    unpacked: dict[str, tuple[ast.Tuple | ast.List, Values]] = dataclasses.field(
-        default_factory=dict
-    )
+    unpacked: dict[str, _Unpacking] = dataclasses.field(default_factory=dict)
 
     def fork(self) -> InferenceScope:
         """A copy for a branch."""
-        return InferenceScope(
-            self.program, self.outer, self.owner, dict(self.names), dict(self.unpacked)
-        )
+        return dataclasses.replace(self, names=dict(self.names), unpacked=dict(self.unpacked))
 
     def value(self, node: ast.expr | None) -> Values:
         """Evaluate an expression, with its effects."""
@@ -128,9 +125,8 @@ class InferenceScope:
                 return self.attribute(self.value(inner), name)
             case ast.Subscript(inner, ast.Slice()):
                 whole = present(self.value(inner))
-                return union(
-                    *(library.copy(o, []) if isinstance(o, AbstractBox) else [o] for o in whole)
-                )
+                parts = (library.copy(o, []) if isinstance(o, AbstractBox) else [o] for o in whole)
+                return union(*parts)
             case ast.Subscript(inner, key):
                 return library.subscript(self.value(inner), self.value(key), _literal(key))
             case ast.Call():
@@ -161,9 +157,8 @@ class InferenceScope:
                 return [bool]
             case ast.BoolOp(operator, operands):
                 *early, last = map(self.value, operands)
-                return union(
-                    *(map(present, early) if isinstance(operator, ast.Or) else early), last
-                )
+                kept = map(present, early) if isinstance(operator, ast.Or) else early
+                return union(*kept, last)
             case ast.IfExp(test, then, orelse):
                 self.value(test)
                 yes, no = self.fork().assume(test, True), self.fork().assume(test, False)
@@ -299,9 +294,8 @@ class InferenceScope:
     def instances(self, values: Values, classes: ast.expr, holds: bool = True) -> Values:
         """The alternatives for which `isinstance` has this outcome."""
         named = (n for n in ast.walk(classes) if isinstance(n, ast.Name | ast.Attribute))
-        known = [
-            one.value for one in union(*map(self.value, named)) if isinstance(one, KnownObject)
-        ]
+        found = union(*map(self.value, named))
+        known = [one.value for one in found if isinstance(one, KnownObject)]
         if not known or not all(isinstance(one, type) for one in known):
             return values
 

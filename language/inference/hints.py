@@ -79,9 +79,8 @@ def hint_of(values: Values, depth: int = 0, *, hashed: bool = False) -> Any:
     if float in plain:
         plain = [one for one in plain if one is not int]
     if Any in plain:
-        if plain == values and all(
-            o in (Any, int, str, NONE) or issubclass(o, Node) for o in plain
-        ):
+        simple = (one in (Any, int, str, NONE) or issubclass(one, Node) for one in plain)
+        if plain == values and all(simple):
             return Any
         plain.remove(Any)
     groups: dict[object, list[AbstractBox]] = {}
@@ -91,9 +90,8 @@ def hint_of(values: Values, depth: int = 0, *, hashed: bool = False) -> Any:
         else:
             plain.append(one.cls)
     found = union(plain, [_collection(group, depth + 1, hashed) for group in groups.values()])
-    return _either(
-        (sorted(present(found), key=written) or [UninferredType]) + [NONE] * (NONE in found)
-    )
+    hints = sorted(present(found), key=written) or [UninferredType]
+    return _either(hints + [NONE] * (NONE in found))
 
 
 def _either(hints: list[Any]) -> Any:

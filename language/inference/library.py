@@ -68,9 +68,8 @@ def binary(operator: ast.operator, left: Values, right: Values) -> Values:
     if found := boxes(left) or boxes(right):
         adds = isinstance(operator, ast.Add | ast.BitOr | ast.BitXor)
         return copy(found[0], [*found[1:], *(boxes(right) if adds else ())])
-    if isinstance(operator, ast.BitAnd | ast.BitOr | ast.BitXor) and all(
-        isinstance(one, type) and issubclass(one, bool | Flag) for one in both
-    ):
+    flags = (isinstance(one, type) and issubclass(one, bool | Flag) for one in both)
+    if isinstance(operator, ast.BitAnd | ast.BitOr | ast.BitXor) and all(flags):
         return both
     if [str] in (present(left), present(right)):
         return [str]
@@ -141,9 +140,8 @@ def function(called: Any, args: list[Values], named: Named, apply: Apply) -> Val
     name = getattr(called, "__name__", "")
     first, second, *_ = [*args, Values(), Values()]
     if is_record_class(called):
-        return AbstractBox(called, []).set_fields(
-            [*zip(field_names(called), args, strict=False), *named.items()]
-        )
+        fields = [*zip(field_names(called), args, strict=False), *named.items()]
+        return AbstractBox(called, []).set_fields(fields)
     if cls := collection_class(called):
         return box(list, [int]) if called is range else _collection(cls, args, named, apply)
     if name in _HEAPS or hasattr(called, "__objclass__"):
@@ -156,9 +154,8 @@ def function(called: Any, args: list[Values], named: Named, apply: Apply) -> Val
         case "sum":
             return binary(ast.Add(), second or named.get("start", [int]), elements(first) or [int])
         case "replace":
-            return union(
-                *(AbstractBox(one.cls, []).set_fields(named.items()) for one in boxes(first))
-            )
+            copies = (AbstractBox(one.cls, []).set_fields(named.items()) for one in boxes(first))
+            return union(*copies)
         case "copy" | "deepcopy":
             return copied(first, 4 if name == "deepcopy" else 1)
         case "abs" | "durable" | "volatile":

@@ -48,9 +48,7 @@ class TypeInference:
         self.sources.helpers = tuple(n for n in dir(spec) if is_helper(getattr(spec, n, None)))
         self.slots: dict[str, TypeSlot] = {}
         self.usages: dict[str, AttributeUsage] = {}
-        self.started: dict[
-            str, DeclaredAttribute
-        ] = {}  # the attributes that only `@start` declares
+        self.started: dict[str, DeclaredAttribute] = {}  # those that only `@start` declares
         self.used: set[str] = set()  # names that occur other than as a target in `@start`
         self.results: dict[tuple[str, int], Values] = {}  # by module and line
         self.fields: dict[tuple[type, str], TypeSlot] = {}
@@ -77,9 +75,8 @@ class TypeInference:
     def _initial(self, value: Any) -> Values:
         if not isinstance(value, ComputedDefault):
             return [] if value is MISSING else of_value(value)
-        scope = InferenceScope(
-            self, value.outer, None, {name: self.read(name) for name in value.own}
-        )
+        names = {name: self.read(name) for name in value.own}
+        scope = InferenceScope(self, value.outer, None, names)
         return scope.value(ast.parse(value.text, mode="eval").body)
 
     def settle(self) -> None:

@@ -72,9 +72,8 @@ class AbstractCall:
                 for target in targets:
                     scope.store(target, values)
             case ast.AnnAssign(target, annotation, ast.expr() as value):
-                if isinstance(target, ast.Attribute) and scope.value(target.value) == [
-                    AbstractSelf()
-                ]:
+                owners = scope.value(target.value) if isinstance(target, ast.Attribute) else []
+                if isinstance(target, ast.Attribute) and owners == [AbstractSelf()]:
                     scope.program.annotate(target.attr, scope, annotation)
                 scope.store(target, scope.program.hinted(scope, annotation, scope.value(value)))
             case ast.AugAssign(target, operator, value):

@@ -52,9 +52,8 @@ class AttributeUsage:
 
     changed: bool = False
     gains: int = 0  # alternatives that it has got, at any depth
-    fields: set[AttributeUsage] = dataclasses.field(
-        default_factory=set
-    )  # bare ones, read through it
+    # The fields without element types that are read through it.
+    fields: set[AttributeUsage] = dataclasses.field(default_factory=set)
 
     def is_changed(self) -> bool:
         """True if a method may change the attribute."""
@@ -79,11 +78,10 @@ class TypeSlot:
         if (noted := stored_boxes.get()) is not None:
             noted += boxes(values)
         for given in values if self.depth < DEEPEST else ():
-            for record in (
-                boxes(self.held) if isinstance(given, AbstractBox) and given.names else ()
-            ):
+            named = isinstance(given, AbstractBox) and given.names
+            for record in boxes(self.held) if named else ():
                 record.set_fields((name, given.at(name)) for name in given.names)
-            fixed = isinstance(given, AbstractBox) and given.names and self._has_typed_values()
+            fixed = named and self._has_typed_values()
             one = box(given.cls, *entries([given]))[0] if fixed else given
             own = next((held for held in self.held if self._takes(held, one)), None)
             if own is None and (not self.declared or self._is_bare_for(one)):
@@ -112,11 +110,8 @@ class TypeSlot:
         if held.tag != new.tag and not self.declared:
             return False
         alike = held.cls is new.cls or (self.declared and bool(held.slots))
-        return alike and (held.row, held.names, len(held.slots)) == (
-            new.row,
-            new.names,
-            len(new.slots),
-        )
+        same_form = (held.row, held.names) == (new.row, new.names)
+        return alike and same_form and len(held.slots) == len(new.slots)
 
     def seek(self, values: Values) -> None:
         """Note a look-up. It gives the type where nothing is stored."""
@@ -196,9 +191,8 @@ class AbstractBox:
         return None if self.slots else [self.field(name) for name in field_names(self.cls)]
 
 
-bare_fields: ContextVar[dict[tuple[type, str], TypeSlot] | None] = ContextVar(
-    "fields", default=None
-)
+_FieldSlots = dict[tuple[type, str], TypeSlot]
+bare_fields: ContextVar[_FieldSlots | None] = ContextVar("fields", default=None)
 """The fields without element types, in the spec at hand. All records of a class share them."""
 
 stored_boxes: ContextVar[list[AbstractBox] | None] = ContextVar("stored", default=None)
@@ -261,13 +255,8 @@ def row(*items: Values, tag: object = None) -> Values:
 def keyed(fields: Mapping[str, Values]) -> Values:
     """A dict with literal keys."""
     names = tuple(sorted(fields))
-    return [
-        AbstractBox(
-            dict,
-            [TypeSlot([str]), TypeSlot(), *(TypeSlot(fields[name]) for name in names)],
-            names=names,
-        )
-    ]
+    slots = [TypeSlot([str]), TypeSlot(), *(TypeSlot(fields[name]) for name in names)]
+    return [AbstractBox(dict, slots, names=names)]
 
 
 def total(values: Values) -> Values:
@@ -278,9 +267,8 @@ def total(values: Values) -> Values:
 def elements(values: Values) -> Values:
     """The values that a loop gets."""
     found: list[Values] = [[str]] if str in values else []
-    found += [
-        [o.value] for o in values if isinstance(o, KnownObject) and isinstance(o.value, EnumMeta)
-    ]
+    known = (one.value for one in values if isinstance(one, KnownObject))
+    found += [[cls] for cls in known if isinstance(cls, EnumMeta)]
     for one in boxes(values):
         items = one.items()
         found += [one.slots[0].held or one.slots[0].sought] if items is None else items

@@ -57,6 +57,7 @@ def declarations(spec: type) -> tuple[DeclaredAttribute, ...]:
     # A name that only `@start` mentions is probably misspelled, so it stays an error.
     for one in (*given, *(v for n, v in program.started.items() if n in program.used)):
         held = program.slots[one.name].held if one.name in program.slots else []
+        used = one.name in program.used
         if _is_local(one):  # Its owner is a base if an override has made it needless.
             hint = _program(one.owner).locals.hint(one)
             found.append(dataclasses.replace(one, annotation=hint, inferred=True))
@@ -65,9 +66,7 @@ def declarations(spec: type) -> tuple[DeclaredAttribute, ...]:
         elif one.annotation is not MISSING:
             hint = completed(one.annotation, held)
             found.append(dataclasses.replace(one, annotation=hint, inferred=True))
-        elif program.usages[one.name].is_changed() or _is_state(
-            one.value, held, one.name in program.used
-        ):
+        elif program.usages[one.name].is_changed() or _is_state(one.value, held, used):
             found.append(dataclasses.replace(one, annotation=hint_of(held), inferred=True))
     return tuple(found)
 
@@ -94,9 +93,8 @@ def refusal(spec: type, one: DeclaredAttribute, error: AnnotationError) -> Decla
     if has_gap(one.annotation):
         if typo := next(_misspelled(spec), None):
             return typo
-        message = (
-            f"the steps do not show the whole type of {one.name}: {written(one.annotation, '?')}"
-        )
+        shown = written(one.annotation, "?")
+        message = f"the steps do not show the whole type of {one.name}: {shown}"
         line = f"{one.name}: {written(one.annotation, 'int')}"
         advice = f"annotate it in the class body, as in `{line}`"
         if any(held.total for held in boxes(of_value(one.value))):
@@ -161,9 +159,8 @@ def _is_open(one: DeclaredAttribute) -> bool:
 def _is_state(value: Any, held: Values, used: bool) -> bool:
     """True for an initial value that a constant cannot have."""
     if isinstance(value, ComputedDefault):
-        return any(
-            one is made for one in value.outer.values() for made in (each, durable, volatile)
-        )
+        makers = each, durable, volatile
+        return any(one is maker for one in value.outer.values() for maker in makers)
     if value is None:
         return used
     if type(value) in (list, dict) and any(has_identity(type(one)) for one in parts_of(value)):
@@ -201,9 +198,8 @@ def _unannotated(name: str, owner: type, value: Any) -> DeclaredAttribute | None
     if isinstance(value, FlawDeclaration):
         return DeclaredAttribute(name, owner, bool, value)
     if isinstance(value, ParameterDeclaration):
-        return DeclaredAttribute(
-            name, owner, int if value.default is None else type(value.default), value
-        )
+        hint = int if value.default is None else type(value.default)
+        return DeclaredAttribute(name, owner, hint, value)
     if callable(value) or name in ("while_limit", "recursion_limit"):
         return None
     own = type(value).__module__.startswith(__name__.rsplit(".", 2)[0])
@@ -217,6 +213,5 @@ def _unannotated(name: str, owner: type, value: Any) -> DeclaredAttribute | None
 def _may_start_more(spec: type, declared: set[str]) -> bool:
     """True if the spec has a `@start`, and a method assigns to an undeclared attribute."""
     methods = [m for one in spec_classes(spec) for m in vars(one).values() if inspect.isfunction(m)]
-    return any(mark.role == "start" for mark in map(mark_of, methods) if mark) and any(
-        name not in declared for one in methods for name in assigned(one.__code__)
-    )
+    starts = any(mark.role == "start" for mark in map(mark_of, methods) if mark)
+    return starts and any(not declared.issuperset(assigned(one.__code__)) for one in methods)

@@ -78,26 +78,20 @@ class BodyVerifier:
         """Check an expression whose value is stored in, or used as, the type `wanted`."""
         self.expression(expr, {} if scope is None else scope)
         if not fits(expr.type, wanted):
-            self.report(
-                f"a value of {shown(wanted)} is needed, not of {shown(expr.type)}",
-                expr.span,
-            )
+            message = f"a value of {shown(wanted)} is needed, not of {shown(expr.type)}"
+            self.report(message, expr.span)
 
     def expression(self, expr: Expr, scope: Scope) -> None:
         """Check an expression against its own declared type."""
         match expr:
-            case Const():
+            case Const(kind, value):
                 if not _constant_fits(expr):
-                    self.report(
-                        f"{expr.value!r} is not a constant of {shown(expr.type)}", expr.span
-                    )
+                    self.report(f"{value!r} is not a constant of {shown(kind)}", expr.span)
             case Local(kind, name):
                 if name not in scope:
                     self.report(f"{name!r} may be read before it is bound", expr.span)
-                elif scope[name] != kind:
-                    self.report(
-                        f"{name!r} is of {shown(scope[name])}, not {shown(kind)}", expr.span
-                    )
+                elif (bound := scope[name]) != kind:
+                    self.report(f"{name!r} is of {shown(bound)}, not {shown(kind)}", expr.span)
             case Var():
                 self._variable(expr)
             case Apply():
@@ -119,12 +113,9 @@ class BodyVerifier:
     def _variable(self, expr: Var) -> None:
         if expr.name not in self.variables:
             self.report(f"no variable {expr.name!r} may be read here", expr.span)
-        elif self.variables[expr.name] != expr.type:
-            kind = self.variables[expr.name]
-            self.report(
-                f"the variable {expr.name!r} is of {shown(kind)}, not {shown(expr.type)}",
-                expr.span,
-            )
+        elif (kind := self.variables[expr.name]) != expr.type:
+            message = f"the variable {expr.name!r} is of {shown(kind)}, not {shown(expr.type)}"
+            self.report(message, expr.span)
         if expr.after and not self.after:
             self.report("only step properties read the later state", expr.span)
 
@@ -242,29 +233,26 @@ class BodyVerifier:
         for step in place.steps:
             inner = step.key if isinstance(step, Key) else step.index
             self.expression(inner, scope)
+            is_index = isinstance(inner.type, IntType) and step != Key(inner)
             match step, kind:
                 case (Key(), MapType(key, value)) if fits(inner.type, key):
                     kind = value
-                case (_, SeqType(element)) if isinstance(inner.type, IntType) and step != Key(
-                    inner
-                ):
+                case (_, SeqType(element)) if is_index:
                     kind = element
                 case _:
-                    self.report(
-                        f"a place of {shown(kind)} has no step by {shown(inner.type)}",
-                        place.span,
-                    )
+                    message = f"a place of {shown(kind)} has no step by {shown(inner.type)}"
+                    self.report(message, place.span)
                     return
         if kind != place.type:
             self.report(f"the place is of {shown(kind)}, not {shown(place.type)}", place.span)
 
 
+@dataclass
 class _TypeRuleGuard:
     """Turns a broken type rule into a problem."""
 
-    def __init__(self, report: ProblemSink, span: SourceSpan | None) -> None:
-        self.report = report
-        self.span = span
+    report: ProblemSink
+    span: SourceSpan | None
 
     def __enter__(self) -> None:
         return

@@ -8,7 +8,7 @@ is confirmed by the reference. `language/retries.py` then translates again with 
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from enum import Enum, auto
@@ -31,6 +31,7 @@ from .types import (
     cardinality,
     per_object,
 )
+from .walk import inner_types
 
 FIRST = 4
 """Elements that a collection has room for at first."""
@@ -184,9 +185,8 @@ class CapacityTable:
             if len(self.stored) >= MOST_STRINGS or len(text) > MOST or key in self.sizes:
                 raise CapacityLimitReached(short)
             texts = {text}.union(*(group for group in self.related if text in group))
-            return CapacityTable(
-                {**self.sizes, **{Stored(one): 1 for one in sorted(texts)}}, self.least
-            )
+            learnt: dict[Key, int] = {Stored(one): 1 for one in sorted(texts)}
+            return CapacityTable({**self.sizes, **learnt}, self.least)
         now = self.of(key)
         most = MOST_STEPPED if followed or key == RANGE else MOST
         most = LONGEST_CHAIN if isinstance(key, Chain) else most
@@ -244,22 +244,7 @@ def exceeds(size: int, capacity: int | None, subject: str = "") -> bool:
 @per_object
 def parts(kind: Type) -> tuple[Type, ...]:
     """A type and all types within it."""
-    return kind, *_below(kind)
-
-
-def _below(kind: Type) -> Iterator[Type]:
-    match kind:
-        case OptionType(inner) | SetType(inner) | SeqType(inner) | BagType(inner):
-            yield from parts(inner)
-        case MapType(key, value):
-            yield from parts(key)
-            yield from parts(value)
-        case RecordType(_, fields):
-            for _, inner in fields:
-                yield from parts(inner)
-        case UnionType(variants):
-            for variant in variants:
-                yield from parts(variant)
+    return kind, *(part for inner in inner_types(kind) for part in parts(inner))
 
 
 def capacity_of(kind: Type) -> Capacity | None:

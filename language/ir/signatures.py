@@ -72,12 +72,8 @@ def coercible(source: Type, target: Type) -> bool:
             return source in variants
         case (UnionType(ours), UnionType(theirs)):
             return set(ours) <= set(theirs) or set(theirs) <= set(ours)
-        case (SetType(inner), SetType(wanted)):
-            return coercible(inner, wanted)
-        case (SeqType(inner), SeqType(wanted)):
-            return coercible(inner, wanted)
-        case (BagType(inner), BagType(wanted)):
-            return coercible(inner, wanted)
+        case (SetType() | SeqType() | BagType(), _) if type(source) is type(target):
+            return coercible(element_type(source), element_type(target))
         case (MapType(key, inner), MapType(same, wanted)):
             return key == same and coercible(inner, wanted)
     return False
@@ -131,9 +127,7 @@ def _corners(function: Callable[[int, int], int], left: IntType, right: IntType)
 
 
 def _divide(left: IntType, right: IntType) -> IntType:
-    parts = _nonzero(right)
-    results = [_corners(lambda a, b: a // b, left, part) for part in parts]
-    return _hull_of(results)
+    return _hull_of([_corners(lambda a, b: a // b, left, part) for part in _nonzero(right)])
 
 
 def _modulo(left: IntType, right: IntType) -> IntType:
@@ -186,13 +180,11 @@ def _intermediate(interval: IntType) -> IntType:
 
 _ARITY = {
     **dict.fromkeys((Op.NOT, Op.NEG, Op.FIELD, Op.IS, Op.NARROW, Op.IS_NONE, Op.COERCE), 1),
-    **dict.fromkeys((Op.SIZE, Op.EACH), 1),
+    **dict.fromkeys((Op.SIZE, Op.EACH, Op.CHECK), 1),
     **dict.fromkeys((Op.EQ, Op.LT, Op.LE, *_INTERVALS, Op.RANGE, Op.UNION, Op.SUBSET), 2),
-    Op.QUORUM: 2,
     **dict.fromkeys((Op.INTERSECTION, Op.DIFFERENCE, Op.CONTAINS, Op.GET, Op.AT, Op.TAKE), 2),
-    **dict.fromkeys((Op.DROP, Op.CONCAT, Op.COUNT), 2),
+    **dict.fromkeys((Op.DROP, Op.CONCAT, Op.COUNT, Op.QUORUM), 2),
     **dict.fromkeys((Op.IF, Op.WITH), 3),
-    Op.CHECK: 1,
     Op.DOMAIN: 0,
 }
 
@@ -264,18 +256,16 @@ def _on_collection(op: Op, args: Sequence[Type]) -> Type:
             (SetType(element, ours), SetType(other, theirs)),
         ) if element == other:
             return SetType(element, _combined(op, ours, theirs))
-        case Op.CONTAINS, (SetType(element) | SeqType(element) | BagType(element), value) if (
-            comparable(element, value)
-        ):
-            return BOOL
+        case Op.CONTAINS, (SetType(element) | SeqType(element) | BagType(element), value):
+            if comparable(element, value):
+                return BOOL
         case Op.SIZE, (SetType() | SeqType() | BagType() as collection,):
             return IntType(0, max_size(collection))
         case Op.GET, (MapType(key, value), given) if fits(given, key):
             return value
-        case Op.WITH, (MapType(key, value) as whole, given, new) if fits(given, key) and fits(
-            new, value
-        ):
-            return whole
+        case Op.WITH, (MapType(key, value) as whole, given, new):
+            if fits(given, key) and fits(new, value):
+                return whole
         case Op.AT, (SeqType(element), IntType()):
             return element
         case ((Op.TAKE | Op.DROP), (SeqType() as whole, IntType())):
@@ -291,8 +281,7 @@ def _combined(op: Op, ours: int | None, theirs: int | None) -> int | None:
     if op is Op.DIFFERENCE:
         return ours
     if op is Op.INTERSECTION:
-        known = [capacity for capacity in (ours, theirs) if capacity is not None]
-        return min(known) if known else None
+        return min((capacity for capacity in (ours, theirs) if capacity is not None), default=None)
     return None if ours is None or theirs is None else ours + theirs
 
 
@@ -395,8 +384,7 @@ def natural_fold_type(
         case Fold.ANY | Fold.ALL if isinstance(body, BoolType):
             return BOOL
         case Fold.SUM if isinstance(body, IntType):
-            total = IntType(min(0, count * body.low), max(0, count * body.high))
-            return _intermediate(total)
+            return _intermediate(IntType(min(0, count * body.low), max(0, count * body.high)))
         case Fold.MIN | Fold.MAX if isinstance(body, IntType):
             if default is None:
                 return body

@@ -13,7 +13,7 @@ import dataclasses
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from functools import lru_cache, wraps
-from math import comb
+from math import comb, prod
 from typing import TypeVar
 
 from ..base.kinds import NodeSort as NodeSort
@@ -243,10 +243,7 @@ def _count(kind: Type) -> int:
         case OptionType(inner):
             return 1 + cardinality(inner)
         case RecordType(_, fields):
-            product = 1
-            for _, field in fields:
-                product *= cardinality(field)
-            return product
+            return prod(cardinality(field) for _, field in fields)
         case UnionType(variants):
             return sum(cardinality(variant) for variant in variants)
         case SetType(element, capacity):
@@ -299,19 +296,15 @@ def is_subtype(source: Type, target: Type) -> bool:
         case UnionType(), UnionType():
             return set(source.variants) <= set(target.variants)
         case SetType(), SetType():
-            return is_subtype(source.element, target.element) and _roomy(
-                source.capacity, target.capacity
-            )
+            roomy = _roomy(source.capacity, target.capacity)
+            return roomy and is_subtype(source.element, target.element)
         case SeqType(), SeqType():
             return is_subtype(source.element, target.element) and source.capacity <= target.capacity
         case MapType(), MapType():
             return source.key == target.key and is_subtype(source.value, target.value)
         case BagType(), BagType():
-            return (
-                is_subtype(source.element, target.element)
-                and source.copies <= target.copies
-                and _roomy(source.capacity, target.capacity)
-            )
+            roomy = source.copies <= target.copies and _roomy(source.capacity, target.capacity)
+            return roomy and is_subtype(source.element, target.element)
     return source == target
 
 

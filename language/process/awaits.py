@@ -123,9 +123,8 @@ class AwaitHoister:
                 self._operands(call, out)
                 out.append(standing_for(assignment(name, node), node))
             case ast.BoolOp(operator, [first, *rest]):
-                later = (
-                    rest[0] if len(rest) == 1 else standing_for(ast.BoolOp(operator, rest), rest[0])
-                )
+                joined = ast.BoolOp(operator, rest)
+                later = rest[0] if len(rest) == 1 else standing_for(joined, rest[0])
                 out.append(assignment(name, self._value(first, out)))
                 test = expression(name if isinstance(operator, ast.And) else f"not {name}")
                 out.append(ast.If(test, [assignment(name, later)], []))

@@ -38,10 +38,7 @@ def _check(spec: type, function: ParsedFunction, points: Mapping[str, set[str]])
                 called = inspect.getattr_static(spec, name, None)
             case ast.Name(name), _ if name not in function.locals:
                 called = function.outer(name)
-        if (
-            called is point
-            or isinstance(called, ProcessMethod)
-            or inspect.iscoroutinefunction(called)
-        ):
+        is_coroutine = isinstance(called, ProcessMethod) or inspect.iscoroutinefunction(called)
+        if called is point or is_coroutine:
             message = f"without `await`, `{ast.unparse(call)}` does nothing"
             raise Untranslatable(call, message, "await it in a process; an action is atomic")

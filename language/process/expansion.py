@@ -84,27 +84,19 @@ class _ClassExpander:
 
     def is_rebound(self, name: str) -> bool:
         """True if some step may give an attribute another object."""
-        written = {
-            getattr(one, "attr", "")
-            for one in self.syntax
-            if type(getattr(one, "ctx", 0)) is ast.Store
-        }
+        stores = (one for one in self.syntax if type(getattr(one, "ctx", 0)) is ast.Store)
+        written = {getattr(one, "attr", "") for one in stores}
         hidden = not self.syntax or "setattr" in map(name_of, self.syntax)
         generated = any(name.startswith(f"{one}_") or name == one for one in self.processes)
         lost = isinstance(value_of(self.spec, name), InitialValue)
-        return (
-            hidden
-            or generated
-            or lost
-            or any(name == one or name.endswith(f"_{one}") for one in written)
-        )
+        assigned = any(name == one or name.endswith(f"_{one}") for one in written)
+        return hidden or generated or lost or assigned
 
     @cached_property
     def processes(self) -> dict[str, type]:
         """The processes, each with the last class that defines its name."""
-        names = (
-            n for one in self.classes for n, v in vars(one).items() if isinstance(v, ProcessMethod)
-        )
+        members = (item for one in self.classes for item in vars(one).items())
+        names = (name for name, value in members if isinstance(value, ProcessMethod))
         return {n: next(one for one in self.spec.__mro__ if n in vars(one)) for n in names}
 
     def install(self) -> None:
@@ -118,20 +110,15 @@ class _ClassExpander:
         for name, owner in self.processes.items():
             declared = vars(owner)[name]
             if inspect.isfunction(declared):
-                place = (
-                    ParsedFunction.read(declared, owner).node
-                    if inspect.iscoroutinefunction(declared)
-                    else None
-                )
+                is_async = inspect.iscoroutinefunction(declared)
+                place = ParsedFunction.read(declared, owner).node if is_async else None
                 message = f"{owner.__name__}.{name} overrides a process"
                 raise Untranslatable(place, message, "write `@process` above it")
             if not isinstance(declared, ProcessMethod):
-                raise Untranslatable(
-                    None, f"{owner.__name__}.{name} hides a process", "use another name"
-                )
-            graph = ControlFlowGraph(
-                self.spec, ParsedFunction.read(declared.function, owner), self.is_rebound
-            )
+                message = f"{owner.__name__}.{name} hides a process"
+                raise Untranslatable(None, message, "use another name")
+            main = ParsedFunction.read(declared.function, owner)
+            graph = ControlFlowGraph(self.spec, main, self.is_rebound)
             made.append(ProcessTranslator(name, graph, self._watched(name), self._initial(name)))
             made[-1].moves_itself = self._moves_itself(name, declared)
             self.expansion.owners[name] = owner
@@ -147,21 +134,14 @@ class _ClassExpander:
         classes = (one for one in self.syntax if isinstance(one, ast.ClassDef))
         others = {part for one in classes if one.name not in own for part in ast.walk(one)}
         members = (o for o in self.syntax if isinstance(o, ast.Attribute) and o not in others)
-        return {
-            one.attr
-            for one in members
-            if f"_{name}".endswith(f"_{getattr(one.value, 'attr', ' ')}")
-        }
+        return {o.attr for o in members if f"_{name}".endswith(f"_{getattr(o.value, 'attr', ' ')}")}
 
     def _initial(self, name: str) -> str:
         """A spec shares its variables, and so their initial values, with its class of flaws."""
         own = (one for one in self.classes if GENERATED not in vars(one))
         plain = [one for one in own if one.__qualname__ == self.spec.__qualname__]
-        table = (
-            expansion_of(plain[-1]).tables.get(name)
-            if plain and GENERATED in vars(self.spec)
-            else None
-        )
+        with_flaws = plain and GENERATED in vars(self.spec)
+        table = expansion_of(plain[-1]).tables.get(name) if with_flaws else None
         return table.initial if table else ""
 
     def _add_process(self, one: ProcessTranslator) -> None:
@@ -184,22 +164,17 @@ class _ClassExpander:
             for at in self._hosts(one, prefix)
         ]
         actions = list(one.actions(vars(expansion.owners[one.name])[one.name].kind, alive))
-        self._add_methods(
-            one,
-            [*dict(actions), *one.helpers(place for _, place in former)],
-            {n.name: kind for n, kind in actions},
-        )
+        methods = [*dict(actions), *one.helpers(place for _, place in former)]
+        self._add_methods(one, methods, {action.name: kind for action, kind in actions})
 
     def _add_methods(
         self, one: ProcessTranslator, methods: list[Any], kinds: dict[str, Kind]
     ) -> None:
         for name, function in compiled(methods, one.main, one.graph.names.enclosed).items():
             function.__qualname__ = f"{self.spec.__qualname__}.{name}"
-            self._set(
-                name,
-                marker(MethodRole("action", kinds[name]))(function) if name in kinds else function,
-                one,
-            )
+            if name in kinds:
+                marker(MethodRole("action", kinds[name]))(function)
+            self._set(name, function, one)
         self.expansion.actions |= kinds.keys()
 
     def _set(self, name: str, value: object, one: ProcessTranslator) -> None:
@@ -207,9 +182,8 @@ class _ClassExpander:
         theirs = [o for o in owners if name not in expansion_of(o).generated]
         if name in self.expansion.generated or len(theirs) > name.endswith(HOOK):
             message = f"the process {one.name} needs the name {name}, which is taken"
-            raise Untranslatable(
-                one.main.node, message, "rename the attribute, the local or the point"
-            )
+            advice = "rename the attribute, the local or the point"
+            raise Untranslatable(one.main.node, message, advice)
         self.expansion.generated.add(name)
         setattr(self.spec, name, value)
 
@@ -230,10 +204,8 @@ class _ClassExpander:
         *types, crashing = (
             Node if isinstance(t, typing.TypeVar) else t for t in (*types, self._crashing[prefix])
         )
-        nodes = [
-            (at, t) for at, t in enumerate(types) if isinstance(t, type) and issubclass(t, Node)
-        ]
-        return [at for at, hint in nodes[:1] if issubclass(hint, crashing) or hint is Node]
+        nodes = [at for at, t in enumerate(types) if isinstance(t, type) and issubclass(t, Node)]
+        return [at for at in nodes[:1] if issubclass(types[at], crashing) or types[at] is Node]
 
     def _add_crashes(self, made: list[ProcessTranslator]) -> None:
         for prefix in self._crashing:
@@ -250,14 +222,12 @@ class _ClassExpander:
                 self._add_methods(hosted[0][0], [hook], {})
 
     def _crashed(self, one: ProcessTranslator, at: int, prefix: str) -> Iterator[ast.stmt]:
-        single = len(one.graph.parameters) == 1
-        given = (
-            "node" if single else ", ".join(f"key[{n}]" for n in range(len(one.graph.parameters)))
-        )
+        count = len(one.graph.parameters)
+        given = "node" if count == 1 else ", ".join(f"key[{n}]" for n in range(count))
         text = stop = f"self.{one.name}_stop({given})"
         if vars(self.expansion.owners[one.name])[one.name].on_crash == "restart":
             text = f"if self.{prefix}crash_stop: {stop}\nelse: self.{one.name}_reset({given})"
-        if single:
+        if count == 1:
             yield from code(text)
             return
         loop: Any = code(f"for key in self.{one.name}_pc:\n if key[{at}] == node: pass")[0]

@@ -131,9 +131,8 @@ class ControlFlowGraph:
         harmless = ast.Assign | ast.Name | ast.Constant
         parts = (part for one in statements for part in ast.walk(one))
         safe = all(isinstance(part, harmless) or not origin(part) for part in parts)
-        return (
-            BasicBlock([then], statements, () if safe else context.handlers) if statements else then
-        )
+        handlers = () if safe else context.handlers
+        return BasicBlock([then], statements, handlers) if statements else then
 
     def _statement(self, node: ast.stmt, then: FlowNode, context: JumpTargets) -> FlowNode:
         match node:
@@ -162,9 +161,8 @@ class ControlFlowGraph:
                 raise Untranslatable(node, message, "write `try` with `finally`, or a plain loop")
             case ast.Expr(ast.Await(call)) | ast.Assign([ast.Name()], ast.Await(call)):
                 if not waits(call):
-                    return self._await(
-                        call, name_of(getattr(node, "targets", [None])[0]), then, context
-                    )
+                    target_name = name_of(getattr(node, "targets", [None])[0])
+                    return self._await(call, target_name, then, context)
         return self.block(self._awaits.statement(node), then, context)
 
     def _branch(self, test: ast.expr, arms: list[FlowNode], context: JumpTargets) -> FlowNode:
@@ -179,9 +177,8 @@ class ControlFlowGraph:
 
     def _match(self, node: ast.Match, then: FlowNode, context: JumpTargets) -> FlowNode:
         for guard in (one.guard for one in node.cases if one.guard):
-            failing = any(
-                isinstance(o, ast.Call | ast.Subscript | ast.BinOp) for o in within(guard)
-            )
+            risky = ast.Call | ast.Subscript | ast.BinOp
+            failing = any(isinstance(one, risky) for one in within(guard))
             if waits(guard) or (context.handlers and failing):
                 message = "this guard may wait, or raise an exception inside a `try`"
                 raise Untranslatable(guard, message, "test it with an `if` inside the case")
@@ -197,9 +194,8 @@ class ControlFlowGraph:
         last = cases[-1].pattern
         always = isinstance(last, ast.MatchAs) and not last.pattern and not cases[-1].guard
         statement = standing_for(ast.Match(subject, cases), node)
-        return self.block(
-            first, BranchNode(arms + [then] * (not always), statement=statement), context
-        )
+        branch = BranchNode(arms + [then] * (not always), statement=statement)
+        return self.block(first, branch, context)
 
     def _captures(self, case: ast.match_case) -> Iterator[ast.stmt]:
         """Capture into other names, and assign from those: the compiler ends them with a case."""
@@ -261,30 +257,18 @@ class ControlFlowGraph:
         caught = self._classes(context.handling.type) if context.handling else None
         for handler in context.handlers:
             wanted = self._classes(handler.classes)
-            if (
-                caught
-                and wanted
-                and not any(issubclass(a, b) or issubclass(b, a) for a in caught for b in wanted)
-            ):
-                continue
-            if (
-                caught
-                and wanted
-                and not handler.name
-                and all(issubclass(a, wanted) for a in caught)
-            ):
-                return handler.body
+            if caught and wanted:
+                if not any(issubclass(a, b) or issubclass(b, a) for a in caught for b in wanted):
+                    continue
+                if not handler.name and all(issubclass(one, wanted) for one in caught):
+                    return handler.body
             advice = "raise a new exception, as in `raise Failed from None`"
             raise Untranslatable(node, "it is not clear which `except` takes this `raise`", advice)
-        what = (
-            ast.unparse(context.handling.type)
-            if context.handling and context.handling.type
-            else "an exception"
-        )
+        handled = context.handling and context.handling.type
+        what = ast.unparse(handled) if handled else "an exception"
         failure = self.names.constant("RuntimeError", RuntimeError)
-        return BasicBlock(
-            [], [standing_for(code(f"raise {failure}({what + ' is raised again'!r})")[0], node)]
-        )
+        (again,) = code(f"raise {failure}({what + ' is raised again'!r})")
+        return BasicBlock([], [standing_for(again, node)])
 
     def _classes(self, node: ast.expr | None) -> tuple[type, ...] | None:
         if node is None:
@@ -304,9 +288,8 @@ class ControlFlowGraph:
                         message = f"{name} is a process, which runs by itself"
                         raise Untranslatable(call, message, "move the common code into a helper")
                 case ast.Attribute(inner, name) if self.names.value(inner) in self.spec.__mro__:
-                    owner = next(
-                        (o for o in self.names.value(inner).__mro__ if name in vars(o)), None
-                    )
+                    classes = self.names.value(inner).__mro__
+                    owner = next((one for one in classes if name in vars(one)), None)
         if isinstance(called, staticmethod):
             called, given = called.__func__, []
         called = called.function if isinstance(called, ProcessMethod) else called
@@ -321,9 +304,8 @@ class ControlFlowGraph:
             raise Untranslatable(call, f"a process cannot await `{ast.unparse(call)}`", advice)
         if any(one.python is called for one in context.functions):
             raise Untranslatable(call, f"{called.__name__} awaits itself", "write a loop")
-        return self._call(
-            ParsedFunction.read(called, owner, call), call, given, target, then, context
-        )
+        function = ParsedFunction.read(called, owner, call)
+        return self._call(function, call, given, target, then, context)
 
     def _call(
         self,
@@ -342,15 +324,13 @@ class ControlFlowGraph:
                 constant = value is None or type(value) in (bool, int, str)
                 value = expression(repr(value) if constant else self.names.constant(name, value))
             # The caller's locals cannot change during the call, so they need no second variable.
-            if isinstance(value, ast.Name | ast.Constant) and not (
-                assigns or name in function.assigned
-            ):
+            may_change = assigns or name in function.assigned
+            if isinstance(value, ast.Name | ast.Constant) and not may_change:
                 same[name] = value
             else:
                 first.append(assignment(self.names.of(function, name), value))
-        result = target and self.names.local(
-            (function.python, None), f"{function.node.name.strip('_')}_result"
-        )
+        wanted = f"{function.node.name.strip('_')}_result"
+        result = target and self.names.local((function.python, None), wanted)
         then = self.block(code(f"{target} = {result}" if target else ""), then, context)
         place = origin(call)
         assert place is not None
@@ -375,17 +355,15 @@ class ControlFlowGraph:
                 made.until = standing_for(ast.Call(test, [], []), test)
             case ast.expr() as test if getattr(test, "value", test) is not None:
                 advice = f"write `until=lambda: {ast.unparse(test)}`"
-                raise Untranslatable(
-                    test, "the condition has to be evaluated again and again", advice
-                )
+                message = "the condition has to be evaluated again and again"
+                raise Untranslatable(test, message, advice)
         if made.until and any(isinstance(one, ast.NamedExpr) for one in within(made.until)):
             raise Untranslatable(made.until, "`:=` in a condition", "assign it after the point")
         if isinstance(kind := given["kind"], ast.expr):
             made.kind = kind_of(self.names.value(kind))
             if made.kind is None:
-                raise Untranslatable(
-                    kind, "kind is the decorator of a step", "write `kind=timeout`"
-                )
+                message = "kind is the decorator of a step"
+                raise Untranslatable(kind, message, "write `kind=timeout`")
         return made
 
 

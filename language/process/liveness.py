@@ -64,32 +64,25 @@ class _LiveLocalsScan:
                 self.block([first, *node.body], known)
                 breaks, self._breaks = self._breaks, outer
                 endless = isinstance(node, ast.While) and getattr(head, "value", None) is True
-                return (self.every if endless else self.block(node.orelse, known)).intersection(
-                    *breaks
-                )
-            case ast.Try(body, handlers, orelse, final) | ast.TryStar(
-                body, handlers, orelse, final
-            ):
-                ends = self.block([*body, *orelse], known)
-                ends = ends.intersection(*(self._one(one, known) for one in handlers))
-                return ends | self.block(final, known)
+                ends = self.every if endless else self.block(node.orelse, known)
+                return ends.intersection(*breaks)
+            case ast.Try() | ast.TryStar():
+                ends = self.block([*node.body, *node.orelse], known)
+                ends = ends.intersection(*(self._one(one, known) for one in node.handlers))
+                return ends | self.block(node.finalbody, known)
             case ast.With(items, body):  # The manager may swallow an exception.
                 known = self.block(items, known)
                 self.block(body, known)
                 return known
             case ast.Match(subject, cases):
                 known, last = self._one(subject, known), cases[-1]
-                always = isinstance(last.pattern, ast.MatchAs) and not (
-                    last.pattern.pattern or last.guard
-                )
-                return (self.every if always else known).intersection(
-                    *(self._one(one, known) for one in cases)
-                )
+                catches_all = isinstance(last.pattern, ast.MatchAs) and not last.pattern.pattern
+                ends = self.every if catches_all and not last.guard else known
+                return ends.intersection(*(self._one(one, known) for one in cases))
         if isinstance(node, COMPREHENSIONS):
             loops = [part for one in node.generators for part in (one.iter, one.target, *one.ifs)]
-            self.block(
-                [*loops, *(o for o in ast.iter_child_nodes(node) if isinstance(o, ast.expr))], known
-            )
+            results = (one for one in ast.iter_child_nodes(node) if isinstance(one, ast.expr))
+            self.block([*loops, *results], known)
             return known
         known |= {getattr(node, field)} if (field := binding_field(node)) else set()
         if isinstance(node, SCOPES):
@@ -145,9 +138,8 @@ def live_locals(entry: FlowNode, every: Known) -> dict[FlowNode, set[str]]:
     for stop in (one for one in nodes if isinstance(one, AwaitNode)):
         for name in sorted(live[stop] & unfit.keys()):
             message = f"{name} is {unfit[name]}, which cannot be kept across this point"
-            raise Untranslatable(
-                stop.calls[-1], message, "keep the plain values that you need of it"
-            )
+            advice = "keep the plain values that you need of it"
+            raise Untranslatable(stop.calls[-1], message, advice)
         for name in sorted(live[stop] & unset[stop]):
             message = f"{name} may have no value at this point, and is read later"
             raise Untranslatable(stop.calls[-1], message, f"assign it first: `{name} = None`")

@@ -43,10 +43,8 @@ def require_snapshot(node: ast.For, around: Iterable[ast.stmt], own: str, callee
     advice = f"loop over `list({ast.unparse(node.iter)})`, or write a `while`"
     for source in sources(node.iter):
         called = getattr(source, "func", None)
-        if (
-            isinstance(source, ast.GeneratorExp)
-            or getattr(called, "attr", name_of(called)) in _LAZY
-        ):
+        is_lazy = getattr(called, "attr", name_of(called)) in _LAZY
+        if is_lazy or isinstance(source, ast.GeneratorExp):
             raise Untranslatable(source, "an iterator cannot be kept across a point", advice)
         if (path := _path(source))[0] not in ("", own):
             for one in _changes(node.body, _aliases({path}, around), callee, ()):

@@ -92,9 +92,8 @@ def without_jumps(node: ast.For | ast.While, names: ProcessScope, result: str) -
     first = code(f"{outcome} = 0")
     if leaving:
         first += code(f"{result} = None" if result else "")
-        later.append(
-            ast.If(expression(f"{outcome} == 2"), [ast.Return(expression(result or "None"))], [])
-        )
+        returned = ast.Return(expression(result or "None"))
+        later.append(ast.If(expression(f"{outcome} == 2"), [returned], []))
     return [*first, loop, *later]
 
 
@@ -130,9 +129,8 @@ def as_while(
         if not is_stable(high):
             first, high = [*first, assignment(end, high)], expression(end)
         test = expression(f"{at} {'<' if step > 0 else '>'} HIGH", HIGH=high)
-        return LoweredLoop(
-            first, test, [*code(f"{item} = {at}; {at} = {at} + {step}"), target], rounds
-        )
+        taking = [*code(f"{item} = {at}; {at} = {at} + {step}"), target]
+        return LoweredLoop(first, test, taking, rounds)
     first = [assignment(rest, standing_for(expression("[*ALL]", ALL=node.iter), node.iter))]
     taking = [*code(f"{item} = {rest}[0]; {rest} = {rest}[1:]"), target]
     return LoweredLoop(first, expression(rest), taking, rest=rest)

@@ -133,14 +133,11 @@ class ParsedFunction:
                 node.origin = original_span(span_of(node, own.co_filename, lines))
             return node
 
-        for node in (
-            one for one in ast.walk(tree) if isinstance(one, ast.AsyncFunctionDef | ast.FunctionDef)
-        ):
-            if (
-                min([node.lineno, *(one.lineno for one in node.decorator_list)])
-                == own.co_firstlineno
-            ):
-                return cls(python, rebuilt(node, placed), owner)
+        for node in ast.walk(tree):
+            if isinstance(node, ast.AsyncFunctionDef | ast.FunctionDef):
+                first = min(one.lineno for one in (node, *node.decorator_list))
+                if first == own.co_firstlineno:
+                    return cls(python, rebuilt(node, placed), owner)
         raise MissingSourceError(at, f"the source of {own.co_name} is not in {own.co_filename}")
 
     @property
@@ -221,10 +218,8 @@ class ProcessScope:
         """The statements of a function in this scope. Some parameters are the `same` as others."""
         own, every = function.locals, list(ast.walk(function.node))
         taken = {o.arg for one in function.node.body for o in ast.walk(one) if type(o) is ast.arg}
-        inner = taken | {
-            n for one in every if hasattr(one, "ctx") or binding_field(one) for n in bound_in(one)
-        }
-        inner -= own
+        binding = (one for one in every if hasattr(one, "ctx") or binding_field(one))
+        inner = taken.union(*map(bound_in, binding)) - own
 
         def renamed(name: str, at: ast.AST) -> str:
             if name in own:

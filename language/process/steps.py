@@ -151,9 +151,8 @@ def _arrives(node: FlowNode) -> bool:
 
 def _exits(head: FlowNode, cycle: set[FlowNode]) -> list[FlowNode]:
     """The nodes at which the step goes on after a loop."""
-    return [
-        one for one in reachable(head, cycle.__contains__) if not (one in cycle or _arrives(one))
-    ]
+    ahead = reachable(head, cycle.__contains__)
+    return [one for one in ahead if not (one in cycle or _arrives(one))]
 
 
 def _filled(made: ast.If | ast.Match | ast.Try, arms: list[list[ast.stmt]]) -> list[ast.stmt]:
@@ -162,9 +161,8 @@ def _filled(made: ast.If | ast.Match | ast.Try, arms: list[list[ast.stmt]]) -> l
     for block, arm in zip(blocks, arms, strict=False):
         block.body = arm
     rest = arms[-1] if len(arms) > len(blocks) else []
-    if not rest or all(
-        isinstance(one.body[-1], ast.Return | ast.Continue | ast.Break) for one in blocks
-    ):
+    jump = ast.Return | ast.Continue | ast.Break
+    if not rest or all(isinstance(one.body[-1], jump) for one in blocks):
         return [made, *rest]
     if isinstance(made, ast.Match):
         made.cases.append(ast.match_case(ast.MatchAs(), None, rest))
@@ -175,11 +173,9 @@ def _filled(made: ast.If | ast.Match | ast.Try, arms: list[list[ast.stmt]]) -> l
 
 def mentioned(node: FlowNode) -> frozenset[str]:
     """The names that a node reads or assigns."""
-    parts = [*getattr(node, "statements", ()), getattr(node, "statement", ast.Pass())]
-    every = (
-        one
-        for part in parts[: -1 if isinstance(node, LoopHeader) else None]
-        for one in ast.walk(part)
-    )
+    parts = [*getattr(node, "statements", ())]
+    if isinstance(node, BranchNode):
+        parts.append(node.statement)
+    every = (one for part in parts for one in ast.walk(part))
     found = (getattr(one, field, None) for one in every for field in ("id", "name", "rest"))
     return frozenset(filter(None, found))

@@ -55,9 +55,8 @@ class ProcessTranslator:
         every = frozenset(graph.names.locals - {graph.own, *graph.parameters})
         self.watched = {one for one in watched if one in every}
         live = self._held = live_locals(graph.entry, every)
-        first = self.first = _first_point(graph.entry) or AwaitNode(
-            [graph.entry], name=START, calls=(self._span,)
-        )
+        start = AwaitNode([graph.entry], name=START, calls=(self._span,))
+        first = self.first = _first_point(graph.entry) or start
         stops = [one for one in live if isinstance(one, AwaitNode)]
         stops.sort(key=lambda one: [(at.line, at.column) for at in one.calls])
         self.live = {one: live.get(one, set()) | self.watched for one in (first, *stops)}
@@ -204,10 +203,8 @@ class ProcessTranslator:
                 case ast.AnnAssign(ast.Name(name), annotation) if name in self.locals:
                     with contextlib.suppress(Exception):  # Python does not evaluate it either.
                         scope = self.main.python.__globals__
-                        found[name] = (
-                            evaluated(ast.unparse(annotation), scope, self.graph.names.enclosed)
-                            | None
-                        )
+                        hint = evaluated(ast.unparse(annotation), scope, self.graph.names.enclosed)
+                        found[name] = hint | None
         return found
 
     def variables(self, counters: Collection[str]) -> Iterator[tuple[str, Any, Any]]:

@@ -265,12 +265,8 @@ class Seq(ListMethods, Generic[T]):
         """Take the element at an index, by default the last."""
         if not self._items:
             subject = self._subject or "sequence"
-            trap(
-                TrapKind.MISSING,
-                subject,
-                f"{subject} is empty: there is nothing to pop",
-                IndexError,
-            )
+            message = f"{subject} is empty: there is nothing to pop"
+            trap(TrapKind.MISSING, subject, message, IndexError)
         return self._items.pop(self._position(index))  # type: ignore[no-any-return]
 
     def clear(self) -> None:

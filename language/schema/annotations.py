@@ -68,19 +68,9 @@ from .tables import SpecFeature, TypeTables
 MAX_KEYS = 2**16
 MAX_INT = 2**62
 _BAG = "a bag is a variable, or the value of a map"
-_VAGUE = (
-    Any,
-    typing.Self,
-    object,
-    type,
-    range,
-    abc.Iterable,
-    abc.Iterator,
-    abc.Collection,
-    abc.Container,
-    abc.Sized,
-    abc.Callable,
-    abc.Hashable,
+_VAGUE: tuple[Any, ...] = (
+    *(Any, typing.Self, object, type, range, abc.Callable, abc.Hashable),
+    *(abc.Iterable, abc.Iterator, abc.Collection, abc.Container, abc.Sized),
 )
 _SETS: dict[Any, str] = {Set: "", set: "set", frozenset: "frozenset", abc.Set: "set"}
 _SEQUENCES: dict[Any, str] = {
@@ -121,10 +111,11 @@ class TypeResolver(TypeTables):
 
     def within(self, owner: type | None) -> TypeResolver:
         """The resolver for the annotations in the body of a class; the tables are shared."""
-        if (self._variables_of.get(owner, {}) if owner else {}) == self.type_variables:
+        variables = self._variables_of.get(owner, {}) if owner else {}
+        if variables == self.type_variables:
             return self
         new = copy.copy(self)
-        new.type_variables = self._variables_of.get(owner, {}) if owner else {}
+        new.type_variables = variables
         return new
 
     def resolve(self, annotation: Any, *, unbounded: bool = False) -> Type:
@@ -162,9 +153,8 @@ class TypeResolver(TypeTables):
         if origin is tuple and ... not in typing.get_args(annotation):
             return tuple_of(self._item(item) for item in typing.get_args(annotation))
         if origin in _SETS:
-            return dataclasses.replace(
-                self.set_of(self._element(annotation)), spelled=_SETS[origin]
-            )
+            found = self.set_of(self._element(annotation))
+            return dataclasses.replace(found, spelled=_SETS[origin])
         if origin in _SEQUENCES:
             listed = self.list_of(self._element(annotation))
             return dataclasses.replace(listed, spelled=_SEQUENCES[origin])
@@ -212,9 +202,9 @@ class TypeResolver(TypeTables):
         if StringFact.BUILT in self.capacities.sizes:
             self.capacities.used.add(StringFact.BUILT)
             return EnumType(kind.name, KnownStrings(kind.members))
-        return (
-            EnumType(kind.name, AnyStrings(kind.members)) if self.capacities is UNLIMITED else kind
-        )
+        if self.capacities is UNLIMITED:
+            return EnumType(kind.name, AnyStrings(kind.members))
+        return kind
 
     def _plain(self, annotation: Any) -> Type:
         if annotation is bool:
@@ -235,9 +225,8 @@ class TypeResolver(TypeTables):
             if found := [self.record(cls) for cls in records.family(annotation)]:
                 return _one_of(found)
         if instead := _INSTEAD.get(getattr(annotation, "__name__", "")):
-            raise AnnotationError(
-                f"{_show(annotation)} is not a type of the spec language", instead
-            )
+            message = f"{_show(annotation)} is not a type of the spec language"
+            raise AnnotationError(message, instead)
         if isinstance(annotation, range) and annotation and annotation.step == 1:
             advice = f"write `Annotated[int, between({annotation[0]}, {annotation[-1]})]`"
             raise AnnotationError(f"{annotation} is not a type", advice)
@@ -285,24 +274,20 @@ class TypeResolver(TypeTables):
         return kind
 
     def _enum(self, annotation: type[Enum]) -> EnumType:
+        name = annotation.__name__
         if annotation in self._enum_types:
             return self._enum_types[annotation]
         if issubclass(annotation, Flag) and (objection := flag_objection(annotation)):
-            advice = (
-                f"derive it from Enum, and write `frozenset[{annotation.__name__}]` for several"
-            )
-            raise AnnotationError(f"the Flag {annotation.__name__} {objection}", advice)
+            advice = f"derive it from Enum, and write `frozenset[{name}]` for several"
+            raise AnnotationError(f"the Flag {name} {objection}", advice)
         if not len(annotation):
-            raise AnnotationError(f"the enumeration {annotation.__name__} has no members")
-        if annotation.__name__ not in self.enums and not _are_apart(annotation):
+            raise AnnotationError(f"the enumeration {name} has no members")
+        if name not in self.enums and not _are_apart(annotation):
             advice = "leave `__eq__` and `__hash__` to Enum"
-            raise AnnotationError(
-                f"members of {annotation.__name__} are equal, or have no hash", advice
-            )
-        known = self.enums.setdefault(annotation.__name__, annotation)
-        if known is not annotation:
-            raise AnnotationError(f"two enumerations are named {annotation.__name__}")
-        kind = EnumType(annotation.__name__, tuple(members_of(annotation)))
+            raise AnnotationError(f"members of {name} are equal, or have no hash", advice)
+        if self.enums.setdefault(name, annotation) is not annotation:
+            raise AnnotationError(f"two enumerations are named {name}")
+        kind = EnumType(name, tuple(members_of(annotation)))
         return self._enum_types.setdefault(annotation, kind)
 
     def _sort(self, node_class: type[Node]) -> NodeSort:
@@ -347,16 +332,14 @@ class TypeResolver(TypeTables):
         finally:
             self._open.pop()
         made = RecordType(name, fields, spelled)
-        self.record_types[name] = (
-            recursive_records.unrolled(self, annotation, made, link) if link else made
-        )
-        self.records[name] = annotation
+        made = recursive_records.unrolled(self, annotation, made, link) if link else made
+        self.record_types[name], self.records[name] = made, annotation
         if records.is_special(annotation):
             self.features.add(SpecFeature.SPECIAL)
-        if is_mutable(self.record_types[name]):
+        if is_mutable(made):
             self.records[name] = mutable_records.frozen_twin(annotation)
             self.features.add(SpecFeature.DICTS)  # The same pass encodes stores to fields.
-        return self.record_types[name]
+        return made
 
     def _field(self, record: type, field: str, hint: Any) -> Type:
         from ..inference.variables import field_hint
@@ -420,10 +403,8 @@ class TypeResolver(TypeTables):
             advice = "wrap the collection in a dataclass" * any(map(family, kinds))
             raise AnnotationError(message, advice or union_annotations.ADVICE)
         for member, kind in zip(members, kinds, strict=True):
-            if (isinstance(kind, IntType) or is_string(kind)) and kind not in (
-                INT,
-                is_string(kind) and self._string(),
-            ):
+            unbounded = self._string() if is_string(kind) else INT
+            if (isinstance(kind, IntType) or is_string(kind)) and kind != unbounded:
                 advice = f"write `{'str' if is_string(kind) else 'int'}` in its place"
                 raise AnnotationError(f"a union cannot keep the bounds of {_show(member)}", advice)
         return found
@@ -440,10 +421,8 @@ class TypeResolver(TypeTables):
         for member, kind in zip(members, kinds, strict=True):
             for variant in kind.variants if isinstance(kind, UnionType) else (kind,):
                 if not isinstance(variant, RecordType) or variant.name in STRUCTURAL:
-                    raise AnnotationError(
-                        f"{_show(member)} in a union of records",
-                        "wrap this type in a dataclass",
-                    )
+                    message = f"{_show(member)} in a union of records"
+                    raise AnnotationError(message, "wrap this type in a dataclass")
                 variants[variant.name] = variant
         return _one_of(list(variants.values()))
 

@@ -73,10 +73,8 @@ def check(value: Any, place: StoreTarget) -> Value:
         case IntType(low, high):
             if isinstance(value, int) and not isinstance(value, bool):
                 if not low <= value <= high:
-                    bare = place.type == INT
-                    out_of_bound(
-                        place.subject, value, "int (64 bits)" if bare else f"{low} .. {high}"
-                    )
+                    allowed = "int (64 bits)" if place.type == INT else f"{low} .. {high}"
+                    out_of_bound(place.subject, value, allowed)
                 return value
         case EnumType("str", members):
             if isinstance(value, str):
@@ -84,11 +82,8 @@ def check(value: Any, place: StoreTarget) -> Value:
                     out_of_bound(place.subject, value, f"one of {', '.join(map(repr, members))}")
                 return Text(value)
         case EnumType(name, members):
-            if (
-                isinstance(value, Enum)
-                and name_of(value) in members
-                and type(value).__name__ == name
-            ):
+            of_class = type(value).__name__ == name
+            if isinstance(value, Enum) and of_class and name_of(value) in members:
                 return value
         case NodeType(sort):
             if isinstance(value, Node) and value.sort.name == sort.name:
@@ -117,13 +112,12 @@ def _check_record(value: Any, place: StoreTarget) -> Value:
     variants = kind.variants if isinstance(kind, UnionType) else (kind,)
     for variant in variants:
         assert isinstance(variant, RecordType)
-        if (
-            variant.spelled == "plain"
-            and family(content(variant)) == family_of(freeze(value)) != ""
-        ):
-            return place.universe.records[variant.name](check(value, place.of(content(variant))))
-        if variant.spelled == "plain" and variant.name == _plain_class(value):
-            return check(value, place.of(content(variant)))
+        if variant.spelled == "plain":
+            held = content(variant)
+            if family(held) == family_of(freeze(value)) != "":
+                return place.universe.records[variant.name](check(value, place.of(held)))
+            if variant.name == _plain_class(value):
+                return check(value, place.of(held))
         if variant.name == INFINITY.name and value == math.inf:
             return PlusInfinity()
         if is_instance(value, variant) and is_record_class(type(value)):
@@ -144,11 +138,8 @@ def _check_record(value: Any, place: StoreTarget) -> Value:
 
 
 def _plain_class(value: object) -> str:
-    return (
-        Text.__name__
-        if isinstance(value, str) and not isinstance(value, Enum)
-        else variant_name(value)
-    )
+    is_text = isinstance(value, str) and not isinstance(value, Enum)
+    return Text.__name__ if is_text else variant_name(value)
 
 
 def _check_collection(value: Any, place: StoreTarget) -> Value:

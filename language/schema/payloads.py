@@ -133,21 +133,18 @@ def _type(resolver: TypeTables, path: Path) -> Type:
     if path[-1] == SETS:
         return replace(resolver.set_of(_item(resolver, path)), spelled="frozenset")
     if path[-1] == DICTS:
-        return dict_annotations.unbounded_dict(
-            resolver, _item(resolver, (*path, _KEY)), _item(resolver, path)
-        )
+        key = _item(resolver, (*path, _KEY))
+        return dict_annotations.unbounded_dict(resolver, key, _item(resolver, path))
     if path[-1] == SEQUENCES:
-        words = {
-            one for one in known(resolver, path) if one in (_LIST, _TUPLE) or one[1:-1].isdigit()
-        }
+        facts = known(resolver, path)
+        words = {one for one in facts if one in (_LIST, _TUPLE) or one[1:-1].isdigit()}
         if len(words) == 1 and (length := min(words)[1:-1]).isdigit():
             return tuple_of(_item(resolver, (*path, f"<at{at}>")) for at in range(int(length)))
         if _LIST in words and len(words) > 1:
             advice = "write `tuple(...)` for each list in a tuple of several shapes"
             raise AnnotationError("mixed values cannot be both lists and tuples", advice)
-        return replace(
-            resolver.list_of(_item(resolver, path)), spelled="list" if _LIST in words else "tuple"
-        )
+        spelled = "list" if _LIST in words else "tuple"
+        return replace(resolver.list_of(_item(resolver, path)), spelled=spelled)
     plain: list[type] = [int, bool, str, *resolver.sorts]
     classes = {cls.__name__: cls for cls in plain}
     if (cls := classes.get(path[-1]) or class_named(resolver.spec, path[-1])) is None:

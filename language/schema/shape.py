@@ -119,9 +119,8 @@ def computed_attributes(spec: type[Any]) -> list[DeclaredAttribute]:
 
 def flaws_of(spec: type[Any]) -> dict[str, str]:
     """The flaws a spec class declares, with what each does wrong."""
-    return {
-        a.name: a.value.text for a in attributes_of(spec) if isinstance(a.value, FlawDeclaration)
-    }
+    flaws = (one for one in attributes_of(spec) if isinstance(one.value, FlawDeclaration))
+    return {one.name: one.value.text for one in flaws}
 
 
 def shape_of(
@@ -137,9 +136,7 @@ def shape_of(
     if needs_flaws(spec, values):
         spec = with_flaws(spec)
     errors = list(overridden(spec))
-    sorts, parameters = node_sets(
-        declared, values, lambda name: NodeOrder(name) in capacities.sizes
-    )
+    sorts, parameters = node_sets(declared, values, lambda one: NodeOrder(one) in capacities.sizes)
     methods = tuple(methods_of(spec, errors))
     try:
         states = [a.name for a in attributes if not is_parameter(a)]
@@ -147,10 +144,9 @@ def shape_of(
     except AssumptionError as error:
         advice = "an assumption is a condition on parameters, and its docstring says what they are"
         errors.append(DeclarationError(str(error), error.found.owner, error.found.name, advice))
-    resolver = TypeResolver(
-        sorts, integers_of(parameters), type_variables(with_flaws(spec)), capacities
-    )
-    resolver.spec = with_flaws(spec)
+    whole = with_flaws(spec)
+    resolver = TypeResolver(sorts, integers_of(parameters), type_variables(whole), capacities)
+    resolver.spec = whole
     computed = computed_attributes(spec)
     resolver.computed = strings_in([one.value for one in computed], parameters)
     starts = any(method.mark.role == "start" for method in methods)
@@ -159,9 +155,8 @@ def shape_of(
         errors.extend(_clashes(attribute))
         if not is_parameter(attribute):
             try:
-                variables[attribute.name] = _computed(
-                    attribute, resolver.within(attribute.owner), starts, parameters
-                )
+                inner = resolver.within(attribute.owner)
+                variables[attribute.name] = _computed(attribute, inner, starts, parameters)
             except DeclarationError as error:
                 errors.append(error)
     if errors:
@@ -229,6 +224,7 @@ def _computed(
 
 
 def _variable(attribute: DeclaredAttribute, resolver: TypeResolver, starts: bool) -> VariableSchema:
+    name, owner = attribute.name, attribute.owner
     value, durability = attribute.value, Durability.PLAIN
     if isinstance(value, InitialValue):
         value, durability = value.value, value.durability
@@ -236,12 +232,8 @@ def _variable(attribute: DeclaredAttribute, resolver: TypeResolver, starts: bool
         value = field_default(value)
     unset = value is MISSING or value is dataclasses.MISSING
     if unset and (not starts or durability is Durability.VOLATILE):
-        raise DeclarationError(
-            f"the variable {attribute.name} has no initial value",
-            attribute.owner,
-            attribute.name,
-            _initial_advice(attribute.annotation),
-        )
+        advice = _initial_advice(attribute.annotation)
+        raise DeclarationError(f"the variable {name} has no initial value", owner, name, advice)
     try:
         kind = as_initial(resolver.resolve(_without_gaps(attribute.annotation)), value)
     except AnnotationError as error:
@@ -249,12 +241,10 @@ def _variable(attribute: DeclaredAttribute, resolver: TypeResolver, starts: bool
             from ..inference.variables import refusal
 
             raise refusal(resolver.spec, attribute, error) from None
-        raise DeclarationError(
-            error.message, attribute.owner, attribute.name, error.advice
-        ) from None
+        raise DeclarationError(error.message, owner, name, error.advice) from None
     kind = resolver.sliding(kind, value) or kind
     value = placeholder(kind, resolver) if unset else value
-    return VariableSchema(attribute.name, attribute.owner, kind, value, durability, unset)
+    return VariableSchema(name, owner, kind, value, durability, unset)
 
 
 def _initial_advice(annotation: Any) -> str:

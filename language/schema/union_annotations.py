@@ -43,9 +43,8 @@ _OPERATORS = [name for name in vars(operator) if name.startswith("__")] + ["__bo
 def _registered(resolver: TypeTables, cls: type, kind: RecordType) -> RecordType:
     if resolver.records.setdefault(kind.name, cls) is not cls:
         raise AnnotationError(f"the name {cls.__name__} is taken", "rename your class")
-    resolver.features.update(
-        (SpecFeature.DICTS, SpecFeature.MIXED)
-    )  # The pass for dicts encodes the conversions.
+    # The pass for dicts encodes the conversions.
+    resolver.features.update((SpecFeature.DICTS, SpecFeature.MIXED))
     return kind
 
 
@@ -77,9 +76,8 @@ def variant(resolver: TypeTables, kind: Type) -> RecordType | None:
 def united(resolver: TypeTables, kinds: Iterable[Type]) -> Type | None:
     """The union of some types; None if they are of one kind, or cannot mix."""
     kinds = list(kinds)
-    if len({family(getattr(kind, "inner", kind)) or kind for kind in kinds}) < 2 and family(
-        kinds[0]
-    ):
+    families = {family(getattr(kind, "inner", kind)) or kind for kind in kinds}
+    if len(families) < 2 and family(kinds[0]):
         return None
     found: dict[str, RecordType] = {}
     optional = False
@@ -103,9 +101,8 @@ def underlying(resolver: TypeTables, kind: Type) -> Type | None:
         return INT
     if cls is None or issubclass(cls, Flag) or any(one != one.value for one in cls):
         return None
-    if any(
-        isinstance(getattr_static(next(iter(cls)), name, None), FunctionType) for name in _OPERATORS
-    ):
+    operators = (getattr_static(next(iter(cls)), name, None) for name in _OPERATORS)
+    if any(isinstance(one, FunctionType) for one in operators):
         return None
     return INT if issubclass(cls, int) else resolver.resolve(str) if issubclass(cls, str) else None
 
@@ -153,10 +150,8 @@ def untyped(resolver: TypeTables) -> Type:
     kinds: list[Type] = [OptionType(INT), *map(NodeType, resolver.sorts.values())]
     texts = [resolver.resolve(str)] if named_strings(resolver.spec) else []
     resolver.features.add(SpecFeature.ANY)
-    kinds += [
-        payloads.member(resolver, (one,))
-        for one in sorted(payloads.known(resolver, (payloads.ANY,)))
-    ]
+    further = sorted(payloads.known(resolver, (payloads.ANY,)))
+    kinds += [payloads.member(resolver, (one,)) for one in further]
     return united(resolver, kinds + texts) or kinds[0]
 
 

@@ -71,8 +71,7 @@ def _written(loop: SourceSpan | None, change: SourceSpan | None) -> _LoopSource 
     if loop is None or change is None or not isinstance(tree, ast.For):
         return None
     line = change.line - loop.line + 1
-    found = _kept(tree.body, line, ())
-    if found is None:
+    if (found := _kept(tree.body, line, ())) is None:
         return None
     kept, tests = found
     match kept:
@@ -82,11 +81,8 @@ def _written(loop: SourceSpan | None, change: SourceSpan | None) -> _LoopSource 
             place, appended = ast.unparse(target), True
         case _:
             return None
-    flags = {
-        name.id
-        for name in ast.walk(tree)
-        if isinstance(name, ast.Name) and isinstance(name.ctx, ast.Store)
-    } - {ast.unparse(tree.target)}
+    names = (one for one in ast.walk(tree) if isinstance(one, ast.Name))
+    flags = {one.id for one in names if isinstance(one.ctx, ast.Store)} - {ast.unparse(tree.target)}
     asked = [test for test in tests if not flags & {getattr(n, "id", "") for n in ast.walk(test)}]
     others = tuple(test for test in map(ast.unparse, asked) if place not in test)
     return _LoopSource(place, ast.unparse(tree.target), ast.unparse(tree.iter), others, appended)

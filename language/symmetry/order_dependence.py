@@ -128,10 +128,7 @@ class _AsymmetryFinder:
 
         def within(tree: Action | Expr) -> list[OrderDependence]:
             search = _AsymmetryFinder(of_step=self.of_step)
-            if isinstance(tree, Action):
-                search.block(tree.body, KnownFacts(), frozenset)
-            else:
-                search.value(tree, KnownFacts(), wanted)
+            search.root(tree.body if isinstance(tree, Action) else tree, wanted)
             return search.found
 
         plain = unencoded(root)
@@ -143,6 +140,12 @@ class _AsymmetryFinder:
             if found and all(one.claim for one in within(root)):
                 found = within(root)
         self.found += found
+
+    def root(self, tree: tuple[Stmt, ...] | Expr, wanted: frozenset[bool] = _EITHER) -> None:
+        if isinstance(tree, tuple):
+            self.block(tree, KnownFacts(), frozenset)
+        else:
+            self.value(tree, KnownFacts(), wanted)
 
     # --- Statements ---
 
@@ -212,11 +215,9 @@ class _AsymmetryFinder:
 
     def _is_subject(self, node: object) -> bool:
         """True for a loop or a quantifier over interchangeable nodes."""
-        return (isinstance(node, For) and bool(_unordered(node.binder))) or (
-            isinstance(node, Comprehension)
-            and node.fold in (Fold.ANY, Fold.ALL)
-            and any(map(_unordered, node.binders))
-        )
+        if isinstance(node, Comprehension):
+            return node.fold in (Fold.ANY, Fold.ALL) and any(map(_unordered, node.binders))
+        return isinstance(node, For) and bool(_unordered(node.binder))
 
     def _matters(self, node: object) -> bool:
         if isinstance(node, _LEAVES):
@@ -294,10 +295,7 @@ class _LoopCollector(_AsymmetryFinder):
 def loops_in(root: tuple[Stmt, ...] | Expr) -> list[tuple[For, frozenset[str], KnownFacts]]:
     """Each loop, with the locals that its rounds carry and the facts before it."""
     search = _LoopCollector()
-    if isinstance(root, tuple):
-        search.block(root, KnownFacts(), frozenset)
-    else:
-        search.value(root, KnownFacts())
+    search.root(root)
     return search.loops
 
 
@@ -324,10 +322,7 @@ def doubtful_stops(
 ) -> list[Comprehension]:
     """Each `any` and `all` with one of some binders that may stop before an element that traps."""
     search = _QuantifierCollector(binders=binders)
-    if isinstance(root, tuple):
-        search.block(root, KnownFacts(), frozenset)
-    else:
-        search.value(root, KnownFacts(), _TRUE if is_claim else _EITHER)
+    search.root(root, _TRUE if is_claim else _EITHER)
     return search.doubtful
 
 

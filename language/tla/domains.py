@@ -96,10 +96,8 @@ def values(words: TlaNotation, kind: Type) -> Term:
         case BagType(element, copies, capacity):
             name = words.names.bound("S")
             of = _functions(TlaName(name), InfixOp("..", _number(1), _number(copies)))
-            return PrefixOp(
-                "UNION",
-                SetImage(BoundVariable(name, values(words, SetType(element, capacity))), of),
-            )
+            supports = BoundVariable(name, values(words, SetType(element, capacity)))
+            return PrefixOp("UNION", SetImage(supports, of))
     assert_never(kind)
 
 
@@ -153,9 +151,8 @@ def is_value(words: TlaNotation, kind: Type, term: Term) -> Term:
         case BagType(element, copies, capacity):
             elements = PrefixOp("DOMAIN", term)
             name = words.names.bound("x")
-            few = InfixOp(
-                "\\in", TlaApply(term, TlaName(name)), InfixOp("..", _number(1), _number(copies))
-            )
+            counts = InfixOp("..", _number(1), _number(copies))
+            few = InfixOp("\\in", TlaApply(term, TlaName(name)), counts)
             return conjunction(
                 is_value(words, SetType(element, capacity), elements),
                 Quantifier("\\A", BoundVariable(name, elements), few),
@@ -172,9 +169,8 @@ def is_value(words: TlaNotation, kind: Type, term: Term) -> Term:
         case SetType(element) | SeqType(element):
             name = words.names.bound("x")
             source = term if isinstance(kind, SetType) else words.library("Range", term)
-            return Quantifier(
-                "\\A", BoundVariable(name, source), is_value(words, element, TlaName(name))
-            )
+            each = is_value(words, element, TlaName(name))
+            return Quantifier("\\A", BoundVariable(name, source), each)
     return is_value(words, kind, term)
 
 
@@ -249,11 +245,8 @@ def _places(words: TlaNotation, sort: NodeSort) -> TlaName:
     f, a, b = (TlaName(words.names.bound(name)) for name in ("f", "a", "b"))
     numbers = InfixOp("..", _number(1), TlaCall("Cardinality", (nodes,)))
     different = either(InfixOp("=", a, b), TRUE, InfixOp("#", TlaApply(f, a), TlaApply(f, b)))
-    pairs = Quantifier(
-        "\\A",
-        BoundVariable(a.text, nodes),
-        Quantifier("\\A", BoundVariable(b.text, nodes), different),
-    )
+    others = Quantifier("\\A", BoundVariable(b.text, nodes), different)
+    pairs = Quantifier("\\A", BoundVariable(a.text, nodes), others)
     order = Quantifier("CHOOSE", BoundVariable(f.text, _functions(nodes, numbers)), pairs)
     words.has_order.add(sort.name)
     return words.set_named(f"{sort.name}_position", order, sort)

@@ -87,10 +87,8 @@ class TlaExpressionWriter(ABC):
             case EnumType(), str(member):
                 return self.words.literal(member)
             case NodeType(sort), _:
-                nodes = BoundVariable(
-                    self.words.names.bound("n"), TlaName(self.words.sorts[sort.name])
-                )
-                return Quantifier("CHOOSE", nodes, TRUE)
+                nodes = TlaName(self.words.sorts[sort.name])
+                return Quantifier("CHOOSE", BoundVariable(self.words.names.bound("n"), nodes), TRUE)
             case _, None:
                 return NONE
             case _, int(value) if abs(value) > LARGEST:
@@ -139,9 +137,8 @@ class TlaExpressionWriter(ABC):
                 assert isinstance(kinds[0], RecordType)
                 return self.words.part(kinds[0], args[0], expr.name)
             case Op.IS:
-                return InfixOp(
-                    "=", FieldAccess(args[0], self.words.tag), self.words.literal(expr.name)
-                )
+                tag = FieldAccess(args[0], self.words.tag)
+                return InfixOp("=", tag, self.words.literal(expr.name))
             case Op.RECORD:
                 assert isinstance(expr.type, RecordType)
                 return self.words.record(expr.type, args)
@@ -249,9 +246,8 @@ class TlaExpressionWriter(ABC):
         def bound_in(elements: Term) -> tuple[BoundVariable, TlaScope]:
             name = self.words.names.bound(binder.name)
             inner = scope.inner()
-            inner.locals[binder.name] = (
-                TlaApply(source, TlaName(name)) if by_place else TlaName(name)
-            )
+            element = TlaApply(source, TlaName(name)) if by_place else TlaName(name)
+            inner.locals[binder.name] = element
             return BoundVariable(name, elements), inner
 
         elements = source
@@ -282,9 +278,8 @@ class TlaExpressionWriter(ABC):
     def _set(self, expr: Comprehension, depth: int, scope: TlaScope) -> Term:
         bound, inner = self.bind(expr.binders[depth], scope, admitted=True)
         if depth < len(expr.binders) - 1:
-            return PrefixOp(
-                "UNION", SetImage(bound, inner.closed(self._set(expr, depth + 1, inner)))
-            )
+            sets = SetImage(bound, inner.closed(self._set(expr, depth + 1, inner)))
+            return PrefixOp("UNION", sets)
         body = inner.closed(self.value(expr.body, inner))
         return bound.source if body == TlaName(bound.name) else SetImage(bound, body)
 
@@ -324,9 +319,8 @@ def plus(term: Term, number: int) -> Term:
             return TlaName(str(int(text) + number))
         case InfixOp("+" | "-" as sign, left, TlaName(text)) if text.isdigit():
             total = (int(text) if sign == "+" else -int(text)) + number
-            return (
-                plus(left, total) if total == 0 or isinstance(left, InfixOp) else _sum(left, total)
-            )
+            may_merge = total == 0 or isinstance(left, InfixOp)
+            return plus(left, total) if may_merge else _sum(left, total)
     return term if number == 0 else _sum(term, number)
 
 

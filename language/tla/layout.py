@@ -10,7 +10,6 @@ from __future__ import annotations
 import textwrap
 from collections.abc import Iterator, Sequence
 from itertools import groupby
-from typing import assert_never
 
 from .terms import (
     OLD,
@@ -58,9 +57,8 @@ _BINDS = {
 An operand without brackets binds more tightly than its operator, whatever is taken of both ranges.
 The range of `~>` is wider than in SANY, since its operands read better in brackets.
 """
-_NEGATIVE = (
-    95  # in brackets beside arithmetic, though `-` alone binds more tightly than `+` and `%`
-)
+# In brackets beside arithmetic, though `-` alone binds more tightly than `+` and `%`.
+_NEGATIVE = 95
 _CHAINS = {"\\cup", "\\cap", "+", "*", "(+)", "\\o", "\\X"}  # several of one need no brackets
 
 
@@ -253,16 +251,13 @@ def _broken(term: Term, columns: int) -> list[str]:
             return [line for block in blocks for line in block]
         case IfThenElse(condition, then, orelse):
             parts = (("IF ", condition), ("THEN ", then), ("ELSE ", orelse))
-            return [
-                line
-                for start, part in parts
-                for line in behind(start, lines(part, columns - len(start)))
-            ]
+            blocks = [behind(start, lines(part, columns - len(start))) for start, part in parts]
+            return [line for block in blocks for line in block]
         case TlaLet(definitions, body):
             made = []
             for position, (name, value) in enumerate(definitions):
                 start = "LET " if position == 0 else "    "
-                made += _definition(start, name, value, columns)
+                made += behind(start, _led(f"{name} == ", value, columns - len(start)))
             return [*made, *behind("IN  ", lines(body, columns - 4))]
         case Quantifier(quantifier):
             bounds, body = _together(term)
@@ -285,22 +280,7 @@ def _broken(term: Term, columns: int) -> list[str]:
             return behind("", _fenced(record, _ATOM, columns), f".{field}")
         case TlaApply(function, key):
             return behind("", _fenced(function, _ATOM, columns), f"[{text(_shielded(key))}]")
-        case (
-            TlaCall()
-            | SetOrTuple()
-            | TlaRecord()
-            | TlaExcept()
-            | SetFilter()
-            | SetImage()
-            | TlaFunction()
-        ):
-            return _items(term, columns)
-    assert_never(term)
-
-
-def _definition(start: str, name: str, value: Term, columns: int) -> list[str]:
-    head = f"{name} == "
-    return behind(start, _led(head, value, columns - len(start)))
+    return _items(term, columns)
 
 
 def _indented(body: Term, columns: int) -> list[str]:
@@ -330,16 +310,11 @@ def _items(term: Term, columns: int) -> list[str]:
     opening, items, closing = _bracketed(term)
     if not items:
         return [opening + closing]
-    if all(
-        isinstance(item, TlaName) and not start and " " not in item.text for start, item in items
-    ):
+    is_word = (isinstance(item, TlaName) and " " not in item.text for _, item in items)
+    if all(is_word) and not any(start for start, _ in items):
         width = max(columns - len(opening) - 2, WIDTH // 4)
-        words = textwrap.wrap(
-            ", ".join(text(item) for _, item in items),
-            width,
-            break_long_words=False,
-            break_on_hyphens=False,
-        )
+        listed = ", ".join(text(item) for _, item in items)
+        words = textwrap.wrap(listed, width, break_long_words=False, break_on_hyphens=False)
         return behind(opening, words, closing)
     if isinstance(term, SetImage):
         body = behind(opening, lines(items[0][1], columns - len(opening)))

@@ -96,13 +96,11 @@ class LoopDomain:
                 condition, change = negation(when), orelse
         if one.old not in names(condition):
             match change:
-                case InfixOp("\\cup" | "\\" as operator, one.old, more) if one.old not in names(
-                    more
-                ):
-                    return InfixOp(operator, one.first, self._united(condition, more))
+                case InfixOp("\\cup" | "\\" as operator, one.old, more):
+                    if one.old not in names(more):
+                        return InfixOp(operator, one.first, self._united(condition, more))
                 case TlaExcept(one.old, (((*_, TlaName(last)), _),)) if last == self.bound.name:
-                    made = self._everywhere(one, condition, change)
-                    if made is not None:
+                    if (made := self._everywhere(one, condition, change)) is not None:
                         return made
         return self._fold(one.old, one.first, one.new)
 
@@ -137,9 +135,8 @@ class LoopDomain:
         if self.bound.source != domain:
             condition = conjunction(InfixOp("\\in", key, self.bound.source), condition)
         body = chosen(condition, there, applied(place, key))
-        return updated(
-            one.first, path[:-1], TlaFunction(BoundVariable(self.bound.name, domain), body)
-        )
+        function = TlaFunction(BoundVariable(self.bound.name, domain), body)
+        return updated(one.first, path[:-1], function)
 
     def _fold(self, old: TlaName, first: Term, new: Term) -> Term:
         step = TlaLambda((old.text, self.bound.name), new)

@@ -137,10 +137,8 @@ class _TlaModuleWriter:
         temporal = list(self.temporal.definitions())  # first: it names constants
         stated = [p for p in self.spec.properties if _has_form(p) and not p.kind.of_runs]
         scope = self.now()
-        types = (
-            is_value(self.words, kind, scope.variables[name])
-            for name, kind in self.words.types.items()
-        )
+        kinds = self.words.types.items()
+        types = (is_value(self.words, kind, scope.variables[name]) for name, kind in kinds)
         body = [
             self.defined(self.type_ok, conjunction(*types)),
             self.defined(self.init, self._initial()),
@@ -195,9 +193,8 @@ class _TlaModuleWriter:
         for variable in self.spec.variables:
             value = self.bodies.value(variable.initial, scope)
             scope.variables[variable.name] = scope.held(variable.name, value)
-        start = TlaBodyWriter(self.words, mark="").predicate(
-            self.spec.start, scope, self.words.variables
-        )
+        writer = TlaBodyWriter(self.words, mark="")
+        start = writer.predicate(self.spec.start, scope, self.words.variables)
         return undivided(scope.closed(start))
 
     def _action(self, action: Action) -> str:
@@ -292,11 +289,8 @@ class _TlaModuleWriter:
             sets_of = " \\cup ".join(f"Permutations({self.words.sorts[s.name]})" for s in permuted)
             body = [*body, f"{self.symmetry} == {sets_of}"]
         text = "\n\n".join([*sets, *body])
-        used = [
-            module
-            for module, signs in _MODULES.items()
-            if any(sign in "\n".join([*helpers, text]) for sign in signs)
-        ]
+        whole = "\n".join([*helpers, text])
+        used = [name for name, signs in _MODULES.items() if any(sign in whole for sign in signs)]
         constants = [*self.words.sorts.values(), *([NONE.text] if self.words.has_none else [])]
         constants += self.temporal.nodes.values()
         variables = list(self.words.variables.values())
@@ -315,11 +309,8 @@ class _TlaModuleWriter:
 
     def _permuted(self) -> list[NodeSort]:
         """The sorts whose nodes are interchangeable in the module, too."""
-        return [
-            sort
-            for sort in self.spec.sorts
-            if not sort.ordered and sort.size > 1 and sort.name not in self.words.has_order
-        ]
+        unordered = (sort for sort in self.spec.sorts if not sort.ordered and sort.size > 1)
+        return [sort for sort in unordered if sort.name not in self.words.has_order]
 
     def _configurations(self) -> tuple[str, dict[str, str]]:
         """The configuration for TLC, and one more for each further specification with fairness."""

@@ -48,9 +48,8 @@ def undivided(step: Term) -> Term:
 
 
 def _changes(term: Term) -> bool:
-    return isinstance(term, TlaAssignment) or (
-        isinstance(term, PrefixOp) and term.operator == "UNCHANGED"
-    )
+    unchanged = isinstance(term, PrefixOp) and term.operator == "UNCHANGED"
+    return unchanged or isinstance(term, TlaAssignment)
 
 
 def _condition(term: Term) -> Term:
@@ -86,9 +85,8 @@ def _divides(term: Term) -> bool:
             return _divides(right)
         case TlaLet(definitions, body):
             return _divides(body) or any(_divides(value) for _, value in definitions)
-        case TlaCall(
-            _, (TlaLambda(_, body), *_)
-        ):  # TLC looks into the operator that a fold applies
+        # TLC looks into the operator that a fold applies,
+        case TlaCall(_, (TlaLambda(_, body), *_)):
             return _is_truth(body) and _divides(body)
         case TlaApply():  # and into functions
             value = _applied(term)

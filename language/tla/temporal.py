@@ -136,9 +136,7 @@ class TlaTemporalWriter:
     def _condition(self, fairness: Fairness, actions: list[Action], per: Sequence[str]) -> Term:
         """WF or SF of the actions together, for all values of the parameters `per`."""
         given = {name: TlaName(self.words.names.bound(name)) for name in per}
-        bounds = [
-            BoundVariable(given[name].text, self._range(fairness, actions, name)) for name in per
-        ]
+        bounds = [BoundVariable(given[p].text, self._range(fairness, actions, p)) for p in per]
         steps = (self.host.taken(action, given) for action in actions)
         operator = f"{'SF' if fairness.strong else 'WF'}_{self.host.vars}"
         return _for_all(bounds, TlaCall(operator, (disjunction(*steps),)))

@@ -75,17 +75,11 @@ class TlaNotation:
         records = {kind.name for kind in kinds if isinstance(kind, RecordType)}
         unions = {kind for kind in kinds if isinstance(kind, UnionType)}
         members = {name for kind in kinds if isinstance(kind, EnumType) for name in kind.members}
-        plain = {
-            name: name
-            for name in {*members, *records}
-            if name.isascii() and name.isprintable() and not {*name} & {*'"\\@`'}
-        }
+        printable = (name for name in members | records if name.isascii() and name.isprintable())
+        plain = {name: name for name in printable if not {*name} & {*'"\\@`'}}
         self._texts = plain | distinct(sorted({*members, *records} - set(plain)), plain)
-        named = {
-            *(kind.name for kind in kinds if isinstance(kind, EnumType)),
-            *records,
-            *self.sorts,
-        }
+        enums = {kind.name for kind in kinds if isinstance(kind, EnumType)}
+        named = {*enums, *records, *self.sorts}
         self.names.expect({*named, *(f"{name}_position" for name in named)})
         self._variants = {variant.name for union in unions for variant in union.variants}
         self._fields = {
@@ -138,9 +132,8 @@ class TlaNotation:
         """The set of the records whose fields are in these sets."""
         if is_tuple(kind):
             return _product(list(sets))
-        return TlaRecord(
-            self.tagged(kind, sets, SetOrTuple("{", (self.literal(kind.name),), "}")), " :"
-        )
+        tags = SetOrTuple("{", (self.literal(kind.name),), "}")
+        return TlaRecord(self.tagged(kind, sets, tags), " :")
 
     def tagged(self, kind: RecordType, parts: Iterable[T], name: T) -> tuple[tuple[str, T], ...]:
         """The fields of a record with something for each, and for its name where that is one."""
@@ -170,9 +163,8 @@ def _product(sets: list[Term]) -> Term:
     """The tuples whose items are in these sets. An inner product has a name, so it stays nested."""
     if len(sets) < 2:
         places = InfixOp("..", TlaName("1"), TlaName(str(len(sets))))
-        return SetOrTuple(
-            "[", (InfixOp("->", places, sets[0] if sets else TlaName("BOOLEAN")),), "]"
-        )
+        items = sets[0] if sets else TlaName("BOOLEAN")
+        return SetOrTuple("[", (InfixOp("->", places, items),), "]")
     return reduce(partial(InfixOp, "\\X"), sets)
 
 

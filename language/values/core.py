@@ -239,15 +239,10 @@ def order_key(value: Value) -> tuple[Any, ...]:
             return (1, PlusInfinity.__name__, value)
         case frozenset():
             # Comparing masks is comparing the largest elements first.
-            return (
-                1,
-                "frozenset_",
-                *sorted((order_key(element) for element in value), reverse=True),
-            )
+            return (1, "frozenset_", *sorted(map(order_key, value), reverse=True))
         case tuple():
-            named = (
-                type(value).__name__ if is_row(value) and not isinstance(value, Row) else "tuple_"
-            )
+            is_named = is_row(value) and not isinstance(value, Row)
+            named = type(value).__name__ if is_named else "tuple_"
             return (1, named, len(value), *(order_key(element) for element in value))
         case FrozenBag():
             digits = ((order_key(element), copies) for element, copies in value.items())

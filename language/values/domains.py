@@ -95,9 +95,8 @@ def is_value(value: object, kind: Type, universe: Universe) -> bool:
             if not (isinstance(value, FrozenMap) and _at_most(value, kind.capacity)):
                 return False
             items = value.items()
-            return all(
-                is_value(k, key, universe) and is_value(v, inner, universe) for k, v in items
-            )
+            fits = (is_value(k, key, universe) and is_value(v, inner, universe) for k, v in items)
+            return all(fits)
         case RecordType("tuple", fields) if isinstance(value, tuple) and len(value) != len(fields):
             return False
         case RecordType(name, fields):
@@ -117,9 +116,7 @@ def _is_collection(value: object, kind: Type, universe: Universe) -> bool:
         case SetType(element, capacity), frozenset():
             return _at_most(value, capacity) and all_are(value, element)
         case MapType(key, inner), FrozenMap():
-            total = type(value) is FrozenMap and len(value) == sum(
-                1 for _ in values_of(key, universe)
-            )
+            total = type(value) is FrozenMap and len(value) == cardinality(key)
             return total and all_are(value, key) and all_are(value.values(), inner)
         case SeqType(element, capacity), tuple():
             return _at_most(value, capacity) and all_are(value, element)

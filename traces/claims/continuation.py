@@ -8,7 +8,7 @@ from dataclasses import replace
 from ...language.ir.nodes import SpecIR
 from ...language.semantics import Semantics
 from ...language.values.core import State
-from ...language.values.labels import Transition, Trap
+from ...language.values.labels import Label, Transition, Trap
 from ...language.values.universe import Universe
 from ..trace import Trace
 from .lassos import judge_lasso
@@ -54,17 +54,14 @@ def escape_path(trace: Trace, semantics: Semantics, ir: SpecIR, universe: Univer
     labels = (*trace.labels, *trace.labels[trace.loop : at])
     for step in semantics.taken(states[-1], label):
         if not isinstance(step.target, Trap) and step.target != states[-1]:
-            meta = replace(trace.meta, property="", property_kind="")
-            return Trace(trace.variables, (*states, step.target), (*labels, step.label), meta)
+            return _without_claim(trace, (*states, step.target), (*labels, step.label))
     return None
 
 
 def _one_more(trace: Trace, semantics: Semantics) -> Trace | None:
     for step in semantics.successors(trace.states[-1]):
         if not isinstance(step.target, Trap):
-            states, labels = (*trace.states, step.target), (*trace.labels, step.label)
-            meta = replace(trace.meta, property="", property_kind="")
-            return Trace(trace.variables, states, labels, meta)
+            return _without_claim(trace, (*trace.states, step.target), (*trace.labels, step.label))
     return None
 
 
@@ -73,9 +70,9 @@ def _longer(trace: Trace, came: dict[State, tuple[State, Transition] | None], la
     while (step := came[states[-1]]) is not None:
         states.append(step[0])
         labels.append(step[1].label)
-    return Trace(
-        trace.variables,
-        (*trace.states, *reversed(states[:-1])),
-        (*trace.labels, *reversed(labels)),
-        replace(trace.meta, property="", property_kind=""),
-    )
+    return _without_claim(trace, (*trace.states, *states[-2::-1]), (*trace.labels, *labels[::-1]))
+
+
+def _without_claim(trace: Trace, states: tuple[State, ...], labels: tuple[Label, ...]) -> Trace:
+    meta = replace(trace.meta, property="", property_kind="")
+    return Trace(trace.variables, states, labels, meta)

@@ -27,7 +27,7 @@ from ...language.ir.nodes import (
     Stmt,
     Var,
 )
-from ...language.ir.walk import find
+from ...language.ir.walk import conjuncts, find
 from ...language.outline import SpecOutline
 from ...language.semantics import Semantics
 from ...language.values.core import State, Value
@@ -142,7 +142,7 @@ def drawing_guards(action: Action, ir: SpecIR, universe: Universe) -> tuple[Fals
         naming = (
             FalseGuard(_text(one.span or guard.span, one), one.span or guard.span, ())
             for guard in find(action, Require)
-            for one in _conjuncts(guard.condition)
+            for one in conjuncts(guard.condition)
             if any(local.name == parameter.name for local in find(one, Local))
         )
         if evaluator.source(action, depth) is not None:
@@ -168,7 +168,7 @@ class _GuardRecorder(IREvaluator):
             self._take_down(stmt, branch)
 
     def _take_down(self, require: Require, branch: _ChoiceBranch) -> None:
-        for conjunct in _conjuncts(require.condition):
+        for conjunct in conjuncts(require.condition):
             try:
                 if self._value(conjunct, branch.frame):
                     continue
@@ -187,10 +187,9 @@ class _GuardRecorder(IREvaluator):
     ) -> str:
         """The text of a conjunct. The test of a process's counter has no source."""
         match conjunct, values:
-            case Apply(_, Op.EQ, (_, Const(_, wanted))), [(name, _)] if not (
-                span and _source(span)
-            ):
-                return f"{name} == {wanted!r}"
+            case Apply(_, Op.EQ, (_, Const(_, wanted))), [(name, _)]:
+                if not (span and _source(span)):
+                    return f"{name} == {wanted!r}"
         return _text(span, conjunct)
 
     def _values(self, conjunct: Expr, frame: EvaluationFrame) -> Iterator[tuple[str, str]]:
@@ -248,22 +247,11 @@ class _GuardRecorder(IREvaluator):
         raise KeyError(place)
 
 
-def _conjuncts(expr: Expr) -> Iterator[Expr]:
-    """The parts of a condition that must all hold."""
-    if isinstance(expr, Apply) and expr.op is Op.AND:
-        for arg in expr.args:
-            yield from _conjuncts(arg)
-    else:
-        yield expr
-
-
 def _places(expr: Expr) -> Iterator[Expr]:
     match expr:
         case Var() | Local():
             yield expr
-        case Apply(_, Op.GET | Op.AT, (inner, _)) if _is_place(inner):
-            yield expr
-        case Apply(_, Op.FIELD, (inner,)) if _is_place(inner):
+        case Apply(_, Op.GET | Op.AT | Op.FIELD, (inner, *_)) if _is_place(inner):
             yield expr
         case Apply():
             for arg in expr.args:
@@ -301,12 +289,8 @@ def _text(span: SourceSpan | None, expr: Expr) -> str:
 def _comparison_around(span: SourceSpan) -> str:
     """The comparison that begins with a name: `key in some_dict` has the position of its key."""
     tree = syntax_tree(span.file, read_python(span.file))
-    found = [
-        one
-        for one in ast.walk(tree)
-        if isinstance(one, ast.Compare)
-        and (one.lineno, one.col_offset + 1) == (span.line, span.column)
-    ]
+    tests = (one for one in ast.walk(tree) if isinstance(one, ast.Compare))
+    found = [one for one in tests if (one.lineno, one.col_offset + 1) == (span.line, span.column)]
     return ast.unparse(found[-1]) if found else ""
 
 

@@ -53,9 +53,8 @@ def judge_lasso(trace: Trace, semantics: Semantics, ir: SpecIR, universe: Univer
     if trace.loop is None:
         return LassoVerdict(None, f"the run has no loop, so {name} may still be met")
     if not trace.is_lasso:
-        return LassoVerdict(
-            False, f"the loop is not closed: the last state is not state {trace.loop}"
-        )
+        reason = f"the loop is not closed: the last state is not state {trace.loop}"
+        return LassoVerdict(False, reason)
     loop = LassoCycle(trace, semantics, ir)
     try:
         for arguments, _, _ in cases(loop.claim, universe):
@@ -167,9 +166,8 @@ class LassoCycle:
                 return LassoVerdict(False, f"{claim.once_name} is false in state {at} of the loop")
             labels = self._taken[at] if claim.faults_stop else []
             if labels and all(one.kind.is_fault for one in labels):
-                return LassoVerdict(
-                    False, f"faults do not stop: the loop has {step_text(labels[0])}"
-                )
+                reason = f"faults do not stop: the loop has {step_text(labels[0])}"
+                return LassoVerdict(False, reason)
         for fairness in self.fairness:
             for at, label, pause in self._passed_over(fairness):
                 if fairness.strong or pause is None:
@@ -186,11 +184,8 @@ class LassoCycle:
         for at, here in due.items():
             for obligation, label in here.items():
                 if obligation not in met:
-                    yield (
-                        at,
-                        label,
-                        next((other for other in due if obligation not in due[other]), None),
-                    )
+                    pauses = (other for other in due if obligation not in due[other])
+                    yield at, label, next(pauses, None)
 
     @property
     def _moves(self) -> list[int]:

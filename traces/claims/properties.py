@@ -37,10 +37,8 @@ def property_values(
     found = []
     for item in ir.properties:
         for arguments, _, _ in cases(item, universe):
-            values_of = _of_property(item, arguments, semantics, states)
-            found.append(
-                PropertyValues(case_text(item.name, arguments), item.kind.value, values_of)
-            )
+            values = _of_property(item, arguments, semantics, states)
+            found.append(PropertyValues(case_text(item.name, arguments), item.kind.value, values))
     for refinement in ir.refinements:
         steps = _of_refinement(refinement, semantics, universe, states)
         values = tuple(one if isinstance(one, bool) else None for one in steps)

@@ -114,10 +114,8 @@ def _conditions(semantics: Semantics, item: Property, state: State, universe: Un
 
 def variables_read(name: str, ir: SpecIR) -> frozenset[str]:
     """The variables that a property reads; empty where the spec has no such property."""
-    for item in ir.properties:
-        if item.name == name:
-            return state_read(item.predicate)
-    return frozenset()
+    reads = (state_read(item.predicate) for item in ir.properties if item.name == name)
+    return next(reads, frozenset())
 
 
 def _check_name(name: str, kind: str, ir: SpecIR) -> None:
@@ -173,12 +171,10 @@ def _deadlock(subject: _TraceUnderCheck) -> ClaimVerdict:
     if enabled:
         return ClaimVerdict(False, f"{step_text(enabled[0].label)} is enabled in the last state")
     if subject.semantics.cut(subject.last):
-        for step in semantics_of(subject.ir, subject.universe, bounded=False).successors(
-            subject.last
-        ):
-            return ClaimVerdict(
-                False, f"only a bound keeps {step_text(step.label)} from the last state"
-            )
+        unbounded = semantics_of(subject.ir, subject.universe, bounded=False)
+        for step in unbounded.successors(subject.last):
+            reason = f"only a bound keeps {step_text(step.label)} from the last state"
+            return ClaimVerdict(False, reason)
     return ClaimVerdict(True, "no step is enabled in the last state")
 
 
@@ -215,13 +211,10 @@ def _assertion(subject: _TraceUnderCheck) -> ClaimVerdict:
 def _valueless(subject: _TraceUnderCheck) -> ClaimVerdict:
     """Check that a property traps at the end of a `bounds` trace that has no failing step."""
     ir, semantics, states = subject.ir, subject.semantics, subject.trace.states
-    found = trapping_property(
-        semantics, subject.universe, ir.properties, ir.refinements, states[-1]
-    )
+    search = partial(trapping_property, semantics, subject.universe, ir.properties, ir.refinements)
+    found = search(states[-1])
     if found is None and len(states) > 1:
-        found = trapping_property(
-            semantics, subject.universe, ir.properties, ir.refinements, *states[-2:]
-        )
+        found = search(*states[-2:])
     if found is None:
         return ClaimVerdict(False, "every property has a value in the last state")
     name, trap = found
@@ -297,12 +290,8 @@ def _reachable(
         if not semantics.allowed(state):
             # Beyond the state constraint: looked at, but not left.
             continue
-        labels = {
-            (s.label.action, s.label.parameters): s.label for s in evaluator.successors(state)
-        }
-        for label in labels.values():
-            if label.action not in by:
-                continue
+        steps = (one.label for one in evaluator.successors(state) if one.label.action in by)
+        for label in {(one.action, one.parameters): one for one in steps}.values():
             for transition in semantics.taken(state, label):
                 if not isinstance(transition.target, Trap) and transition.target not in seen:
                     seen.add(transition.target)

@@ -67,9 +67,8 @@ class _PythonValueWriter:
 
     def start(self, trace: Trace, spec: Any) -> Iterator[str]:
         """Yield assignments for initial values that differ from the declared ones; see @start."""
-        for name, declared, value in zip(
-            trace.variables, spec._state(), trace.states[0], strict=True
-        ):
+        starts = zip(trace.variables, spec._state(), trace.states[0], strict=True)
+        for name, declared, value in starts:
             if value != declared:
                 yield f"spec.{name} = {self.value(value)}"
 

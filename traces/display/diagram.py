@@ -116,9 +116,8 @@ class SequenceDiagram:
         skipped = {step for gap in gaps.values() for step in gap}
         space = self.width - cell_len(self._lifelines(down)) - 5
         shown = (n for n in range(1, len(self._events) + 1) if n not in skipped)
-        texts = {
-            number: self._text(number, space if form is DetailLevel.FULL else 0) for number in shown
-        }
+        text_space = space if form is DetailLevel.FULL else 0
+        texts = {number: self._text(number, text_space) for number in shown}
         column = max((n for n in map(cell_len, texts.values()) if n < space // 2), default=0) + 2
         for number, event in enumerate(self._events, start=1):
             if number - 1 == trace.loop:
@@ -136,9 +135,8 @@ class SequenceDiagram:
                 if rest and form is DetailLevel.CLIPPED:
                     whole = Text("  ").join([text, Text("; ").join(notes(number))])
                     first, rest = clipped(whole.split("\n")[0], space), []
-                yield Text.assemble(
-                    (f"{number:>3}  ", FAINT), (row, style.replace(STEP, "")), first
-                )
+                lifelines = row, style.replace(STEP, "")
+                yield Text.assemble((f"{number:>3}  ", FAINT), lifelines, first)
                 yield from (Text(f"     {self._lifelines(down)}") + one for one in rest)
         yield from for_ever(trace)
 
@@ -231,9 +229,8 @@ def sketch(
             yield from _state(trace, 0, _ANYWHERE, trace.variables, window.width)
             yield Text()
         yield from diagram.lines(gaps, partial(notes, form), form)
-        yield from (
-            [Text(f"     {ended[1]}", style=BAD)] if ended and form is DetailLevel.CLIPPED else ()
-        )
+        if ended and form is DetailLevel.CLIPPED:
+            yield Text(f"     {ended[1]}", style=BAD)
         if shown:
             yield from [Text()] * bool(last or ended)
             where = f"after step {last}" if last else "at the start"
@@ -243,11 +240,8 @@ def sketch(
         if last <= window.height:
             yield from (drawn(form, focus, {}) for form in (DetailLevel.FULL, DetailLevel.TERSE))
         if not window.strict:
-            yield drawn(
-                DetailLevel.TERSE if last <= window.height else DetailLevel.CLIPPED,
-                focus,
-                usual_gaps(trace),
-            )
+            form = DetailLevel.TERSE if last <= window.height else DetailLevel.CLIPPED
+            yield drawn(form, focus, usual_gaps(trace))
             return
         if last <= window.height:
             yield from [drawn(DetailLevel.TERSE, (), {})] * bool(last)

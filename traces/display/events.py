@@ -159,9 +159,8 @@ def infer_event(label: Label, names: Container[str] | None = None) -> DiagramEve
     message = message_of(label)
     if label.kind in _MESSAGES and (message is not None or _both_ends(nodes)):
         source, target = _route(label) or _ends(message, nodes, names)
-        return DiagramEvent(
-            target, step_text(label), label.kind, None if source == target else source
-        )
+        sender = None if source == target else source
+        return DiagramEvent(target, step_text(label), label.kind, sender)
     return DiagramEvent(next(iter(nodes.values()), SYSTEM), step_text(label), label.kind)
 
 
@@ -182,12 +181,8 @@ def message_text(label: Label, event: DiagramEvent) -> str:
     if message is None:
         return label.action
     ends = (event.source, event.target)
-    fields = [
-        (name, show(value))
-        for name, value in record_fields(message)
-        if name in _CONTENTS or show(value) not in ends
-    ]
-    inner = ", ".join(f"{name}={text}" for name, text in fields)
+    fields = ((name, show(value)) for name, value in record_fields(message))
+    inner = ", ".join(f"{n}={text}" for n, text in fields if n in _CONTENTS or text not in ends)
     return record_name(message) + (f"({inner})" if inner else "")
 
 

@@ -52,11 +52,11 @@ def step_kinds(spec: type) -> dict[str, Kind | None]:
 
 def step_meanings(spec: type) -> dict[str, str]:
     """The first paragraph of each action's docstring. An override without one inherits it."""
-    found = {}
-    for name, functions in _actions(spec).items():
-        text = next((one.__doc__ for one in reversed(functions) if one.__doc__), "")
-        found[name] = summary(text)
-    return found
+
+    def meaning(functions: list[Any]) -> str:
+        return summary(next((one.__doc__ for one in reversed(functions) if one.__doc__), ""))
+
+    return {name: meaning(functions) for name, functions in _actions(spec).items()}
 
 
 def roles_of(spec: type) -> dict[str, str]:

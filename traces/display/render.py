@@ -115,10 +115,7 @@ def _header(trace: Trace) -> Iterator[Text]:
         title.append(f" with flaw {', '.join(meta.flaws)}", style=OLD)
     yield title
     length = counted(len(trace.labels), "step")
-    if trace.claim:
-        yield Text(f"{length}; {trace.claim}", style=BAD)
-    else:
-        yield Text(length)
+    yield Text(f"{length}; {trace.claim}", style=BAD) if trace.claim else Text(length)
     if meta.note:
         yield Text(meta.note)
 

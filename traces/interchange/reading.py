@@ -70,10 +70,8 @@ def _arrival(state: Mapping[str, Json], about: Mapping[str, Json]) -> RecordedSt
     action = state.get(QUINT_ACTION, about.get("action"))
     picks = state.get(QUINT_PICKS, about.get("parameters"))
     given = picks if isinstance(picks, dict) else {}
-    return RecordedStep(
-        action if isinstance(action, str) else "",
-        {name: _picked(one) for name, one in given.items()},
-    )
+    picked = {name: _picked(one) for name, one in given.items()}
+    return RecordedStep(action if isinstance(action, str) else "", picked)
 
 
 def _picked(item: Json) -> Json:

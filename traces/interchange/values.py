@@ -221,9 +221,8 @@ class ForeignValueReader:
                 names = {variant.name for variant in variants}
             case _:
                 return False
-        return item in names or (
-            item not in _OPTIONS and self._matching_name(item, names) is not None
-        )
+        is_alike = item not in _OPTIONS and self._matching_name(item, names) is not None
+        return item in names or is_alike
 
     # --- Records ---
 

@@ -29,9 +29,8 @@ def decode_processes(item: Json, where: str) -> tuple[ProcessTable, ...]:
     try:
         return tuple(_table(name, one) for name, one in item.items())
     except (AttributeError, KeyError, TypeError):
-        raise fail(
-            where, "the parameters, the initial point and the points of each", item
-        ) from None
+        allowed = "the parameters, the initial point and the points of each"
+        raise fail(where, allowed, item) from None
 
 
 def _table(name: str, item: Json) -> ProcessTable:

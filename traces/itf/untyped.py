@@ -117,9 +117,7 @@ def _picks(item: Json, where: str) -> list[tuple[str, Value]]:
 def untyped(item: Json, where: str) -> Value:
     """The value of any ITF expression, as far as it can be known without a type."""
     match item:
-        case bool() | str() | None:
-            return item
-        case int():
+        case int() | str() | None:
             return item
         case list():
             return tuple(untyped(one, where) for one in item)

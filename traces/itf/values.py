@@ -184,19 +184,10 @@ class ValueCodec:
             case SeqType(element):
                 return [self.encode(one, element) for one in value]
             case MapType(key, of):
-                return {
-                    "#map": [
-                        [self.encode(one, key), self.encode(value[one], of)]
-                        for one in _ordered(value)
-                    ]
-                }
-            case BagType(element):
-                return {
-                    "#map": [
-                        [self.encode(one, element), {"#bigint": str(value[one])}]
-                        for one in _ordered(value)
-                    ]
-                }
+                rows = ((one, value[one]) for one in _ordered(value))
+                return {"#map": [[self.encode(k, key), self.encode(v, of)] for k, v in rows]}
+            case BagType(element, copies):
+                return self.encode(value, MapType(element, IntType(1, copies)))
 
     def decode(self, item: Json, kind: Type, where: str) -> Value:
         """The value that an item stands for; raises TraceError where it is not of the type."""
@@ -219,9 +210,8 @@ class ValueCodec:
                 items = payload(item, "#tup", where, "a tuple")
                 if len(items) != len(fields):
                     raise fail(where, f"a tuple of {len(fields)}", item)
-                return Row(
-                    *(self.decode(items[at], of, where) for at, (_, of) in enumerate(fields))
-                )
+                parts = (self.decode(items[at], of, where) for at, (_, of) in enumerate(fields))
+                return Row(*parts)
             case RecordType():
                 return self._record(item, kind, where)
             case UnionType(variants):
@@ -296,9 +286,7 @@ class ValueCodec:
         else:
             items = payload(item, "#tup", where, "a sequence, [...]")
         if kind.capacity is not None and exceeds(len(items), kind.capacity, where):
-            raise TraceError(
-                f"{where}: at most {counted(kind.capacity, 'element')}, found {len(items)}"
-            )
+            raise _too_many(where, kind.capacity, len(items))
         values = [
             self.decode(one, kind.element, f"{where}, element {position}")
             for position, one in enumerate(items)
@@ -317,10 +305,8 @@ class ValueCodec:
             if exceeds(len(entries), kind.capacity):
                 raise TraceError(f"{where}: at most {kind.capacity} keys, found {len(entries)}")
             return CLASSES[kind.name].of(dict(entries))
-        if len(entries) != cardinality(kind.key):
-            raise TraceError(
-                f"{where}: a value for each of {cardinality(kind.key)} keys, found {len(entries)}"
-            )
+        if len(entries) != (count := cardinality(kind.key)):
+            raise TraceError(f"{where}: a value for each of {count} keys, found {len(entries)}")
         return FrozenMap(sorted(entries, key=lambda entry: order_key(entry[0])))
 
     def _bag(self, item: Json, kind: BagType, where: str) -> Value:
@@ -334,9 +320,7 @@ class ValueCodec:
             entries.append((decoded, count))
         _distinct([element for element, _ in entries], where)
         if kind.capacity is not None and len(entries) > kind.capacity:
-            raise TraceError(
-                f"{where}: at most {counted(kind.capacity, 'element')}, found {len(entries)}"
-            )
+            raise _too_many(where, kind.capacity, len(entries))
         return FrozenBag(sorted(entries, key=lambda entry: order_key(entry[0])))
 
     # -- self-describing, for choices, whose types depend on the path through the action ----
@@ -366,7 +350,7 @@ class ValueCodec:
                 return [self.describe(one) for one in value]
             case FrozenMap():
                 entries = [
-                    [self.describe(one), self.describe(value[one])] for one in _ordered(value)
+                    [self.describe(key), self.describe(value[key])] for key in _ordered(value)
                 ]
                 return {"bag": entries} if isinstance(value, FrozenBag) else {"#map": entries}
         fields = {field: self.describe(getattr(value, field)) for field in field_names(value)}
@@ -394,9 +378,8 @@ class ValueCodec:
             case ["str"] if isinstance(item["str"], str):
                 return Text(item["str"])
             case ["#tup"]:
-                return Row(
-                    *(self.recognise(one, where) for one in payload(item, "#tup", where, "a tuple"))
-                )
+                items = payload(item, "#tup", where, "a tuple")
+                return Row(*(self.recognise(one, where) for one in items))
             case ["#set"]:
                 items = payload(item, "#set", where, "a set")
                 return frozenset(self.recognise(one, where) for one in items)
@@ -417,26 +400,26 @@ class ValueCodec:
                 return OrderedItems.of(dict(self._recognised_pairs({"#map": entries}, where)))
             case {"object": str(name), "fields": dict(fields)}:
                 if all(one.isidentifier() and not iskeyword(one) for one in (name, *fields)):
-                    return object_view(
-                        name, {n: self.recognise(v, where) for n, v in fields.items()}
-                    )
+                    values = {key: self.recognise(one, where) for key, one in fields.items()}
+                    return object_view(name, values)
         raise fail(where, "a value", item)
 
     def _recognised_pairs(self, item: Json, where: str) -> list[tuple[Value, Value]]:
-        return [
-            (self.recognise(key, where), self.recognise(value, where))
-            for key, value in pairs(item, where, "a map")
-        ]
+        entries = pairs(item, where, "a map")
+        return [(self.recognise(key, where), self.recognise(one, where)) for key, one in entries]
 
     def _recognised_record(self, item: Json, where: str) -> Value:
-        python = _pick(
-            {n: c for n, c in self._universe.records.items() if c is not Row}, item["record"], where
-        )
+        classes = {name: cls for name, cls in self._universe.records.items() if cls is not Row}
+        python = _pick(classes, item["record"], where)
         fields = item["fields"]
         if not isinstance(fields, dict) or set(fields) != set(field_names(python)):
             raise fail(f"{where}, fields", ", ".join(field_names(python)), fields)
         values = {name: self.recognise(fields[name], where) for name in field_names(python)}
         return assembled(python, values.values()) if self._universe.of_python else python(**values)
+
+
+def _too_many(where: str, capacity: int, count: int) -> TraceError:
+    return TraceError(f"{where}: at most {counted(capacity, 'element')}, found {count}")
 
 
 def _ordered(values: Any) -> list[Value]:

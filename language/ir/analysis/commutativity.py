@@ -48,7 +48,7 @@ from ..types import (
     is_string,
     strings,
 )
-from ..walk import conjuncts, locals_bound, parts_of, state_written
+from ..walk import bare, conjuncts, locals_bound, parts_of, state_written
 from .definedness import KnownFacts, binder_defined, defined, has_value, number
 
 Keys = tuple[Expr, ...]
@@ -140,9 +140,9 @@ class LoopIterations:
         self._always = loop.binder.condition is None  # every round comes here, or fails before
         start = known.behind(loop.body)
         if loop.binder.condition is not None:
-            bare = start.within(replace(loop.binder, condition=None))
-            self._read(loop.binder.condition, bare)
-            self._guards = (bare.plain(loop.binder.condition),)
+            unfiltered = start.within(replace(loop.binder, condition=None))
+            self._read(loop.binder.condition, unfiltered)
+            self._guards = (unfiltered.plain(loop.binder.condition),)
         self._block(loop.body, start.within(loop.binder))
 
     def trouble(self) -> OrderConflict | None:
@@ -335,10 +335,8 @@ class LoopIterations:
         if not _fits(stmt, below, known):
             self._fails.append(stmt.span)
         steps = _steps(stmt.place)
-        self._note(
-            f"self.{stmt.place.var}",
-            LoopWrite(keys, form, value, self._guards, stmt.span, steps, below),
-        )
+        write = LoopWrite(keys, form, value, self._guards, stmt.span, steps, below)
+        self._note(f"self.{stmt.place.var}", write)
         return known.changed(stmt.place.var)
 
     def _store(
@@ -351,32 +349,30 @@ class LoopIterations:
         steps: tuple[bool, ...],
     ) -> None:
         """A value is stored: a new one, or the old one with something more."""
-        bare, bounded = value, False
-        while isinstance(bare, Apply) and bare.op is Op.COERCE:
-            bounded = bounded or bare.type not in (ANY_INT, INT)
-            bare = bare.args[0]
+        stored, bounded = value, False
+        while isinstance(stored, Apply) and stored.op is Op.COERCE:
+            bounded = bounded or stored.type not in (ANY_INT, INT)
+            stored = stored.args[0]
         if not self._is_sure(value, known):
             self._fails.append(span)
-        entry = isinstance(bare, Apply) and bare.op is Op.WITH and all(steps)
-        if entry and isinstance(bare, Apply) and self._is_old(bare.args[0], name, keys, known):
-            _, key, inner = bare.args
+        entry = isinstance(stored, Apply) and stored.op is Op.WITH and all(steps)
+        if entry and isinstance(stored, Apply) and self._is_old(stored.args[0], name, keys, known):
+            _, key, inner = stored.args
             self._note_reads(key, known)
             self._store(name, (*keys, known.plain(key)), inner, known, span, (*steps, True))
             return
-        bare, start = _defaulted(bare)
-        more = self._gathered(bare, name, keys, known) if all(steps) else None
-        if more is None or not isinstance(bare, Apply):
+        stored, start = _defaulted(stored)
+        more = self._gathered(stored, name, keys, known) if all(steps) else None
+        if more is None or not isinstance(stored, Apply):
             self._note_reads(value, known)
             write = LoopWrite(keys, "store", known.plain(value), self._guards, span, steps)
         else:
             self._note_reads(more, known)
             # Of `old or more`, the rest is looked at only where the rounds before have not decided.
-            steady = bare.op not in (Op.AND, Op.OR) or defined(more, known)
-            step = _step(bare.op, known.plain(more), bounded)
-            form = _GATHERED[bare.op]
-            write = LoopWrite(
-                keys, form, step, self._guards, span, steps, steady=steady, start=start
-            )
+            steady = stored.op not in (Op.AND, Op.OR) or defined(more, known)
+            step = _step(stored.op, known.plain(more), bounded)
+            write = LoopWrite(keys, _GATHERED[stored.op], step, self._guards, span, steps)
+            write = replace(write, steady=steady, start=start)
         self._note(name, write)
 
     def _gathered(self, value: Expr, name: str, keys: Keys, known: KnownFacts) -> Expr | None:
@@ -393,9 +389,7 @@ class LoopIterations:
 
     def _is_old(self, expr: Expr, name: str, keys: Keys, known: KnownFacts) -> bool:
         """True if an expression is the old value of the place."""
-        while isinstance(expr, Apply) and expr.op is Op.COERCE:
-            expr = expr.args[0]
-        root, found = _entry(expr)
+        root, found = _entry(bare(expr))
         return _name(root) == name and tuple(map(known.plain, found)) == keys
 
     def _place(self, place: Path, known: KnownFacts) -> Keys:
@@ -536,9 +530,8 @@ def _entry(expr: Expr) -> tuple[Expr, Keys]:
     """The map that an expression reads an entry of, however deep, and the keys."""
     keys: list[Expr] = []
     while isinstance(expr, Apply) and _is_step(expr):
-        keys.insert(
-            0, expr.args[1] if expr.op is Op.GET else Const(strings([expr.name]), expr.name)
-        )
+        key = expr.args[1] if expr.op is Op.GET else Const(strings([expr.name]), expr.name)
+        keys.insert(0, key)
         expr = expr.args[0]
     return expr, tuple(keys)
 
@@ -547,9 +540,7 @@ def _defaulted(value: Expr) -> tuple[Expr, Expr | None]:
     """Split `d.get(k, 0) + more` into `d[k] + more` and the constant."""
     match value:
         case Apply(args=(Apply(op=Op.IF, args=(test, old, Const() as start)), more)):
-            while isinstance(old, Apply) and old.op is Op.COERCE:
-                old = old.args[0]
-            match old:
+            match old := bare(old):
                 case Apply(op=Op.GET, args=(whole, key)) if test == has(whole, key):
                     return replace(value, args=(old, more)), start
     return value, None

@@ -73,10 +73,9 @@ class KnownFacts:
                 return self._is(union, name, truth)
             case Apply(op=Op.IS_NONE, args=(option,)) if not truth:
                 return self._is(option, "", True)
-            case Apply(op=Op.LT | Op.LE | Op.EQ as op, args=(left, right)) if isinstance(
-                left.type, IntType
-            ):
-                return self._ordered(_ordered(op, self.plain(left), self.plain(right), truth))
+            case Apply(op=Op.LT | Op.LE | Op.EQ as op, args=(left, right)):
+                if isinstance(left.type, IntType):
+                    return self._ordered(_ordered(op, self.plain(left), self.plain(right), truth))
         return self
 
     def _is(self, value: Expr, name: str, truth: bool) -> KnownFacts:
@@ -142,9 +141,8 @@ class KnownFacts:
 
     def behind(self, body: tuple[Stmt, ...]) -> KnownFacts:
         """Keep the facts that survive any number of runs of some statements."""
-        return self.without(
-            [*locals_bound(body), *(f"self.{name}" for name in state_written(body))]
-        )
+        written = (f"self.{name}" for name in state_written(body))
+        return self.without([*locals_bound(body), *written])
 
     def plain(self, expr: Expr) -> Expr:
         """An expression without names for values, and without the widening of ints."""
@@ -158,13 +156,10 @@ class KnownFacts:
                 # A tuple may be rebuilt from its items.
                 whole = parts[0].args[:1] if isinstance(parts[0], Apply) else ()
                 same = parts == tuple(Apply(kind, Op.FIELD, whole, name) for name, kind in fields)
-                return (
-                    whole[0] if same and whole[0].type == expr.type else replace(expr, args=parts)
-                )
-            case Apply(args=args):
-                return Apply(
-                    expr.type, expr.op, tuple(map(self.plain, args)), expr.name, "", expr.span
-                )
+                same = same and whole[0].type == expr.type
+                return whole[0] if same else replace(expr, args=parts)
+            case Apply(kind, op, args, name):
+                return Apply(kind, op, tuple(map(self.plain, args)), name, "", expr.span)
         return expr
 
     def at_most(self, smaller: Expr, larger: Expr, gap: int = 0, steps: int = _STEPS) -> bool:
@@ -184,10 +179,9 @@ class KnownFacts:
                 return all(self.at_most(one, arg, gap, steps) for arg in args)
             case Apply(op=Op.MAX, args=args), _:
                 return all(self.at_most(arg, two, gap, steps) for arg in args)
-            case Apply(op=Op.MIN, args=args), _ if any(
-                self.at_most(arg, two, gap, steps) for arg in args
-            ):
-                return True
+            case Apply(op=Op.MIN, args=args), _:
+                if any(self.at_most(arg, two, gap, steps) for arg in args):
+                    return True
         for least, between, most, _ in self.order:
             start, offset = _offset(least)
             # one = least - offset, and least <= most - between
@@ -252,10 +246,9 @@ def _run(body: Iterable[Stmt], known: KnownFacts) -> KnownFacts | None:
                     return None
                 known = known.bound(name, value)
             case If(condition, then, orelse):
-                arms = (known.after(condition, True), known.after(condition, False))
+                arms = ((then, True), (orelse, False))
                 if not defined(condition, known) or any(
-                    _run(arm, start) is None
-                    for arm, start in zip((then, orelse), arms, strict=True)
+                    _run(arm, known.after(condition, truth)) is None for arm, truth in arms
                 ):
                     return None
                 known = known.behind((*then, *orelse))
@@ -306,9 +299,8 @@ def _is_narrow(value: Expr, wanted: Type, known: KnownFacts) -> bool:
         return known.is_of(value, "", True)
     others = [kind.name for kind in value.type.variants if kind != wanted]
     assert isinstance(wanted, RecordType)
-    return known.is_of(value, wanted.name, True) or all(
-        known.is_of(value, name, False) for name in others
-    )
+    by_elimination = all(known.is_of(value, name, False) for name in others)
+    return known.is_of(value, wanted.name, True) or by_elimination
 
 
 def _is_there(sequence: Expr, index: Expr, known: KnownFacts) -> bool:

@@ -141,10 +141,8 @@ class _GuardScanner:
                 return values
             case wanted, element if is_subtype(element, wanted):
                 one = Local(element, "_narrow")
-                binders, wide = (
-                    (Binder(one.name, element, values),),
-                    Apply(wanted, Op.COERCE, (one,)),
-                )
+                binders = (Binder(one.name, element, values),)
+                wide = Apply(wanted, Op.COERCE, (one,))
                 return Comprehension(SetType(wanted), Fold.SET, binders, wide)
         return None
 
@@ -193,10 +191,8 @@ class _GuardScanner:
             return values
         one = Local(kind, "_optional")
         there = Apply(BOOL, Op.NOT, (Apply(BOOL, Op.IS_NONE, (one,)),))
-        binders, inner = (
-            (Binder(one.name, kind, values, there),),
-            Apply(kind.inner, Op.NARROW, (one,)),
-        )
+        binders = (Binder(one.name, kind, values, there),)
+        inner = Apply(kind.inner, Op.NARROW, (one,))
         return Comprehension(SetType(kind.inner), Fold.SET, binders, inner)
 
     def _equal(self, condition: Expr) -> Expr | None:

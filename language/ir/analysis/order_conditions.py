@@ -70,9 +70,7 @@ def commute_condition(
     after = known.behind(loop.body).within(loop.binder)
     for bind in binds:
         after = after.bound(bind.name, bind.value)
-    if claim is None or not _all_defined(claim, after):
-        return None
-    return claim
+    return claim if claim is not None and _all_defined(claim, after) else None
 
 
 def _all_defined(claim: CommuteCondition, known: KnownFacts) -> bool:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
 from enum import Enum
+from functools import partial
 from typing import Any, TypeVar
 from urllib.parse import unquote
 
@@ -259,15 +260,13 @@ class _SpecParser:
                 case "assuming", names:
                     options["fairness"] = tuple(map(_name, names))
                 case "ranking", values:
-                    options["ranking"] = tuple(
-                        _BodyParser(self).expr(one, dict(scope)) for one in values
-                    )
+                    ranks = (_BodyParser(self).expr(one, dict(scope)) for one in values)
+                    options["ranking"] = tuple(ranks)
                 case "faults_stop", []:
                     options["faults_stop"] = True
                 case "once", [name, condition]:
-                    options.update(
-                        once_name=_name(name), once=_BodyParser(self).expr(condition, {})
-                    )
+                    options["once_name"] = _name(name)
+                    options["once"] = _BodyParser(self).expr(condition, {})
                 case _:
                     raise error(f"an option such as {wanted} is needed here", part)
         predicate = _BodyParser(self).expr(parts[-1], scope)
@@ -310,9 +309,8 @@ class _SpecParser:
                 return dict_of(self.type(parts[0]), self.type(parts[1]), _capacity(parts[2:]))
             case "family", 3 if isinstance(plain := self.type(parts[2]), DictType):
                 family, default = (unquote(_name(part)) for part in parts[:2])
-                return dict_of(
-                    plain.key, plain.value, plain.capacity, family, PrintedDefault(default)
-                )
+                printed = PrintedDefault(default)
+                return dict_of(plain.key, plain.value, plain.capacity, family, printed)
             case "tuple", _:
                 return tuple_of(map(self.type, parts))
             case "str", _:
@@ -428,9 +426,8 @@ class _BodyParser:
                 raise error("a name is needed after this word", node)
             name, parts = _name(parts[0]), parts[1:]
         args = tuple(self.expr(part, scope) for part in parts)
-        kind = _known_type(
-            node, declared, lambda: natural_type(op, [arg.type for arg in args], name)
-        )
+        kinds = [arg.type for arg in args]
+        kind = _known_type(node, declared, lambda: natural_type(op, kinds, name))
         return Apply(kind, op, args, name, label)
 
     def _comprehension(self, node: SexprList, parts: Sequence[Node], scope: Scope) -> Comprehension:
@@ -445,10 +442,8 @@ class _BodyParser:
         default = self.expr(parts[2], scope) if len(parts) == 3 else None
         sources = [binder.source.type for binder in binders]
         other = None if default is None else default.type
-        kind = _known_type(
-            node, declared, lambda: natural_fold_type(fold, sources, body.type, other)
-        )
-        return Comprehension(kind, fold, binders, body, default)
+        natural = partial(natural_fold_type, fold, sources, body.type, other)
+        return Comprehension(_known_type(node, declared, natural), fold, binders, body, default)
 
     def _binder(self, node: Node, scope: Scope) -> Binder:
         """A binder, which is added to the scope."""
