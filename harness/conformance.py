@@ -5,14 +5,14 @@ from __future__ import annotations
 import random
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
-from functools import lru_cache
+from functools import lru_cache, partial
 
 from ..language.ir.nodes import SpecIR
 from ..language.semantics import Semantics
-from ..language.values.core import State
 from ..language.values.labels import Label, Trap
 from ..traces.trace import Outcome, Setting, Trace, TraceMeta
 from .adapter import AnyAdapter
+from .lockstep.torn_steps import steps_from
 from .replay import NOTHING_SHOWN, ReplayResult, follow
 
 
@@ -27,11 +27,8 @@ def walk(semantics: Semantics, ir: SpecIR, meta: TraceMeta, *, steps: int, seed:
 def _walks(
     semantics: Semantics, ir: SpecIR, meta: TraceMeta, steps: int, seeds: Iterable[int]
 ) -> Iterator[Trace]:
-    @lru_cache(maxsize=512)  # walks share their first states, and return to recent ones
-    def enabled(state: State) -> list[tuple[Label, State]]:
-        found = semantics.successors(state)
-        return [(one.label, one.target) for one in found if not isinstance(one.target, Trap)]
-
+    # Walks share their first states, and return to recent ones.
+    enabled = lru_cache(maxsize=512)(partial(steps_from, semantics=semantics))
     names = tuple(variable.name for variable in ir.variables)
     initial = [one for one in semantics.initial_states() if not isinstance(one, Trap)]
     for chance in map(random.Random, seeds):

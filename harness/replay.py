@@ -21,7 +21,7 @@ from ..support.omissions import Omission, OmissionKind, sentences
 from ..traces.claims.disabled import DisabledReason, why_not
 from ..traces.claims.lassos import LassoCycle
 from ..traces.claims.lifted import LiftedTrace
-from ..traces.claims.verification import ClaimVerdict, variables_read, verify_claim
+from ..traces.claims.verification import variables_read, verify_claim
 from ..traces.differences import FieldDiff, state_differences, unified
 from ..traces.formatting import step_text
 from ..traces.partial_states import IGNORE, Named
@@ -36,10 +36,8 @@ from .lockstep.session_run import (
     ReasonParts,
     ReplayStopped,
     SessionRun,
-    ThreadExecutor,
-    call_limit,
     is_passive,
-    with_strings,
+    threaded_run,
 )
 from .lockstep.torn_steps import states_after_crash, steps_from
 
@@ -205,7 +203,7 @@ class _SpecReplay:
             if states[index] not in targets:
                 return self._diverged(index, label, taken)
         shown = verify_claim(self.trace, self.semantics, self.ir, self.universe)
-        return self._ended(_outcome(shown), len(self.trace.labels), shown.reason)
+        return self._ended(_OUTCOME_OF[shown.answer], len(self.trace.labels), shown.reason)
 
     def _ended(self, outcome: Outcome, step: int, reason: str) -> ReplayResult:
         label = self.trace.labels[step - 1] if step else None
@@ -215,16 +213,8 @@ class _SpecReplay:
     def _not_initial(self, initial: list[State | Trap]) -> ReplayResult:
         several = "an initial state" if len(initial) != 1 else "the initial state"
         found = self._nearest(0, [one for one in initial if not isinstance(one, Trap)])
-        return ReplayResult(
-            Outcome.DIVERGED_ON_SPEC,
-            SPEC,
-            0,
-            None,
-            f"the trace's first state is not {several} of {self.ir.name}",
-            self.trace.meta.outcome,
-            steps=0,
-            differences=found,
-        )
+        reason = f"the trace's first state is not {several} of {self.ir.name}"
+        return changed(self._ended(Outcome.DIVERGED_ON_SPEC, 0, reason), differences=found)
 
     def _diverged(self, index: int, label: Label, taken: Sequence[Transition]) -> ReplayResult:
         same = [one.target for one in taken if one.label.is_told_as(label)]
@@ -239,17 +229,8 @@ class _SpecReplay:
         else:
             reason = "the step is not possible here"
             reasons = why_not(label, self.trace, index - 1, self.semantics, self.ir, self.universe)
-        return ReplayResult(
-            Outcome.DIVERGED_ON_SPEC,
-            SPEC,
-            index,
-            label,
-            reason,
-            self.trace.meta.outcome,
-            steps=index - 1,
-            differences=found,
-            why_not=reasons,
-        )
+        ended = self._ended(Outcome.DIVERGED_ON_SPEC, index, reason)
+        return changed(ended, steps=index - 1, differences=found, why_not=reasons)
 
     def _nearest(self, index: int, candidates: list[State]) -> tuple[FieldDiff, ...]:
         """The differences from the candidate that has the fewest."""
@@ -259,14 +240,8 @@ class _SpecReplay:
         return min(every, key=len, default=())
 
 
-def _outcome(shown: ClaimVerdict) -> Outcome:
-    match shown.answer:
-        case True:
-            return Outcome.REPRODUCED
-        case False:
-            return Outcome.NOT_REPRODUCED
-        case None:
-            return Outcome.INCONCLUSIVE
+_OUTCOME_OF = {True: Outcome.REPRODUCED, False: Outcome.NOT_REPRODUCED, None: Outcome.INCONCLUSIVE}
+"""By the answer of a `ClaimVerdict`."""
 
 
 # -- on the implementation ------------------------------------------------------------------------
@@ -287,22 +262,14 @@ class _CodeReplay:
 
     def replay(self, flaws: tuple[str, ...], wait: float) -> ReplayResult:
         """Replay, and give the work that is pending after the last step up to `wait` seconds."""
-        calls = ThreadExecutor(call_limit(self.limit, self.adapter, self.trace.meta.processes))
-        run = SessionRun(
-            self.adapter,
-            self.trace.variables,
-            calls,
-            self.limit,
-            texts=with_strings(self.ir),
-            processes=self.trace.meta.processes,
-        )
+        run = threaded_run(self.adapter, self.trace, self.ir, self.limit)
         with strict_awaiting(self.adapter):
             try:
                 result = self._finished(run, self._steps(run, flaws), wait)
                 result = changed(result, compared=run.compared)
             finally:
                 problem = run.close()
-                calls.close()
+                run.calls.close()
         if not problem:
             return result
         if result.outcome in _FOLLOWED:
@@ -360,10 +327,9 @@ class _CodeReplay:
             return self._agreed(Outcome.INCONCLUSIVE, last, reason)
         evaluator = semantics_of(self.ir, self.universe)
         trusted = adapter.trusted if isinstance(adapter, TrustingAdapter) else ()
+        loop = LassoCycle(trace, evaluator, self.ir)
         try:
-            FairnessProbe(
-                LassoCycle(trace, evaluator, self.ir), run, evaluator, trusted
-            ).require_fair()
+            FairnessProbe(loop, run, evaluator, trusted).require_fair()
         except ReplayStopped as stopped:
             return self._agreed(stopped.outcome, last, f"{agree}, but {stopped.reason}")
         result = self._equal(run, shown, last)
@@ -387,9 +353,8 @@ class _CodeReplay:
         """Check if the code still takes the forbidden step after the last state."""
         last = len(self.trace.states) - 1
         state, here = self.trace.states[last], self.trace.named(last)
-        steps = (
-            steps_from(state, self.semantics) if self.semantics and label.kind in UNAIMED else ()
-        )
+        semantics = self.semantics
+        steps = steps_from(state, semantics) if semantics and label.kind in UNAIMED else ()
         targets = [self._named(target) for one, target in steps if one.kind is label.kind]
         try:
             run.attempt(label, here, lambda s: any(not state_differences(t, s) for t in targets))
@@ -451,10 +416,9 @@ class _CodeReplay:
         reason = f"all steps agree, and {name} is judged in the last state as on the spec"
         result = self._agreed(Outcome.REPRODUCED, last, reason)
         parts = (part for one in read for part in run.compared.hidden.get(one, ()))
-        hidden = ", ".join([*unseen, *sorted(parts)])
-        if not hidden:
-            return result
-        return _omitting(result, [OmissionKind.HIDDEN_INPUT.of(name, hidden)])
+        if hidden := ", ".join([*unseen, *sorted(parts)]):
+            return _omitting(result, [OmissionKind.HIDDEN_INPUT.of(name, hidden)])
+        return result
 
     def _agreed(self, outcome: Outcome, last: int, reason: str) -> ReplayResult:
         return changed(self._ended(outcome, last, reason), steps=last)
@@ -467,16 +431,10 @@ class _CodeReplay:
         return changed(ended, differences=stopped.differences, reason_parts=parts)
 
     def _ended(self, outcome: Outcome, index: int, reason: str) -> ReplayResult:
-        return ReplayResult(
-            outcome,
-            IMPLEMENTATION,
-            index,
-            self.trace.labels[index - 1] if index else None,
-            reason,
-            self.trace.meta.outcome,
-            steps=max(0, index - 1),
-            control=self.adapter.control,
-        )
+        label = self.trace.labels[index - 1] if index else None
+        expected, steps = self.trace.meta.outcome, max(0, index - 1)
+        ended = ReplayResult(outcome, IMPLEMENTATION, index, label, reason, expected, steps)
+        return changed(ended, control=self.adapter.control)
 
 
 def unproven(trace: Trace, shown: Sequence[Named], correct: Semantics) -> str:

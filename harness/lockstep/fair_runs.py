@@ -80,11 +80,7 @@ class FairnessProbe:
             return obligation not in met and (so_far is None or obligation in so_far)
 
         enabled = obligations_of(fairness, self.loop.enabled[at])
-        due = {
-            obligation: (so_far or {}).get(obligation, "")
-            for obligation in enabled
-            if is_open(obligation)
-        }
+        due = {one: (so_far or {}).get(one, "") for one in enabled if is_open(one)}
         for label in self._candidates(fairness, at):
             (obligation,) = obligations_met((fairness,), label)
             if is_open(obligation) and obligation not in due and self._moves(label, at):
@@ -154,10 +150,8 @@ class FairnessProbe:
         cut = [one for one in self.evaluator.cut(trace.states[at]) if one.kind is Kind.TIMEOUT]
         for timer in self.run.running():
             idle = not state_differences(trace.named(at), timer.shown)
-            known = (
-                idle or self._is_other(Kind.TIMEOUT, at, timer.shown) or self._is_round(at, timer)
-            )
-            if not (known or any(_is_of(timer, label) for label in cut)):
+            known = idle or self._is_other(Kind.TIMEOUT, at, timer.shown)
+            if not (known or self._is_round(at, timer) or any(_is_of(timer, one) for one in cut)):
                 yield f"the timer {timer.name} of {timer.site}"
 
     def _is_round(self, at: int, timer: RunningTimer) -> bool:
@@ -178,9 +172,8 @@ class FairnessProbe:
 
 def _goes_on(step: str) -> ReplayStopped:
     """The run is none of the code's. That clears nothing: the step may not lead to the goal."""
-    return ReplayStopped(
-        Outcome.INCONCLUSIVE, f"the implementation, unlike the spec, goes on: {step}"
-    )
+    reason = f"the implementation, unlike the spec, goes on: {step}"
+    return ReplayStopped(Outcome.INCONCLUSIVE, reason)
 
 
 def _require_none(due: dict[FairnessObligation, str]) -> None:

@@ -18,15 +18,7 @@ from ...traces.partial_states import Named
 from ...traces.trace import Outcome, Trace
 from ..adapter import AnyAdapter
 from ..coroutines import strict_awaiting
-from .session_run import (
-    LONG_WAIT,
-    ReplayStopped,
-    SessionRun,
-    ThreadExecutor,
-    call_limit,
-    is_passive,
-    with_strings,
-)
+from .session_run import LONG_WAIT, ReplayStopped, SessionRun, is_passive, threaded_run
 
 _STEP_LIMIT = 10.0
 _MOST = 100_000  # lines recorded for one step: the code may poll
@@ -75,9 +67,7 @@ def trace_code_lines(
     """Follow a trace and its forbidden step, recording lines in the files that are wanted."""
     tracer, found, outer = _LineTracer(is_wanted), LineTrace(), threading.gettrace()
     threading.settrace(tracer.entered)  # the session runs in a thread that starts below
-    calls = ThreadExecutor(call_limit(_STEP_LIMIT, adapter, trace.meta.processes))
-    texts, processes = with_strings(ir), trace.meta.processes
-    run = SessionRun(adapter, trace.variables, calls, _STEP_LIMIT, texts=texts, processes=processes)
+    run = threaded_run(adapter, trace, ir, _STEP_LIMIT)
     with strict_awaiting(adapter):
         try:
             found.before = found.expected = trace.named(0)
@@ -90,7 +80,7 @@ def trace_code_lines(
             tracer.step = None
             threading.settrace(outer)
             run.close()
-            calls.close()
+            run.calls.close()
     return found
 
 
@@ -109,11 +99,8 @@ def _follow(
         run.take(label, before, after)
         tracer.step = None
         found.shown = deepcopy(dict(run.project()))
-    if (
-        found.visits
-        and not trace.meta.property
-        and not state_differences(found.expected, found.shown)
-    ):
+    only_agreement = found.visits and not trace.meta.property
+    if only_agreement and not state_differences(found.expected, found.shown):
         tracer.step = found.visits[-1]
         try:
             run.finish(found.expected, LONG_WAIT, passive=passive)

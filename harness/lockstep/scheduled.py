@@ -88,11 +88,8 @@ class _ReplayAttempt:
         ending, loop.scheduler.ending = loop.scheduler.ending, None
         if ending is None:
             return task.result()  # type: ignore[no-any-return]
-        raise (
-            UnhandledTaskError(ending.text)
-            if ending.kind is AbortKind.RAISED
-            else NondeterministicStep(ending.text)
-        )
+        failure = UnhandledTaskError if ending.kind is AbortKind.RAISED else NondeterministicStep
+        raise failure(ending.text)
 
     async def steer(self, step: _TakenStep, extra: int) -> bool:
         """Take a step of a process, and then `extra` moves; False if the states do not agree."""
@@ -150,10 +147,8 @@ class _ReplayAttempt:
     def crash(self, step: _TakenStep, tables: Sequence[ProcessTable]) -> None:
         """Kill the processes that another's step has ended or restarted."""
         assert step.label is not None
-        crashes, targets = (
-            step.label.kind is StepKind.CRASH,
-            [one for _, one in step.label.parameters],
-        )
+        crashes = step.label.kind is StepKind.CRASH
+        targets = [one for _, one in step.label.parameters]
         mover = step.move and (step.move.process.name, step.move.arguments)
         for name, arguments in [one for one in self.processes if one != mover]:
             table = next(one for one in tables if one.name == name)
@@ -205,9 +200,7 @@ class ScheduledSession:
         flaws: tuple[str, ...],
         processes: Sequence[ProcessTable],
     ) -> None:
-        self._start = partial(
-            SessionDriver.start, adapter=adapter, parameters=parameters, flaws=flaws
-        )
+        self._start = lambda driver: driver.start(adapter, parameters, flaws)
         self._tables = processes
         self._learnt = _learnt.setdefault(type(adapter), {})
         self._steps: list[_TakenStep] = []
@@ -321,9 +314,8 @@ class ScheduledSession:
                 goes_on = at != changed or failed > at
                 if self._is_open(at) and goes_on:
                     other = (*choices[:at], extra, *choices[at + 1 :])
-                    heapq.heappush(
-                        queue, (max(other) // _LONG, changes + (at != changed), -at, other)
-                    )
+                    changes_then = changes + (at != changed)
+                    heapq.heappush(queue, (max(other) // _LONG, changes_then, -at, other))
             is_cut |= self._now.is_cut
             if not queue and not is_cut:
                 self._again((*self._first_try[:-1], 0), refusing=True)

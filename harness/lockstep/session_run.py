@@ -22,7 +22,7 @@ from ...support.plurals import counted
 from ...traces.differences import FieldDiff, first_text, state_differences
 from ...traces.formatting import step_text
 from ...traces.partial_states import Named
-from ...traces.trace import Outcome, Setting
+from ...traces.trace import Outcome, Setting, Trace
 from ..adapter import (
     Adapter,
     AnyAdapter,
@@ -51,6 +51,7 @@ if TYPE_CHECKING:
     from .scheduled import ScheduledSession
 
 T = TypeVar("T")
+_Calls = queue.SimpleQueue[tuple[Callable[[], Any], Future[Any]] | None]
 
 _APPLY = "apply "
 UNAIMED = Kind.DELIVER, Kind.TIMEOUT
@@ -159,8 +160,7 @@ class ThreadExecutor:
     def __init__(self, time_limit: float) -> None:
         self.stuck = False
         self._limit = time_limit
-        self._calls: queue.SimpleQueue[tuple[Callable[[], Any], Future[Any]] | None]
-        self._calls = queue.SimpleQueue()
+        self._calls: _Calls = queue.SimpleQueue()
         self._waiter = AsyncCaller()
         # A daemon: an adapter that never returns must not keep the process from ending.
         threading.Thread(target=_serve, args=(self._calls, self._waiter), daemon=True).start()
@@ -176,8 +176,7 @@ class ThreadExecutor:
             reason = f"{what} did not return within {counted(self._limit, 'second')}"
             raise ReplayStopped(Outcome.INCONCLUSIVE, reason)
         self.stuck = False
-        error = future.exception()
-        if error is not None:
+        if (error := future.exception()) is not None:
             raise _stopped(what, error)
         return future.result()
 
@@ -188,7 +187,7 @@ class ThreadExecutor:
     def _answers(self) -> bool:
         """Return True if calls work again. A coroutine can be cancelled; a function cannot."""
         future: Future[None] = Future()
-        self._calls.put((_nothing, future))
+        self._calls.put((lambda: None, future))
         return bool(wait([future], _GRACE).done)
 
     def close(self) -> None:
@@ -221,7 +220,7 @@ class SessionRun:
         # `AsyncCaller` awaits coroutines, so asynchronous sessions need no special handling.
         self._adapter = cast(Adapter, adapter)
         self._variables = variables
-        self._calls = calls
+        self.calls = calls
         self._patience = patience
         self.compared = ComparisonCoverage() if compared is None else compared
         self.background = BackgroundTasks()
@@ -249,7 +248,7 @@ class SessionRun:
         if reason := model_mismatch(self._adapter, self._variables):
             raise ReplayStopped(Outcome.ADAPTER_ERROR, reason)
         self.background.enter()
-        own = made = self._calls("start", lambda: self._made(parameters, flaws))
+        own = made = self.calls("start", lambda: self._made(parameters, flaws))
         self.background.keep()
         needed = ("project",) if self._scheduled and self._processes else _METHODS
         if self._scheduled is not None:
@@ -294,11 +293,11 @@ class SessionRun:
         Raises ReplayStopped if that work raises, or changes the state though the spec is `passive`.
         Only then is the wait long: other specs have steps for the passing of time.
         """
-        if (scheduled := self._scheduled) is not None and not self._calls.stuck:
+        if (scheduled := self._scheduled) is not None and not self.calls.stuck:
             pending = listed(scheduled.pending())
-            self._calls("a pending task", scheduled.linger)
+            self.calls("a pending task", scheduled.linger)
             return self._require_same(last, pending) if passive else None
-        if self.background.is_empty or self._calls.stuck:
+        if self.background.is_empty or self.calls.stuck:
             return None
         self.background.enter()
         self._require_sound()
@@ -325,7 +324,7 @@ class SessionRun:
         session, crashes = self._tears, [one for one in steps if one.kind is Kind.CRASH]
         if session is None or not crashes:
             return 0
-        tears = self._calls("tears", lambda: tuple(session.tears(crashes)))
+        tears = self.calls("tears", lambda: tuple(session.tears(crashes)))
         for tear in tears:
             if not is_covered(tear, crashed()):
                 raise ReplayStopped(Outcome.UNEXPECTED_EFFECT, *described(tear))
@@ -363,8 +362,7 @@ class SessionRun:
                 return False
             fields = ", ".join(one.field for one in found)
             raise ReplayStopped(Outcome.UNEXPECTED_EFFECT, f"{told} {fields}{anyway}", found)
-        effects = self.effects()
-        if effects:
+        if effects := self.effects():
             reason = f"the spec does not allow {text} here; it did: {', '.join(effects)}"
             raise ReplayStopped(Outcome.UNEXPECTED_EFFECT, reason)
         return not found
@@ -379,23 +377,20 @@ class SessionRun:
 
     def effects(self) -> tuple[str, ...]:
         """Return the last step's effects that the spec lacks, if the session reports them."""
-        reports = self._reports
-        if reports is None:
+        if self._reports is None:
             return ()
-        found = self._calls("effects", reports.effects)
-        return self._calls("effects", lambda: tuple(map(str, found)))
+        found = self.calls("effects", self._reports.effects)
+        return self.calls("effects", lambda: tuple(map(str, found)))
 
     def project(self) -> Named:
         """The implementation's state."""
-        shown = self._calls("project", self._given().project)
+        shown = self.calls("project", self._given().project)
         if not isinstance(shown, Mapping):
             raise ReplayStopped(Outcome.ADAPTER_ERROR, f"project returned {shown!r}, not a mapping")
         if unknown := sorted(str(name) for name in shown if name not in self._variables):
-            raise ReplayStopped(
-                Outcome.ADAPTER_ERROR,
-                f"project gives {', '.join(unknown)}; the spec's variables are "
-                + ", ".join(self._variables),
-            )
+            known = ", ".join(self._variables)
+            reason = f"project gives {', '.join(unknown)}; the spec's variables are {known}"
+            raise ReplayStopped(Outcome.ADAPTER_ERROR, reason)
         return shown
 
     def running(self) -> tuple[RunningTimer, ...]:
@@ -403,15 +398,15 @@ class SessionRun:
         session: HasTimers | None = _having(self._session, "running_timers")
         if session is None:
             return ()
-        found = self._calls("running_timers", session.running_timers)
-        return self._calls("running_timers", lambda: tuple(found))
+        found = self.calls("running_timers", session.running_timers)
+        return self.calls("running_timers", lambda: tuple(found))
 
     def violates(self, name: str) -> bool | None:
         """Ask the session if a property is violated; None if it cannot decide."""
         session = self._session
         if not isinstance(session, JudgesProperty):
             return None
-        return self._calls("violates", lambda: session.violates(name))
+        return self.calls("violates", lambda: session.violates(name))
 
     @property
     def has_session(self) -> bool:
@@ -428,24 +423,24 @@ class SessionRun:
         session = self._session
         assert isinstance(session, ForkableSession)
         copied = SessionRun(
-            self._adapter, self._variables, self._calls, self._patience, self.compared, self._texts
+            self._adapter, self._variables, self.calls, self._patience, self.compared, self._texts
         )
         copied.background.enter()
-        copied._hold(self._calls("fork", session.fork))
+        copied._hold(self.calls("fork", session.fork))
         return copied
 
     def close(self) -> str:
         """Close the session. Return an error message, or "" on success."""
-        if self._calls.stuck:
+        if self.calls.stuck:
             return "the session did not answer and was left behind, not closed"
         session, self._session = self._session, None
         self.background.enter()
         known = self.has_raised
         try:
             if session is not None:
-                _done("close", self._calls("close", session.close))
+                _done("close", self.calls("close", session.close))
             if self._lists is not None:
-                self.compared.note_effects(self._calls("looked_at", self._lists.looked_at))
+                self.compared.note_effects(self.calls("looked_at", self._lists.looked_at))
             if not known:
                 self._require_sound()
         except ReplayStopped as stopped:
@@ -463,7 +458,7 @@ class SessionRun:
     def _work(self, what: str, function: Callable[[], object]) -> None:
         """Make a call that does work. If it fails, a task that has raised is the likelier cause."""
         try:
-            _done(what, self._calls(what, function))
+            _done(what, self.calls(what, function))
         except ReplayStopped:
             self._require_sound()
             raise
@@ -481,17 +476,17 @@ class SessionRun:
     def _wait(self, seconds: float, until: Callable[[], object]) -> bool:
         """Run pending work until a condition holds, or nothing more can happen within the time."""
         background, began = self.background, time.monotonic()
-        if background.is_empty or self._calls.stuck:
+        if background.is_empty or self.calls.stuck:
             return False
         pause, longest = _PAUSES
         for turn in itertools.count():
             spent = time.monotonic() - began
             if turn < _TURNS and background.is_due(0):
-                self._calls.pause(0)
+                self.calls.pause(0)
             elif (spent < seconds and background.is_due(seconds - spent)) or (
                 (not turn or spent < min(seconds, SHORT_WAIT)) and background.may_wake()
             ):
-                self._calls.pause(pause := min(2 * pause, longest))
+                self.calls.pause(pause := min(2 * pause, longest))
             else:
                 break
             if until():
@@ -511,12 +506,12 @@ class SessionRun:
     def _await_quiet(self, session: ReportsQuiescence, what: str) -> None:
         deadline = Deadline(self._patience)
         pause, longest = _PAUSES
-        while not (quiet := self._calls("quiet", session.quiet)):
+        while not (quiet := self.calls("quiet", session.quiet)):
             self._require_sound()
             if deadline.is_over:
                 reason = f"not quiet within {counted(self._patience, 'second')} after {what}"
                 raise ReplayStopped(Outcome.INCONCLUSIVE, ReasonParts(reason, self.still_running()))
-            self._calls.pause(pause)
+            self.calls.pause(pause)
             pause = min(2 * pause, longest)
         _done("quiet", quiet)
 
@@ -574,6 +569,13 @@ def call_limit(seconds: float, adapter: AnyAdapter, processes: Sequence[ProcessT
     return 20 * seconds if processes and adapter.control is Control.SCHEDULED else seconds
 
 
+def threaded_run(adapter: AnyAdapter, trace: Trace, ir: SpecIR, seconds: float) -> SessionRun:
+    """A run for a trace, in a thread of its own, with a time limit for each call."""
+    processes = trace.meta.processes
+    calls = ThreadExecutor(call_limit(seconds, adapter, processes))
+    return SessionRun(adapter, trace.variables, calls, seconds, None, with_strings(ir), processes)
+
+
 def is_passive(ir: SpecIR) -> bool:
     """Return True if a spec has no step that the code could take by itself."""
     return all(one.kind in (Kind.REQUEST, *BY_ENVIRONMENT) for one in ir.actions)
@@ -596,13 +598,7 @@ def _refuse_text(expected: Named, shown: Named) -> None:
             raise ReplayStopped(Outcome.ADAPTER_ERROR, reason)
 
 
-def _nothing() -> None:
-    """A no-op, used to probe if calls return."""
-
-
-def _serve(
-    calls: queue.SimpleQueue[tuple[Callable[[], Any], Future[Any]] | None], waiter: AsyncCaller
-) -> None:
+def _serve(calls: _Calls, waiter: AsyncCaller) -> None:
     with waiter:
         while (call := calls.get()) is not None:
             waiter.serve(*call)
@@ -620,6 +616,5 @@ def _stopped(what: str, error: BaseException) -> ReplayStopped:
             return ReplayStopped(Outcome.INCONCLUSIVE, f"not under the adapter's control: {error}")
     # The place tells if it is the adapter's fault or the code's: one line, no traceback.
     advice = "; only methods with `async def` run on the event loop" if lacks_loop(error) else ""
-    return ReplayStopped(
-        Outcome.ADAPTER_ERROR, f"{what.removeprefix(_APPLY)} raised {error_line(error)}{advice}"
-    )
+    reason = f"{what.removeprefix(_APPLY)} raised {error_line(error)}{advice}"
+    return ReplayStopped(Outcome.ADAPTER_ERROR, reason)

@@ -26,9 +26,8 @@ def states_after_crash(state: State, semantics: Semantics) -> Iterator[State]:
         for label, down in steps_from(near, semantics):
             if label.kind is Kind.CRASH:
                 yield down
-                yield from (
-                    up for one, up in steps_from(down, semantics) if one.kind is Kind.RESTART
-                )
+                onward = steps_from(down, semantics)
+                yield from (up for one, up in onward if one.kind is Kind.RESTART)
 
 
 def is_covered(crash: TornStep, states: Iterable[Named]) -> bool:

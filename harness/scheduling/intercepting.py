@@ -107,7 +107,7 @@ def _install() -> None:
         select.poll: _SimulatedPoll,
         asyncio.as_completed: _in_order,
     }
-    new = {id(real): _unbound(real, virtual) for real, virtual in functions.items()}
+    new = {id(real): _stand_in(real, virtual) for real, virtual in functions.items()}
     new[id(queue.SimpleQueue)] = vars(queue)["_PySimpleQueue"]  # it blocks on our locks
     _replace(new, [*functions, queue.SimpleQueue])
     _replace_locks()
@@ -116,12 +116,9 @@ def _install() -> None:
     _forget_methods()
 
 
-def _unbound(real: Any, virtual: Callable[..., Any]) -> Any:
-    return (
-        _routed(real, virtual)
-        if isinstance(real, FunctionType)
-        else _InterceptedBuiltin(real, virtual)
-    )
+def _stand_in(real: Any, virtual: Callable[..., Any]) -> Any:
+    wrap = _routed if isinstance(real, FunctionType) else _InterceptedBuiltin
+    return wrap(real, virtual)
 
 
 class _InterceptedBuiltin:
@@ -186,10 +183,11 @@ def _contents(holder: Any) -> Iterator[tuple[Any, Callable[[Any], object]]]:
     elif kind is staticmethod:
         yield holder.__func__, holder.__init__
     elif kind is partial:
-        yield (
-            holder.func,
-            lambda one: holder.__setstate__((one, holder.args, holder.keywords, vars(holder))),
-        )
+
+        def put(function: Any) -> None:
+            holder.__setstate__((function, holder.args, holder.keywords, vars(holder)))
+
+        yield holder.func, put
     elif kind.__flags__ & _HEAP_TYPE and not isinstance(holder, type):
         if kind.__dictoffset__:
             yield from _contents(object.__getattribute__(holder, "__dict__"))
@@ -294,9 +292,8 @@ def _new_socket(cls: Any, family: int = -1, type: int = -1, *args: Any, **option
     if cls is not socket.socket or options.get("fileno", (*args, None, None)[1]) is not None:
         scheduler.escape("it uses a real socket")
     family = socket.AF_INET if family == -1 else family
-    return SocketEndpoint(
-        scheduler.network, family, socket.SOCK_STREAM if type == -1 else type
-    ).socket()
+    kind = socket.SOCK_STREAM if type == -1 else type
+    return SocketEndpoint(scheduler.network, family, kind).socket()
 
 
 def _resolved(scheduler: Scheduler, host: Any, port: Any, *args: Any, **options: Any) -> Any:

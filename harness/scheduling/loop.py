@@ -269,9 +269,8 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
             self.stuck(list(traceback.walk_tb(error.__traceback__)), who)
         elif self.network.fds > FIRST_FD and _has_false_descriptor(error):
             line = innermost_line(list(traceback.walk_tb(error.__traceback__)))
-            self.scheduler.end(
-                AbortReason(AbortKind.ESCAPED, f"it needs a socket's real descriptor ({line})")
-            )
+            text = f"it needs a socket's real descriptor ({line})"
+            self.scheduler.end(AbortReason(AbortKind.ESCAPED, text))
         elif not isinstance(error, RunAborted):
             self.scheduler.end(_described(who, error, handled=handled))
 
@@ -299,9 +298,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         alive = (one for one in self.tasks if not one.done() and self.faults.lives(one))
         lines = {task_name(one): await_stack(one.get_coro()) for one in alive}
         mine = {name: found for name, found in lines.items() if program_lines(found)}
-        mine = mine or {
-            name: one for name, one in lines.items() if innermost_line(one) != IN_PYTHON
-        }
+        mine = mine or {name: at for name, at in lines.items() if innermost_line(at) != IN_PYTHON}
         tasks = [f"{name} ({innermost_line(found)})" for name, found in mine.items()]
         return [*tasks, *self.threads.waiting()]
 
@@ -348,9 +345,7 @@ def _has_false_descriptor(error: BaseException) -> bool:
     if not frames or frames[-1].f_globals["__name__"] == SimulatedNetwork.__module__:
         return False
     values = (value for frame in frames[-3:] for value in frame.f_locals.values())
-    return any(
-        type(one) is SimulatedSocket or (type(one) is int and one > FIRST_FD) for one in values
-    )
+    return any(type(v) is SimulatedSocket or (type(v) is int and v > FIRST_FD) for v in values)
 
 
 def _was_raised_again(task: Any, error: BaseException) -> bool:
@@ -374,8 +369,7 @@ def _described(who: str, error: BaseException, *, handled: bool) -> AbortReason:
     text += f" ({innermost_line(lines)})" if lines else ""
     text += "" if handled else ", and nobody retrieved it"
     details = (*(line[:200] for line in more[:12]), *library)
-    timed_out = not isinstance(error, AssertionError) and any(
-        isinstance(one, TimeoutError) for one in causes
-    )
+    after_time_out = any(isinstance(one, TimeoutError) for one in causes)
+    timed_out = after_time_out and not isinstance(error, AssertionError)
     signature = f"{kind} {innermost_line(lines)}"
     return AbortReason(AbortKind.RAISED, text, signature, details, timed_out, None, kind, first)

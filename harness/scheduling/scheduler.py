@@ -228,9 +228,7 @@ class Scheduler:
             event.due += decision.seconds
             event.turns = decision.turns
             return decision.kind != LOSS
-        return not event.is_datagram or not (
-            any(self.cuts.get(e, 0) > self.now for e in event.ends)
-        )
+        return not (event.is_datagram and any(self.cuts.get(e, 0) > self.now for e in event.ends))
 
     def advance(self, deadline: float) -> None:
         """Let time pass after a pass, until the next event or the deadline. Raises Deadlocked."""

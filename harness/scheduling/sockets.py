@@ -161,9 +161,8 @@ class SocketEndpoint:
             return
         self._sent += 1
         key, stream = f"{self.name} #{self._sent}", self.kind == socket.SOCK_STREAM
-        event = PendingEvent(
-            key, self.name.removesuffix(" peer"), f"{text} from {self.name} arrives", action
-        )
+        sender = self.name.removesuffix(" peer")
+        event = PendingEvent(key, sender, f"{text} from {self.name} arrives", action)
         lossy = not stream and LOSS in self.network.scheduler.chooser.schedule.faults
         event.lane, event.is_datagram = None if lossy else self, not stream
         event.group = current_group()
@@ -469,9 +468,8 @@ class SocketEndpoint:
         if length:
             self._lacks("an option of the system")
         usual = {socket.SO_TYPE: self.kind, socket.SO_SNDBUF: _WINDOW, socket.SO_RCVBUF: _WINDOW}
-        return self._options.get(
-            (level, option), usual.get(option, 0) * (level == socket.SOL_SOCKET)
-        )
+        default = usual.get(option, 0) if level == socket.SOL_SOCKET else 0
+        return self._options.get((level, option), default)
 
     def set_inheritable(self, inheritable: bool) -> None:
         """Do nothing: no program is started."""

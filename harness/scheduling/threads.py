@@ -54,11 +54,8 @@ class ThreadScheduler:
     def waiting(self) -> list[str]:
         """Describe the threads that are in the middle of something."""
         frames = sys._current_frames()
-        busy = (one for one in self.alive.values() if one.name)
-        return [
-            f"{t.name} ({innermost_line(thread_stack(frames.get(t.real.ident or 0)))})"
-            for t in busy
-        ]
+        busy = ((one.name, frames.get(one.real.ident or 0)) for one in self.alive.values())
+        return [f"{name} ({innermost_line(thread_stack(frame))})" for name, frame in busy if name]
 
     def end(self) -> None:
         """Unwind the threads that are left, unless one of them does not yield."""
@@ -132,9 +129,8 @@ class ScheduledThread:
         scheduler = self.threads.scheduler
         if self.name:
             key, text = scheduler.numbered(f"{self.name} step "), f"{self.name} {doing}"
-            scheduler.issue(
-                PendingEvent(key, self.actor, text, self.resume, group=self.group if acts else None)
-            )
+            group = self.group if acts else None
+            scheduler.issue(PendingEvent(key, self.actor, text, self.resume, group=group))
         else:
             self.resume()
 

@@ -144,10 +144,8 @@ class ValueTranslator:
         found = {}
         for variable, shape in self.shape.variables.items():
             match shape.type:
-                case (
-                    SetType(NodeType(sort)) | MapType(NodeType(sort)) | DictType(key=NodeType(sort))
-                ):
-                    found[variable] = self.names(sort.name)
+                case SetType(NodeType(s)) | MapType(NodeType(s)) | DictType(key=NodeType(s)):
+                    found[variable] = self.names(s.name)
         return found
 
     def records_in(self, variable: str) -> tuple[type, ...]:

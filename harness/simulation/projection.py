@@ -93,9 +93,9 @@ class ProjectedState:
         self._commons = deepcopy(session.common)  # an adapter may change them in place
         shown = session.project()
         if unknown := [name for name in shown if name not in known]:
+            names = ", ".join(known)
             raise UsageError(
-                f"the adapter shows {', '.join(unknown)}; the spec's variables are "
-                + ", ".join(known)
+                f"the adapter shows {', '.join(unknown)}; the spec's variables are {names}"
             )
         self.now = {name: _apart(with_placeholders(shown.get(name, IGNORE))) for name in wanted}
         self.before = {name: _apart(value) for name, value in self.now.items()}
@@ -187,9 +187,8 @@ def reader(kind: Type, translation: ValueTranslator) -> Callable[[Any], Any]:
 
             def listed(value: Any) -> Any:
                 found = [value.get(name) for name in names]
-                if len(value) != len(names):
-                    return translated(value)
-                if all(type(one) in (bool, int) or one is IGNORE for one in found):
+                plain = all(type(one) in (bool, int) or one is IGNORE for one in found)
+                if plain and len(value) == len(names):
                     return [UNSEEN if one is IGNORE else one for one in found]
                 return translated(value)
 

@@ -131,9 +131,8 @@ class ScheduleShrinker:
     def shrink(self, failure: FailingSchedule) -> FailingSchedule:
         """The smallest failure that leaving out one thing after another leads to."""
         found = self.tried(failure) or failure
-        if {NetworkGuarantee.NO_LOSS, NetworkGuarantee.BOUNDED_DELAY} & set(
-            session_of(self.adapter).vocabulary.needs
-        ):
+        needs = session_of(self.adapter).vocabulary.needs
+        if NetworkGuarantee.NO_LOSS in needs or NetworkGuarantee.BOUNDED_DELAY in needs:
             return found  # leaving out a delivery would break the contract
         while True:
             before = found
@@ -167,11 +166,8 @@ class ScheduleShrinker:
         for sort in nodes:
             for index in reversed(range(len(nodes[sort]))):
                 size = len(failure.instance.universe.nodes[sort]) - 1
-                if size < 1 or index > size:
-                    continue
-                smaller = self._without(failure, sort, index, size)
-                if smaller is not None:
-                    failure = smaller
+                if size >= 1 and index <= size:
+                    failure = self._without(failure, sort, index, size) or failure
         return failure
 
     def _without(

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Hashable, Iterable, Mapping
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any, NamedTuple, cast
+from typing import Any, NamedTuple, cast
 
 from ...language.instance import Instance
 from ...language.ir.nodes import Kind
@@ -20,14 +20,12 @@ from .steps import (
     CrashPoint,
     CrashStep,
     DeliveryStep,
+    EventStep,
     RequestStep,
     RestartStep,
     Step,
     TimeoutStep,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Hashable, Iterable
 
 
 class SentMessage(NamedTuple):
@@ -121,9 +119,7 @@ class SimulatedSessionMixin(CoreSession[Any]):
             return bool(self.flaws)
         return isinstance(error, (StepRefused, words.refusal))
 
-    def _take(
-        self, step: DeliveryStep | TimeoutStep | RequestStep | RestartStep | ClockStep
-    ) -> None:
+    def _take(self, step: EventStep) -> None:
         if type(step) is DeliveryStep:  # most steps are
             self.feed(step.to, self.vocabulary.received(step.sender, detached(step.message)))
             return

@@ -106,21 +106,17 @@ class ClusterSimulator:
         """A cluster that has just started. Raises UsageError where the adapter has no cores."""
         self.run = SimulationResult(seed)
         self._random = Random(seed)
-        self._session = host(adapter, instance)
-        self.run.clients = self._session.client_history
-        faults = faults.keeping(self._session.vocabulary.needs)
-        self._links = SimulatedLinks(
-            self._session, faults, self._random, self._plan_at, self._count
-        )
-        universe = self._session.translation.shape.universe
-        self._asking = RequestGenerator(instance.ir, universe, self._session.vocabulary)
+        self._session = session = host(adapter, instance)
+        self.run.clients, words = session.client_history, session.vocabulary
+        faults = faults.keeping(words.needs)
+        self._links = SimulatedLinks(session, faults, self._random, self._plan_at, self._count)
+        universe = session.translation.shape.universe
+        self._asking = RequestGenerator(instance.ir, universe, words)
         self.run.never = self._asking.never
         if getattr(adapter, "simulated", None):  # its cores take the other steps by themselves
-            self.run.never &= set(self._session.vocabulary.actions)
-        self._crashing = fault_targets(Kind.CRASH, instance.ir, universe, self._session.vocabulary)
-        self._returning = fault_targets(
-            Kind.RESTART, instance.ir, universe, self._session.vocabulary
-        )
+            self.run.never &= set(words.actions)
+        self._crashing = fault_targets(Kind.CRASH, instance.ir, universe, words)
+        self._returning = fault_targets(Kind.RESTART, instance.ir, universe, words)
         self._watch = watch
         self._shown = ProjectedState(self._session, watch.variables if watch else ())
         if watch is not None:
@@ -135,9 +131,7 @@ class ClusterSimulator:
         self._shapes: Counter[tuple[type, ...]] = Counter()
         if faults.crash and faults.within:
             self._session.strikes = self._strikes
-        self._rates = {
-            name: 1 + faults.skew * (2 * self._random.random() - 1) for name in self._session.sites
-        }
+        self._rates = {s: 1 + faults.skew * (2 * self._random.random() - 1) for s in session.sites}
         self._plan(DISTURBED_EVERY, self._disturb)
         self._plan(ASKED_EVERY, self._ask)
         self._follow()
@@ -217,9 +211,8 @@ class ClusterSimulator:
         idle = self._now - (self._until - QUIET)  # ask less often while all is refused
         self._plan(max(pause * ASKED_EVERY, min(idle, QUIET) // 16), self._ask)
         fault_free = 0 if self.run.fault_free_from is None else self._now - self._fault_free_since
-        if (
-            fault_free >= LULL and self._session.vocabulary.clock
-        ):  # a core may only wait for its clock
+        # A core may only wait for its clock.
+        if fault_free >= LULL and self._session.vocabulary.clock:
             self._read_clock(self._random.choice(list(self._session.sites)))
         # Under steady load some work is always open. So clients rest, each time for longer.
         rest = (fault_free // LULL).bit_length() % 2
@@ -331,9 +324,8 @@ class ClusterSimulator:
         Most requests are refused, and a look after each doubles the time of a run. A change that
         is passed over here is judged with the site's next step.
         """
-        kind = (
-            step.label.action if type(step) is RequestStep else type(getattr(step, "message", step))
-        )
+        cause = getattr(step, "message", step)
+        kind = step.label.action if type(step) is RequestStep else type(cause)
         self._refusals[kind] += 1
         if self._refusals[kind].bit_count() > 1:
             return []
@@ -354,9 +346,8 @@ class ClusterSimulator:
             self._restarting.add(site)
             self._plan(self._random.randint(10, 500), lambda: self._restart(site))
         run.steps.append((self._now, step))
-        if session.sent or not isinstance(
-            step, CrashStep | RestartStep
-        ):  # idle sites may crash for ever
+        # Idle sites may crash for ever.
+        if session.sent or not isinstance(step, CrashStep | RestartStep):
             self._until = self._now + QUIET
 
     def _read_clock(self, site: str) -> None:

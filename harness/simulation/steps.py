@@ -97,8 +97,8 @@ class ClockStep(NamedTuple):
         return f"{self.site} reads {self.shows} on its clock{_ending(self)}"
 
 
-Step: TypeAlias = DeliveryStep | TimeoutStep | RequestStep | CrashStep | RestartStep | ClockStep
-
+EventStep: TypeAlias = DeliveryStep | TimeoutStep | RequestStep | RestartStep | ClockStep
+Step: TypeAlias = EventStep | CrashStep
 
 WORDS: dict[type, str] = {
     DeliveryStep: "messages delivered",
@@ -130,7 +130,7 @@ def text(value: Any) -> str:
     return repr(value)
 
 
-def _ending(step: DeliveryStep | TimeoutStep | RequestStep | RestartStep | ClockStep) -> str:
+def _ending(step: EventStep) -> str:
     answered = f", answered as in {text(step.answer)}" if step.answer else ""
     return answered + (str(step.cut) if step.cut else "")
 
