@@ -73,9 +73,8 @@ def model_of(model: str | type | SequentialModel, initial: Any = None) -> Sequen
         model = SpecModel(model)
     if not isinstance(model, SequentialModel):
         if model not in MODELS:
-            raise UsageError(
-                f"unknown model {model!r} (allowed: {', '.join(MODELS)}, a spec class)"
-            )
+            allowed = ", ".join(MODELS)
+            raise UsageError(f"unknown model {model!r} (allowed: {allowed}, a spec class)")
         model = MODELS[model]
     return model if initial is None else model.starting(initial)
 
@@ -91,10 +90,8 @@ def judge_history(
     drop_cut_line: bool = False,
 ) -> HistoryResult:
     """Read and check a history within one budget. Raises UsageError."""
-    began, history = (
-        time.perf_counter(),
-        source if isinstance(source, History) else History("history"),
-    )
+    began = time.perf_counter()
+    history = source if isinstance(source, History) else History("history")
     found = HistoryResult(history, model.name, Verdict.INCONCLUSIVE, sequential)
     with model.running(budget):
         try:
@@ -122,9 +119,7 @@ class _HistoryCheck:
         try:
             self._admit(independent)
             parts = self._model.parts(self._operations)
-            judge = Linearizer(
-                self._model if parts is not None else self._model.whole(), self._budget
-            )
+            judge = Linearizer(self._model.whole() if parts is None else self._model, self._budget)
             every = [self._operations] if parts is None else list(parts.values())
             (self._sequential if self.found.sequential else self._linear)(judge, every)
         except LimitReached as stop:

@@ -44,9 +44,8 @@ class Linearizer:
         if search.run():
             return None
         if model.failure:
-            raise LimitReached(
-                model.failure, Limit.METHOD, 0 if self.sequential else search.reached
-            )
+            done = 0 if self.sequential else search.reached
+            raise LimitReached(model.failure, Limit.METHOD, done)
         return NoLinearization(operations, search=search)
 
 
@@ -102,6 +101,5 @@ class FailingPrefixSearch:
             inner = FailingPrefixSearch(self._judge, few, NoLinearization(few, conflict))
             inner.narrow()
             return bisect_left(self._ends, inner.wrong) - 1
-        return (
-            bisect_left(self._ends, max(one.answered for one in few if one.answered != NEVER)) - 1
-        )
+        last = max(one.answered for one in few if one.answered != NEVER)
+        return bisect_left(self._ends, last) - 1

@@ -169,6 +169,5 @@ def events(lines: Iterable[str]) -> Iterator[tuple[int, Any]]:
         # If further events follow, a bracket is missing: leaving it out would lose them all.
         raise BadLineError(begun, "this event does not end", cut=latest <= begun)
     if level > 1:
-        raise BadLineError(
-            number, f"the {stack[1][0]} of line {stack[1][1]} is not closed", cut=True
-        )
+        bracket, opened, _ = stack[1]
+        raise BadLineError(number, f"the {bracket} of line {opened} is not closed", cut=True)

@@ -62,11 +62,9 @@ class ViolationExplainer:
                 self._add_alternatives(last)
 
     def _search(self, operations: Sequence[Operation], *, asking: bool) -> LinearizationSearch:
-        model, budget = self._judge.model, self._judge.budget
+        model, budget, sequential = self._judge.model, self._judge.budget, self._judge.sequential
         cells = None if asking else model.cells(operations, budget)
-        return LinearizationSearch(
-            model, operations, cells, budget, sequential=self._judge.sequential
-        )
+        return LinearizationSearch(model, operations, cells, budget, sequential=sequential)
 
     def _forget_the_past(self) -> None:
         """Shrink a long history within its end: all before a write that has happened is void.
@@ -86,9 +84,7 @@ class ViolationExplainer:
         writes = [one for one in blind if one.answered != NEVER]
         for write in (writes[-(1 << n)] for n in range(min(len(writes).bit_length(), 10))):
             window = [one for one in base if one.answered > write.call]
-            later = tuple(
-                one for one in window if write.answered < one.call and one.answered != NEVER
-            )
+            later = tuple(x for x in window if write.answered < x.call and x.answered != NEVER)
             cells = [(blind if one is write else cell_of)[one] for one in window]
             search = LinearizationSearch(judge.model, window, cells, judge.budget)
 
@@ -198,9 +194,7 @@ class ViolationExplainer:
             answers = [*answers, *seen] if whole else [*seen[:2], *answers, *seen]
         # A failed compare-and-set or acquire is no news, and the state says more.
         told = last.f in SWAPS or isinstance(model, LockModel)
-        tries = [
-            x for x in dict.fromkeys(answers) if x is not NOTHING and not (told and x is FALSE)
-        ]
+        tries = [x for x in dict.fromkeys(answers) if not (x is NOTHING or (told and x is FALSE))]
         right = []
         for answer in tries[: max(1, min(20, 100_000 // len(every)))]:
             changed = replace(last, result=answer)

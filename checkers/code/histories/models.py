@@ -202,11 +202,9 @@ class RegisterModel(SequentialModel):
         self, operations: Sequence[Operation], cells: Sequence[Cell] | None, budget: HistoryBudget
     ) -> ConflictingOps | None:
         """The verdict, if the written values are distinct."""
-        return (
-            None
-            if cells is None
-            else unique_writes.register(operations, cells, self.initial, budget)
-        )
+        if cells is None:
+            return None
+        return unique_writes.register(operations, cells, self.initial, budget)
 
 
 class KeyValueModel(RegisterModel):
@@ -284,9 +282,8 @@ class _MultiKeyModel(SequentialModel):
         if one.f == "txn" and isinstance(each, KeyValueModel):
             results = []
             for step in self._steps(one, one.value):
-                ((result, states[step.key]),) = each.outcomes(
-                    states.get(step.key, each.initial), step
-                )
+                state_of_key = states.get(step.key, each.initial)
+                ((result, states[step.key]),) = each.outcomes(state_of_key, step)
                 results.append((step.f, step.key, step.value if result is NOTHING else result))
             yield tuple(results), self._packed(states)
             return
@@ -421,10 +418,9 @@ class QueueModel(SequentialModel):
             (ANY, None, SET, one.value) if one.f == "enqueue" else (IS, one.result, KEEP, None)
             for one in budget.each(operations)
         ]
-        conflict = unique_writes.unwritten(operations, items, None, budget)
-        return conflict or ConflictingOps(
-            () if queues.has_order(operations, budget) else operations
-        )
+        if conflict := unique_writes.unwritten(operations, items, None, budget):
+            return conflict
+        return ConflictingOps(() if queues.has_order(operations, budget) else operations)
 
 
 class CounterModel(SequentialModel):

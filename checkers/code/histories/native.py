@@ -86,9 +86,7 @@ def _bitcode() -> bytes:
     machine = llvm.Target.from_default_triple().create_target_machine(opt=3)
     builder = llvm.create_pass_builder(machine, llvm.create_pipeline_tuning_options(3))
     builder.getModulePassManager().run(whole, builder)
-    foreign = [
-        one.name for one in whole.functions if one.is_declaration and "llvm." not in one.name
-    ]
+    foreign = [f.name for f in whole.functions if f.is_declaration and "llvm." not in f.name]
     assert not foreign, f"the search refers to {', '.join(foreign)}"
     return bytes(whole.as_bitcode())
 

@@ -50,9 +50,8 @@ def read_history(
             text = stack.enter_context(decoded(raw))
             assert isinstance(text, io.TextIOWrapper)
             text.reconfigure(errors="surrogateescape")
-            history.fill(
-                _until_cut(history, _LineReader(text, budget), drop_cut_line), budget, order
-            )
+            events = _until_cut(history, _LineReader(text, budget), drop_cut_line)
+            history.fill(events, budget, order)
     except OSError as error:
         raise UsageError(f"{history.name}: {error.strerror or error}") from None
     except UnicodeError as error:
@@ -117,9 +116,8 @@ def _events(lines: _LineReader) -> Iterator[Event]:
         return _json(blocks)
     if re.match(r"[\[(]?\s*(\{|;|#[\w._]|[\])]|$)", start):
         return edn.events(chain.from_iterable(blocks))
-    if not _LOGGED.search(start) and re.search(
-        r'^\{(":?|:)(process|type|index)', start, re.MULTILINE
-    ):
+    has_map = re.search(r'^\{(":?|:)(process|type|index)', start, re.MULTILINE)
+    if has_map and not _LOGGED.search(start):
         raise BadLineError(1 + next(at for at, one in enumerate(first) if one.strip()), _NO_EVENT)
     return _logged(chain.from_iterable(blocks), lines)
 
@@ -140,10 +138,8 @@ def _json(blocks: Iterator[list[str]]) -> Iterator[Event]:
                         yield number + at, json.loads(line.lstrip("\ufeff"))
                 except (ValueError, RecursionError) as error:
                     rest = chain(block[at + 1 :], chain.from_iterable(blocks))
-                    cut = line.lstrip()[0] == "{" and not any(map(str.strip, rest))
-                    cut = cut and not (
-                        line.rstrip()[-1] == "}" and line.count("{") == line.count("}")
-                    )
+                    is_closed = line.rstrip()[-1] == "}" and line.count("{") == line.count("}")
+                    cut = line.lstrip()[0] == "{" and not (any(map(str.strip, rest)) or is_closed)
                     said = getattr(error, "msg", "a value is too large")
                     said = said.removesuffix(" at").removesuffix(" starting")
                     problem = f"not JSON ({said})" + ("" if cut else ": each line is one object")
@@ -170,15 +166,10 @@ def _logged(lines: Iterable[str], source: _LineReader) -> Iterator[Event]:
             value = known[text] if text in known else _logged_value(number, text, cut=last)
             known[text] = value
         # Nothing shows whether `12` was `123`.
-        if (
-            last
-            and kind == "ok"
-            and f != "write"
-            and re.fullmatch(r"(?!nil|true|false)\S*\w", text)
-        ):
-            raise BadLineError(
-                number, "without a newline, the last value may be too short", cut=True
-            )
+        ends_in_answer = last and kind == "ok" and f != "write"
+        if ends_in_answer and re.fullmatch(r"(?!nil|true|false)\S*\w", text):
+            problem = "without a newline, the last value may be too short"
+            raise BadLineError(number, problem, cut=True)
         seen = True
         who = process if process == ":nemesis" else int(process)
         yield number, {"process": who, "type": kind, "f": f, "value": value}

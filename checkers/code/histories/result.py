@@ -49,9 +49,8 @@ class HistoryResult:
     def word(self) -> str:
         """`linearizable`, `not linearizable` or `not decided`; or the like for `sequential`."""
         claim = "sequentially consistent" if self.sequential else "linearizable"
-        return {Verdict.HOLDS: claim, Verdict.VIOLATED: f"not {claim}"}.get(
-            self.verdict, "not decided"
-        )
+        words = {Verdict.HOLDS: claim, Verdict.VIOLATED: f"not {claim}"}
+        return words.get(self.verdict, "not decided")
 
     @property
     def covered(self) -> str:
@@ -95,11 +94,8 @@ class HistoryResult:
         if self.right is not None and self.right < len(lines := self.history.lines):
             answers = sum(one.answered < self.right for one in self.history.operations)
             first = f"the {counted(self.right, 'event')} before line {lines[self.right]}"
-            prefix = (
-                "the longest linearizable prefix is"
-                if self.right == self.wrong
-                else ("known to be linearizable:")
-            )
+            longest, known = "the longest linearizable prefix is", "known to be linearizable:"
+            prefix = longest if self.right == self.wrong else known
             yield f"{prefix} {first}, with {counted(answers, 'answered operation')}"
 
     def lines(self, width: int = 100) -> Iterator[str]:

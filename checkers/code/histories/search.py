@@ -153,9 +153,8 @@ class LinearizationSearch:
                 one, kind = operations[at], kinds[at]
                 self._rows[one] = len(ops)
                 rank = one.answered + (0 if kind[2] == k.KEEP else NEVER >> 1)
-                ops.extend(
-                    (one.call if timed else -1, one.answered, offsets[kind], rank, 0, 0, -1, 0)
-                )
+                call = one.call if timed else -1
+                ops.extend((call, one.answered, offsets[kind], rank, 0, 0, -1, 0))
                 if at in after:
                     ops[k.AFTER_CHAIN - k.OPERATION] = chain_of[one.process]
                     ops[k.AFTER - k.OPERATION] = self._rows[operations[after[at]]]
@@ -223,11 +222,8 @@ class LinearizationSearch:
                     size = 1 << (len(seen) // c[k.WIDTH]).bit_length() + (len(seen) < 1 << 22)
                     self._extend(buckets, size)
                     c[k.LINKED] = c[k.WIDTH]
-                c[k.SIZE], c[k.BUCKETS], c[k.FRAMES] = (
-                    len(seen),
-                    len(buckets),
-                    len(stack) // k.FRAME,
-                )
+                c[k.SIZE], c[k.BUCKETS] = len(seen), len(buckets)
+                c[k.FRAMES] = len(stack) // k.FRAME
                 arrays = c, ops, self._kinds, heads, stack, seen, buckets, self._cache, self._trie
                 addresses = [*map(_address, arrays), self._text]
             elif status == k.ASKING:

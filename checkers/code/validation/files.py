@@ -48,9 +48,8 @@ def _lines(log: str) -> Generator[str]:
     except OSError as error:
         raise UsageError(f"{path}: {error.strerror or error}") from None
     except UnicodeDecodeError as error:
-        raise UsageError(
-            f"{path}: not a text (byte {error.start} is not {error.encoding.upper()})"
-        ) from None
+        problem = f"byte {error.start} is not {error.encoding.upper()}"
+        raise UsageError(f"{path}: not a text ({problem})") from None
 
 
 def _parts(folder: Path) -> list[Path]:
@@ -85,9 +84,8 @@ def _text(file: BinaryIO, *, is_open: bool) -> Iterator[str]:
     buffered: io.BufferedReader = io.BufferedReader(cast(io.RawIOBase, file))
     try:
         blocks = _unpacked(buffered, is_open)
-        with decoded(
-            cast(BinaryIO, buffered if blocks is None else _ByteBlockStream(blocks))
-        ) as text:
+        stream = buffered if blocks is None else _ByteBlockStream(blocks)
+        with decoded(cast(BinaryIO, stream)) as text:
             yield from (one for one in bounded_lines(text) if one[-1] == "\n" or not is_open)
     finally:
         buffered.detach()

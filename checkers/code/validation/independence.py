@@ -55,20 +55,11 @@ class _AccessKind(Enum):
 
 
 _FREE = {
-    (_AccessKind.READS, _AccessKind.READS),
-    *(
-        (_AccessKind.HAS, other)
-        for other in (_AccessKind.HAS, _AccessKind.DRAWS, _AccessKind.PUTS, _AccessKind.TAKES)
-    ),
-    *(
-        (_AccessKind.DRAWS, other)
-        for other in (_AccessKind.HAS, _AccessKind.DRAWS, _AccessKind.TAKES)
-    ),
-    *(
-        (_AccessKind.PUTS, other)
-        for other in (_AccessKind.HAS, _AccessKind.DRAWS, _AccessKind.PUTS)
-    ),
-    (_AccessKind.TAKES, _AccessKind.PUTS),
+    _AccessKind.READS: {_AccessKind.READS},
+    _AccessKind.HAS: {_AccessKind.HAS, _AccessKind.DRAWS, _AccessKind.PUTS, _AccessKind.TAKES},
+    _AccessKind.DRAWS: {_AccessKind.HAS, _AccessKind.DRAWS, _AccessKind.TAKES},
+    _AccessKind.PUTS: {_AccessKind.HAS, _AccessKind.DRAWS, _AccessKind.PUTS},
+    _AccessKind.TAKES: {_AccessKind.PUTS},
 }
 """Uses of the same thing: by an event that is possible, and by one that it may come before as well
 as after. What is put there later stays, and what is there already need not wait for more."""
@@ -84,7 +75,7 @@ class _VariableAccess:
 
     def allows(self, other: _VariableAccess) -> bool:
         """True if an event with this use may be moved before another use of the same variable."""
-        return (self.use, other.use) in _FREE or any(map(_differ, self.where, other.where))
+        return other.use in _FREE.get(self.use, ()) or any(map(_differ, self.where, other.where))
 
 
 Touches = frozenset[_VariableAccess]
@@ -267,7 +258,7 @@ class _ActionFootprint:
                 return _field(self._known(inner, given), name)
             case Apply(type=RecordType(name, fields), op=Op.RECORD, args=args):
                 values = [
-                    (n, self._known(one, given)) for (n, _), one in zip(fields, args, strict=True)
+                    (n, self._known(a, given)) for (n, _), a in zip(fields, args, strict=True)
                 ]
                 known = tuple((n, value) for n, value in values if value is not None)
                 return FieldsPattern(known, self._universe.records[name])

@@ -296,13 +296,7 @@ class _EventReader:
             self._place(action, told, item["node"], where)
         return CandidateAction(action, tuple(told))
 
-    def _place(
-        self,
-        action: Action,
-        told: list[Pattern | None],
-        node: str,
-        where: str,
-    ) -> None:
+    def _place(self, action: Action, told: list[Pattern | None], node: str, where: str) -> None:
         """Fill in the parameter that `node` implies, unless it is already logged."""
         asked: list[str] = []
         for number, one in enumerate(action.parameters):
@@ -326,9 +320,8 @@ class _EventReader:
             raise TraceError(f"{where}: no node {node!r}{counted_from_zero(node, asked) or hint}")
 
     def _is_node(self, name: str) -> bool:
-        return any(
-            one.name == name for all_ in self._instance.universe.nodes.values() for one in all_
-        )
+        sorts = self._instance.universe.nodes.values()
+        return any(one.name == name for nodes in sorts for one in nodes)
 
     def _told(self, item: Line, node: str, where: str) -> Iterator[LoggedValue]:
         for group in ("state", "global"):

@@ -21,6 +21,7 @@ from .persistent import LargeBag, shared, without
 from .steps import ChoiceSequence, CompiledActions
 
 States = tuple[State, ...]
+_Bindings = tuple[tuple[Value, ...], ...]
 
 LISTED = 100_000
 """Values of a parameter that the log leaves open, at most."""
@@ -77,18 +78,15 @@ class LogStepper:
     _window: float = 0
     _held_back: bool = False
     _cut_short: str = ""
-    _listed: dict[int, tuple[CandidateAction, tuple[tuple[Value, ...], ...]]] = field(
-        default_factory=dict
-    )
+    _listed: dict[int, tuple[CandidateAction, _Bindings]] = field(default_factory=dict)
 
     def watch(self) -> None:
         """Raise LimitReached where a search has taken too long."""
         if (seconds := self.deadline.seconds) is not None and self.deadline.is_over:
             raise LimitReached(f"the time limit of {counted(seconds, 'second')} was reached")
         if self.effort > self.limits.effort:
-            raise LimitReached(
-                f"{self.limits.effort:,} steps were tried to get past it", Limit.STEPS
-            )
+            reason = f"{self.limits.effort:,} steps were tried to get past it"
+            raise LimitReached(reason, Limit.STEPS)
 
     def near(self, cut: Cut) -> Iterator[tuple[LogEvent, Cut]]:
         """The events that may come next, and are not moved too far."""
@@ -208,19 +206,16 @@ class LogStepper:
         if isinstance(told, ExactPattern):
             values = (told.value,)
         elif is_open(parameter.type) and self.steps.evaluator.source(action, depth) is None:
-            raise LimitReached(
-                f"{action.name}: {parameter.name} has no bounds: log its value", Limit.METHOD
-            )
+            reason = f"{action.name}: {parameter.name} has no bounds: log its value"
+            raise LimitReached(reason, Limit.METHOD)
         else:
             frame = EvaluationFrame(variables, None, bound)
             values = map(shared, self.steps.evaluator.candidates(action, depth, frame))
         for number, value in enumerate(values):
             if number == LISTED:
                 size = cardinality(parameter.type)
-                raise LimitReached(
-                    f"{action.name}: {parameter.name} has {size} values: log its value",
-                    Limit.METHOD,
-                )
+                reason = f"{action.name}: {parameter.name} has {size} values: log its value"
+                raise LimitReached(reason, Limit.METHOD)
             if told is None or told.admits(value):
                 yield from self._bound(candidate, {**bound, parameter.name: value}, variables)
 
@@ -239,9 +234,8 @@ class LogStepper:
             newest = tuple(state for state in dict.fromkeys(reached) if state not in found)
             found.update(dict.fromkeys(newest))
             if len(found) > self.limits.states:
-                self._cut_short = (
-                    f"unlogged steps lead to more than {counted(self.limits.states, 'state')}"
-                )
+                most = counted(self.limits.states, "state")
+                self._cut_short = f"unlogged steps lead to more than {most}"
                 return tuple(found)
             if not newest:
                 return tuple(found)

@@ -226,10 +226,8 @@ class PatternParser:
         for name, members in universe.enums.items():
             values = {one.value: one for one in members if isinstance(one.value, str)}
             self._members[name] = values | members_of(members)
-            numbers = {
-                one.value: one for one in members_of(members).values() if type(one.value) is int
-            }
-            self._numbers[name] = numbers
+            every = members_of(members).values()
+            self._numbers[name] = {one.value: one for one in every if type(one.value) is int}
 
     def read(self, item: Json, kind: Type, where: str) -> Pattern:
         """Parse an item as a pattern for this type."""
@@ -341,9 +339,7 @@ class PatternParser:
             raise fail(f"{where}, {kind.name}", f"an object with {allowed}", item)
         parts = {one: self.read(item[one], names[one], f"{where}.{one}") for one in item}
         python = self.universe.records[kind.name]
-        exact = {
-            name: one.value for name in names if isinstance(one := parts.get(name), ExactPattern)
-        }
+        exact = {n: one.value for n in names if isinstance(one := parts.get(n), ExactPattern)}
         if len(exact) == len(names):
             return ExactPattern(record(python, exact))
         return FieldsPattern(tuple(parts.items()), python)
@@ -380,9 +376,7 @@ class PatternParser:
         if isinstance(item, list) and is_ordered(kind):
             item = {"#map": [one.get("#tup") if isinstance(one, dict) else one for one in item]}
         if isinstance(item, dict) and "#map" not in item:
-            entries: list[tuple[Json, Json]] = [
-                (self._key(key, kind.key), item[key]) for key in item
-            ]
+            entries = [(self._key(key, kind.key), item[key]) for key in item]
         else:
             entries = pairs(item, where, "an object, or a map")
         parts: dict[Value, Pattern] = {}
@@ -392,29 +386,22 @@ class PatternParser:
             if not isinstance(told, ExactPattern):
                 raise fail(place, "a whole key", key)
             parts[told.value] = self.read(value, kind.value, place)
-        exact = all(isinstance(one, ExactPattern) for one in parts.values())
+        exact = {key: one.value for key, one in parts.items() if isinstance(one, ExactPattern)}
         if isinstance(kind, DictType):  # A key that is left out is absent.
-            if not exact:
+            if len(exact) < len(parts):
                 raise fail(where, "a dict with whole values", item)
-            return ExactPattern(
-                CLASSES[kind.name].of({key: _value(one) for key, one in parts.items()})
-            )
-        if exact and len(parts) == cardinality(kind.key):
-            return ExactPattern(
-                settled(FrozenMap({key: _value(one) for key, one in parts.items()}))
-            )
+            return ExactPattern(CLASSES[kind.name].of(exact))
+        if len(exact) == len(parts) == cardinality(kind.key):
+            return ExactPattern(settled(FrozenMap(exact)))
         return FieldsPattern(tuple(parts.items()), None)
 
     def _key(self, name: str, kind: Type) -> Json:
         """The key that the name in an object stands for."""
-        numeric = isinstance(kind, IntType) or (
-            isinstance(kind, EnumType) and name not in self.names(kind)
-        )
-        if numeric and name.removeprefix("-").isdecimal():
+        is_unknown = isinstance(kind, EnumType) and name not in self.names(kind)
+        if (isinstance(kind, IntType) or is_unknown) and name.removeprefix("-").isdecimal():
             return int(name)
-        return (
-            {"true": True, "false": False}.get(name, name) if isinstance(kind, BoolType) else name
-        )
+        truths = {"true": True, "false": False} if isinstance(kind, BoolType) else {}
+        return truths.get(name, name)
 
     def _collection(self, item: Json, kind: SetType | SeqType | BagType, where: str) -> Pattern:
         require_capacity(kind)
@@ -427,9 +414,9 @@ class PatternParser:
             elif len(item) == 1:
                 item = item.get("#set", item.get("#tup", item))
         elements = list(self._elements(item, kind.element, where))
-        if not all(isinstance(one, ExactPattern) for one in elements):
+        values = [one.value for one in elements if isinstance(one, ExactPattern)]
+        if len(values) < len(elements):
             raise fail(where, 'complete elements; for a subset write {"includes": [...]}', item)
-        values = [_value(one) for one in elements]
         if isinstance(kind, SeqType):
             return ExactPattern(settled(tuple(values)))
         bag = isinstance(kind, BagType)
@@ -464,8 +451,3 @@ def _copies(counted: list[tuple[Json, Json]], kind: BagType, where: str) -> Iter
         if not 1 <= integer(copies, where) <= kind.copies:
             raise fail(where, f"1 to {kind.copies} copies", copies)
         yield from [one] * integer(copies, where)
-
-
-def _value(told: Pattern) -> Value:
-    assert isinstance(told, ExactPattern)
-    return told.value

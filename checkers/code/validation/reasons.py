@@ -54,11 +54,7 @@ class EventMismatch:
 
     def lines(self) -> tuple[str, ...]:
         """The reason as text."""
-        return (
-            self.step,
-            *(f"  {one}" for one in self.guards),
-            *(f"  {one}" for one in self.differences),
-        )
+        return (self.step, *(f"  {one}" for one in (*self.guards, *self.differences)))
 
 
 def short(text: str) -> str:
@@ -81,9 +77,7 @@ def reasons(
     for state in states[:STATES]:
         for action, reason in _in_state(search, state, event):
             found.setdefault(action, {})[reason] = reason.distance
-    return tuple(
-        reason for distances in found.values() for reason in islice(_least(distances), BINDINGS)
-    )
+    return tuple(one for each in found.values() for one in islice(_least(each), BINDINGS))
 
 
 def _least(distances: dict[EventMismatch, int]) -> Iterator[EventMismatch]:

@@ -83,9 +83,7 @@ class NodeSymmetry:
         self.all = _blocks(frozenset(universe.nodes[sort]) for sort in sorts)
         self._nodes = [node for sort in sorts for node in universe.nodes[sort]]
         self._places = {node: place for place, node in enumerate(self._nodes)}
-        self._kinds = [
-            not symmetric_sorts(variable.type).isdisjoint(sorts) for variable in ir.variables
-        ]
+        self._kinds = [not symmetric_sorts(one.type).isdisjoint(sorts) for one in ir.variables]
         self._values: dict[tuple[int, Value], _DecomposedValue] = {}
         self._elements: dict[Value, tuple[frozenset[Node], Hashable]] = {}
         self._rows_of: dict[Blocks, _NodeBlockPositions] = {}

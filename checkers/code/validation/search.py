@@ -68,10 +68,8 @@ class LogMatchSearch(LogStepper):
     @cached_property
     def independence(self) -> EventIndependence:
         """The analysis of events that commute."""
-        steps = self.steps
-        return EventIndependence(
-            self.runs, steps.actions, steps.universe, self.growing, self.unlogged
-        )
+        actions, universe = self.steps.actions, self.steps.universe
+        return EventIndependence(self.runs, actions, universe, self.growing, self.unlogged)
 
     def _in_depth(self) -> LogEvent | None:
         """Search depth-first, from the earliest position whose states are all known."""
@@ -83,10 +81,8 @@ class LogMatchSearch(LogStepper):
             if depth.run():
                 return None
         finally:
-            self.trail, self.possible = (
-                [LogPosition(depth.cut, tuple(depth.states), depth.count)],
-                (),
-            )
+            self.trail = [LogPosition(depth.cut, tuple(depth.states), depth.count)]
+            self.possible = ()
         if self._cut_short or self._held_back:
             raise LimitReached(self._cut_short or self._near_only(), Limit.STATES)
         head = next(self.runs.next(depth.cut), None)

@@ -144,10 +144,8 @@ def _each_choice(
 
 def translate(action: Action, ir: SpecIR, universe: Universe) -> Step:
     """The function of an action."""
-    body = _ActionSourceWriter(
-        universe, {variable.name: n for n, variable in enumerate(ir.variables)}
-    )
-    return body.function(action)
+    places = {variable.name: n for n, variable in enumerate(ir.variables)}
+    return _ActionSourceWriter(universe, places).function(action)
 
 
 class _ActionSourceWriter(ExpressionSourceWriter):
@@ -164,8 +162,7 @@ class _ActionSourceWriter(ExpressionSourceWriter):
         self.block(action.body)
         names = list(self.variables.values())
         head = [f"def step({', '.join(['state', 'choices', *parameters])}):"]
-        others = [name for name in self.locals if name not in parameters]
-        if others:
+        if others := [name for name in self.locals if name not in parameters]:
             head.append(f"    {' = '.join(others)} = None")
         head.append(f"    ({', '.join(names)},) = state")
         result = f"({', '.join(names)},)" if self._changed else "state"
@@ -202,11 +199,10 @@ class _ActionSourceWriter(ExpressionSourceWriter):
         for step in stmt.place.steps:
             where = self.held(self.expr(step.key if isinstance(step, Key) else step.index))
             holders.append((current, where))
-            inside = isinstance(step, Key)
-            element = f"{current}[{where}]"
-            current = self.held(
-                element if inside else f"at({current}, {where}, {self.constant(stmt)})"
-            )
+            if isinstance(step, Key):
+                current = self.held(f"{current}[{where}]")
+            else:
+                current = self.held(f"at({current}, {where}, {self.constant(stmt)})")
         if isinstance(stmt, Mutate):
             args = [self.held(self.expr(arg)) for arg in stmt.args]
             if not stmt.place.steps and stmt.change in (Change.ADD, Change.UNITE):

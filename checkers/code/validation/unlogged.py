@@ -44,9 +44,8 @@ def capacities(ir: SpecIR, events: Sequence[LogEvent]) -> dict[str, float]:
 
     Each with the number of elements from which on they may keep others out.
     """
-    return {
-        one.name: _capacity(one.name, ir) for one in ir.variables if _may_grow(one.name, ir, events)
-    }
+    growing = (one.name for one in ir.variables if _may_grow(one.name, ir, events))
+    return {name: _capacity(name, ir) for name in growing}
 
 
 def needless(action: Action, growing: Collection[str]) -> bool:
@@ -118,11 +117,8 @@ def _may_grow(variable: str, ir: SpecIR, events: Iterable[LogEvent]) -> bool:
     """True if extra elements in a set disable no step, capacity aside."""
     if not isinstance(ir.variable(variable).type, SetType):
         return False
-    if any(
-        one.variable == variable and not isinstance(one.pattern, SubsetPattern)
-        for event in events
-        for one in event.told
-    ):
+    told = (one.pattern for event in events for one in event.told if one.variable == variable)
+    if not all(isinstance(one, SubsetPattern) for one in told):
         return False
     return all(_asks_only(stmt, variable) for other in ir.actions for stmt in other.body)
 
@@ -136,10 +132,9 @@ def _capacity(variable: str, ir: SpecIR) -> float:
     for action in ir.actions:
         for part in parts_of(action.body):
             match part:
-                case Apply(op=Op.LT, args=(size, Const(value=int(most)))) if variable in state_read(
-                    size
-                ):
-                    sizes.append(most)
+                case Apply(op=Op.LT, args=(size, Const(value=int(most)))):
+                    if variable in state_read(size):
+                        sizes.append(most)
     # A step that sends several messages may run out of room halfway.
     return min(sizes) - max((_most_put(one.body, variable) for one in ir.actions), default=0)
 
