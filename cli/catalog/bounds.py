@@ -8,6 +8,8 @@ from dataclasses import dataclass
 from .manifest import InstanceEntry
 from .registry import Model, extended
 
+_Fits = Callable[[set[str]], bool]
+
 
 @dataclass(frozen=True)
 class FlawBounds:
@@ -34,14 +36,9 @@ def bounds_of(
     bases = () if model.manifest and model.manifest.own_bounds else extended(model)
     others = [FlawBounds(entry, m.name) for m in bases for entry in m.instances]
 
-    def first(
-        found: list[FlawBounds], fits: Callable[[set[str]], bool], shows: bool
-    ) -> FlawBounds | None:
-        there = [
-            one
-            for one in found
-            if fits(set(one.entry.flaws)) and (one.entry.violates is not None) is shows
-        ]
+    def first(found: list[FlawBounds], fits: _Fits, shows: bool) -> FlawBounds | None:
+        fitting = (one for one in found if fits(set(one.entry.flaws)))
+        there = [one for one in fitting if (one.entry.violates is not None) is shows]
         there.sort(key=lambda one: (one.entry.violates not in properties, not one.entry.fast))
         return there[0] if there else None
 

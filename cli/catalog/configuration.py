@@ -73,8 +73,7 @@ def configured(file: Path) -> CiConfiguration | None:
 def _nearest() -> Path:
     here = Path.cwd()
     for folder in (here, *here.parents):
-        if (folder / PROJECT).is_file():
-            file = folder / PROJECT
+        if (file := folder / PROJECT).is_file():
             return file.relative_to(here) if folder == here else file
     raise UsageError(f"no {PROJECT} here or above, and no --config FILE; for example:\n{_EXAMPLE}")
 

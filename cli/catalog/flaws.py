@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from pathlib import Path
 
-from ...language.spec import Spec
 from .manifest import InstanceEntry
 from .registry import Model
 
@@ -16,9 +15,7 @@ _IDENTIFIER = re.compile(r"([A-Z]\d+|[\w/-]+#\d+): (.*)", re.DOTALL)
 
 def source_of(model: Model, flaw: str, models: Iterable[Model]) -> str:
     """Look up a flaw's source in the manifests of the spec and its bases among `models`, or ''."""
-    sources: dict[type[Spec], Mapping[str, str]] = {
-        one.spec: one.manifest.flaws for one in models if one.manifest is not None
-    }
+    sources = {one.spec: one.manifest.flaws for one in models if one.manifest is not None}
     for spec in model.spec.__mro__:
         if flaw in sources.get(spec, {}):
             return sources[spec][flaw]

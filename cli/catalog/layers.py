@@ -165,11 +165,8 @@ def _bounded(
     """
     base, given = family[0], settings.given.parameters
     usual = resolve_settings(base).parameters
-    options = {
-        n: v
-        for n, v in non_defaults(layer, given).items()
-        if n in layer.parameters and n not in base.parameters
-    }
+    further = layer.parameters.keys() - base.parameters.keys()
+    options = {n: v for n, v in non_defaults(layer, given).items() if n in further}
     examples = _examples(family, layer, options)
     fixed = [FlawBounds(named, base.name)] if named else _flaw_bounds(family, layer, settings)
     if settings.entry:
@@ -205,12 +202,10 @@ def _bounded(
     return replace(settings, parameters=parameters, bounds=bounds), added | needed
 
 
-def _largest(
-    layer: Model, examples: Sequence[FlawBounds], names: Collection[str]
-) -> dict[str, int]:
-    """The largest value that the examples have for each of these numeric parameters."""
+def _largest(layer: Model, shown: Sequence[FlawBounds], names: Collection[str]) -> dict[str, int]:
+    """The largest value that the instances have for each of these numeric parameters."""
     found: dict[str, int] = {}
-    for example in examples:
+    for example in shown:
         for name, value in with_defaults(layer, example.entry.parameters).items():
             if name in names and type(value) is int:
                 found[name] = max(value, found.get(name, value))
@@ -226,25 +221,19 @@ def _examples(
     """
     base = family[0]
     usual = with_defaults(layer, resolve_settings(base).parameters)
+    sizes = {name for name, one in layer.parameters.items() if one.kind == "nodes"}
     rated = []
     for model in sorted(family[1:], key=_size, reverse=True):
         for entry in model.instances if issubclass(layer.spec, model.spec) else ():
             if entry.flaws or entry.violates:
                 continue
-            changed = {
-                n: v for n, v in with_defaults(model, entry.parameters).items() if v != usual.get(n)
-            }
+            values = with_defaults(model, entry.parameters)
+            changed = {n: v for n, v in values.items() if v != usual.get(n)}
             switches = {n for n, v in changed.items() if type(v) is not int}
-            on = {
-                n for n in options.keys() & changed if n not in switches or changed[n] == options[n]
-            }
+            wanted = options.keys() & changed
+            on = {n for n in wanted if n not in switches or changed[n] == options[n]}
             others = (switches | (changed.keys() - base.parameters.keys())) - on
-            shrunk = any(
-                n in layer.parameters
-                and layer.parameters[n].kind == "nodes"
-                and int(v) < int(usual[n] or 0)
-                for n, v in changed.items()
-            )
+            shrunk = any(n in sizes and int(v) < int(usual[n] or 0) for n, v in changed.items())
             cost = not entry.fast, len(others)
             bounds = FlawBounds(entry, "" if model is layer else model.name)
             rated.append((on, shrunk, cost, bounds))
@@ -287,10 +276,8 @@ def _needed(
     subsets = (one for n in range(len(changes)) for one in itertools.combinations(changes, n))
     for subset in map(dict, itertools.islice(subsets, _ATTEMPTS)):
         try:
-            shape_of(
-                with_parameters(layer.spec, known),
-                typed_parameters(layer, known | subset) | dict.fromkeys(flaws, True),
-            )
+            spec = with_parameters(layer.spec, known)
+            shape_of(spec, typed_parameters(layer, known | subset) | dict.fromkeys(flaws, True))
         except (UsageError, DeclarationErrors):
             continue
         return subset

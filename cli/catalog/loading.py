@@ -62,16 +62,12 @@ def member(module: ModuleType, name: str, what: str, kind: type | None = None) -
 
 def members(module: ModuleType, kind: type | None = None) -> list[str]:
     """List a module's subclasses of `kind`, or without `kind` the callables that it defines."""
-    return [
-        key
-        for key, value in vars(module).items()
-        if not key.startswith("_")
-        and (
-            (isinstance(value, type) and issubclass(value, kind) and value is not kind)
-            if kind is not None
-            else callable(value) and getattr(value, "__module__", "") == module.__name__
-        )
-    ]
+    public = {key: value for key, value in vars(module).items() if not key.startswith("_")}
+    if kind is None:
+        own = module.__name__
+        return [k for k, v in public.items() if callable(v) and getattr(v, "__module__", "") == own]
+    classes = {key: value for key, value in public.items() if isinstance(value, type)}
+    return [key for key, one in classes.items() if issubclass(one, kind) and one is not kind]
 
 
 def _load_file(path: Path) -> ModuleType:
@@ -186,13 +182,9 @@ def _import_error(error: BaseException, what: str) -> Exception:
     if isinstance(error, SpecErrors):
         return error
     if isinstance(error, SyntaxError) and error.filename:
-        span = SourceSpan(
-            error.filename,
-            error.lineno or 1,
-            error.offset or 1,
-            error.end_lineno or error.lineno or 1,
-            error.end_offset or (error.offset or 1) + 1,
-        )
+        line, column = error.lineno or 1, error.offset or 1
+        end_line, end_column = error.end_lineno or line, error.end_offset or column + 1
+        span = SourceSpan(error.filename, line, column, end_line, end_column)
         return SpecErrors([Diagnostic(Code.SYNTAX, error.msg, span)])
     frames = traceback.extract_tb(error.__traceback__)
     own = [f for f in frames if not f.filename.startswith("<") and f.filename != __file__]

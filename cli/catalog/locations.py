@@ -69,9 +69,7 @@ def located(model: Model, omissions: Iterable[Omission]) -> tuple[Omission, ...]
         name = re.split(r"\W", subject)[0] if " " not in subject else ""  # `send(to)`, `log[s1]`
         return steps.get(name) or _declaration(model.spec, name)
 
-    return tuple(
-        replace(one, place=place(one.subject)) if one.is_doubt else one for one in omissions
-    )
+    return tuple(replace(o, place=place(o.subject)) if o.is_doubt else o for o in omissions)
 
 
 def _declaration(spec: type, variable: str) -> SourceLine | None:
@@ -79,8 +77,6 @@ def _declaration(spec: type, variable: str) -> SourceLine | None:
     for owner in (one for one in spec.__mro__ if variable in inspect.get_annotations(one)):
         with contextlib.suppress(OSError, TypeError, StopIteration):  # a class without source
             lines, first = inspect.getsourcelines(owner)
-            at = next(
-                at for at, line in enumerate(lines) if line.lstrip().startswith(f"{variable}:")
-            )
+            at = next(n for n, line in enumerate(lines) if line.lstrip().startswith(f"{variable}:"))
             return SourceLine(relative(inspect.getfile(owner)), first + at)
     return None

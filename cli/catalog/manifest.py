@@ -433,9 +433,7 @@ def _manifest(path: Path, text: str) -> Manifest:
     if not isinstance(whole.value.get("model"), dict):
         raise whole.error("no [model] table")
     about = table["model"].decoded(ModelEntry)
-    entries: dict[str, Any] = {
-        family: _entries(table, family, kind) for family, kind in FAMILIES.items()
-    }
+    entries: dict[str, Any] = {key: _entries(table, key, kind) for key, kind in FAMILIES.items()}
     entries["implementations"] = _with_adapters(entries["implementations"], about.name, path)
     manifest = Manifest(
         path=path,

@@ -53,8 +53,7 @@ def project_of(folder: Path) -> ProjectManifests:
 
 def _configured(folder: Path) -> Iterator[tuple[Path, Manifest | ManifestError]]:
     file = _nearest(folder, PROJECT)
-    configuration = None if file is None else configured(file)
-    if file is not None and configuration is not None:
+    if file is not None and (configuration := configured(file)) is not None:
         yield from manifests_of(configuration, file.parent)
 
 

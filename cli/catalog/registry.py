@@ -123,8 +123,7 @@ class Model:
         found = {}
         for owner in reversed(self.spec.__mro__):
             for name, function in vars(owner).items():
-                info = _property(name, function)
-                if info is not None:
+                if (info := _property(name, function)) is not None:
                     found[name] = info
         for name, function in {**self.outside, **refined_claims(self.spec)}.items():
             info = _property(name, function)
@@ -365,9 +364,8 @@ def _only_spec(file: str) -> str:
     own = [name for name in names if getattr(module, name).__module__ == module.__name__]
     if len(own) != 1:
         there = ", ".join(f"{file}:{name}" for name in own) or "there is none in it"
-        raise UsageError(
-            f"{file}: expected exactly one spec; write `{file}:Class`\n  specs: {there}"
-        )
+        advice = f"write `{file}:Class`\n  specs: {there}"
+        raise UsageError(f"{file}: expected exactly one spec; {advice}")
     return own[0]
 
 
@@ -440,9 +438,8 @@ def _described(name: str, spec: type[Spec], manifest: Manifest) -> Model:
     for named in manifest.inductive:
         kind = model.properties[named].kind
         if kind != "always":
-            raise ManifestError(
-                f"{manifest.path}: [model] inductive: {named} ({kind}) is not an invariant"
-            )
+            problem = f"{named} ({kind}) is not an invariant"
+            raise ManifestError(f"{manifest.path}: [model] inductive: {problem}")
     return model
 
 

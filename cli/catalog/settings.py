@@ -105,9 +105,8 @@ def resolve_settings(
 
     Without a manifest all properties are checked. Raises UsageError.
     """
-    given = ExplicitSettings(
-        _parse_assignments(model, set_), _once(flaws), _once(properties), symmetry
-    )
+    parameters = _parse_assignments(model, set_)
+    given = ExplicitSettings(parameters, _once(flaws), _once(properties), symmetry)
     first = _first(model, given)
     entry = model.instance(instance) if instance is not None else None
     if instance is None and not given.changes:
@@ -190,9 +189,8 @@ def _claimed(
     """The properties to check where none is named; None: all."""
     lender = bounds.entry if bounds else entry
     listed = None if lender is None else lender.properties
-    if bounds and (
-        given.parameters or not set(listed or ()) <= {*model.properties, DEADLOCK, ASSERTIONS}
-    ):
+    known = {*model.properties, DEADLOCK, ASSERTIONS}
+    if bounds and (given.parameters or not set(listed or ()) <= known):
         listed = None
     names = model.usual if listed is None else listed
     if names is None or not (given.changes and model.instances):

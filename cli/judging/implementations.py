@@ -132,17 +132,14 @@ def judge_code(
 # -- earlier runs ---------------------------------------------------------------------------------
 
 
-def recalled_code(
-    cases: Sequence[ImplementationJob], limits: CheckLimits
-) -> list[JobResult | None]:
+def recalled_code(jobs: Sequence[ImplementationJob], limits: CheckLimits) -> list[JobResult | None]:
     """Return the cached results that are still valid for one manifest's implementations."""
     try:
-        model = from_manifest(cases[0].manifest)
-        names = {case.code.name for case in cases}
-        sources = {name: _source(model, name) for name in names}
+        model = from_manifest(jobs[0].manifest)
+        sources = {name: _source(model, name) for name in {job.code.name for job in jobs}}
     except (UsageError, SpecErrors, SpecProblem):
-        return [None] * len(cases)  # reported when the cases are judged
-    return [_recalled(case, model, limits, sources[case.code.name]) for case in cases]
+        return [None] * len(jobs)  # reported when they are judged
+    return [_recalled(job, model, limits, sources[job.code.name]) for job in jobs]
 
 
 def _source(model: Model, name: str) -> str | None:

@@ -23,13 +23,10 @@ def implied_manifest(model: Model, set_: Sequence[str]) -> Manifest:
     place = model.name.rpartition(":")[0]
     place = file.stem if place.endswith(".py") else place
     own = vars(inspect.getmodule(model.spec))
-    outside = tuple(
-        PropertyEntry(
-            claim, f"{place if own.get(one.__name__) is one else one.__module__}:{one.__name__}"
-        )
-        for claim, one in model.outside.items()
-    )
-    entry = UnlistedInstance(
-        "-".join(assignments(parameters)).replace("=", "-") or "default", parameters
-    )
-    return Manifest(file, name.lower(), f"{place}:{name}", name, "", (), (), outside, (entry,), ())
+    outside = []
+    for claim, one in model.outside.items():
+        module = place if own.get(one.__name__) is one else one.__module__
+        outside.append(PropertyEntry(claim, f"{module}:{one.__name__}"))
+    called = "-".join(assignments(parameters)).replace("=", "-") or "default"
+    entries = tuple(outside), (UnlistedInstance(called, parameters),)
+    return Manifest(file, name.lower(), f"{place}:{name}", name, "", (), (), *entries, ())

@@ -39,7 +39,8 @@ FAULT_SWITCHES = {"lossy": Kind.DROP, "duplicating": Kind.DUPLICATE}
 """The parameters with which Quorate's networks allow a fault. One that is on assumes nothing."""
 _FARTHEST, _MOST_CHANGES = 3, 3  # from a parameter's value; and searches for a condition
 
-_Search = Callable[[CheckLimits], tuple[Instance, CheckResult]]
+_Found = tuple[Instance, CheckResult]
+_Search = Callable[[CheckLimits], _Found]
 
 
 def premises(
@@ -104,10 +105,8 @@ def _limits(
                 if not one.is_spare:
                     yield (key,), replace(one, meaning=_descriptions([key], meanings))
         elif names:
-            tried = f"With {_settings(case, names)}"
-            found = ModelAssumption(
-                _settings(nearest, names), _descriptions(names, meanings), (name,), tried
-            )
+            kept, tried = _settings(nearest, names), f"With {_settings(case, names)}"
+            found = ModelAssumption(kept, _descriptions(names, meanings), (name,), tried)
             yield names, replace(found, breaks=name, instance=case.judged.instance)
 
 
@@ -119,13 +118,10 @@ def _alone(
     trials: _AssumptionChecks,
 ) -> ModelAssumption:
     """Try a claim where it holds, with one parameter of the instance in which it fails."""
-    other = _settings(breaks, [name])
-    search = partial(
-        _changed, trials.model, keeps.judged.instance, set_=[other], properties=[claim]
-    )
-    return trials.tried(
-        ModelAssumption(_settings(keeps, [name]), "", (claim,)), keeps, search, f" with {other}"
-    )
+    other, entry = _settings(breaks, [name]), keeps.judged.instance
+    search = partial(_changed, trials.model, entry, set_=[other], properties=[claim])
+    found = ModelAssumption(_settings(keeps, [name]), "", (claim,))
+    return trials.tried(found, keeps, search, f" with {other}")
 
 
 def _of_flaws(
@@ -164,9 +160,8 @@ def _of_progress(
         told = []
         for case, own, names in used:
             verdicts = case.judged.result.properties
-            if not (
-                names := [name for name in names if verdicts.get(name) is PropertyVerdict.HOLDS]
-            ):
+            names = [name for name in names if verdicts.get(name) is PropertyVerdict.HOLDS]
+            if not names:
                 told.append(f"In the instance {case.judged.instance}, nothing holds even with it.")
                 continue
             search = partial(_without, trials.model, case.judged.instance, str(own), names)
@@ -179,9 +174,7 @@ def _of_progress(
             yield replace(found, told=" ".join(filter(None, told)))
 
 
-def _without(
-    model: Model, entry: str, text: str, claims: list[str], limits: CheckLimits
-) -> tuple[Instance, CheckResult]:
+def _without(model: Model, entry: str, text: str, claims: list[str], limits: CheckLimits) -> _Found:
     from ...checkers.specs.explorer import explore
 
     settings = resolve_settings(model, instance=entry)
@@ -254,9 +247,7 @@ def _falsifying(model: Model, waived: Model, parameters: Mapping[str, Any]) -> I
                     yield assignments({name: other})[0]
 
 
-def _changed(
-    model: Model, entry: str, limits: CheckLimits, **changes: Any
-) -> tuple[Instance, CheckResult]:
+def _changed(model: Model, entry: str, limits: CheckLimits, **changes: Any) -> _Found:
     settings = resolve_settings(model, instance=entry, **changes)
     with tempfile.TemporaryDirectory() as folder:
         report = run(model, settings, limits=limits, trace_dir=Path(folder), quiet=True)
@@ -287,9 +278,7 @@ class _AssumptionChecks:
         if violation is None or violation.trace is None:
             why = result.reason or "; ".join(one.message for one in result.violations)
             return replace(premise, told=f"{where}, there is no answer: {why}.")
-        trace = violation.trace
-        meta = replace(trace.meta, roles=roles_of(self.model.spec))
-        shown = counterexample(
-            replace(trace, meta=meta), instance.evaluator(), instance.ir, instance.universe, {}
-        )
+        meta = replace(violation.trace.meta, roles=roles_of(self.model.spec))
+        trace = replace(violation.trace, meta=meta)
+        shown = counterexample(trace, instance.evaluator(), instance.ir, instance.universe, {})
         return replace(premise, told=where, breaks=violation.property, shown=shown)

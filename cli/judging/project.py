@@ -62,11 +62,8 @@ def judge_cases(
     if traces != DEFAULT_TRACE_DIR:
         with as_warnings():
             require_writable(traces, f"[tool.quorate] trace_dir = {str(traces)!r}", create=True)
-    budget = CiLimits(
-        total=configuration.total_time or None,
-        seconds=configuration.time_limit or None,
-        max_states=configuration.max_states,
-    )
+    total, seconds = configuration.total_time or None, configuration.time_limit or None
+    budget = CiLimits(total, seconds, configuration.max_states)
     found = _judged(cases, configuration, budget, cache=cache, quiet=quiet, cluster=cluster)
     return with_doubts_closed(found)
 

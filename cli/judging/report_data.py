@@ -17,6 +17,7 @@ from ...checkers.errors import SpecProblem
 from ...checkers.result import PYTHON
 from ...checkers.specs.review.result import ReviewResult
 from ...harness.judgement import judge_replay, of_correct, same_end
+from ...harness.lockstep.session_run import BY_ENVIRONMENT
 from ...language import Spec
 from ...language.instance import Instance
 from ...language.ir.capacity import CapacityLimitReached
@@ -58,15 +59,7 @@ from .specs import claims
 FLAWED, CORRECT, CODE = "code with the flaw", "code without the flaw", "code"
 """Lanes beside a counterexample: the last where the code has no switch for the flaw."""
 _WIDE = 400  # columns of a race's table: a page wraps its lines, so none is cut
-_FAULTS = (
-    Kind.CRASH,
-    Kind.RESTART,
-    Kind.DROP,
-    Kind.DUPLICATE,
-    Kind.PARTITION,
-    Kind.HEAL,
-    Kind.TIMEOUT,
-)
+_FAULTS = *BY_ENVIRONMENT, Kind.TIMEOUT
 _LANGUAGE = "quorate.language"
 
 
@@ -144,14 +137,12 @@ def glossary_of(model: Model, instance: Instance) -> SpecGlossary:
     meanings = attribute_meanings(model.flawed)
     steps = step_meanings(model.flawed) | step_meanings(model.spec)
     for process in instance.processes:
-        steps |= dict.fromkeys(
-            process.actions, summary(getattr(model.spec, process.name).__doc__ or "")
-        )
+        about = summary(getattr(model.spec, process.name).__doc__ or "")
+        steps |= dict.fromkeys(process.actions, about)
         meanings |= {process.variable(one): f"a local of {process.name}" for one in process.locals}
         meanings[process.variable()] = f"the point at which {process.name} waits"
-    return SpecGlossary(
-        steps, {one.name: meanings.get(one.name, "") for one in instance.ir.variables}
-    )
+    variables = {one.name: meanings.get(one.name, "") for one in instance.ir.variables}
+    return SpecGlossary(steps, variables)
 
 
 def _source(function: Callable[..., Any]) -> str:
@@ -266,14 +257,9 @@ def _shown(trace: Path | ItfDocument, implementation: str | None) -> Counterexam
 
 def _faults(model: Model, cases: Sequence[ReportedInstance]) -> Iterator[FaultDescription]:
     """The kinds of environment steps that were taken in instances without flaws."""
-    taken = {
-        action
-        for one in cases
-        if not one.flaws
-        for action, times in one.judged.result.coverage.items()
-        if times
-    }
-    given = (one.judged.check.inputs.parameters for one in cases if not one.flaws)
+    correct = [one.judged for one in cases if not one.flaws]
+    taken = {action for one in correct for action, times in one.result.coverage.items() if times}
+    given = (one.check.inputs.parameters for one in correct)
     switched = {name for parameters in given for name, value in parameters.items() if value is True}
     for kind in _FAULTS:
         actions = [name for name, own in step_kinds(model.spec).items() if own is kind]
@@ -287,9 +273,8 @@ def _conformed(judged: JobResult) -> ConformanceRow:
     name, test = judged.implementation, judged.evidence
     if not isinstance(test, ConformanceSummary):
         answer = judged.verdict.value if judged.verdict else "not compared"
-        return ConformanceRow(
-            name, judged.instance, answer, 0, 0, (judged.problem or judged.reason,)
-        )
+        why = judged.problem or judged.reason
+        return ConformanceRow(name, judged.instance, answer, 0, 0, (why,))
     result, overlaps = test.result, test.result.overlaps
     notes = [f"in {counted(one.count, 'step')}, {one.happened}" for one in test.groups]
     gaps = *result.reasons, *sentences(OmissionKind.HIDDEN_STATE.each(result.never_shown))

@@ -85,9 +85,8 @@ def _case(model: Model, settings: CheckSettings) -> ReviewedInstance:
         raise UsageError(f"{model.name} {entry.name} is expected to fail: review one that holds")
     listed = model.properties if settings.properties is None else settings.properties
     claims = [name for name in listed if not model.is_witness(name)]
-    parameters = {
-        n: v for n, v in with_defaults(model, settings.parameters).items() if v is not None
-    }
+    given_or_usual = with_defaults(model, settings.parameters)
+    parameters = {n: v for n, v in given_or_usual.items() if v is not None}
     name, own = (entry.name, entry.parameters) if entry else ("", None)
     given = " ".join(f"{key}={value}".lower() for key, value in settings.given.parameters.items())
     accepted = {key: str(why) for key, why in entry.empty.items()} if entry else {}

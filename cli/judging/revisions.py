@@ -36,9 +36,8 @@ class GitRevision:
         """The files of the commit, in a temporary folder."""
         with tempfile.TemporaryDirectory(prefix="quorate-since-") as name:
             scratch = Path(name).resolve()
-            copy = RevisionCheckout(
-                self.root, scratch / ("quorate" if self.root == ROOT else "tree")
-            )
+            folder = "quorate" if self.root == ROOT else "tree"
+            copy = RevisionCheckout(self.root, scratch / folder)
             index = {"GIT_INDEX_FILE": str(scratch / "index")}
             _git(self.root, ["read-tree", "--no-sparse-checkout", self.commit], **index)
             _git(self.root, ["checkout-index", "--all", f"--prefix={copy.root}/"], **index)

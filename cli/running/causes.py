@@ -99,19 +99,17 @@ def cause_of(
     except UsageError:
         return DivergenceCause()
     files = {sys.modules[name].__file__ for name in implementation_modules(module)}
+    is_wanted = cache(lambda file: file in files or is_own(file))
     with stdout_is_ours():
-        seen = trace_code_lines(
-            trace, adapter, instance.ir, flaws, cache(lambda f: f in files or is_own(f))
-        )
+        seen = trace_code_lines(trace, adapter, instance.ir, flaws, is_wanted)
     steps = [_of_the_code(visits, module.__file__) for visits in seen.visits]
     at, wrong = len(steps), seen
     if trace.meta.flaws and not (seen.has_failed or state_differences(seen.expected, seen.shown)):
         correct = without_flaws(model, instance)
         at, wrong = with_capacity(correct, partial(_flawed_step, trace, correct)) or (at, wrong)
     line = _suspect(steps[at - 1], wrong) if 0 < at <= len(steps) else None
-    return DivergenceCause(
-        line and _line(line), tuple(_broken(model, instance, seen)), tuple(map(_entered, steps))
-    )
+    broken = tuple(_broken(model, instance, seen))
+    return DivergenceCause(line and _line(line), broken, tuple(map(_entered, steps)))
 
 
 def _flawed_step(trace: Trace, correct: Instance) -> tuple[int, LineTrace] | None:
@@ -130,9 +128,8 @@ def _flawed_step(trace: Trace, correct: Instance) -> tuple[int, LineTrace] | Non
 def _of_the_code(visits: Sequence[ExecutedLine], adapter: str | None) -> Sequence[ExecutedLine]:
     """Leave out the adapter's lines, as far as that leaves any: code may be in the same file."""
     others = [one for one in visits if one.code.co_filename != adapter]
-    return (
-        others or [one for one in visits if one.code.co_name not in ("apply", "project")] or visits
-    )
+    called = [one for one in visits if one.code.co_name not in ("apply", "project")]
+    return others or called or visits
 
 
 def _suspect(visits: Sequence[ExecutedLine], seen: LineTrace) -> ExecutedLine | None:

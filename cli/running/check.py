@@ -34,16 +34,8 @@ def run(
     instance, result = decided(engine, model, instance, settings, limits, quiet=quiet)
     _require_start(model, result)
     command = command_line(model, settings, stored(instance.parameters), limits, engine)
-    return finished(
-        model,
-        settings,
-        limits,
-        instance,
-        result,
-        engine=engine,
-        command=command,
-        trace_dir=trace_dir,
-    )
+    about = model, settings, limits, instance
+    return finished(*about, result, engine=engine, command=command, trace_dir=trace_dir)
 
 
 def _require_start(model: Model, result: CheckResult) -> None:
@@ -53,6 +45,5 @@ def _require_start(model: Model, result: CheckResult) -> None:
     none = solved and not result.depth and result.verdict in (Verdict.HOLDS, Verdict.VIOLATED)
     failed = any(one.kind == "assertion" for one in result.violations)
     if (none and not failed) or result.stopped_by == NO_START:
-        raise UsageError(
-            f"{model.name} has no initial state: the conditions of @start are never true"
-        )
+        why = "the conditions of @start are never true"
+        raise UsageError(f"{model.name} has no initial state: {why}")

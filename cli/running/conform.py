@@ -90,9 +90,7 @@ class ConformanceReport:
         if self.result.agreement.status in (Status.VIOLATED, Status.USAGE):
             own = as_limits(own)
         elif self.result.reasons:  # the limit explains what was not reached
-            own = tuple(
-                replace(one, is_doubt=one.is_doubt and one.kind not in _UNREACHED) for one in own
-            )
+            own = tuple(replace(o, is_doubt=o.is_doubt and o.kind not in _UNREACHED) for o in own)
         shared = OmissionKind.SHARED_OBJECT.each(self.opinion.unconfirmed)
         return located(self.model, (*shared, *own))
 
@@ -200,11 +198,8 @@ def _larger(model: Model, settings: CheckSettings, instance: Instance) -> Instan
     """
     make = build if instance.compiled else under_python
     named = set(re.findall(r"(\w+)=-?\d", " ".join(bounds(instance.ir))))
-    far = {
-        n: high
-        for n, (_, high) in integer_ranges(model).items()
-        if n in named or n.startswith("max_")
-    }
+    ranges = integer_ranges(model).items()
+    far = {n: high for n, (_, high) in ranges if n in named or n.startswith("max_")}
     with suppress(UsageError):
         return make(model, {**settings.parameters, **far}, settings.flaws)
     found, chosen = None, dict(settings.parameters)
@@ -218,9 +213,8 @@ def _larger(model: Model, settings: CheckSettings, instance: Instance) -> Instan
 def _named(group: DivergenceGroup) -> str:
     """The part of a file name that identifies a group of divergences."""
     first = group.first
-    what = (
-        "overlap" if group.race is not None else "beyond" if first.beyond else first.outcome.value
-    )
+    how = "beyond" if first.beyond else first.outcome.value
+    what = how if group.race is None else "overlap"
     action = first.label.action if first.label else "start"
     return ".".join([action, what, *first.fields]).replace("_", "-")
 

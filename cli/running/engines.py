@@ -74,10 +74,8 @@ def require_options(engine: str, settings: CheckSettings, limits: CheckLimits) -
     if engine not in ENGINES:
         raise unknown("engine", engine, ENGINES)
     accepted = _ENGINES[engine].options.split()
-    switches = {
-        "--symmetry": settings.given.symmetry,
-        "--partial-order": settings.given.partial_order,
-    }
+    asked = settings.given
+    switches = {"--symmetry": asked.symmetry, "--partial-order": asked.partial_order}
     given = [
         *["--workers"] * (limits.workers > 1),
         *(option for option, value in switches.items() if value is not None),
@@ -184,17 +182,15 @@ def _guided(job: _EngineInputs) -> CheckResult:
 
     limits, against = job.limits, None
     if limits.against is not None:
-        against = ImplementationUnderTest(
-            *implementation(job.model, limits.against, job.settings.flaws)
-        )
+        adapter, flaws = implementation(job.model, limits.against, job.settings.flaws)
+        against = ImplementationUnderTest(adapter, flaws)
+    budget = RandomSearchLimits(limits.runs, limits.max_depth, limits.time_limit, limits.seed or 0)
     with stdout_is_ours():
         return search(
             job.instance,
             properties=job.settings.properties,
             named=job.named,
-            budget=RandomSearchLimits(
-                limits.runs, limits.max_depth, limits.time_limit, limits.seed or 0
-            ),
+            budget=budget,
             against=against,
             progress=job.progress.say,
         )
@@ -208,10 +204,8 @@ def _simulate(job: _EngineInputs) -> CheckResult:
     from .pools import pool_for_check
     from .simulate import SimulationRunner
 
-    with (
-        pool_for_check(job.model, limits.against, limits.cluster, limits.workers) as pool,
-        stdout_is_ours(),
-    ):
+    pooled = pool_for_check(job.model, limits.against, limits.cluster, limits.workers)
+    with pooled as pool, stdout_is_ours():
         return SimulationRunner(job.model, job.settings, job.instance, limits.against).check(
             seed=limits.seed or 0,
             count=limits.seeds,

@@ -32,9 +32,8 @@ def build(
     """
     with doing("translating the spec"):
         try:
-            return instantiate(
-                model.spec, _given(model, parameters), flaws, model.outside, followed=followed
-            )
+            given = _given(model, parameters)
+            return instantiate(model.spec, given, flaws, model.outside, followed=followed)
         except SpecErrors as errors:
             under_python(model, parameters, flaws, refused=errors)
             raise NotCompiled(list(errors.diagnostics)) from None
@@ -56,15 +55,13 @@ def under_python(
     refused: SpecErrors | None = None,
 ) -> Instance:
     """A model that runs under CPython. `refused` are the compiler's errors, if it has some."""
-    return under_cpython(
-        model.spec, _given(model, parameters), flaws, model.outside, refused=refused
-    )
+    given = _given(model, parameters)
+    return under_cpython(model.spec, given, flaws, model.outside, refused=refused)
 
 
 def _given(model: Model, parameters: Mapping[str, Setting]) -> dict[str, Any]:
     given = typed_parameters(model, parameters)
-    missing = [n for n, p in model.parameters.items() if p.default is None and n not in given]
-    if missing:
+    if missing := [n for n, p in model.parameters.items() if p.default is None and n not in given]:
         what = "values for its parameters" if len(missing) > 1 else "a value for its parameter"
         options = " ".join(f"--set {name}=..." for name in missing)
         needed = f"{model.spec.__name__} needs {what} {', '.join(missing)}"

@@ -42,12 +42,8 @@ class RefinementLift:
             names = refinements_to(target.spec, self.abstract.spec, entry.through)
             flaws = self._flaws(trace.meta.flaws)
             concrete = build(target, self._parameters(instance), flaws)
-            meta = TraceMeta(
-                target.name,
-                parameters=stored(concrete.parameters),
-                flaws=flaws,
-                processes=concrete.processes,
-            )
+            parameters, processes = stored(concrete.parameters), concrete.processes
+            meta = TraceMeta(target.name, parameters=parameters, flaws=flaws, processes=processes)
             lifting = TraceLifter(trace, RefinementChain(concrete, instance, names), entry.ignore)
             with doing(f"lifting the trace to {target.name}"):
                 found = lifting.find(meta, max_states=entry.max_states, detour=entry.detour)

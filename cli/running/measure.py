@@ -148,9 +148,8 @@ def _sweep(text: str, model: Model) -> tuple[str, list[str], bool]:
     if found is None:
         raise UsageError(f"--sweep {brief(text)}: write NAME=A,B,C or NAME=A..B")
     name, values = found[1], [one.strip() for one in found[2].split(",")]
-    is_parameter = name in model.parameters or (
-        isinstance(getattr(model.spec, name, None), int) and name not in model.flaws
-    )
+    is_number = isinstance(getattr(model.spec, name, None), int) and name not in model.flaws
+    is_parameter = name in model.parameters or is_number
     first, dots, last = (one.strip() for one in found[2].partition(".."))
     if dots and is_parameter:
         if not re.fullmatch(r"-?[0-9]{1,9} -?[0-9]{1,9}", f"{first} {last}"):
@@ -179,9 +178,8 @@ def _cases(
     for value in values:
         if is_parameter:
             given = resolve_settings(model, set_=[f"{name}={value}"]).given.parameters
-            cases.append(
-                (value, replace(settings, parameters={**settings.parameters, **given}), rates)
-            )
+            changed = replace(settings, parameters={**settings.parameters, **given})
+            cases.append((value, changed, rates))
         else:
             rule = rate_rule(TomlEntry(value, "--sweep", (name,)))
             cases.append((value, settings, rates.with_rate(rule)))
@@ -230,9 +228,7 @@ def run(
         advice = f"add some, or give --rates FILE (built-in models with rates: {layers})"
         raise UsageError(f"{rates.file} has no [rates]: {advice}")
     swept, cases = _cases(entry.sweep, model, settings, rates)
-    points = [
-        SweepPoint(at, _measured(model, own, its, question, limits)) for at, own, its in cases
-    ]
+    points = [SweepPoint(at, _measured(model, s, r, question, limits)) for at, s, r in cases]
     fixed = {name: value for name, value in settings.parameters.items() if name != swept}
     words = [model.name, *assignments(fixed), *(f"+{one}" for one in settings.flaws)]
     shown = [(one.entry.key, str(one.entry.value)) for one in rates.rates if one.entry.key != swept]
@@ -267,9 +263,8 @@ def of_dependencies(
 def for_report(model: Model, entry: MeasureEntry) -> MeasureReport:
     """The measurement of a manifest's entry, or the reason why there is none."""
     try:
-        settings = resolve_settings(
-            model, instance=entry.instance or None, set_=assignments(entry.parameters)
-        )
+        given = assignments(entry.parameters)
+        settings = resolve_settings(model, instance=entry.instance or None, set_=given)
         found = run(model, settings, entry, rates_of(model, entry), MeasureLimits())
     except (UsageError, SpecErrors, SpecProblem, LimitReached) as error:
         return MeasureReport(entry.name, model.name, problem=str(error))
@@ -279,9 +274,8 @@ def for_report(model: Model, entry: MeasureEntry) -> MeasureReport:
 def _values(figures: Mapping[str, MetricValue]) -> dict[str, Any]:
     found: dict[str, Any] = {name: one.value for name, one in figures.items()}
     if "unavailability" in found:
-        found["nines"] = (
-            abs(math.log10(found["unavailability"])) if found["unavailability"] else None
-        )
+        down = found["unavailability"]
+        found["nines"] = abs(math.log10(down)) if down else None
     ends = {n: {"low": f.low, "high": f.high, "cause": f.cause.value} for n, f in figures.items()}
     return found | {"intervals": ends}
 
@@ -290,12 +284,8 @@ def _answers(found: MeasureResult) -> dict[str, Any]:
     method = "simulated" if found.steps is not None else "computed"
     about = {"method": method, "states": found.states, "transitions": found.transitions}
     about |= {"steps": found.steps, "symmetry": found.symmetric, "share": None}
-    about |= _values(found.figures)
-    return about | {
-        "sensitivity": found.sensitivity,
-        "refusals": found.refusals,
-        "notes": found.notes,
-    }
+    more = {"sensitivity": found.sensitivity, "refusals": found.refusals, "notes": found.notes}
+    return about | _values(found.figures) | more
 
 
 def document(found: MeasureReport) -> dict[str, Any]:

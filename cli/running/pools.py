@@ -72,11 +72,8 @@ def _projects(files: Iterable[Path]) -> Iterator[Path]:
     standard = Path(os.__file__).parent
     for file in files:
         for folder in (Path(os.path.abspath(file)).parent, file.resolve().parent):
-            if (
-                "site-packages" in folder.parts
-                or folder.is_relative_to(standard)
-                or is_quorate_file(folder)
-            ):
+            is_installed = "site-packages" in folder.parts or folder.is_relative_to(standard)
+            if is_installed or is_quorate_file(folder):
                 continue
             while (folder / "__init__.py").exists() and folder != folder.parent:
                 folder = folder.parent

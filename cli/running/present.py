@@ -83,19 +83,16 @@ def _evidence(report: CheckReport, *, sparse: bool) -> Iterator[Line]:
     result, opinion = report.result, report.result.second_opinion
     if result.not_compiled:
         yield Text(result.not_compiled, style="yellow")
-    if opinion is not None and not any(
-        one.subject == opinion.summary for one in report.omissions if one.is_doubt
-    ):
+    doubted = (one.subject for one in report.omissions if one.is_doubt)
+    if opinion is not None and opinion.summary not in doubted:
         is_confirmed = opinion.states and not (opinion.difference or opinion.obstacle)
         if not (sparse and is_confirmed):
             yield Text(opinion.summary, style="" if is_confirmed else "yellow")
     if not sparse:
         yield figures(result, brief=not is_verbose())
         yield from _savings(result)
-    warnings = [
-        *left_out_by_refinements(report.model, result),
-        *map(not_reduced, result.symmetry_obstacles),
-    ]
+    warnings = left_out_by_refinements(report.model, result)
+    warnings += map(not_reduced, result.symmetry_obstacles)
     if result.unskipped:
         warnings.append(f"partial order reduction not used: {result.unskipped}")
     if result.growing:
@@ -250,16 +247,14 @@ def _brief_verdicts(report: CheckReport) -> Iterator[ScreenSection]:
     rows["assumes"] = "; ".join(assumed)
     doubts = sentences(one for one in report.omissions if one.is_doubt)
     rows["evidence"] = "\n".join(one for one in result.assumptions if one not in doubts)
-    rows["not checked"] = "; ".join(
-        dict.fromkeys(one.brief for one in limits_among(report.omissions))
-    )
+    limits = dict.fromkeys(one.brief for one in limits_among(report.omissions))
+    rows["not checked"] = "; ".join(limits)
     rows = {name: text for name, text in rows.items() if text}
     width = max(map(len, rows), default=0)
     yield ""
     for name, text in rows.items():
-        style = (
-            "green" if name in _GOOD else "bold" if name in ("assumes", "evidence") else "yellow"
-        )
+        other = "bold" if name in ("assumes", "evidence") else "yellow"
+        style = "green" if name in _GOOD else other
         for number, line in enumerate(text.split("\n")):
             yield Text.assemble((("" if number else name).ljust(width), style), "  ", line)
     yield from _obligations(result, every=False)

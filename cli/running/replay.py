@@ -76,10 +76,9 @@ def load(
     for flaw in header.flaws:
         if flaw not in known.flaws:
             raise TraceError(f"{path}: {known.name} has no flaw {flaw!r} (any more)")
+    make = under_python if itf.is_untyped(document) else build
     try:
-        instance = (under_python if itf.is_untyped(document) else build)(
-            known, header.parameters, header.flaws
-        )
+        instance = make(known, header.parameters, header.flaws)
     except UsageError as error:
         raise TraceError(f"{path}: {error}") from None
     trace = decoded(document, instance)
@@ -133,14 +132,9 @@ def _run(loaded: LoadedTrace, against: str | None) -> ReplayResult:
     with stdout_is_ours():
         if adapter is not None and loaded.trace.meta.overlap is not None:
             return _overlapped(loaded, adapter, flaws)
-        result = replay(
-            loaded.trace,
-            loaded.instance.reference(),
-            adapter,
-            ir=loaded.instance.ir,
-            universe=loaded.instance.universe,
-            flaws=flaws,
-        )
+        instance = loaded.instance
+        spec, ir, universe = instance.reference(), instance.ir, instance.universe
+        result = replay(loaded.trace, spec, adapter, ir=ir, universe=universe, flaws=flaws)
         if adapter is None or result.on != IMPLEMENTATION:
             return result
         about = loaded.trace.meta
@@ -226,12 +220,9 @@ def _allowed(loaded: LoadedTrace, step: int) -> bool:
     trace = loaded.trace
     if step >= len(trace):  # the one that has no next state
         return False
-    path = Trace(
-        trace.variables, trace.states[: step + 1], trace.labels[:step], TraceMeta(trace.meta.model)
-    )
-    ended = _correct(
-        loaded, lambda one: replay(path, one.reference(), ir=one.ir, universe=one.universe)
-    )
+    states, labels = trace.states[: step + 1], trace.labels[:step]
+    path = Trace(trace.variables, states, labels, TraceMeta(trace.meta.model))
+    ended = _correct(loaded, lambda i: replay(path, i.reference(), ir=i.ir, universe=i.universe))
     return ended.outcome is Outcome.REPRODUCED
 
 
@@ -267,13 +258,8 @@ def status_of(result: ReplayResult) -> Status:
     """The exit status of one replay: 0 as the trace expects, 1 diverged, 3 not decided."""
     if result.as_expected:
         return Status.HOLDS
-    match result.outcome:
-        case Outcome.INCONCLUSIVE:
-            return Status.INCONCLUSIVE
-        case Outcome.ADAPTER_ERROR:
-            return Status.USAGE
-        case _:
-            return Status.VIOLATED
+    special = {Outcome.INCONCLUSIVE: Status.INCONCLUSIVE, Outcome.ADAPTER_ERROR: Status.USAGE}
+    return special.get(result.outcome, Status.VIOLATED)
 
 
 def summarise(loaded: LoadedTrace, result: ReplayResult, against: str | None) -> ReplaySummary:

@@ -222,6 +222,5 @@ def _doubts(result: CheckResult) -> Iterator[Omission]:
     yield from idle.each(result.never_taken())
     if reach := result.reach or result.walked:
         yield from OmissionKind.POOR_SAMPLE.each(reach.warnings)
-    yield from OmissionKind.UNKNOWN_FAIR_RUN.each(
-        n for n in result.assumed if n not in result.fair_runs
-    )
+    unknown = (name for name in result.assumed if name not in result.fair_runs)
+    yield from OmissionKind.UNKNOWN_FAIR_RUN.each(unknown)

@@ -94,9 +94,8 @@ def file_name(
     """
     file, _, name = model.name.rpartition(":")
     parts = [Path(file).stem, name] if file else [model.name]
-    entry = same = _same(model, settings, parameters)
-    if entry is None:
-        entry = settings.entry or (model.instances[0] if model.instances else None)
+    same = _same(model, settings, parameters)
+    entry = same or settings.entry or (model.instances[0] if model.instances else None)
     if entry is not None:
         parts.append(entry.name)
     usual = with_defaults(model, entry.parameters if entry is not None else {})
@@ -114,10 +113,7 @@ def _same(
     model: Model, settings: CheckSettings, parameters: Mapping[str, Setting]
 ) -> InstanceEntry | None:
     """The instance that has these parameters and flaws: the one that was named, before others."""
-    entries = list(model.instances)
-    if settings.entry is not None:
-        entries.insert(0, settings.entry)
-    for entry in entries:
+    for entry in filter(None, (settings.entry, *model.instances)):
         if set(entry.flaws) == set(settings.flaws):
             its = with_defaults(model, entry.parameters)
             if all(value == its.get(name) for name, value in parameters.items()):

@@ -63,10 +63,8 @@ def decided(
         return instance, answer(PYTHON, model, instance, settings, limits, quiet=quiet)
     if limits.against is not None:  # The verdict is about code.
         return instance, answer(engine, model, instance, settings, limits, quiet=quiet)
-    result = None
-    with BackgroundCrossCheck(
-        instance, python, settings.properties, budget(limits.confirm)
-    ) as asking:
+    result, allowed = None, budget(limits.confirm)
+    with BackgroundCrossCheck(instance, python, settings.properties, allowed) as asking:
         try:
             result = answer(engine, model, instance, settings, limits, quiet=quiet)
         except SpecErrors as errors:  # Some limits show only in native code.
@@ -83,7 +81,7 @@ def decided(
                 opinion = asking.opinion(result)
     if result is not None and not opinion.difference:
         result = replace(result, second_opinion=opinion)
-        seconds = _BEYOND * budget(limits.confirm)
+        seconds = _BEYOND * allowed
         if not (engine == EXPLORE and result.at_capacity and seconds):
             return instance, result
         limits = replace(limits, time_limit=min(seconds, limits.time_limit or seconds))

@@ -52,9 +52,8 @@ class SimulatedSystem:
         """Raises UsageError where there is no such implementation."""
         judge = InvariantMonitor(instance.ir, instance.universe, judged(settings, instance))
         settle = not (settings.flaws or settings.given.properties)
-        return cls(
-            instance, model.adapter(against), judge, settle, settle or settings.properties is None
-        )
+        histories = settle or settings.properties is None
+        return cls(instance, model.adapter(against), judge, settle, histories)
 
     def run(self, seed: int, events: int, time_limit: float | None = None) -> SimulationResult:
         """Simulate one seed. Deterministic, except that the time limit may end it early."""

@@ -6,10 +6,10 @@ import itertools
 import math
 import time
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import closing, suppress
 from dataclasses import dataclass, field, replace
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ...checkers.code.simulation import InvariantMonitor, MatchedSpecRun, follow, tightened
 from ...checkers.result import (
@@ -21,6 +21,7 @@ from ...checkers.result import (
     of_random_runs,
 )
 from ...checkers.specs.assertions import asserts, require_start
+from ...harness.adapter import Adapter
 from ...harness.simulation import (
     LINEARIZABLE,
     RAISES,
@@ -37,17 +38,12 @@ from ...support.errors import UsageError
 from ...support.memory import peak_memory
 from ...support.omissions import OmissionKind
 from ...support.plurals import counted
+from ...support.processes import ProcessPool
 from ...traces.trace import Trace, stored
 from ..catalog.registry import Model
 from ..catalog.settings import CheckSettings, integer_ranges
 from .instances import build
 from .seeds import SeedResult, SimulatedSystem, clients_saw, judged, simulate_in_parallel
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
-
-    from ...harness.adapter import Adapter
-    from ...support.processes import ProcessPool
 
 EVENTS, RUNS = 1000, 100
 """Default events per run, and default number of runs."""
@@ -137,9 +133,8 @@ class SimulationRunner:
                     f"{self.against} depends on time, randomness or state shared between sessions"
                 )
             stuck = run.violated == SETTLES
-            violations = (
-                _unsettled(cluster, run) if stuck else self._violation(run, cluster.adapter),
-            )
+            found = _unsettled(cluster, run) if stuck else self._violation(run, cluster.adapter)
+            violations = (found,)
         return self._result(cluster, done, reason, violations)
 
     def _built(self, parameters: Mapping[str, Any]) -> Instance:
@@ -157,9 +152,8 @@ class SimulationRunner:
         try:
             return self._shrunk(run, adapter)
         except KeyboardInterrupt:
-            story = (
-                f"seed {run.seed}: violated after {counted(len(run.steps), 'event')}; {INTERRUPTED}"
-            )
+            events = counted(len(run.steps), "event")
+            story = f"seed {run.seed}: violated after {events}; {INTERRUPTED}"
             return Violation(run.violated, self._kind(run.violated), None, story)
 
     def _kind(self, name: str) -> str:
@@ -180,9 +174,8 @@ class SimulationRunner:
         )
         steps = tuple(step for _, step in run.steps)
         failure = shrinking.shrink(FailingSchedule(self.instance, steps, run.violated))
-        story = (
-            f"seed {run.seed}: {counted(len(steps), 'event')}, of which {len(failure.steps)} matter"
-        )
+        events = counted(len(steps), "event")
+        story = f"seed {run.seed}: {events}, of which {len(failure.steps)} matter"
         kind = self._kind(run.violated)
         if run.violated == RAISES:
             return Violation(RAISES, kind, None, _told(failure, f"{story}: {run.raised}"))
@@ -206,9 +199,8 @@ class SimulationRunner:
         as the trace allows. Boolean parameters are switched on if the run needs their steps.
         """
         bounds = integer_ranges(self.model)
-        failure = self._with_larger_bounds(
-            shrinking, failure, {name: high for name, (_, high) in bounds.items()}
-        )
+        far = {name: high for name, (_, high) in bounds.items()}
+        failure = self._with_larger_bounds(shrinking, failure, far)
         start, observed = observe(failure, adapter)
         chosen = dict(failure.instance.parameters)
         followed = follow(failure.instance, start, observed)

@@ -183,11 +183,10 @@ def _contents(holder: Any) -> Iterator[tuple[Any, Callable[[Any], object]]]:
     elif kind is staticmethod:
         yield holder.__func__, holder.__init__
     elif kind is partial:
-
-        def put(function: Any) -> None:
-            holder.__setstate__((function, holder.args, holder.keywords, vars(holder)))
-
-        yield holder.func, put
+        yield (
+            holder.func,
+            lambda one: holder.__setstate__((one, holder.args, holder.keywords, vars(holder))),
+        )
     elif kind.__flags__ & _HEAP_TYPE and not isinstance(holder, type):
         if kind.__dictoffset__:
             yield from _contents(object.__getattribute__(holder, "__dict__"))

@@ -93,10 +93,8 @@ class ProjectedState:
         self._commons = deepcopy(session.common)  # an adapter may change them in place
         shown = session.project()
         if unknown := [name for name in shown if name not in known]:
-            names = ", ".join(known)
-            raise UsageError(
-                f"the adapter shows {', '.join(unknown)}; the spec's variables are {names}"
-            )
+            shows = f"the adapter shows {', '.join(unknown)}"
+            raise UsageError(f"{shows}; the spec's variables are {', '.join(known)}")
         self.now = {name: _apart(with_placeholders(shown.get(name, IGNORE))) for name in wanted}
         self.before = {name: _apart(value) for name, value in self.now.items()}
         self._behind: list[Change] = []

@@ -99,6 +99,11 @@ class WalkResults:
     excused: Counter[str] = field(default_factory=Counter)
     compared: ComparisonCoverage = field(default_factory=ComparisonCoverage)
 
+    @classmethod
+    def empty(cls, moves: int) -> WalkResults:
+        """The results before any walk, for a graph with so many moves."""
+        return cls(np.zeros(moves, bool), np.zeros(moves, bool))
+
     def add(self, other: WalkResults) -> None:
         """Merge the results of other walks, which may include the same failures."""
         known = {failure.move for failure in self.failures if failure.move is not None}
@@ -225,9 +230,8 @@ class WalkDriver:
         known, problem = run.has_raised, run.close()
         if run.has_raised and not known:
             walk, taken, beyond = self._under_way
-            self.done.failures.append(
-                WalkFailure(walk, taken, Outcome.RAISED, problem, beyond=beyond, late=True)
-            )
+            failure = WalkFailure(walk, taken, Outcome.RAISED, problem, beyond=beyond, late=True)
+            self.done.failures.append(failure)
         elif problem and not self.given_up and not self._unclosed:
             self._unclosed = True
             stopped = ReplayStopped(Outcome.ADAPTER_ERROR, problem)
@@ -235,19 +239,12 @@ class WalkDriver:
 
     def _started(self, position: int) -> SessionRun:
         """Start a new session. Copying one would hide state that sessions share by mistake."""
-        compared = self.done.compared
-        run = SessionRun(
-            self.adapter,
-            self.spec.names,
-            self.calls,
-            self.patience,
-            compared,
-            self.spec.texts,
-            self._processes,
+        spec, compared, processes = self.spec, self.done.compared, self._processes
+        self._run = run = SessionRun(
+            self.adapter, spec.names, self.calls, self.patience, compared, spec.texts, processes
         )
-        self._run = run
         try:
-            run.start(self.parameters, self.flaws, self.spec.at(position))
+            run.start(self.parameters, self.flaws, spec.at(position))
         except ReplayStopped:
             run.close()
             raise

@@ -65,10 +65,8 @@ def run(instance: Instance, adapter: Adapter, options: ConformanceOptions) -> Co
         scheduled = adapter.control is Control.SCHEDULED and instance.spec is not None
         undecided = instance.processes and result.agreement is ConformanceVerdict.INCONCLUSIVE
         is_open = undecided or not result.divergences
-        if not (scheduled and is_open) or engine.ended in (
-            StopReason.INTERRUPTED,
-            StopReason.STUCK,
-        ):
+        is_cut_short = engine.ended in (StopReason.INTERRUPTED, StopReason.STUCK)
+        if is_cut_short or not (scheduled and is_open):
             return result
         return _with_overlaps(result, engine)
 
@@ -111,20 +109,12 @@ class _ConformanceEngine:
     def __post_init__(self) -> None:
         """Nothing is driven yet."""
         self.explored = self.deadline.elapsed
-        moves = (
-            pairs(self.graph)
-            if self.options.cover is CoverageGoal.PATHS
-            else edge_coverage(self.graph)
-        )
-        self.moves = moves
-        self.spec = SpecGraph(
-            self.graph,
-            moves,
-            beyond=self.options.beyond,
-            trusted=self.adapter.trusted if isinstance(self.adapter, TrustingAdapter) else (),
-            larger=self.options.larger,
-        )
-        self.done = WalkResults(np.zeros(moves.number, bool), np.zeros(moves.number, bool))
+        covering = pairs if self.options.cover is CoverageGoal.PATHS else edge_coverage
+        self.moves = moves = covering(self.graph)
+        trusted = self.adapter.trusted if isinstance(self.adapter, TrustingAdapter) else ()
+        beyond, larger = self.options.beyond, self.options.larger
+        self.spec = SpecGraph(self.graph, moves, beyond=beyond, trusted=trusted, larger=larger)
+        self.done = WalkResults.empty(moves.number)
         self.parameters = stored(self.graph.instance.parameters)
 
     # -- driving -----------------------------------------------------------------------------------
@@ -135,11 +125,9 @@ class _ConformanceEngine:
         starts = self.moves.initial
         # The plan may skip an initial state that has no successor or is one of several.
         alone = len(starts) == 1 and self.moves.first[starts[0]] < self.moves.first[starts[0] + 1]
-        walks: Iterator[PlannedWalk] = iter(
-            [] if alone else [PlannedWalk(one, ()) for one in starts.tolist()]
-        )
-        wanted, planned = self._planned()
-        walks = chain(walks, planned)
+        unmoved = [] if alone else [PlannedWalk(one, ()) for one in starts.tolist()]
+        wanted, walks = self._planned()
+        walks = chain(unmoved, walks)
         while self.ended is StopReason.DONE:
             for ended in self._round(walks, wanted):
                 stuck += ended is StopReason.STUCK
@@ -218,22 +206,10 @@ class _ConformanceEngine:
         """
         deadline, patience = self.deadline if done is None else NO_DEADLINE, self.options.step_limit
         done = done or WalkResults(self.done.covered.copy(), self.done.failing.copy())
-        flaws = self.options.flaws
-        drive = WalkDriver(
-            self.spec, self.adapter, self.parameters, flaws, patience, done, spare=LONG_WAIT
-        )
-
-        def give_up() -> None:
-            drive.given_up = True
-
-        ended = run_with_timeouts(
-            lambda: drive(walks),
-            drive.calls,
-            call_limit=call_limit(patience, self.adapter, self.graph.instance.processes),
-            deadline=deadline,
-            tick=lambda: tell(done.steps),
-            give_up=give_up,
-        )
+        about = self.spec, self.adapter, self.parameters, self.options.flaws
+        drive = WalkDriver(*about, patience, done, spare=LONG_WAIT)
+        limit = call_limit(patience, self.adapter, self.graph.instance.processes)
+        ended = run_with_timeouts(drive, walks, call_limit=limit, deadline=deadline, tell=tell)
         if ended is StopReason.STUCK:
             failure = drive.stuck()
             done.failures.append(failure)
@@ -251,7 +227,7 @@ class _ConformanceEngine:
 
     def _again(self, walk: PlannedWalk) -> Sequence[WalkFailure]:
         """Repeat a walk in a new session, ignoring earlier results, and return its failures."""
-        nothing = WalkResults(np.zeros(self.moves.number, bool), np.zeros(self.moves.number, bool))
+        nothing = WalkResults.empty(self.moves.number)
         return self._driven([walk], lambda _: None, nothing)[0].failures
 
     # -- the result --------------------------------------------------------------------------------
@@ -272,6 +248,7 @@ class _ConformanceEngine:
         own = graph.instance.process_variables - done.compared.times.keys()
         shown = [name for name in self.spec.names if name not in own]
         findings = DivergenceCollector(self.spec, self.parameters, self._again, done.steps)
+        constraint = [str(OmissionKind.CONSTRAINT.of())] if ir.constraint else []
         return Conformance(
             cover=self.options.cover,
             control=self.adapter.control,
@@ -295,10 +272,7 @@ class _ConformanceEngine:
             compared={name: done.compared.times.get(name, 0) for name in shown},
             hidden=tuple(sorted(set().union(*done.compared.hidden.values()))),
             reasons=tuple(self._reasons()),
-            not_driven=(
-                *bounds(ir),
-                *([str(OmissionKind.CONSTRAINT.of())] if ir.constraint else []),
-            ),
+            not_driven=(*bounds(ir), *constraint),
             overlooked=tuple(sorted(n for n, seen in done.compared.effects.items() if not seen)),
             tears=done.torn_steps,
             unjudged=tuple(finite_runs_note(ir)),

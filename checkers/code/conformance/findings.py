@@ -57,9 +57,8 @@ class DivergenceCollector:
         """Group failures by action, outcome and variables, with a short example for each."""
         if not failures:
             return ()
-        moves = self.spec.moves
-        tree = ShortestPathTree.of(moves, np.ones(moves.number, bool), moves.initial)
-        far = np.zeros(moves.positions, np.int64)
+        tree = ShortestPathTree.over_all(self.spec.moves)
+        far = np.zeros(self.spec.moves.positions, np.int64)
         for distance, level in enumerate(tree.levels):
             far[level] = distance
         found: dict[_DivergenceKey, list[WalkFailure]] = {}
@@ -135,9 +134,5 @@ class DivergenceCollector:
             note=failure.reason,
             forbidden=None if failure.beyond is None else spec.others[failure.beyond],
         )
-        return Trace(
-            spec.names,
-            tuple(map(spec.graph.state, states)),
-            tuple(map(spec.label, walk.moves[:taken])),
-            meta,
-        )
+        labels = tuple(map(spec.label, walk.moves[:taken]))
+        return Trace(spec.names, tuple(map(spec.graph.state, states)), labels, meta)

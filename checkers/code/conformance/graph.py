@@ -82,10 +82,9 @@ class SpecGraph:
         """
         if self._larger is not None:
             for taken in self._larger(lambda larger: larger.taken(self.graph.state(state), label)):
-                if not isinstance(taken.target, Trap) and self._own(
-                    partial(self._keeps, state, taken.target)
-                ):
-                    yield dict(zip(self.names, taken.target, strict=True))
+                after = taken.target
+                if not isinstance(after, Trap) and self._own(partial(self._keeps, state, after)):
+                    yield dict(zip(self.names, after, strict=True))
 
     def _keeps(self, state: int, after: State, own: Semantics) -> bool:
         """False if a step breaks an invariant or a step property of this instance."""

@@ -46,6 +46,11 @@ class ShortestPathTree:
             levels.append(reached)
         return cls(moves, came, tuple(levels[:-1]))
 
+    @classmethod
+    def over_all(cls, moves: CoverageGraph) -> ShortestPathTree:
+        """Build the tree over all moves, from the initial positions."""
+        return cls.of(moves, np.ones(moves.number, bool), moves.initial)
+
     def reached(self) -> Mask:
         """Return the mask of reachable positions."""
         found = np.zeros(self.moves.positions, bool)

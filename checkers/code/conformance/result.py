@@ -187,15 +187,13 @@ class Conformance:
         for effect in self.overlooked:
             is_all = effect == ALL_EFFECTS
             yield OmissionKind.EFFECTS.of() if is_all else OmissionKind.UNCOMPARED_EFFECT.of(effect)
-        yield from OmissionKind.UNDRIVEN_ACTION.each(
-            n for n, (d, _) in self.actions.items() if not d
-        )
+        undriven = (name for name, (driven, _) in self.actions.items() if not driven)
+        yield from OmissionKind.UNDRIVEN_ACTION.each(undriven)
         yield from OmissionKind.PARTIAL_REFUSAL.each(self.halfway)
         yield from pending_work(self.pending)
         if beyond:
-            yield from OmissionKind.UNREFUSED_ACTION.each(
-                n for n, t in self.refused.items() if not t
-            )
+            unrefused = (name for name, times in self.refused.items() if not times)
+            yield from OmissionKind.UNREFUSED_ACTION.each(unrefused)
         else:
             yield OmissionKind.FORBIDDEN_STEP.of()
         overlaps = self.overlaps

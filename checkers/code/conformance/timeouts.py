@@ -1,9 +1,9 @@
-"""Runs work in a thread while the caller enforces time limits."""
+"""Drives walks in a thread while the caller enforces time limits."""
 
 from __future__ import annotations
 
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from concurrent.futures import Future, wait
 from contextlib import closing
 from enum import Enum
@@ -11,6 +11,7 @@ from enum import Enum
 from ....harness.lockstep.session_run import InlineExecutor
 from ....language.base.stack import on_large_stack
 from ....support.limits import NO_DEADLINE, Deadline
+from .driving import PlannedWalk, WalkDriver
 
 _EVERY = 0.1  # polling interval in seconds
 
@@ -25,21 +26,20 @@ class StopReason(Enum):
 
 
 def run_with_timeouts(
-    work: Callable[[], None],
-    calls: InlineExecutor,
+    drive: WalkDriver,
+    walks: Iterable[PlannedWalk],
     *,
     call_limit: float,
     deadline: Deadline = NO_DEADLINE,
-    tick: Callable[[], None],
-    give_up: Callable[[], None],
+    tell: Callable[[int], None] = lambda steps: None,
 ) -> StopReason:
-    """Run work that makes adapter calls, and call `tick` regularly.
+    """Drive walks, and `tell` the number of steps regularly.
 
-    `give_up` asks the work to stop early; it then has `call_limit` seconds to finish its call.
+    A drive that is given up has `call_limit` seconds to finish its call.
     """
-    future: Future[None] = Future()
+    calls, future = drive.calls, Future[None]()
     # A daemon: a call that never returns must not keep the process from ending.
-    threading.Thread(target=_done, args=(work, calls, future), daemon=True).start()
+    threading.Thread(target=_done, args=(lambda: drive(walks), calls, future), daemon=True).start()
     number, call = -1, Deadline(call_limit)
     ended = StopReason.DONE
     while True:
@@ -47,18 +47,16 @@ def run_with_timeouts(
             if wait([future], _EVERY).done:
                 future.result()
                 return ended
-            tick()
+            tell(drive.done.steps)
         except KeyboardInterrupt:
-            ended = StopReason.INTERRUPTED
-            give_up()
+            ended, drive.given_up = StopReason.INTERRUPTED, True
         if calls.number != number:
             number, call = calls.number, Deadline(call_limit)
         elif call.is_over:
-            give_up()
+            drive.given_up = True
             return StopReason.STUCK if ended is StopReason.DONE else ended
         if ended is StopReason.DONE and deadline.is_over:
-            ended = StopReason.LATE
-            give_up()
+            ended, drive.given_up = StopReason.LATE, True
 
 
 def _done(work: Callable[[], None], calls: InlineExecutor, future: Future[None]) -> None:

@@ -35,6 +35,7 @@ RUNS = 8
 """The maximum number of instances tried per mutant."""
 STEP = 2.0
 """Seconds allowed per replayed step, since a mutant may loop forever."""
+_FailureKey = tuple[int, int | None]
 
 
 class MutantCheck(Protocol):
@@ -90,24 +91,13 @@ class ConformanceSample:
     def _returns(self, walks: Sequence[PlannedWalk]) -> bool:
         """Return False if a call hangs: code may block on a forbidden step, as a lock does."""
         drive = self._drive()
-
-        def give_up() -> None:
-            drive.given_up = True
-
-        ended = run_with_timeouts(
-            lambda: drive(walks),
-            drive.calls,
-            call_limit=STEP,
-            tick=lambda: None,
-            give_up=give_up,
-        )
+        ended = run_with_timeouts(drive, walks, call_limit=STEP)
         if ended is StopReason.INTERRUPTED:
             raise KeyboardInterrupt
         return ended is StopReason.DONE
 
     def _drive(self) -> WalkDriver:
-        moves = self._spec.moves
-        done = WalkResults(np.zeros(moves.number, bool), np.zeros(moves.number, bool))
+        done = WalkResults.empty(self._spec.moves.number)
         flaws = self.instance.flaws
         return WalkDriver(self._spec, self.adapter(), self._parameters, flaws, STEP, done)
 
@@ -129,7 +119,7 @@ class ConformanceSample:
         return stored(self.instance.parameters)
 
     @cached_property
-    def _known(self) -> frozenset[tuple[int, int | None]]:
+    def _known(self) -> frozenset[_FailureKey]:
         """Forbidden steps that even the unmutated code takes."""
         return frozenset(self._key(one) for one in self._failures())
 
@@ -149,9 +139,7 @@ class ConformanceSample:
                 return f"{'steps beyond ' if failure.beyond is not None else ''}{self.name}"
         return ""
 
-    def _failures(
-        self, known: frozenset[tuple[int, int | None]] | None = None
-    ) -> list[WalkFailure]:
+    def _failures(self, known: frozenset[_FailureKey] | None = None) -> list[WalkFailure]:
         """All failures; or those up to the first run that has one which is not known."""
         planned, drive = self._walks, self._drive()
         done = drive.done
@@ -166,7 +154,7 @@ class ConformanceSample:
             drive(walks())
         return done.failures
 
-    def _key(self, failure: WalkFailure) -> tuple[int, int | None]:
+    def _key(self, failure: WalkFailure) -> _FailureKey:
         """The state in which something failed, and the step beyond the spec, if it was one."""
         walk = failure.walk
         return self._spec.state_after(walk.start, walk.moves, failure.taken), failure.beyond
@@ -235,9 +223,7 @@ def _spread(moves: CoverageGraph) -> Iterator[list[int]]:
     """Plan a few runs that cover an evenly spread sample of moves."""
     wanted = np.zeros(moves.number, bool)
     wanted[:: max(1, moves.number // EDGES)] = True
-    return plan_walks(
-        ShortestPathTree.of(moves, np.ones(moves.number, bool), moves.initial), wanted
-    )
+    return plan_walks(ShortestPathTree.over_all(moves), wanted)
 
 
 def _asking(spec: SpecGraph, walks: Sequence[PlannedWalk]) -> Iterator[PlannedWalk]:

@@ -48,6 +48,5 @@ def write(file: Path, name: str, code: CodeType) -> None:
 
 
 if PLANTED in os.environ:
-    sys.meta_path.insert(
-        0, MutantImportHook(*marshal.loads(Path(os.environ[PLANTED]).read_bytes()))
-    )
+    _planted = Path(os.environ[PLANTED]).read_bytes()
+    sys.meta_path.insert(0, MutantImportHook(*marshal.loads(_planted)))

@@ -6,10 +6,10 @@ import ast
 import copy
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
+from itertools import islice
 from types import CodeType
 
 from ....language.base.diagnostics import read_source
-from ....language.ir.nodes import SourceSpan
 from ....language.syntax.source import SourceFile
 from ....support.files import lines_of
 from ...specs.mutation.sites import MutationSite, place_of
@@ -49,32 +49,20 @@ class SourceMutant:
     code: CodeType
 
 
-@dataclass(frozen=True)
-class _AstMutation:
-    """A mutation of the node at index `number` in traversal order."""
-
-    mistake: str
-    number: int
-    span: SourceSpan
-    wrong: Callable[[ast.AST], None]
-
-
 def source_mutants(path: str) -> Iterator[SourceMutant]:
     """All mistakes in the functions of a module, in the order of its lines."""
     text = read_source(path)
     tree, source = ast.parse(text, path), SourceFile(path, lines_of(text))
     found = [
-        _AstMutation(mistake, number, source.span(piece), wrong)
+        (source.span(piece), number, mistake, wrong)
         for number, node in enumerate(ast.walk(tree))
         for piece, mistake, wrong in _changes(node)
     ]
-    for change in sorted(found, key=lambda one: (one.span.line, one.number)):
+    for span, number, mistake, wrong in sorted(found, key=lambda one: (one[0].line, one[1])):
         mistaken = copy.deepcopy(tree)
-        node = next(n for i, n in enumerate(ast.walk(mistaken)) if i == change.number)
-        change.wrong(node)
+        wrong(next(islice(ast.walk(mistaken), number, None)))
         ast.fix_missing_locations(mistaken)
-        code = compile(mistaken, path, "exec")
-        yield SourceMutant(change.mistake, place_of(change.span), code)
+        yield SourceMutant(mistake, place_of(span), compile(mistaken, path, "exec"))
 
 
 _Wrong = Callable[[ast.AST], None]
@@ -97,14 +85,15 @@ def _of_conditions(node: ast.AST) -> Iterator[tuple[str, _Wrong]]:
     match node:
         case ast.Compare(ops=[op]) if type(op) in _OTHER:
             other = _OTHER[type(op)]
-            yield f"`{_SIGN[other]}`, not `{_SIGN[type(op)]}`", _with_op(other)
+            yield f"`{_SIGN[other]}`, not `{_SIGN[type(op)]}`", _with("ops", [other()])
         case ast.BoolOp(op=ast.And()):
-            yield "`or`, not `and`", _joined_by(ast.Or)
+            yield "`or`, not `and`", _with("op", ast.Or())
         case ast.BoolOp(op=ast.Or()):
-            yield "`and`, not `or`", _joined_by(ast.And)
-        case ast.If():
-            yield "the condition is always taken for true", _decided(True)
-            yield "the condition is never taken for true", _decided(False)
+            yield "`and`, not `or`", _with("op", ast.And())
+        case ast.If(test=test):
+            always, never = (ast.copy_location(ast.Constant(one), test) for one in (True, False))
+            yield "the condition is always taken for true", _with("test", always)
+            yield "the condition is never taken for true", _with("test", never)
 
 
 def _updates(statement: ast.stmt) -> bool:
@@ -117,28 +106,8 @@ def _updates(statement: ast.stmt) -> bool:
     return False
 
 
-def _with_op(other: type[ast.cmpop]) -> Callable[[ast.AST], None]:
-    def wrong(node: ast.AST) -> None:
-        assert isinstance(node, ast.Compare)
-        node.ops = [other()]
-
-    return wrong
-
-
-def _joined_by(other: type[ast.boolop]) -> Callable[[ast.AST], None]:
-    def wrong(node: ast.AST) -> None:
-        assert isinstance(node, ast.BoolOp)
-        node.op = other()
-
-    return wrong
-
-
-def _decided(always: bool) -> Callable[[ast.AST], None]:
-    def wrong(node: ast.AST) -> None:
-        assert isinstance(node, ast.If)
-        node.test = ast.copy_location(ast.Constant(always), node.test)
-
-    return wrong
+def _with(field: str, value: object) -> _Wrong:
+    return lambda node: setattr(node, field, value)
 
 
 def _without(place: int) -> Callable[[ast.AST], None]:

@@ -37,11 +37,9 @@ class UnitTestCheck:
         A mutant gets ten times as long, plus `patience` seconds.
         """
         started = time.perf_counter()
-        if paths:
-            ran = _run(paths, None, {})
-            if ran.returncode:
-                last = (ran.stdout + ran.stderr).strip().rpartition("\n")[2]
-                raise ValueError(f"the tests fail on the unmutated code: {last}")
+        if paths and (ran := _run(paths, None, {})).returncode:
+            last = (ran.stdout + ran.stderr).strip().rpartition("\n")[2]
+            raise ValueError(f"the tests fail on the unmutated code: {last}")
         return cls(paths, patience + 10 * (time.perf_counter() - started))
 
     def notice(self, name: str, code: CodeType, scratch: str | None = None) -> str:
@@ -52,12 +50,9 @@ class UnitTestCheck:
         if not self.paths:
             return ""
         with TemporaryDirectory(dir=scratch) as folder:
-            import_hook.write(Path(folder, "module"), name, code)
+            import_hook.write(file := Path(folder, "module"), name, code)
             # Keep a mutant's failures out of the user's Hypothesis database.
-            settings = {
-                import_hook.PLANTED: str(Path(folder, "module")),
-                "HYPOTHESIS_STORAGE_DIRECTORY": folder,
-            }
+            settings = {import_hook.PLANTED: str(file), "HYPOTHESIS_STORAGE_DIRECTORY": folder}
             try:
                 ran = _run(self.paths, self.patience, settings)
             except subprocess.TimeoutExpired:

@@ -82,10 +82,8 @@ def spec_modules(spec: type) -> set[str]:
 
 def _defines_values(name: str) -> bool:
     classes = (one for one in vars(sys.modules[name]).values() if isinstance(one, type))
-    return any(
-        one.__module__ == name and (issubclass(one, Enum | tuple) or is_dataclass(one))
-        for one in classes
-    )
+    own = (one for one in classes if one.__module__ == name)
+    return any(issubclass(one, Enum | tuple) or is_dataclass(one) for one in own)
 
 
 def _has_flaws(name: str) -> bool:
@@ -128,11 +126,9 @@ def _named_in(module: ModuleType) -> Iterator[str]:
 def with_importers(modules: Sequence[str]) -> set[str]:
     """Add all transitive importers, which would otherwise keep using the unmutated code."""
     others = {name: set(_imported(name)) for name in list(sys.modules) if _is_code(name)}
-    found, grown = set(modules), True
-    while grown:
-        more = {name for name, imported in others.items() if imported & found} - found
+    found = set(modules)
+    while more := {name for name, imported in others.items() if imported & found} - found:
         found |= more
-        grown = bool(more)
     return found
 
 
@@ -167,8 +163,7 @@ def judge_code_mutants(
     reached = _reached(code)
     stale = with_importers(code.modules) - code.kept
     started = time.perf_counter()
-    passed = _tried(stale, code.checks, None, math.inf)
-    if passed:
+    if passed := _tried(stale, code.checks, None, math.inf):
         raise ValueError(f"the implementation is not deterministic: {passed}")
     patience = PATIENCE + 10 * (time.perf_counter() - started)
     found = [
@@ -182,8 +177,7 @@ def judge_code_mutants(
         name, mutant = chosen[number]
         place = mutant.place
         noticed, hint = "", "no run gets there"
-        parts = reached.get((place.file, place.line))
-        if parts:
+        if parts := reached.get((place.file, place.line)):
             noticed = _tried(stale, parts, (name, mutant.code), patience)
             hint = "" if noticed else "the code passes all the same"
         tested = "" if noticed else tests.notice(name, mutant.code, scratch)
@@ -229,16 +223,13 @@ def _reached(code: MutationTarget) -> dict[tuple[str, int], list[MutantCheck]]:
     return {line: select(code.checks, parts, order) for line, parts in reached.items()}
 
 
-def _tried(
-    stale: set[str],
-    parts: Sequence[MutantCheck],
-    wrong: tuple[str, CodeType] | None,
-    patience: float,
-) -> str:
+_Mutated = tuple[str, CodeType] | None
+
+
+def _tried(stale: set[str], parts: Sequence[MutantCheck], wrong: _Mutated, patience: float) -> str:
     """Run a trial in a new process. Return the check that failed, or "" if the mutant survives."""
-    (trial,) = ProcessPool(time_limit=lambda _: patience).run(
-        partial(_trial, stale, parts), [wrong]
-    )
+    pool = ProcessPool(time_limit=lambda _: patience)
+    (trial,) = pool.run(partial(_trial, stale, parts), [wrong])
     try:
         return trial.result()
     except Limit.TIME.reached():
@@ -247,9 +238,7 @@ def _tried(
         return "it ends its process"
 
 
-def _trial(
-    stale: set[str], parts: Sequence[MutantCheck], wrong: tuple[str, CodeType] | None
-) -> str:
+def _trial(stale: set[str], parts: Sequence[MutantCheck], wrong: _Mutated) -> str:
     """Import the stale modules again, one of them mutated, and run the checks."""
     for module in stale:
         del sys.modules[module]

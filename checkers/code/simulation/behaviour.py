@@ -49,9 +49,8 @@ def follow(instance: Instance, start: Named, observed: Sequence[ObservedEvent]) 
     initial = [one for one in instance.evaluator().initial_states() if not isinstance(one, Trap)]
     runs = [ReferenceRun((state,)) for state in initial if not search.differences(state, start)]
     if not runs:
-        return MatchedSpecRun(
-            ReferenceRun((initial[0],)), (), 0, ("it does not start in a state of the spec",)
-        )
+        reason = "it does not start in a state of the spec"
+        return MatchedSpecRun(ReferenceRun((initial[0],)), (), 0, (reason,))
     steps: list[int] = []
     for number, event in enumerate(observed):
         longer = search.after(runs, event)
@@ -122,12 +121,10 @@ class _EventMatcher:
         ]
         if near:
             found, nearest = min(near, key=lambda one: len(one[0]))
-            told = (
-                f"{one.field}: {_one(one.left)} on the spec, {_one(one.right)}" for one in found
-            )
+            told = (f"{d.field}: {_one(d.left)} on the spec, {_one(d.right)}" for d in found)
             return (f"after {nearest} the states differ", *told)
-        reasons = []
-        for action in self._instance.ir.actions:
+        reasons, ir = [], self._instance.ir
+        for action in ir.actions:
             label: Label | None = event.label
             if event.message is not None:
                 kinds = [one.type for one in action.parameters]
@@ -136,9 +133,7 @@ class _EventMatcher:
                     given = ((action.parameters[0].name, event.message),)
                     label = Label(action.name, action.kind, given)
             if label is not None and label.action == action.name:
-                guards = false_guards(
-                    action, label, run.last, self._instance.ir, self._instance.universe
-                )
+                guards = false_guards(action, label, run.last, ir, self._instance.universe)
                 reasons += [f"{label} is not enabled", *map(str, guards)]
         return tuple(reasons) or ("no step of the spec is like it",)
 

@@ -154,9 +154,8 @@ class PredicateWriter(PythonWriter):
                 slots = f"dict(zip({self._keys(expr.args[0].type)}, {args[0]}))"
                 return f"{self._class(expr.type.name)}({slots})"
             case Op.EACH if isinstance(expr.args[0].type, OptionType):  # the slots of `{}`
-                return self.collected(
-                    f"dict.fromkeys({self._keys(expr.type)}, {args[0]})", expr.type
-                )
+                slots = f"dict.fromkeys({self._keys(expr.type)}, {args[0]})"
+                return self.collected(slots, expr.type)
             case Op.RECORD if isinstance(expr.type, RecordType):
                 return f"{self._class(expr.type.name)}({', '.join(args)})"
             case Op.EACH | Op.BAG | Op.COERCE:
@@ -198,16 +197,13 @@ class PredicateWriter(PythonWriter):
                 Apply(_, Op.GET, (Var(_, other_name, other_after), other)),
             ) if name == other_name and first == "0" and _of_nodes(kind):
                 if after is not other_after and one == other:
-                    self.constants[f"kept_{name}"] = self.kept.setdefault(
-                        name, UnchangedPrefixes()
-                    ).agree
+                    kept = self.kept.setdefault(name, UnchangedPrefixes())
+                    self.constants[f"kept_{name}"] = kept.agree
                     return f"kept_{name}({self.expr(one)}.index, {last})"
                 if after is other_after is self._steps:
                     agreements = self.agreements.setdefault(name, CommonPrefixCache())
-                    self.constants |= {
-                        f"agree_{name}": agreements.agree,
-                        f"far_{name}": agreements.length,
-                    }
+                    self.constants[f"agree_{name}"] = agreements.agree
+                    self.constants[f"far_{name}"] = agreements.length
                     pair = f"{self.expr(one)}.index", f"{self.expr(other)}.index"
                     far = f"far_{name}[{pair[0]}][{pair[1]}] >= (upto := {last})"
                     return f"({far} or agree_{name}({', '.join(pair)}, upto))"

@@ -177,9 +177,8 @@ class IncrementalPredicate:
         if compared or not (stays and outer and all(map(_is_over_nodes, outer))):
             code.write(f"if not {compared or code.expr(whole)}: return False")
             return
-        name = code.constant(
-            self.checked.setdefault(binder.name, VerifiedPrefixes(sequences(body))).length
-        )
+        verified = self.checked.setdefault(binder.name, VerifiedPrefixes(sequences(body)))
+        name = code.constant(verified.length)
         nodes = "".join(f"{code.names[one.name]}.index, " for one in outer)
         code.write(f"first, last = {name}.get(({nodes}), 0), {code.expr(last)}")
         with code.below("if last > first:"):
@@ -214,10 +213,8 @@ def _is_mutual(binders: tuple[Binder, ...], body: Expr) -> bool:
 
 
 def _is_over_nodes(binder: Binder) -> bool:
-    source = binder.source
-    return (
-        isinstance(binder.type, NodeType) and isinstance(source, Apply) and source.op is Op.DOMAIN
-    )
+    is_domain = isinstance(binder.source, Apply) and binder.source.op is Op.DOMAIN
+    return is_domain and isinstance(binder.type, NodeType)
 
 
 def _is_range(binder: Binder) -> bool:

@@ -29,9 +29,7 @@ class CounterexampleShrinker:
         self._known: dict[tuple[State, Label], State | None] = {}
         """Cached steps: deleting a step from a run leaves the prefix unchanged."""
         starts = self._confirmed.evaluator.initial_states()
-        self._start = ReferenceRun(
-            next((state,) for state in starts if not isinstance(state, Trap))
-        )
+        self._start = ReferenceRun(next((one,) for one in starts if not isinstance(one, Trap)))
 
     def of(self, labels: Sequence[Label]) -> Trace | None:
         """Shrink the labels to a trace; None if they violate nothing."""

@@ -58,9 +58,8 @@ def _alike(left: Any, right: Any, names: Mapping[str, str]) -> bool:
             pairs = zip(left, right, strict=False)
             return len(left) == len(right) and all(_alike(a, b, names) for a, b in pairs)
         case Apply(_, op, (first, second)), Apply(_, other_op, _) if op is other_op:
-            exchanged = op in (Op.EQ, Op.MIN, Op.MAX, Op.ADD) and _alike(
-                (second, first), right.args, names
-            )
+            commutes = op in (Op.EQ, Op.MIN, Op.MAX, Op.ADD)
+            exchanged = commutes and _alike((second, first), right.args, names)
             return exchanged or _alike(left.args, right.args, names)
     if isinstance(left, Expr | Binder) and type(left) is type(right):
         fields = vars(left).keys() - {"type", "span"}

@@ -24,9 +24,8 @@ def _changed(node: Any, values: Mapping[str, Expr]) -> Any:
             return _changed(inner, values)
         case Do(_, (Bind(name, _, value), *rest), result) if _is_short(value):
             inner = _changed(value, values)
-            if not locals_read(inner) & locals_bound(node) and name not in locals_bound(
-                tuple(rest)
-            ):
+            captured = locals_read(inner) & locals_bound(node)
+            if not captured and name not in locals_bound(tuple(rest)):
                 after = replace(node, body=tuple(rest)) if rest else result
                 return _changed(after, {**values, name: inner})
     return mapped(node, lambda one: _changed(one, values))

@@ -148,9 +148,8 @@ class OverlapSampler:
         wanted = self._usable & self._tree.reached()[moves.source]
         for run in plan_walks(self._tree, wanted):
             states = [int(moves.source[one]) for one in run]
-            labels = [
-                self._spec.labels(s)[e - graph.first[s]] for s, e in zip(states, run, strict=True)
-            ]
+            edges = zip(states, run, strict=True)
+            labels = [self._spec.labels(at)[edge - graph.first[at]] for at, edge in edges]
             yield OverlapCase(tuple(map(graph.state, states)), tuple(labels[:-1]), ((labels[-1],),))
 
     def _case(self, state: int, lanes: Lanes, *, strict: bool = True) -> OverlapCase:

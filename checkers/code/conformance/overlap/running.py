@@ -84,11 +84,8 @@ class OverlapTester:
             found = interleave(
                 self.overlap, schedules=most, time_limit=left, max_delay=_DELAY, **options
             )
-        if (
-            len(answered) < len(walks)
-            or len(fair) < len(chosen)
-            or found.schedules < len(self.cases)
-        ):
+        is_unfinished = len(answered) < len(walks) or len(fair) < len(chosen)
+        if is_unfinished or found.schedules < len(self.cases):
             late = OmissionKind.STOPPED.of("the time limit was reached")
             found = replace(found, omissions=(*found.omissions, late))
         ran = [one for one in self.cases[: found.schedules] if len(one.lanes) > 1]
@@ -111,9 +108,8 @@ class OverlapTester:
             early = takewhile(lambda _: not deadline.is_over, cases[first::workers])
             return list(map(work, early))
 
-        pool = ProcessPool(
-            workers, ordered=True, deadline=Deadline(deadline.remaining + 2 * SECONDS)
-        )
+        at_last = Deadline(deadline.remaining + 2 * SECONDS)
+        pool = ProcessPool(workers, ordered=True, deadline=at_last)
         tasks = range(workers if cases else 0)
         shares = [one.result() for one in pool.run(partial(run_silenced, share), tasks)]
         return [one[at] for at in range(len(cases)) for one in shares if at < len(one)]
@@ -135,11 +131,8 @@ class OverlapTester:
         self._ran(walk, self._paths.lane(walk.states[-1], walk.steps), calls)
         if self._oracle.explains(calls, strict=True):
             return None
-        wrong = (
-            at
-            for at in range(len(labels))
-            if not self._oracle.explains(calls[: 2 * at + 2], strict=True)
-        )
+        explains = partial(self._oracle.explains, strict=True)
+        wrong = (at for at in range(len(labels)) if not explains(calls[: 2 * at + 2]))
         at = next(wrong, len(labels) - 1)
         return OverlapCase(walk.states[: at + 1], labels[:at], ((labels[at],),))
 
@@ -148,9 +141,8 @@ class OverlapTester:
     ) -> bool:
         """Take steps one by one; False if the code fails on the way."""
         program = partial(self._one_by_one, case, order, calls)
-        return (
-            run(program, DecisionMaker(Schedule()), patience=math.inf, limit=SECONDS).ending is None
-        )
+        ran = run(program, DecisionMaker(Schedule()), patience=math.inf, limit=SECONDS)
+        return ran.ending is None
 
     def _fair(self, case: OverlapCase) -> OverlapCase | None:
         """The case as it can be judged; None if the code fails it even one step at a time.
@@ -172,10 +164,8 @@ class OverlapTester:
             case = replace(case, strict=False)
         path = [ObservedCall(None, 0, 0, self._paths.named(case.states[0]), is_of_spec=True)]
         for step in self._paths.steps(case.states, case.labels):
-            path += (
-                ObservedCall(step.label, 0),
-                ObservedCall(None, 0, 0, step.after, is_of_spec=True),
-            )
+            path.append(ObservedCall(step.label, 0))
+            path.append(ObservedCall(None, 0, 0, step.after, is_of_spec=True))
         labels = ([one.label for one in order] for order in every)
         return replace(case, is_blind=self._oracle.can_leave(path, labels))
 
@@ -254,9 +244,8 @@ class OverlapTester:
             if not one.ended:  # it is blocked, so the spec must forbid it in the end
                 one.began, one.ended = last + 2 * at + 1, last + 2 * at + 2
         shown, end = await driver.shown(), last + 2 * len(calls)
-        if not self._oracle.explains(
-            [*calls, ObservedCall(None, end, end + 1, shown)], strict=case.strict
-        ):
+        look = ObservedCall(None, end, end + 1, shown)
+        if not self._oracle.explains([*calls, look], strict=case.strict):
             self._diverge(driver, case, lanes, calls[path:], shown)
         elif is_passive(self.instance.ir) and all(one.done() for one in tasks):
             pending = driver.pending()
@@ -280,9 +269,8 @@ class OverlapTester:
         for order in orders(lanes):
             taken = self._paths.taken(case.states[-1], (one.label for one in order))
             last = self._paths.named(taken[-1][1] if taken else case.states[-1])
-            found.append(
-                _ClosestOrdering(tuple(one for one, _ in taken), state_differences(last, shown))
-            )
+            labels = tuple(one for one, _ in taken)
+            found.append(_ClosestOrdering(labels, state_differences(last, shown)))
         nearest = min(found, key=lambda one: len(one.differences))
         answers = list(told(calls, self._oracle))
         steps = [step_text(label) + result for label, result in answers]
@@ -291,9 +279,8 @@ class OverlapTester:
         what = f"the state ({fields})" if fields else what
         how = "overlap, and no order of them explains" if lanes[1:] else "ran; the spec differs in"
         text = f"{' and '.join(steps)} {how} {what}"
-        driver.loop.scheduler.end(
-            AbortReason(AbortKind.RAISED, text, f"unexplained {fields}", data=nearest)
-        )
+        ending = AbortReason(AbortKind.RAISED, text, f"unexplained {fields}", data=nearest)
+        driver.loop.scheduler.end(ending)
 
     async def _free_processes(
         self, driver: SessionDriver, case: OverlapCase, calls: list[ObservedCall]
@@ -303,10 +290,8 @@ class OverlapTester:
         for (label,) in case.lanes:
             move = move_of(self.instance.processes, label)
             assert move is not None
-            name = process_name(move)
-            tasks.append(
-                _begun(driver, name, partial(driver.process, move.process.name, move.arguments))
-            )
+            work = partial(driver.process, move.process.name, move.arguments)
+            tasks.append(_begun(driver, process_name(move), work))
         await loop.idle()
         end = ""
         for rest in range(_RESTS + 1):
@@ -323,11 +308,8 @@ class OverlapTester:
             if not await driver.next_timer(math.inf):
                 await loop.idle()
         loop.scheduler.fault_free = True
-        follows = (
-            self._oracle.follows(calls, seen, end if case.strict else "idle" * (end == "stuck"))
-            if seen
-            else True
-        )
+        demanded = end if case.strict else "idle" * (end == "stuck")
+        follows = self._oracle.follows(calls, seen, demanded) if seen else True
         if not follows:
             state = ", ".join(f"{name}={show(value)}" for name, value in seen[-1].items())
             how = {"ended": "end with", "stuck": "wait for ever with", "": "come to"}[end]
@@ -335,9 +317,8 @@ class OverlapTester:
             text += driver.pending() if end == "stuck" else ""
             kind = AbortKind.RAISED if follows is False else AbortKind.OUT_OF_TIME
             text += "" if follows is False else ", as far as it was searched"
-            loop.scheduler.end(
-                AbortReason(kind, text, f"unexplained {end}", data=_ClosestOrdering(case.steps))
-            )
+            nearest = _ClosestOrdering(case.steps)
+            loop.scheduler.end(AbortReason(kind, text, f"unexplained {end}", data=nearest))
         return tasks
 
     # -- the finding -------------------------------------------------------------------------------
@@ -349,11 +330,8 @@ class OverlapTester:
         nearest = ending.data or _ClosestOrdering(case.steps)
         taken = self._paths.taken(case.states[-1], nearest.order)
         reason = "; ".join([ending.text, *ending.details[:3]])
-        if ending.data is None:
-            steps = (step_text(one) for lane in case.lanes for one in lane)
-            reason += (
-                "" if self._is_of_processes(case) else f", while {' and '.join(steps)} overlap"
-            )
+        if ending.data is None and not self._is_of_processes(case):
+            reason += f", while {' and '.join(map(step_text, case.steps))} overlap"
         meta = TraceMeta(
             model=self.instance.name,
             parameters=stored(self.instance.parameters),
