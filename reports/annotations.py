@@ -38,9 +38,8 @@ def workflow_commands(judged: Sequence[JobResult]) -> str:
     lines = []
     for one in findings(judged):
         text = one.text + f"\ncheck again: {one.command}" * bool(one.command)
-        lines.append(
-            _command("warning" if one.open else "error", one.title, shown(one.places), text)
-        )
+        level = "warning" if one.open else "error"
+        lines.append(_command(level, one.title, shown(one.places), text))
     for doubt in placed_doubts(judged):
         text = f"doubt: {doubt}; {doubt.remedy}"
         lines.append(_command("warning", doubt.scope, doubt.place, text))

@@ -27,11 +27,9 @@ Facts = Mapping[tuple[str, str, str], ReportFact]
 def facts_of(protocols: tuple[ProtocolReport, ...]) -> Facts:
     """Everything that two reports are compared by. Times and places are not among it."""
     return {
-        (protocol.name, topic, subject): ReportFact(
-            text, "/".join(filter(None, (protocol.name, link)))
-        )
-        for protocol in protocols
-        for topic, subject, text, link in _facts(protocol)
+        (one.name, topic, subject): ReportFact(text, "/".join(filter(None, (one.name, link))))
+        for one in protocols
+        for topic, subject, text, link in _facts(one)
     }
 
 

@@ -60,10 +60,8 @@ def by_size(sizes: Sequence[tuple[str, int]]) -> SvgChart:
         length = max(2.0, longest_bar * math.log10(max(count, 1)) / longest)
         shown = name if len(name) <= 28 else name[:27] + "…"
         bars.append(f"M{_NAMES} {top + 1}h{length:.1f}v{_BAR}h{-length:.1f}z")
-        drawn += [
-            _text(_NAMES - 8, top + _BAR - 2, shown, "end"),
-            _text(_NAMES + length + 6, top + _BAR - 2, f"{count:,}"),
-        ]
+        drawn.append(_text(_NAMES - 8, top + _BAR - 2, shown, "end"))
+        drawn.append(_text(_NAMES + length + 6, top + _BAR - 2, f"{count:,}"))
     first, last = ordered[0], ordered[-1]
     text = (
         f"Distinct states of {counted(len(ordered), 'instance')} without flaws, from {first[1]:,} "
@@ -91,10 +89,8 @@ def curve(
     drawn.append(f'<path class="frame" d="M{left} 4V{base}H{WIDTH}"/>')
     every = math.ceil(7 * (1 + max(len(one[0]) for one in points)) / step)  # labels that fit
     for number, (name, value, low, high) in enumerate(points):
-        x, (below, above) = (
-            left + (number + 0.5) * step,
-            (base - (base - 8) * y for y in (low, high)),
-        )
+        x = left + (number + 0.5) * step
+        below, above = (base - (base - 8) * y for y in (low, high))
         line.append(f"{x:.1f},{(below + above) / 2:.1f}")
         mark = _bars([f"M{x - 3:.1f} {above - 3:.1f}h6v{below - above + 6:.1f}h-6z"])
         drawn.append(f"<g><title>{escape(f'{name}: {value}')}</title>{mark}</g>")

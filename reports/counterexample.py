@@ -108,6 +108,7 @@ def counterexample(
         labels.append(trace.meta.trap.label)
     sent, found = sent_in(trace, labels), events_of(trace)
     properties = property_values(trace, semantics, ir, universe)
+    nodes = dict.fromkeys(one for at in range(len(trace)) for one in _nodes(trace.named(at)))
     return CounterexampleView(
         property=trace.meta.property,
         kind=trace.meta.property_kind,
@@ -115,14 +116,10 @@ def counterexample(
         flaws=trace.meta.flaws,
         command=trace.meta.command,
         processes=tuple(lanes(found)) or (trace.meta.roles.get(ANY_STEP, SYSTEM),),
-        nodes=tuple(
-            dict.fromkeys(one for at in range(len(trace)) for one in _nodes(trace.named(at)))
-        ),
+        nodes=tuple(nodes),
         properties=properties,
         steps=tuple(_steps(trace, labels, found, sent, properties)),
-        lanes=tuple(
-            _lane(title, result, (readings or {}).get(title)) for title, result in replays.items()
-        ),
+        lanes=tuple(_lane(name, one, (readings or {}).get(name)) for name, one in replays.items()),
         trapped="" if trace.meta.trap is None else trace.meta.trap.trap.message,
         loop=trace.loop,
         reasons=tuple(trace.meta.note.splitlines()) if trace.is_lasso else (),
@@ -145,9 +142,8 @@ def _steps(
             truth = _truth(properties, number)
         told = move_text(move) if (move := trace.move(number)) else ""
         message = message_text(label, event) if event.source else ""
-        yield TraceRow(
-            number, step_text(label), event, changes, truth, sent[number - 1], told, message
-        )
+        text = step_text(label)
+        yield TraceRow(number, text, event, changes, truth, sent[number - 1], told, message)
 
 
 def _is_map(value: Value) -> bool:

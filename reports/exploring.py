@@ -64,9 +64,8 @@ def frame() -> tuple[str, str]:
 
 def run_part(navigator: StateNavigator, trace: Trace, glossary: SpecGlossary) -> str:
     """The steps of a path, as the stepper reads them."""
-    shown = counterexample(
-        trace, navigator.semantics, navigator.ir, navigator.instance.universe, {}
-    )
+    universe = navigator.instance.universe
+    shown = counterexample(trace, navigator.semantics, navigator.ir, universe, {})
     return template("walk.html").render(shown=shown, usual="", glossary=glossary)
 
 
@@ -88,14 +87,13 @@ def next_part(
 
     state = trace.states[at]
     goes_on = navigator.goes_on(state)
+    disabled = disabled_steps(navigator, state) if goes_on else ()
     return template("next.html").render(
         moves=_moves(navigator, trace, path.first(at), glossary, link),
         total=len(navigator.moves(state)),
         starts=_starts(navigator, trace, link) if at == 0 else (),
         goes_on=goes_on,
-        forbidden=[one for one in disabled_steps(navigator, state) if one[0] != ALL_ENDED]
-        if goes_on
-        else (),
+        forbidden=[one for one in disabled if one[0] != ALL_ENDED],
         graph=picture(navigator, path.first(at), trace.states[: at + 1]),
         link=link,
         from_here=from_here,
@@ -112,9 +110,8 @@ def _moves(
     at, found = len(path.steps), []
     already = navigator.violated([trace.states[at]])
     for name, step in list(navigator.moves(trace.states[at]).items())[:MOST_MOVES]:
-        move = NextStepChoice(
-            name, link(path.then(name)), glossary.steps.get(step.label.action, "")
-        )
+        meaning = glossary.steps.get(step.label.action, "")
+        move = NextStepChoice(name, link(path.then(name)), meaning)
         if isinstance(step.target, Trap):
             found.append(move._replace(failure=step.target.message))
             continue

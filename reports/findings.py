@@ -112,16 +112,14 @@ def _surprising(judged: JobResult) -> Iterator[ReportedFinding]:
         name, length = violation.property, violation.length
         text = violation.message + (f" ({counted(length - 1, 'step')})" if length else "")
         text = "\n".join([text, *judged.premises.get(name, ())])
-        yield _shown_by(
-            name, ReportedFinding(judged, name, f"{text}\n{details}", _place(judged, name))
-        )
+        finding = ReportedFinding(judged, name, f"{text}\n{details}", _place(judged, name))
+        yield _shown_by(name, finding)
     if not unexpected:
         wanted = judged.violates
         missed = wanted if wanted in judged.result.properties else None
         about = INSTANCE if wanted in judged.counterexamples or missed is None else missed
-        yield _shown_by(
-            wanted or "", ReportedFinding(judged, about, details, _place(judged, wanted))
-        )
+        finding = ReportedFinding(judged, about, details, _place(judged, wanted))
+        yield _shown_by(wanted or "", finding)
 
 
 def _shown_by(name: str, finding: ReportedFinding) -> ReportedFinding:

@@ -64,11 +64,8 @@ def picture(
     dots = []
     for state, own in paths.items():
         marks = "here" if state == states[-1] else "walked" * (state in states)
-        dots.append(
-            DrawnState(
-                *places[state], own, labels[state], marks, tuple(navigator.violated([state]))
-            )
-        )
+        violated = tuple(navigator.violated([state]))
+        dots.append(DrawnState(*places[state], own, labels[state], marks, violated))
     lines = _lines(navigator, places, states)
     return StateGraphLayout(tuple(dots), lines, height, paths is navigator.whole)
 

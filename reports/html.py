@@ -120,11 +120,10 @@ def inlined(names: tuple[str, ...]) -> Markup:
 
 def _total(contents: ReportContents) -> SimpleNamespace:
     """The figures of the overview."""
-    cases = [case for protocol in contents.protocols for case in protocol.cases]
-    counts = {
-        one.value: sum(protocol.count(one) for protocol in contents.protocols) for one in CiVerdict
-    }
-    code = sum(len(protocol.code) for protocol in contents.protocols)
+    protocols = contents.protocols
+    cases = [case for protocol in protocols for case in protocol.cases]
+    counts = {one.value: sum(protocol.count(one) for protocol in protocols) for one in CiVerdict}
+    code = sum(len(protocol.code) for protocol in protocols)
     shown = sum(case.shown is not None for case in cases)
     visited = sum(states(case) or 0 for case in cases)
     return SimpleNamespace(cases=len(cases), code=code, shown=shown, states=visited, **counts)
@@ -170,11 +169,8 @@ def _charts(protocol: ProtocolReport) -> tuple[SvgChart | None, SvgChart | None]
     """States by depth, and by instance; None where there are too few for a chart."""
     deepest = _deepest(protocol)
     levels = deepest.judged.result.levels if deepest else ()
-    sizes = [
-        (one.judged.instance, count)
-        for one in protocol.clean
-        if not one.flaws and (count := states(one))
-    ]
+    correct = (one for one in protocol.clean if not one.flaws)
+    sizes = [(one.judged.instance, count) for one in correct if (count := states(one))]
     return (
         by_depth(levels, deepest.judged.instance) if deepest and len(levels) > 1 else None,
         by_size(sizes) if len(sizes) > 1 else None,

@@ -36,9 +36,7 @@ class ImplementationResults:
                 return "inconclusive"
             case CiVerdict.SURPRISING if wrong[0].diverges:
                 return "differs from the spec"
-            case CiVerdict.SURPRISING if (
-                wrong[0].readings and wrong[0].readings[0].mark is CodeGrade.BAD
-            ):
+            case CiVerdict.SURPRISING if CodeGrade.BAD in (r.mark for r in wrong[0].readings[:1]):
                 return "has a mistake"
             case CiVerdict.SURPRISING:
                 return "is not as expected"

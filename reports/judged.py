@@ -169,8 +169,6 @@ class JobResult:
     @property
     def diverges(self) -> bool:
         """True for code that leaves its spec, in a conformance test or a replay."""
-        driven = (
-            isinstance(self.evidence, ConformanceSummary)
-            and self.evidence.verdict.status is Status.VIOLATED
-        )
+        test = self.evidence
+        driven = isinstance(test, ConformanceSummary) and test.verdict.status is Status.VIOLATED
         return driven or self.verdict is MistakeVerdict.DIFFERS

@@ -54,12 +54,8 @@ def _cases(judged: JobResult) -> list[ElementTree.Element]:
 def _case(
     judged: JobResult, name: str, finding: ReportedFinding | None = None
 ) -> ElementTree.Element:
-    case = ElementTree.Element(
-        "testcase",
-        classname=f"{judged.model}.{judged.instance}",
-        name=f"{name} ({judged.engine})",
-        time="0.000",
-    )
+    group, title = f"{judged.model}.{judged.instance}", f"{name} ({judged.engine})"
+    case = ElementTree.Element("testcase", classname=group, name=title, time="0.000")
     if finding is not None:
         kind = "skipped" if finding.open else _FAILED
         kind = "error" if judged.ci_verdict is CiVerdict.FAILED else kind

@@ -92,10 +92,7 @@ def _table(judged: Sequence[JobResult]) -> Iterator[str]:
 def _fenced(text: str, language: str = "") -> Iterator[str]:
     """A block of code, whose fence is longer than any in the text."""
     fence = "`" * max(3, 1 + max(map(len, re.findall("`+", text)), default=0))
-    yield f"{fence}{language}"
-    yield text
-    yield fence
-    yield ""
+    yield from (f"{fence}{language}", text, fence, "")
 
 
 def _plain(text: str) -> str:

@@ -149,9 +149,8 @@ def _violation(
     place = SourceLine(claim.file, claim.line) if claim else None
     has_run = case.shown is not None and case.shown.property == name
     text = f"The design{flawed} {told} (in the configuration {case.judged.instance})."
-    return ProblemStatement(
-        weight, text, link, place, has_run, claim=name if weight == WRONG else ""
-    )
+    same = name if weight == WRONG else ""
+    return ProblemStatement(weight, text, link, place, has_run, claim=same)
 
 
 def _mistake(case: ReportedInstance) -> str:
@@ -204,9 +203,7 @@ def broken_by_code(protocol: ProtocolReport) -> dict[str, str]:
 
 def _wrong_code(protocol: ProtocolReport, judged: JobResult, subject: str) -> ProblemStatement:
     weight = WRONG if judged.surprises else KNOWN
-    driven = (
-        one.shown for one in protocol.conformed if one.implementation == judged.implementation
-    )
+    driven = (c.shown for c in protocol.conformed if c.implementation == judged.implementation)
     if not judged.readings and (shown := next(driven, None)):
         told = f"{subject} does not do what the design says{_parting(shown)}."
         if names := [promise(protocol, name) for name in judged.breaks]:
@@ -224,9 +221,8 @@ def _wrong_code(protocol: ProtocolReport, judged: JobResult, subject: str) -> Pr
             name = case.judged.violates or ""  # the design's own problem says it all
             return ProblemStatement(weight, f"{told}, as does the design.", link, claim=name)
         told += "".join(f": {one.text}" for one in case.flaws)
-        return ProblemStatement(
-            weight, f"{told}.", link, judged.place, has_run=case.shown is not None
-        )
+        has_run = case.shown is not None
+        return ProblemStatement(weight, f"{told}.", link, judged.place, has_run=has_run)
     why = judged.surprises or [one.text for one in judged.readings] or ["it differs"]
     told = f"{subject} does not behave as expected in {judged.instance}: {why[0]}."
     return ProblemStatement(weight, told, link, judged.place, has_run=bool(case and case.shown))

@@ -108,12 +108,9 @@ def _doubt_name(doubt: Omission) -> str:
 
 
 def _doubt_rule(doubt: Omission) -> Json:
-    text = {"text": f"A verdict rests on a doubt: {doubt.kind.name.lower().replace('_', ' ')}."}
-    rule = {
-        "id": _doubt_name(doubt),
-        "name": doubt.kind.name.lower(),
-        "help": {"text": doubt.remedy},
-    }
+    name = doubt.kind.name.lower()
+    text = {"text": f"A verdict rests on a doubt: {name.replace('_', ' ')}."}
+    rule = {"id": _doubt_name(doubt), "name": name, "help": {"text": doubt.remedy}}
     return rule | {"shortDescription": text, "fullDescription": text}
 
 
@@ -179,11 +176,8 @@ def _step(finding: ReportedFinding, trace: Trace, number: int, text: str) -> Ite
     }
     code = finding.judged.code.get(finding.about, ())
     for one in code[number - 1] if number <= len(code) else ():
-        yield {
-            "location": _location(one, f"the implementation: {text}"),
-            "executionOrder": number,
-            "nestingLevel": 1,
-        }
+        location = _location(one, f"the implementation: {text}")
+        yield {"location": location, "executionOrder": number, "nestingLevel": 1}
 
 
 def _shown(finding: ReportedFinding) -> SourceLine:
