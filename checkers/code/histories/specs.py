@@ -134,9 +134,8 @@ class SpecModel(SequentialModel):
             for parameter, kind in rule.parameters.items():
                 values.append(self._converted(given[parameter], kind))
                 if values[-1] is NOTHING:
-                    problem = (
-                        f"{parameter} of {self.name}.{name} cannot be {shown(given[parameter])}"
-                    )
+                    given_text = shown(given[parameter])
+                    problem = f"{parameter} of {self.name}.{name} cannot be {given_text}"
                     raise BadOperation(problem + _allowed(kind))
             (binding,) = self._machine.arguments(rule).binding_of(values)
             self._calls[self.identity(one)] = self._telling[name], binding
@@ -242,11 +241,8 @@ class SpecModel(SequentialModel):
         call = self.identity(one)
         if (state, call) not in self._known:
             rule, binding = self._calls[call]
-            found = [
-                outcome
-                for source in self._closure(state)
-                for outcome in self._taken(rule, source, binding)
-            ]
+            sources = self._closure(state)
+            found = [each for source in sources for each in self._taken(rule, source, binding)]
             self._known[state, call] = found
         return self._known[state, call]
 

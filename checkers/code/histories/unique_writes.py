@@ -236,10 +236,9 @@ def growing_set(operations: Sequence[Operation], budget: HistoryBudget) -> Confl
         if new and new[0] not in added:
             return _conflict(one, reason=f"nothing adds {shown(new[0])}", closed=False)
         if not known <= elements:
-            lost = f"one read lacks {shown(min(known - elements, key=shown))}"
-            return _conflict(
-                earlier, one, reason=f"{lost}, the other {shown(new[0])}", closed=False
-            )
+            reason = f"one read lacks {shown(min(known - elements, key=shown))}"
+            reason += f", the other {shown(new[0])}"
+            return _conflict(earlier, one, reason=reason, closed=False)
         groups += [(added[x], 2 * size, one) for x in new]
         groups.append((one, 2 * size + 1, None))
         known, earlier = elements, one

@@ -150,11 +150,8 @@ def _judged(
     ending: AbortReason | None, loop: SimulatedLoop, *, hurried: bool
 ) -> AbortReason | None:
     """An ending, unless the scheduler itself may have caused it."""
-    if ending is None or ending.kind in (
-        AbortKind.ESCAPED,
-        AbortKind.OUT_OF_TIME,
-        AbortKind.ENDLESS,
-    ):
+    own = AbortKind.ESCAPED, AbortKind.OUT_OF_TIME, AbortKind.ENDLESS
+    if ending is None or ending.kind in own:
         return ending
     if loop.threads.blocked:
         text = f"{loop.threads.blocked} waits in native code, while all other threads stand still"

@@ -178,9 +178,8 @@ class _ScheduleSearch:
             return ScheduledRun(schedule, _lost(error))
 
     def _fails(self, found: ScheduledRun) -> bool:
-        return (
-            found.ending is not None and found.ending.kind in _FAILURES and not self._gave_up(found)
-        )
+        failed = found.ending is not None and found.ending.kind in _FAILURES
+        return failed and not self._gave_up(found)
 
     def _gave_up(self, found: ScheduledRun) -> bool:
         timed_out = found.ending is not None and found.ending.timed_out
@@ -248,9 +247,7 @@ class _ScheduleSearch:
         while (failed := self._next_failure(start)) is not None:
             if self._fresh(self.plain).ending is not None:
                 text = "a run changes something outside its process, such as a file, so the next"
-                return self._ended(
-                    obstacle=AbortReason(AbortKind.ESCAPED, f"{text} one fails: {_text(failed)}")
-                )
+                return self._ended(obstacle=_escaped(f"{text} one fails: {_text(failed)}"))
             if (confirmed := self._confirmed(self._smallest(failed))) is not None:
                 return self._ended(confirmed)
             start = failed.schedule.seed - self.plain.seed + 1
@@ -263,16 +260,12 @@ class _ScheduleSearch:
             return self._ended(obstacle=ending)
         if first.refused:
             text = f"it needs a real socket: nothing in the program listens on {first.refused[0]}"
-            return self._ended(
-                obstacle=AbortReason(AbortKind.ESCAPED, f"{text}, and {ending.text}")
-            )
+            return self._ended(obstacle=_escaped(f"{text}, and {ending.text}"))
         self.isolated, self.workers = True, 1
         if (confirmed := self._confirmed(first)) is not None:
             return self._ended(confirmed)
         self.tally.omissions.clear()
-        return self._ended(
-            obstacle=AbortReason(AbortKind.ESCAPED, f"this did not repeat: {ending.text}")
-        )
+        return self._ended(obstacle=_escaped(f"this did not repeat: {ending.text}"))
 
     def _try_reuse(self) -> None:
         """See if a process can make several runs: a second plain one must be like the first."""
@@ -315,11 +308,8 @@ class _ScheduleSearch:
         work = partial(self._shrunk, failed, lambda: not deadline.is_over)
         with suppress(ProcessDied, LimitReached):
             best = work() if self.isolated else self._apart(work, deadline.remaining + self.limit)
-            if (
-                len(best.schedule.decisions) > 1
-                and not self.isolated
-                and best.course[0] != "endless"
-            ):
+            can_be_smaller = len(best.schedule.decisions) > 1 and best.course[0] != "endless"
+            if can_be_smaller and not self.isolated:
                 work = partial(self._smaller, best, deadline)
                 best = self._apart(work, deadline.remaining + self.limit)
         if deadline.is_over:
@@ -339,9 +329,8 @@ class _ScheduleSearch:
             schedule = replace(self.plain, seed=seed)
             one = self._run(strategy(schedule, self.first.shape, self.max_delay or MAX_DELAY))
             if self._fails(one) and one.course[0] == best.course[0]:
-                best = min(
-                    best, self._shrunk(one, may_run), key=lambda x: len(x.schedule.decisions)
-                )
+                smaller = self._shrunk(one, may_run)
+                best = min(best, smaller, key=lambda x: len(x.schedule.decisions))
         return best
 
     def _shrunk(self, failed: ScheduledRun, may_run: Callable[[], bool]) -> ScheduledRun:
@@ -359,11 +348,8 @@ class _ScheduleSearch:
         once = self._fresh(failed.schedule, traced=True)
         if self._fails(once) and self._fresh(failed.schedule, traced=True).course == once.course:
             return once
-        if (
-            failed.ending is not None
-            and failed.ending.kind is AbortKind.ENDLESS
-            and not once.ending
-        ):
+        was_endless = failed.ending is not None and failed.ending.kind is AbortKind.ENDLESS
+        if was_endless and not once.ending:
             self.patience = max(self.patience, once.shape.turns) * 2  # it was only long
             return None
         if self.isolated and (self.workers == 1 or self.deadline.is_over):
@@ -388,9 +374,7 @@ class _ScheduleSearch:
                 found.append(OmissionKind.STALE_SCHEDULE.of(note))
             return Interleaving(schedules=1, different=1, seconds=once.seconds, omissions=(*found,))
         if self._fresh(saved.schedule, traced=True).course != once.course:
-            return Interleaving(
-                obstacle=AbortReason(AbortKind.ESCAPED, f"this did not repeat: {_text(once)}")
-            )
+            return Interleaving(obstacle=_escaped(f"this did not repeat: {_text(once)}"))
         return Interleaving(once, saved)
 
     def _ended(
@@ -435,10 +419,14 @@ def _text(found: ScheduledRun) -> str:
     return found.ending.text if found.ending else ""
 
 
+def _escaped(text: str) -> AbortReason:
+    return AbortReason(AbortKind.ESCAPED, text)
+
+
 def _lost(error: Exception) -> AbortReason:
     if isinstance(error, LimitReached):
         return AbortReason(AbortKind.OUT_OF_TIME, "it blocks in native code")
-    return AbortReason(AbortKind.ESCAPED, f"its process ended with {error}")
+    return _escaped(f"its process ended with {error}")
 
 
 def run_silenced(work: Callable[[Any], T], task: Any, *, loud: bool = False) -> T:

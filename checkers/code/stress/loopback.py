@@ -38,9 +38,8 @@ def require_host(host: str, where: str) -> None:
     except ValueError:
         allowed = host.lower() == "localhost"
     if not allowed:
-        raise NonLoopbackAddress(
-            f"{where}: {host!r} is not loopback: a fault run stays on 127.0.0.1"
-        )
+        stays = "a fault run stays on 127.0.0.1"
+        raise NonLoopbackAddress(f"{where}: {host!r} is not loopback: {stays}")
 
 
 def require_loopback_text(text: str, where: str) -> None:

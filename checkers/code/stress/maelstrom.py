@@ -68,9 +68,8 @@ def maelstrom_target(command: str, workload: type[Workload]) -> StressTarget:
         raise UsageError(f"--maelstrom: {' '.join(words[:1])!r} is not a program that can be run")
     name = Path(next(filter(os.path.isfile, reversed(words)), program)).stem
     nodes = NodeGroup("n", 3, lambda _: words, folder=Path.cwd())
-    return StressTarget(
-        name, [nodes], workload, frozenset(_ARGUMENTS), None, _RATES, rate=100, lasts=3
-    )
+    operations = frozenset(_ARGUMENTS)
+    return StressTarget(name, [nodes], workload, operations, None, _RATES, rate=100, lasts=3)
 
 
 class MaelstromRouter(FaultyNetwork):

@@ -64,10 +64,8 @@ class Nemesis:
             self._begin(self._suspended.pop(0))
         while True:
             first = min(self._on, key=_due, default=None)
-            end, begin = (
-                _due(first) if first else math.inf,
-                self._next.at if self._next else math.inf,
-            )
+            end = _due(first) if first else math.inf
+            begin = self._next.at if self._next else math.inf
             self.wait(bool, until.within(min(begin, end, clock) - watch.elapsed))
             self.clock = min(watch.elapsed, clock)
             if min(begin, end) > clock or until.is_over:

@@ -134,9 +134,8 @@ class StressRunResult:
             found.append(OmissionKind.NODE_EXIT.of(text))
         found += [*self.unread, *(logs.doubts if logs else ())]
         if logs and logs.verdict is events.EventLogOutcome.NOT_DECIDED:
-            found.append(
-                OmissionKind.UNJUDGED_RUN.of("the event logs are not decided", logs.detail)
-            )
+            text = "the event logs are not decided"
+            found.append(OmissionKind.UNJUDGED_RUN.of(text, logs.detail))
         found += [INTERRUPTION] * self.interrupted
         if self.violated:
             return as_limits(found)
@@ -226,9 +225,8 @@ class _StressRun:
         found, nemesis, target = self._found, self._nemesis, self._target
         whole, patience = self._setup.deadline.remaining, target.patience
         after = 0.2 + min(whole / (4 if target.events and seconds == math.inf else 50), 60)
-        recovery = min(
-            patience + 2 * target.timeout + 1, 0.6 * whole if self._eventual else 1 + whole / 10
-        )
+        most = 0.6 * whole if self._eventual else 1 + whole / 10
+        recovery = min(patience + 2 * target.timeout + 1, most)
 
         def end(early: float = recovery) -> Deadline:
             spare = after + early + _LINE * self._journal.lines
@@ -289,9 +287,8 @@ class _StressRun:
                 self._has_settled |= bool(self._last)
                 return
             if is_late and len(nemesis.exits) == exits and all(one.up for one in nodes):
-                found.complaints += [
-                    f"{one}, {target.patience:g} s after the faults" for one in unsettled
-                ]
+                late = f"{target.patience:g} s after the faults"
+                found.complaints += [f"{one}, {late}" for one in unsettled]
                 return
             if is_late or pause >= until.remaining:
                 text = f"{unsettled[0]}, and the nodes had no time to settle"
@@ -353,9 +350,8 @@ class _StressRun:
             found.complaints.append(f"{found.lost[0]} was acknowledged, and is lost")
         elif found.is_wrong:
             found.lost = found.lost or None  # A lost write may have been overwritten since.
-        silent = [
-            one.place.name for one in self._cluster.served if one.place.name not in self._last
-        ]
+        served = (one.place.name for one in self._cluster.served)
+        silent = [name for name in served if name not in self._last]
         if silent and found.window[1] and not found.is_wrong:
             text = f"the last reads did not succeed in time at {', '.join(silent)}"
             found.unread.append(OmissionKind.UNFINISHED_READS.of(text))
@@ -363,9 +359,7 @@ class _StressRun:
 
     def _why_nothing(self) -> str:
         seen, found, last = self._under_faults, self._found, self._journal.last_success
-        good, every = (
-            sum(n for (_, x), n in seen.items() if x == kind) for kind in ("ok", "invoke")
-        )
+        good, every = (sum(n for (_, x), n in seen.items() if x == k) for k in ("ok", "invoke"))
         never = [f for f in self._workload.needs if not seen[f, "ok"]]
         if never and good:
             return f"no {never[0]} succeeded"

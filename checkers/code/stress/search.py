@@ -46,9 +46,8 @@ def search(
     found = StressSearchResult(run(setup, _schedule(setup), folder))
     if not found.first.nothing:
         wanted = (kind for kind, rate in setup.target.rates.items() if rate)
-        found.first.never_injected = [
-            kind for kind in wanted if kind not in found.first.fault_counts
-        ]
+        struck = found.first.fault_counts
+        found.first.never_injected = [kind for kind in wanted if kind not in struck]
     if found.first.violated:
         found.faults = _before_failure(found.first)
         with suppress(LimitReached, KeyboardInterrupt):
@@ -70,9 +69,8 @@ def _briefly(
 
 def _repeat(setup: StressSettings, folder: Path, only: Collection[int]) -> StressSearchResult:
     most = max(only, default=0)
-    faults = [
-        x for x in takewhile(lambda x: x.number <= most, _schedule(setup)) if x.number in only
-    ]
+    drawn = takewhile(lambda one: one.number <= most, _schedule(setup))
+    faults = [one for one in drawn if one.number in only]
     if len(faults) < len(only):
         raise UsageError(f"the seed has no fault {most}")
     for runs in count(1):
@@ -112,9 +110,8 @@ def _shrink(setup: StressSettings, found: StressSearchResult) -> None:
                 raise LimitReached
             shutil.rmtree(trial, ignore_errors=True)
             trial.mkdir()
-            setup.progress(
-                f"shrinking: trying {len(faults)} of {counted(len(found.faults), 'fault')}"
-            )
+            known = counted(len(found.faults), "fault")
+            setup.progress(f"shrinking: trying {len(faults)} of {known}")
             outcome = _briefly(replace(setup, progress=lambda _: None), faults, trial)
             found.runs += 1
             if outcome.violated:

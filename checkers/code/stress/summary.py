@@ -35,16 +35,12 @@ def facts(outcome: StressRunResult, target: StressTarget) -> Iterator[tuple[str,
     if latency := outcome.latency:
         yield "latency", ", ".join(f"{name} {x * 1000:,.1f} ms" for name, x in latency.items())
     shares = {one.fault.kind: one.fault.amount for one in outcome.injected if not one.fault.nodes}
-    injected = [
-        f"{n} {kind}" for kind, n in sorted(outcome.fault_counts.items()) if kind not in shares
-    ]
+    counts = sorted(outcome.fault_counts.items())
+    injected = [f"{n} {kind}" for kind, n in counts if kind not in shares]
     injected += [f"{100 * share:g}% {kind}" for kind, share in sorted(shares.items())]
     yield "faults", ", ".join(injected) or "none"
-    if (
-        (judged := outcome.judgement) is not None
-        and judged.model
-        and judged.verdict is not Verdict.INCONCLUSIVE
-    ):
+    judged = outcome.judgement
+    if judged is not None and judged.model and judged.verdict is not Verdict.INCONCLUSIVE:
         yield "history", judged.word + (f": {judged.reason}" if judged.reason else "")
     if outcome.lost is not None:
         example = f", such as {outcome.lost[0]}" if outcome.lost else ""
