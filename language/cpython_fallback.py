@@ -140,11 +140,9 @@ def _refusing(spec: type, refused: SpecErrors | None) -> Iterator[None]:
             yield
     except SpecErrors as errors:
         theirs = refused.diagnostics if refused else ()
-        found = [
-            told
-            for one in errors.diagnostics
-            for told in [other for other in theirs if _line(other) == _line(one)] or [one]
-        ]
+        found: list[Diagnostic] = []
+        for one in errors.diagnostics:
+            found += [other for other in theirs if _line(other) == _line(one)] or [one]
         raise with_causes(spec, SpecErrors(list(dict.fromkeys(found)))) from None
 
 

@@ -72,11 +72,8 @@ def differences(left: Value, right: Value, field: str) -> Iterator[FieldDiff]:
 
 def state_differences(left: Named, right: Named) -> tuple[FieldDiff, ...]:
     """The fields in which two states differ; a variable that `right` leaves out is not compared."""
-    return tuple(
-        found
-        for name, value in left.items()
-        for found in differences(value, right.get(name, IGNORE), name)
-    )
+    found = (differences(value, right.get(name, IGNORE), name) for name, value in left.items())
+    return tuple(one for some in found for one in some)
 
 
 def first_text(value: object) -> str | None:

@@ -289,12 +289,10 @@ class DeclaredRecord(DeclaredType):
             return super().stored(value, subject, mode)
         self._open.add(id(value))
         try:
-            found = {
-                name: self.fields.get(name, ANYTHING).stored(
-                    item, subject if self.cls is tuple else f"{self.cls.__name__}.{name}", mode
-                )
-                for name, item in items.items()
-            }
+            found = {}
+            for name, item in items.items():
+                place = subject if self.cls is tuple else f"{self.cls.__name__}.{name}"
+                found[name] = self.inner(name).stored(item, place, mode)
         finally:
             self._open.remove(id(value))
         changed = {name: item for name, item in found.items() if item is not items[name]}

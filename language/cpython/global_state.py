@@ -121,11 +121,9 @@ def _reader(value: object) -> Callable[[Any], Any]:
 
 def _attributes(value: object) -> dict[str, Any]:
     """The attributes of an object, without the immutable results of its cached properties."""
-    return {
-        name: one
-        for name, one in attributes_of(value).items()
-        if not isinstance(getattr(type(value), name, None), cached_property) or _is_mutable(one)
-    }
+    own = attributes_of(value)
+    cached = {name for name in own if isinstance(getattr(type(value), name, None), cached_property)}
+    return {name: one for name, one in own.items() if name not in cached or _is_mutable(one)}
 
 
 def _decimals(_: None) -> tuple[object, ...]:

@@ -202,11 +202,8 @@ class StateRestorer:
 
     def unset(self, snapshot: Snapshot) -> list[str]:
         """The variables that lack a value."""
-        return [
-            name
-            for name, one in zip(self._names, snapshot, strict=True)
-            if one is self._unset and not self.program.variables[name].optional
-        ]
+        pairs = zip(self.program.variables.values(), snapshot, strict=True)
+        return [one.name for one, value in pairs if value is self._unset and not one.optional]
 
     def state(self, snapshot: Snapshot) -> State:
         """The values of the variables that traces show."""

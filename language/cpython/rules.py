@@ -182,10 +182,8 @@ class SpecRules:
         return condition
 
     def _fair(self, name: str, declared: Any, owner: type) -> FairnessRule:
-        signatures = [
-            ActionSignature(one.name, one.kind, dict.fromkeys(one.parameters))
-            for one in self.actions.values()
-        ]
+        rules = self.actions.values()
+        signatures = [ActionSignature(a.name, a.kind, dict.fromkeys(a.parameters)) for a in rules]
         covered = covered_by(declared, signatures)
         per = separate_for(declared, covered)
         return FairnessRule(name, declared.strong, tuple(one.name for one in covered), per)

@@ -131,13 +131,9 @@ def defer(cls: type) -> None:
     declared = {name for name, one in vars(cls).items() if isinstance(one, _DECLARED)}
     frame = inspect.currentframe() if declared else None
     while frame is not None:
-        bodies = [
-            one
-            for one in frame.f_code.co_consts
-            if isinstance(one, CodeType)
-            and one.co_qualname == cls.__qualname__
-            and one.co_firstlineno <= frame.f_lineno
-        ]
+        codes = (one for one in frame.f_code.co_consts if isinstance(one, CodeType))
+        named = (one for one in codes if one.co_qualname == cls.__qualname__)
+        bodies = [one for one in named if one.co_firstlineno <= frame.f_lineno]
         if bodies:
             steps = dis.get_instructions(bodies[-1])
             if any(one.opname == "LOAD_NAME" and one.argval in declared for one in steps):
@@ -151,13 +147,9 @@ def _class_at(path: str, line: int) -> ast.ClassDef | None:
         tree = ast.parse(read_source(path))
     except (OSError, ValueError, SyntaxError):
         return None
-    around = (
-        one
-        for one in ast.walk(tree)
-        if isinstance(one, ast.ClassDef)
-        and min([one.lineno, *(d.lineno for d in one.decorator_list)]) <= line
-        and line <= (one.end_lineno or 0)
-    )
+    classes = (one for one in ast.walk(tree) if isinstance(one, ast.ClassDef))
+    starts = {one: min([one.lineno, *(d.lineno for d in one.decorator_list)]) for one in classes}
+    around = (one for one, start in starts.items() if start <= line <= (one.end_lineno or 0))
     return max(around, key=lambda one: one.lineno, default=None)
 
 

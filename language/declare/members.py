@@ -211,11 +211,8 @@ def methods_of(spec: type[Any], errors: list[DeclarationError]) -> Iterable[Decl
 
 def assumptions_among(methods: Iterable[DeclaredMethod]) -> tuple[Assumption, ...]:
     """The assumptions among some methods."""
-    return tuple(
-        Assumption(one.name, sentence(one.function), one.owner, one.function)
-        for one in methods
-        if one.mark.role == "assumption"
-    )
+    found = (one for one in methods if one.mark.role == "assumption")
+    return tuple(Assumption(m.name, sentence(m.function), m.owner, m.function) for m in found)
 
 
 def unmarked_start(spec: type) -> Callable[..., Any] | None:

@@ -162,13 +162,9 @@ def confusable(one: RecordType, other: RecordType) -> bool:
     if not (one.spelled == other.spelled == "NamedTuple" and len(one.fields) == len(other.fields)):
         return False
     simple = NodeType | IntType | BoolType | EnumType
-    return not any(
-        isinstance(a, simple)
-        and isinstance(b, simple)
-        and NodeType in (type(a), type(b))
-        and a != b
-        for (_, a), (_, b) in zip(one.fields, other.fields, strict=True)
-    )
+    pairs = ((a, b) for (_, a), (_, b) in zip(one.fields, other.fields, strict=True))
+    scalars = ((a, b) for a, b in pairs if isinstance(a, simple) and isinstance(b, simple))
+    return not any(NodeType in (type(a), type(b)) and a != b for a, b in scalars)
 
 
 def default_of(cls: Any, name: str) -> Any:

@@ -25,12 +25,9 @@ _APART = "await it in a statement of its own, and keep the result in a local"
 
 def waits(*nodes: ast.AST | None) -> bool:
     """True if some syntax has a place at which a coroutine may stop."""
-    return any(
-        isinstance(one, ast.Await | ast.AsyncFor | ast.AsyncWith) or getattr(one, "is_async", 0)
-        for node in nodes
-        if node is not None
-        for one in within(node)
-    )
+    parts = (one for node in nodes if node is not None for one in within(node))
+    stops = ast.Await | ast.AsyncFor | ast.AsyncWith
+    return any(isinstance(one, stops) or getattr(one, "is_async", 0) for one in parts)
 
 
 def assignment(name: str, value: ast.expr) -> ast.stmt:

@@ -158,11 +158,8 @@ class _ClassExpander:
             if Any in (hint, *typing.get_args(hint)[1:]):
                 expansion.untyped.add(name)
         key = one.graph.parameters
-        alive = [
-            f"{one.own}.{prefix}up[{key[at]}]"
-            for prefix in self._crashing
-            for at in self._hosts(one, prefix)
-        ]
+        hosts = ((prefix, at) for prefix in self._crashing for at in self._hosts(one, prefix))
+        alive = [f"{one.own}.{prefix}up[{key[at]}]" for prefix, at in hosts]
         actions = list(one.actions(vars(expansion.owners[one.name])[one.name].kind, alive))
         methods = [*dict(actions), *one.helpers(place for _, place in former)]
         self._add_methods(one, methods, {action.name: kind for action, kind in actions})

@@ -242,12 +242,8 @@ class ControlFlowGraph:
                 continues=through(context.continues),
                 handlers=tuple(replace(one, body=through(one.body)) for one in context.handlers),
             )
-        own = tuple(
-            ExceptHandler(
-                one.type, one.name, self.block(one.body, then, replace(inner, handling=one))
-            )
-            for one in node.handlers
-        )
+        bodies = ((h, self.block(h.body, then, replace(inner, handling=h))) for h in node.handlers)
+        own = tuple(ExceptHandler(one.type, one.name, body) for one, body in bodies)
         everything = any(one.type is None for one in node.handlers)
         catching = replace(inner, handlers=own if everything else own + inner.handlers)
         return self.block(node.body, self.block(node.orelse, then, inner), catching)

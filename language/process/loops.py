@@ -116,10 +116,8 @@ def as_while(
     if waits(node.target):
         raise Untranslatable(node.target, "`await` cannot stand in the target of a loop")
     word = next(filter(None, map(name_of, ast.walk(node.target))), "").strip("_") or "round"
-    at, end, rest, item = (
-        names.local((origin(node), role), f"{word}_{role}")
-        for role in ("next", "end", "left", "item")
-    )
+    roles = "next", "end", "left", "item"
+    at, end, rest, item = (names.local((origin(node), one), f"{word}_{one}") for one in roles)
     target = ast.Assign([node.target], expression(item), lineno=0)
     if counted := _range(node.iter, names):
         low, high, step = counted

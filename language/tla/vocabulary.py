@@ -82,11 +82,8 @@ class TlaNotation:
         named = {*enums, *records, *self.sorts}
         self.names.expect({*named, *(f"{name}_position" for name in named)})
         self._variants = {variant.name for union in unions for variant in union.variants}
-        self._fields = {
-            _key(kind): distinct([field for field, _ in kind.fields], KEYWORDS)
-            for kind in kinds
-            if isinstance(kind, RecordType)
-        }
+        shapes = (kind for kind in kinds if isinstance(kind, RecordType))
+        self._fields = {_key(k): distinct([name for name, _ in k.fields], KEYWORDS) for k in shapes}
         taken = {field for fields in self._fields.values() for field in fields.values()}
         self.tag = free("type", taken)
         for union in sorted(unions, key=lambda union: [_key(v) for v in union.variants]):

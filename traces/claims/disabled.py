@@ -128,11 +128,8 @@ def false_guards(
     """
     observer = _GuardRecorder(ir, universe, shown)
     observer.observe(action, dict(label.parameters), state)
-    return tuple(
-        guard
-        for guard in observer.found
-        if guard.choices[: len(label.choices)] == label.choices[: len(guard.choices)]
-    )
+    made = label.choices
+    return tuple(g for g in observer.found if g.choices[: len(made)] == made[: len(g.choices)])
 
 
 def drawing_guards(action: Action, ir: SpecIR, universe: Universe) -> tuple[FalseGuard, ...]:

@@ -16,8 +16,6 @@ def printed(trace: Trace, instance: Instance) -> dict[int, list[str]]:
     if not isinstance(reference, ReferenceSemantics | CPythonSemantics):
         return {}
     labels = [*trace.labels, *([trace.meta.trap.label] if trace.meta.trap else [])]
-    texts = [
-        reference.printed(trace.states[0], None),
-        *map(reference.printed, trace.states, labels),
-    ]
+    start = reference.printed(trace.states[0], None)
+    texts = [start, *map(reference.printed, trace.states, labels)]
     return {step: plain(text).splitlines() for step, text in enumerate(texts) if text}

@@ -131,11 +131,8 @@ class _TraceMatcher:
 
     def _differences(self, ours: State | Trap, theirs: State) -> list[str]:
         assert not isinstance(ours, Trap)
-        return [
-            f"{name} is {show(one)}, not {show(other)}"
-            for name, one, other in zip(self.names, ours, theirs, strict=True)
-            if one != other
-        ]
+        rows = zip(self.names, ours, theirs, strict=True)
+        return [f"{name} is {show(a)}, not {show(b)}" for name, a, b in rows if a != b]
 
     def _false_guards(self, state: State, arrival: RecordedStep) -> list[str]:
         """List an action's false guards, for the arguments that have the fewest."""
@@ -173,11 +170,8 @@ class _TraceMatcher:
 
 def broken_earlier(trace: Trace, instance: Instance) -> dict[str, int]:
     """The properties that a trace breaks before its end, each with the first such state."""
-    return {
-        item.name: index
-        for item, index in _shown(trace.states, instance)
-        if item.kind not in _WITNESSES and index < len(trace) - 1
-    }
+    broken = ((one, at) for one, at in _shown(trace.states, instance) if one.kind not in _WITNESSES)
+    return {item.name: index for item, index in broken if index < len(trace) - 1}
 
 
 def _claimed(states: Sequence[State], instance: Instance, meta: TraceMeta) -> TraceMeta:

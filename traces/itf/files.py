@@ -43,10 +43,8 @@ def encode(trace: Trace, ir: SpecIR, universe: Universe) -> dict[str, Json]:
         about: dict[str, Json] = {"index": index}
         if index:
             about |= _encode_label(trace.labels[index - 1], ir, codec)
-        values = {
-            name: codec.encode(value, kind)
-            for name, value, kind in zip(trace.variables, state, types, strict=True)
-        }
+        rows = zip(trace.variables, state, types, strict=True)
+        values = {name: codec.encode(value, kind) for name, value, kind in rows}
         states.append({"#meta": about} | values)
     document: dict[str, Json] = {"#meta": _encode_meta(trace.meta, ir, codec)}
     document["vars"] = list(trace.variables)

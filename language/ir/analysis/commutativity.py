@@ -48,7 +48,7 @@ from ..types import (
     is_string,
     strings,
 )
-from ..walk import bare, conjuncts, locals_bound, parts_of, state_written
+from ..walk import bare, conjuncts, locals_bound, locals_read, parts_of, state_read, state_written
 from .definedness import KnownFacts, binder_defined, defined, has_value, number
 
 Keys = tuple[Expr, ...]
@@ -199,11 +199,7 @@ class LoopIterations:
     def _is_fixed(self, expr: Expr) -> bool:
         """True if a plain expression is loop-invariant."""
         changing = self.inner - locals_bound((expr,))
-        return not any(
-            (isinstance(part, Local) and part.name in changing)
-            or (isinstance(part, Var) and part.name in self._changed)
-            for part in parts_of(expr)
-        )
+        return changing.isdisjoint(locals_read(expr)) and self._changed.isdisjoint(state_read(expr))
 
     def _named(self, name: str, touched: AccessSet) -> OrderConflict:
         kept = [write for write in touched.writes if self._keeps_one(write)]

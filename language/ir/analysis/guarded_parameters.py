@@ -56,11 +56,8 @@ def drawn_from(action: Action, depth: int) -> Expr | None:
 
 def to_try(action: Action) -> int:
     """The number of parameter bindings to enumerate, because no guard supplies them."""
-    asked = {
-        parameter_of(condition.args[1])
-        for condition in guards(action.body)
-        if isinstance(condition, Apply) and condition.op is Op.CONTAINS
-    }
+    tests = (one for one in guards(action.body) if isinstance(one, Apply))
+    asked = {parameter_of(test.args[1]) for test in tests if test.op is Op.CONTAINS}
     count = 1
     for depth, parameter in enumerate(action.parameters):
         if parameter.name not in asked and drawn_from(action, depth) is None:

@@ -10,7 +10,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 
 from ..nodes import Apply, Assign, Bind, Expr, For, If, Key, Local, Op, Stmt, Var
-from ..walk import bare, conjuncts, locals_bound, parts_of, state_written
+from ..walk import bare, conjuncts, locals_bound, locals_read, parts_of, state_read, state_written
 from .definedness import KnownFacts, defined
 
 
@@ -95,11 +95,7 @@ class _LoopCarriedState:
 
     def read_by(self, *exprs: Expr) -> bool:
         """True if any of the expressions reads a changed variable or local."""
-        return any(
-            (isinstance(part, Var) and part.name in self.variables)
-            or (isinstance(part, Local) and part.name in self.names)
-            for part in parts_of(exprs)
-        )
+        return bool(self.variables & state_read(exprs) or self.names & locals_read(exprs))
 
 
 def _of_store(
