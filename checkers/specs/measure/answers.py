@@ -88,9 +88,8 @@ class _FigureCalculator:
             what = f"no range can be given ({why}) for"
             raise self.chain.undecided(process.reachable & process.decides, what) from None
         ranging = process.is_open and not is_point(interval)
-        return MetricValue(
-            *interval, IntervalCause.SCHEDULES if ranging else IntervalCause.ROUNDING
-        )
+        cause = IntervalCause.SCHEDULES if ranging else IntervalCause.ROUNDING
+        return MetricValue(*interval, cause)
 
     def long_run(self) -> None:
         chain, found = self.chain, self.found
@@ -109,10 +108,8 @@ class _FigureCalculator:
                         raise
                     found.refusals.append(f"no {name}: {problem}")
             elif name == "recovery_mean":
-                found.omit(
-                    OmissionKind.NO_FIGURE,
-                    f"{self.question.recovery} never turns false in the long run",
-                )
+                why = f"{self.question.recovery} never turns false in the long run"
+                found.omit(OmissionKind.NO_FIGURE, why)
             else:
                 raise UsageError(f"--per {self.question.per}: that never happens in the long run")
         complete_share(found.figures)
@@ -144,10 +141,8 @@ class _FigureCalculator:
             sum_at(process.target, one[process.source] * process.rate * strikes, process.size)
             for one in (steady.times, steady.errors)
         )
-        passage, mean = (
-            FirstPassageTime(process, chain.timed, start, [well]),
-            found.figures["recovery_mean"],
-        )
+        passage = FirstPassageTime(process, chain.timed, start, [well])
+        mean = found.figures["recovery_mean"]
         try:
             for percent in PERCENTILES:
                 time = passage.quantile(percent / 100, mean.high, 2 * doubt.sum() / start.sum())
@@ -213,9 +208,8 @@ def _doubtful(chance: MetricValue, lost: MetricValue) -> MetricValue:
     """A probability, to which the runs that are lost at a bound may add."""
     wider = ValueBounds(chance.low, min(chance.high + lost.high, 1.0))
     matters = lost.low or lost.cause is IntervalCause.SCHEDULES
-    return MetricValue(
-        *wider, IntervalCause.BOUND if matters and not is_point(wider) else chance.cause
-    )
+    cause = IntervalCause.BOUND if matters and not is_point(wider) else chance.cause
+    return MetricValue(*wider, cause)
 
 
 def _figures(
@@ -259,12 +253,9 @@ def computed(chain: MarkovChain, ir: SpecIR, question: MeasureQuery) -> MeasureR
                 changes[rule.entry.key] = round(change, 4) + 0.0
         found.sensitivity = dict(sorted(changes.items(), key=lambda one: -abs(one[1])))
         if found.figures[name].cause is not IntervalCause.ROUNDING:
-            found.omit(
-                OmissionKind.NO_FIGURE, "the sensitivity is that of the upper end of the range"
-            )
+            note = "the sensitivity is that of the upper end of the range"
+            found.omit(OmissionKind.NO_FIGURE, note)
     elif question.sensitivity:
-        found.omit(
-            OmissionKind.NO_FIGURE,
-            "no sensitivity: it needs an unavailability, time or cost above 0",
-        )
+        note = "no sensitivity: it needs an unavailability, time or cost above 0"
+        found.omit(OmissionKind.NO_FIGURE, note)
     return found

@@ -89,10 +89,8 @@ def end_of(
     late, ever = chain.truth[process.lasting], chain.truth[: chain.start]
     frozen = (late.all(axis=0) & ~ever.all(axis=0)) | (~late.any(axis=0) & ever.any(axis=0))
     if not process.lasting[chain.source].any():
-        return ChainBoundary(
-            process.lasting,
-            f"a state without steps, where it stops ({_state(chain, process.lasting)})",
-        )
+        text = f"a state without steps, where it stops ({_state(chain, process.lasting)})"
+        return ChainBoundary(process.lasting, text)
     unread = not chain.mover.stepper.instance.compiled
     faults = any(action.kind.is_fault for action, _ in dead)
     if dead and (unread or frozen.any() or faults or _comes_late(chain, process, dead)):
@@ -200,9 +198,8 @@ def _used_up(
         among.discard(at)
     for name, at in _changes(chain, early, among):
         if (name, at) in suspects:
-            return ChainBoundary(
-                process.lasting, _after(f"{name} never changes {ir.variables[at].name}")
-            )
+            text = _after(f"{name} never changes {ir.variables[at].name}")
+            return ChainBoundary(process.lasting, text)
     return None
 
 
@@ -210,9 +207,8 @@ def _without_budget(chain: MarkovChain, process: MarkovProcess, ir: SpecIR) -> C
     """The end of a fault that has a rate, and a budget of 0."""
     rates, happen = chain.mover.rates, {one.action for one in chain.effects(chain.effect >= 0)}
     for action in ir.actions:
-        has_rate = any(one.value for one in rates.of_action(action)) and not rates.is_start_up(
-            action
-        )
+        lasts = not rates.is_start_up(action)
+        has_rate = lasts and any(one.value for one in rates.of_action(action))
         if action.kind.is_fault and action.name not in happen and has_rate and has_budget(action):
             states = process.reachable & (np.arange(process.size) < chain.start)
             advice = 'if that is meant, its rate is "never"'

@@ -137,10 +137,8 @@ class _MarkovChainBuilder:
         if apart.any():
             at = np.flatnonzero(apart)
             _, first, node = np.unique(moves.group[at], return_index=True, return_inverse=True)
-            first, nodes = (
-                at[first],
-                (-1 - len(self.origin) - np.arange(len(first), dtype=np.int32)),
-            )
+            first = at[first]
+            nodes = -1 - len(self.origin) - np.arange(len(first), dtype=np.int32)
             effects = self.mover.effects
             free = [effects(one._replace(costs=())) for one in list(effects.items)]
             entering = np.array(free, np.int32)[moves.effect[first]]
@@ -173,9 +171,8 @@ class _MarkovChainBuilder:
         origin = np.array(self.origin)
         truth = np.concatenate([truth, truth[origin] & (origin >= 0)[:, None]])
         edges = source[kept], target[kept], effect[kept], weight[kept]
-        return MarkovChain(
-            self.mover, np.concatenate(self.rows), timed, decides, bound, truth, *edges
-        )
+        rows = np.concatenate(self.rows)
+        return MarkovChain(self.mover, rows, timed, decides, bound, truth, *edges)
 
 
 def chain_of(mover: RateAssigner, most: int) -> MarkovChain:

@@ -138,10 +138,8 @@ class DependencyGraph:
         found = itertools.islice(diagram.cuts(down[top]), LISTED + 1)
         cuts = [tuple(sorted(names[at] for at in one)) for one in found]
         listed = sorted(cuts[:LISTED], key=lambda one: (len(one), one))
-        alone = (name for at, name in enumerate(names) if diagram.is_down(down[top], {at}))
-        return TopLevelComponent(
-            top, figure, tuple(listed), len(cuts) > LISTED, tuple(sorted(alone))
-        )
+        alone = sorted(name for at, name in enumerate(names) if diagram.is_down(down[top], {at}))
+        return TopLevelComponent(top, figure, tuple(listed), len(cuts) > LISTED, tuple(alone))
 
 
 class _DecisionDiagram:
@@ -166,9 +164,8 @@ class _DecisionDiagram:
         key = test, then, otherwise
         if key not in self._known:
             if len(self._known) > _MOST_NODES:
-                raise LimitReached(
-                    "the dependencies are too entangled to be counted exactly", Limit.METHOD
-                )
+                why = "the dependencies are too entangled to be counted exactly"
+                raise LimitReached(why, Limit.METHOD)
             part = min(self._nodes[one][0] for one in key)
             branches = (self._nodes[n][1:] if self._nodes[n][0] == part else (n, n) for n in key)
             works, failed = zip(*branches, strict=True)

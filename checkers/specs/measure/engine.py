@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass
+from functools import partial
 
 from ....language.instance import Instance
 from ....language.retries import with_capacity
@@ -44,9 +45,8 @@ def measure(
     rates.require_known(instance.ir.actions)
 
     def attempt(symmetry: bool) -> MeasureResult:
-        found = with_capacity(
-            instance, lambda: _measured(instance, rates, question, options, symmetry)
-        )
+        work = partial(_measured, instance, rates, question, options, symmetry)
+        found = with_capacity(instance, work)
         found.omissions += rates.without_effect(instance.ir.actions)
         return found
 

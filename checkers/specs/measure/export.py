@@ -30,9 +30,8 @@ class _ExportableChain:
         for number in range(len(counters)):
             rewards[:, number] = process.earned(RewardStructure(edges=chain.costs(number)))
         live = np.flatnonzero(process.reachable)
-        rates, rewards = eliminate_states(
-            process.rates[live][:, live], passing[live], rewards[live]
-        )
+        among_live = process.rates[live][:, live]
+        rates, rewards = eliminate_states(among_live, passing[live], rewards[live])
         nodes = live[~passing[live]]
         kept = nodes != chain.start
         begin = rates[~kept][:, kept].toarray()[0]
@@ -52,9 +51,8 @@ class _ExportableChain:
 
     def rows(self) -> Iterator[list[tuple[int, float]]]:
         """The edges of each state. Both tools want a loop in a state that has none."""
-        first, target, rate = (
-            getattr(self.rates, n).tolist() for n in ("indptr", "indices", "data")
-        )
+        rates = self.rates
+        first, target, rate = rates.indptr.tolist(), rates.indices.tolist(), rates.data.tolist()
         for state in range(len(first) - 1):
             at = slice(first[state], first[state + 1])
             yield list(zip(target[at], rate[at], strict=True)) or [(state, 1.0)]

@@ -154,9 +154,8 @@ class RateTables:
         """A doubt for each rate that no action has, since it is of another kind or has its own."""
         used = {id(rule) for one in actions for rule in self.of_action(one)}
         idle = (one.entry for one in self.rates if one.value and id(one) not in used)
-        return OmissionKind.UNUSED_RATE.each(
-            f"{one.place}: no step has the rate of {one.key}" for one in idle
-        )
+        notes = (f"{one.place}: no step has the rate of {one.key}" for one in idle)
+        return OmissionKind.UNUSED_RATE.each(notes)
 
     def of_action(self, action: Action) -> list[RateRule]:
         """The rates that some step of an action may have."""
@@ -198,9 +197,8 @@ def _choice(entry: TomlEntry) -> RateRule:
     if entry.key in (START, RACE) and entry.value != "uniform":
         raise entry.error(f'only "uniform" is allowed, not {entry.value!r}')
     given = entry.value if isinstance(entry.value, list) and entry.value else [entry.value]
-    return replace(
-        RateRule.of(entry), tables=tuple(_table(replace(entry, value=one)) for one in given)
-    )
+    tables = (_table(replace(entry, value=one)) for one in given)
+    return replace(RateRule.of(entry), tables=tuple(tables))
 
 
 def _table(entry: TomlEntry) -> dict[str, float]:

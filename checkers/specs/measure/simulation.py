@@ -86,10 +86,8 @@ class _SimulatedRuns:
         mover, count = self.mover, len(self.rows)
         moves = mover(self.rows)
         self._require_chances(moves)
-        effects = mover.effects.items
-        rates = np.array(
-            [mover.rates.rates[one.rule].value if one.rule >= 0 else 0 for one in effects]
-        )
+        effects, rules = mover.effects.items, mover.rates.rates
+        rates = np.array([rules[one.rule].value if one.rule >= 0 else 0 for one in effects])
         weight = moves.weight / np.where(moves.open, np.bincount(moves.group)[moves.group], 1)
         rate = weight * np.where(moves.instant, 1, rates[moves.effect])
         total = np.bincount(moves.source, rate, count)
@@ -287,9 +285,8 @@ class _MonteCarloEstimator:
         hits, figures = int(np.isfinite(times).sum()), self.found.figures
         chance = _proportion(hits, len(times))
         if lost:
-            chance = MetricValue(
-                chance.low, _proportion(hits + lost, len(times)).high, IntervalCause.BOUND
-            )
+            at_most = _proportion(hits + lost, len(times)).high
+            chance = MetricValue(chance.low, at_most, IntervalCause.BOUND)
             name = "bound_probability_by" if self.question.by else "bound_probability"
             figures[name] = _proportion(lost, len(times))
         if self.question.by or hits < len(times):
@@ -315,11 +312,8 @@ def simulated(mover: RateAssigner, ir: SpecIR, question: MeasureQuery, seed: int
             found.refusals.append(f"no {what} from the simulation: {refusal}")
     for action in ir.actions:
         guarded = has_budget(action) and not any(bounds_of(action.body))
-        if (
-            guarded
-            and (action.kind.is_fault or question.is_long_run)
-            and not mover.rates.is_start_up(action)
-        ):
+        matters = action.kind.is_fault or question.is_long_run
+        if guarded and matters and not mover.rates.is_start_up(action):
             what = f"a simulation takes the `require` of {action.name} to be true of the system"
             found.omit(OmissionKind.GUESSED_BUDGET, what)
     if question.sensitivity:

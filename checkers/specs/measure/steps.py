@@ -263,10 +263,8 @@ class NativeBatchStepper(BatchStepper):
                 slow |= cuts > 0
             elif action is not None and len(source := np.flatnonzero(cuts)):
                 step = self.steps(StepDescription(Label(name, action.kind), cut=True))
-                more = SuccessorBatch(
-                    source, np.full(len(source), step), cuts[source], rows[source]
-                )
-                found = _joined(found, more)
+                steps = np.full(len(source), step)
+                found = _joined(found, SuccessorBatch(source, steps, cuts[source], rows[source]))
         if slow.any():
             again, kept = super().__call__(rows[slow]), ~slow[found.source]
             again = again._replace(source=np.flatnonzero(slow)[again.source])

@@ -86,15 +86,12 @@ class RateAssigner:
         weight[binding >= 0] = 1
         first = np.append(np.flatnonzero(begins), len(step))
         weighed = choice[first[:-1]] >= 0
-        for begin, end in zip(
-            first[:-1][weighed].tolist(), first[1:][weighed].tolist(), strict=True
-        ):
+        starts, ends = first[:-1][weighed].tolist(), first[1:][weighed].tolist()
+        for begin, end in zip(starts, ends, strict=True):
             weight[begin:end] = self._chances_of(step[begin:end])
         effect, is_open = self._known["effect"][step], (binding >= 0) & (choice < 0)
-        group = np.cumsum(begins) - 1
-        moves = RatedTransitions(
-            source, effect, weight, targets[kept], group, is_open, hurried[source]
-        )
+        group, instant = np.cumsum(begins) - 1, hurried[source]
+        moves = RatedTransitions(source, effect, weight, targets[kept], group, is_open, instant)
         return moves if weight.all() else RatedTransitions._make(one[weight > 0] for one in moves)
 
     def _rule(self, rules: Sequence[RateRule], label: Label) -> int:
@@ -177,9 +174,8 @@ class RateAssigner:
         """A doubt for each entry with probabilities that no step has used."""
         idle = (one for one in self.rates.choices if any(one.tables))
         entries = (one.entry for one in idle if id(one) not in self._offered)
-        return OmissionKind.UNUSED_RATE.each(
-            f"{one.place}: no step has made the choice of {one.key}" for one in entries
-        )
+        notes = (f"{one.place}: no step has made the choice of {one.key}" for one in entries)
+        return OmissionKind.UNUSED_RATE.each(notes)
 
     def require_all_used(self) -> None:
         """Raise FileError for a condition or a value that no step of the whole graph has had."""

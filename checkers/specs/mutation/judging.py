@@ -120,9 +120,8 @@ def _judged(mistake: SpecMutation, order: Sequence[ExpectedResults]) -> MutantVe
                 continue
         trial = _Trial()
         if any(to_try(action) > WIDE for action in wrong.actions):
-            trial = _in_time(
-                replace(expected, properties=(), witnesses=(), deadlock=False), mistake
-            )
+            only_counts = replace(expected, properties=(), witnesses=(), deadlock=False)
+            trial = _in_time(only_counts, mistake)
         if not trial.noticed:
             trial = _in_time(expected, mistake)
         if trial.noticed:
@@ -134,9 +133,8 @@ def _judged(mistake: SpecMutation, order: Sequence[ExpectedResults]) -> MutantVe
 
 def _in_time(expected: ExpectedResults, mistake: SpecMutation) -> _Trial:
     """Run `_noticed` in a process that is ended at the deadline."""
-    (trial,) = ProcessPool(time_limit=lambda _: DEADLINE).run(
-        partial(_noticed, expected), [mistake]
-    )
+    pool = ProcessPool(time_limit=lambda _: DEADLINE)
+    (trial,) = pool.run(partial(_noticed, expected), [mistake])
     try:
         return trial.result()
     except Limit.TIME.reached():

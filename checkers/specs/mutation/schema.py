@@ -58,9 +58,8 @@ class MutantSchema:
         apart |= {one for action in ir.actions for one in _around_supply(action)}
         # The larger of two numbers may not have the type of the smaller.
         extremes = (one for one in find(ir.actions, Apply) if one.op in (Op.MIN, Op.MAX))
-        apart |= {
-            one for one in {m for e in extremes for m in mutations_at(e)} if not one.made_in(ir)
-        }
+        swapped = {one for extreme in extremes for one in mutations_at(extreme)}
+        apart |= {one for one in swapped if not one.made_in(ir)}
         numbers = {one: n for n, one in enumerate((one for one in wanted if one not in apart), 1)}
         kind = IntType(0, len(numbers) + 1)
         weaver = _MutantSchemaBuilder(numbers, Var(kind, SELECTOR))

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, replace
+from functools import partial
 from typing import Any
 
 from ....language.ir.nodes import (
@@ -78,12 +79,9 @@ def mutations(ir: SpecIR) -> tuple[SpecMutation, ...]:
         claimed = set(map(id, parts_of(checks)))
         for node in parts_of(body):
             if id(node) not in claimed:
-                found.update(
-                    dict.fromkeys(one for one in mutations_at(node) if not one.span.is_empty)
-                )
-    return tuple(
-        sorted(found, key=lambda one: (one.span.file, one.span.line, one.span.column, one.kind))
-    )
+                found |= dict.fromkeys(one for one in mutations_at(node) if not one.span.is_empty)
+    ordered = sorted(found, key=lambda m: (m.span.file, m.span.line, m.span.column, m.kind))
+    return tuple(ordered)
 
 
 def _changed(root: Any, apply: Callable[[Any], Any]) -> Any:
@@ -110,14 +108,12 @@ def mutations_at(node: Any) -> Iterator[SpecMutation]:
         case If(condition) if condition.span is not None:
             span = condition.span
             for always in (True, False):
-                word = "always" if always else "never"
-                yield SpecMutation(
-                    f"the condition is {word} taken for true", span, _decided(span, always)
-                )
+                said = f"the condition is {'always' if always else 'never'} taken for true"
+                yield SpecMutation(said, span, _decided(span, always))
         case Apply(op=Op.QUORUM, span=SourceSpan() as span):
             yield SpecMutation("half is taken for a quorum", span, _at(Apply, span, _half))
         case Apply(op=op, span=SourceSpan() as span) if op in _OTHER:
-            yield SpecMutation(_SAID[op], span, _with_op(op, span))
+            yield SpecMutation(_SAID[op], span, _at(Apply, span, partial(_other_op, op)))
         case Comprehension(fold=Fold.ALL | Fold.ANY as fold, span=SourceSpan() as span):
             said = "some are enough, not all" if fold is Fold.ALL else "all are needed, not some"
             yield SpecMutation(said, span, _at(Comprehension, span, _other_fold))
@@ -160,13 +156,8 @@ def _decided(span: SourceSpan, always: bool) -> Callable[[Any], Any]:
     return wrong
 
 
-def _with_op(op: Op, span: SourceSpan) -> Callable[[Any], Any]:
-    def wrong(node: Any) -> Any:
-        if isinstance(node, Apply) and node.op is op and node.span == span:
-            return replace(node, op=_OTHER[op])
-        return None
-
-    return wrong
+def _other_op(op: Op, node: Apply) -> Apply | None:
+    return replace(node, op=_OTHER[op]) if node.op is op else None
 
 
 def _half(node: Apply) -> Apply | None:

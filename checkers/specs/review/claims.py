@@ -168,9 +168,8 @@ class ClaimStrengthReview:
         hints = self.hints.hints
         for name in self._open():
             for version in list(hints.get(name, ())):
-                if name in self._open() and version in (
-                    self._versions() if costly else self.base.cheap
-                ):
+                allowed = self._versions() if costly else self.base.cheap
+                if name in self._open() and version in allowed:
                     alike = [one for one in self._open() if version in hints.get(one, ())]
                     yield from self._try(version, alike, limit)
 
@@ -231,14 +230,11 @@ class ClaimStrengthReview:
         left = self._left(version, claims)
         left = [name for name in left if self._searched.get((version, name), 0) < limit]
         if left:
+            ask, case = self.session.ask, self.case
             if isinstance(version, str) and version not in self._changes:
-                self._changes[version] = self.session.ask(
-                    InstanceReviewer.changes, self.case, version
-                )
+                self._changes[version] = ask(InstanceReviewer.changes, case, version)
             effort = self.session.effort(limit)
-            killed = self.session.ask(
-                InstanceReviewer.find_violations, self.case, version, left, effort
-            )
+            killed = ask(InstanceReviewer.find_violations, case, version, left, effort)
             # A search that had to be ended by force is not begun again.
             self._searched |= {(version, name): limit if killed else 1 << 62 for name in left}
             self._note(version, killed)

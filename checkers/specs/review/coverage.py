@@ -85,9 +85,8 @@ class CoverageProbes:
                         orelse=() if is_last_case else self._block(orelse, span, ProbeEvent.ELSE),
                     )
                 case For(binder, inner):
-                    yield replace(
-                        stmt, body=self._block(inner, binder.source.span, ProbeEvent.LOOP)
-                    )
+                    block = self._block(inner, binder.source.span, ProbeEvent.LOOP)
+                    yield replace(stmt, body=block)
                 case _:
                     yield stmt
 

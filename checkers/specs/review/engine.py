@@ -70,20 +70,15 @@ def _merged(claims: Sequence[ClaimStrengthReview]) -> Iterator[ReviewFinding]:
         for name in one.case.claims:
             rating = one.rating(name)
             if rating.worth in (ClaimStrength.EMPTY, ClaimStrength.ACCEPTED):
-                kind = (
-                    one.empty[name][0]
-                    if rating.worth is ClaimStrength.EMPTY
-                    else FindingKind.ACCEPTED
-                )
+                is_accepted = rating.worth is ClaimStrength.ACCEPTED
+                kind = FindingKind.ACCEPTED if is_accepted else one.empty[name][0]
                 told.append((kind, name, f"is empty: {rating.why}"))
-        told += [
-            (FindingKind.BLIND, name, f"holds with the flaw {flaw}") for name, flaw in one.blind
-        ]
+        for name, flaw in one.blind:
+            told.append((FindingKind.BLIND, name, f"holds with the flaw {flaw}"))
         for kind, name, text in told:
             place = one.session.subject.places.get(name, ("", 0))
-            instances.setdefault(ReviewFinding(kind, name, text, (), *place), []).append(
-                one.case.name
-            )
+            finding = ReviewFinding(kind, name, text, (), *place)
+            instances.setdefault(finding, []).append(one.case.name)
     return (replace(finding, instances=tuple(names)) for finding, names in instances.items())
 
 

@@ -53,10 +53,8 @@ def gaps(
         if having[one] and (one.value is not None or having[one] not in switches)
     ]
     for one, other in combinations(used, 2):
-        is_ours = one.name != other.name and named[one.name].bases.isdisjoint(
-            named[other.name].bases
-        )
-        if is_ours and not any(map(other.is_in, having[one])):
+        is_ours = named[one.name].bases.isdisjoint(named[other.name].bases)
+        if is_ours and one.name != other.name and not any(map(other.is_in, having[one])):
             tries = (
                 {**each, second.name: having[second][0][second.name]}
                 for first, second in ((one, other), (other, one))

@@ -73,9 +73,8 @@ def breaking(instance: Instance, claim: Property, seconds: float) -> set[int] | 
             if solver.finds("the spec breaks the claim", solver.literal(chosen(0))):
                 return None
             while selector is not None and solver.finds("a mutant breaks the claim"):
-                number = system.types.read(
-                    before.variables[SELECTOR], selector.type, solver.model()
-                )
+                model = solver.model()
+                number = system.types.read(before.variables[SELECTOR], selector.type, model)
                 found.add(cast(int, number))
                 solver.add(bits.negation(chosen(cast(int, number))))
         return found

@@ -143,12 +143,8 @@ class ReviewResult:
 
     def empty_in(self, claim: str) -> list[str]:
         """The instances in which a claim is empty, with a reason or without."""
-        empty = (
-            one
-            for one in self.ratings
-            if one.worth in (ClaimStrength.EMPTY, ClaimStrength.ACCEPTED)
-        )
-        return [one.instance for one in empty if one.claim == claim]
+        empty = (ClaimStrength.EMPTY, ClaimStrength.ACCEPTED)
+        return [one.instance for one in self.ratings if one.worth in empty and one.claim == claim]
 
     @property
     def unknown(self) -> list[str]:
@@ -182,10 +178,8 @@ class ReviewResult:
     @property
     def summary(self) -> str:
         """The answer in a few words."""
-        if FindingKind.VIOLATED in self.by_kind:
-            return (
-                f"violated: {', '.join(one.subject for one in self.by_kind[FindingKind.VIOLATED])}"
-            )
+        if violated := self.by_kind.get(FindingKind.VIOLATED):
+            return f"violated: {', '.join(one.subject for one in violated)}"
         if empty := self.claims(ClaimStrength.EMPTY):
             return f"{counted(len(empty), 'claim is', 'claims are')} empty: {', '.join(empty)}"
         if self.unknown:
@@ -201,7 +195,6 @@ class ReviewResult:
         """The number of claims of each worth; a claim counts once for each instance."""
         counts = Counter(one.worth for one in self.ratings)
         told = ", ".join(f"{counts[worth]} {worth}" for worth in ClaimStrength if counts[worth])
-        listed = (
-            f"{counted(len(self.ratings), 'claim')} in {counted(len(self.instances), 'instance')}"
-        )
+        claims = counted(len(self.ratings), "claim")
+        listed = f"{claims} in {counted(len(self.instances), 'instance')}"
         return f"{listed}: {told}" if told else listed

@@ -139,9 +139,8 @@ class InstanceReviewer:
     def _by_finder(self, claims: Sequence[str]) -> dict[type[ViolationFinder], list[str]]:
         safety, found = safety_claims(self._instance.ir), dict[type[ViolationFinder], list[str]]()
         for name in claims:
-            found.setdefault(SafetyBugFinder if name in safety else LivenessBugFinder, []).append(
-                name
-            )
+            kind = SafetyBugFinder if name in safety else LivenessBugFinder
+            found.setdefault(kind, []).append(name)
         return found
 
     def _claim(self, name: str) -> Property | None:
@@ -166,9 +165,8 @@ class InstanceReviewer:
             for name in holding
             if name in empty or (name in premises and premises[name].name not in result.witnesses)
         }
-        idle |= {
-            n: "no run satisfies its assumptions" for n, one in result.fair_runs.items() if not one
-        }
+        unfair = (name for name, fair in result.fair_runs.items() if not fair)
+        idle |= dict.fromkeys(unfair, "no run satisfies its assumptions")
         failed = {one.property: one.message for one in result.violations if one.kind != "sometimes"}
         ir = instance.ir
         self.base = BaselineCheck(
@@ -247,9 +245,8 @@ class InstanceReviewer:
         claims: Sequence[str],
         effort: CheckBudget,
     ) -> KillReport:
-        number = isinstance(version, MutantName) and self._schema.numbers.get(
-            self._mistakes[version]
-        )
+        numbers = self._schema.numbers if isinstance(version, MutantName) else {}
+        number = isinstance(version, MutantName) and numbers.get(self._mistakes[version])
         if number and (finder := self._finder(kind)):
             with suppress(OutOfCapacity):  # then it gets room of its own
                 return finder.find_violations(claims, effort, number)
@@ -273,10 +270,10 @@ class InstanceReviewer:
             for verdict in (PropertyVerdict.VIOLATED, PropertyVerdict.HOLDS)
         )
         hidden = [name for name in claims if name not in violated | kept]
-        more = (
-            self._find_under_python(wrong, hidden, effort) if violated and hidden else KillReport()
-        )
-        return KillReport(violated, kept) | more
+        found = KillReport(violated, kept)
+        if violated and hidden:
+            found |= self._find_under_python(wrong, hidden, effort)
+        return found
 
     def keeping(self, name: str) -> list[MutantName] | None:
         """The mutants of the schema that keep a claim by induction, which saves their search.
@@ -298,9 +295,8 @@ class InstanceReviewer:
         if (wrong := self._version(version)) is None or not wrong.compiled:
             return KillReport()
         asked = (one for one in wrong.ir.properties if one.name in claims)
-        return KillReport(
-            kept=frozenset(c.name for c in asked if breaking(wrong, c, _PROOF) == set())
-        )
+        kept = (one.name for one in asked if breaking(wrong, one, _PROOF) == set())
+        return KillReport(kept=frozenset(kept))
 
     def _version(self, version: Version) -> Instance | None:
         """None if there is no such version, or it is the spec itself."""

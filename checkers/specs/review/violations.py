@@ -71,9 +71,8 @@ class CheckBudget:
 def safety_claims(ir: SpecIR) -> set[str]:
     """The claims that one state or step refutes."""
     kinds = (PropertyKind.ALWAYS, PropertyKind.STEP)
-    return {one.name for one in ir.properties if one.kind in kinds} | {
-        one.name for one in ir.refinements
-    }
+    of_states_or_steps = {one.name for one in ir.properties if one.kind in kinds}
+    return of_states_or_steps | {one.name for one in ir.refinements}
 
 
 class ViolationFinder(ABC):
@@ -124,9 +123,8 @@ class ViolationFinder(ABC):
             address = ctypes.cast(initial, ctypes.c_void_p).value or 0
             functions = replace(functions, initial=address)
         limits = SearchLimits(effort.states, None, effort.seconds)
-        with closing(
-            BreadthFirstSearch(functions, goals, limits, workers=effort.workers)
-        ) as search:
+        search = BreadthFirstSearch(functions, goals, limits, workers=effort.workers)
+        with closing(search):
             yield search
 
     def _starting(self, functions: SpecEntryPoints, mutant: int) -> Callable[[int, int, int], int]:
@@ -154,9 +152,8 @@ class SafetyBugFinder(ViolationFinder):
         """See `ViolationFinder`."""
         left, violated = list(claims), set[str]()
         while left:
-            if not set(left) <= {
-                one.name for one in self._code.properties + self._code.refinements
-            }:
+            compiled = {one.name for one in self._code.properties + self._code.refinements}
+            if not compiled.issuperset(left):
                 self._code = self._compiled(left)
             reason, hits = self._search(left, effort, mutant)
             if reason is not SearchEnd.FOUND:
@@ -260,20 +257,16 @@ class LivenessBugFinder(ViolationFinder):
         functions, rest = self._code.functions(), claims - {DEADLOCK}
         if DEADLOCK in claims and self._code.native.bounds:
             functions = replace(functions, unbounded=self._unbounded.addresses["expand"])
-        with self._searching(
-            functions, SearchGoals(deadlock=rest != claims), effort, mutant
-        ) as search:
+        goals = SearchGoals(deadlock=rest != claims)
+        with self._searching(functions, goals, effort, mutant) as search:
             if search.run() is SearchEnd.COMPLETE:
-                is_asked = rest and search.figures.generated
-                found = (
-                    violated_properties(self._code, search, self._batches, rest) if is_asked else ()
-                )
-                violated = frozenset(found)
+                if not (rest and search.figures.generated):
+                    return KillReport(kept=claims)
+                violated = frozenset(violated_properties(self._code, search, self._batches, rest))
                 return KillReport(violated, claims - violated)
         if any(hit.kind is HitKind.DEADLOCK for hit in search.findings):
-            return KillReport(claims - rest) | (
-                self._judged(rest, effort, mutant) if rest else KillReport()
-            )
+            others = self._judged(rest, effort, mutant) if rest else KillReport()
+            return KillReport(claims - rest) | others
         return KillReport(kept=claims) if any(map(self._fails, search.findings)) else KillReport()
 
     def _fails(self, hit: SearchHit) -> bool:

@@ -92,11 +92,8 @@ def eliminated(
     stay = 1 / (leaving.sum(axis=1) + leak[gone])
     into, onward = others[:, gone], sparse.diags_array(stay) @ leaving
     rest = without_loops(others[:, kept] + into @ onward)
-    return (
-        EliminationRound(gone, kept, into, onward, stay),
-        rest,
-        leak[kept] + into @ (stay * leak[gone]),
-    )
+    made = EliminationRound(gone, kept, into, onward, stay)
+    return made, rest, leak[kept] + into @ (stay * leak[gone])
 
 
 def independent(rates: Matrix, among: Flags | None = None) -> tuple[Flags, float]:

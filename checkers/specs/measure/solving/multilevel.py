@@ -26,17 +26,11 @@ _NARROW = 3000  # states at one distance from a state, up to which LU factors st
 
 @numba.njit
 def _sweep(
-    first: Ints,
-    other: Ints,
-    rate: Floats,
-    out: Floats,
-    start: Floats,
-    times: Floats,
-    direction: int,
+    first: Ints, other: Ints, rate: Floats, out: Floats, start: Floats, times: Floats, way: int
 ) -> None:
     size = len(out)
     for step in range(size):
-        state = step if direction > 0 else size - 1 - step
+        state = step if way > 0 else size - 1 - step
         total = start[state]
         # Unsigned, so that no code is made for negative indices.
         for edge in range(np.uint64(first[state]), np.uint64(first[state + 1])):

@@ -203,15 +203,12 @@ class _PolicyIteration:
             if not np.isfinite(distance[process.reachable]).all():
                 raise UndefinedRatio
             astray = np.isfinite(chain.distances((chain.part >= 0) & (distance > 0), back=True))
-            policy = np.where(
-                astray[self.owner[policy]], self._picked(-distance[self.target]), policy
-            )
+            nearest = self._picked(-distance[self.target])
+            policy = np.where(astray[self.owner[policy]], nearest, policy)
             chain, (gain, per) = self._under(policy)
         value = float(steady.times @ gain) / float(steady.times @ per)
-        live = process.reachable
-        bias = RewardBias(
-            chain.rates, steady.reference, live, gain - value * per, gain + value * per
-        )
+        net, size = gain - value * per, gain + value * per
+        bias = RewardBias(chain.rates, steady.reference, process.reachable, net, size)
         gained, spent = (one[self.options] for one in self.edges)
         worth = self.sign * (gained - value * spent + bias.gain(self.owner, self.target))
         noise = 1e-13 * (bias.size[self.owner] + bias.size[self.target] + gained + value * spent)
