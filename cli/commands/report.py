@@ -71,7 +71,7 @@ def command(
     cache: CacheOption = True,
     since: Annotated[
         str | None,
-        text_option("REVISION", "Also show what has overridden since this commit of git."),
+        text_option("REVISION", "Also show what has changed since this commit of git."),
     ] = None,
     trials: Annotated[int, int_option(_TRIALS, 0, metavar="SECONDS")] = int(ReportLimits.trials),
 ) -> CommandResult[ReportContents]:
