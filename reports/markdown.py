@@ -97,4 +97,4 @@ def _fenced(text: str, language: str = "") -> Iterator[str]:
 
 def _plain(text: str) -> str:
     """Escape Markdown syntax."""
-    return re.sub(r"([\\`*_{}\[\]<>#|])", r"\\\1", text)
+    return re.sub(r"([\\`*_{}\[\]<>#|&~$])", r"\\\1", text)

@@ -1,19 +1,46 @@
-"""Says which strings a check tried for the parameters of type `str`."""
+"""Says which values of parameters a search did not try, above all those of type `str`."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from typing import TYPE_CHECKING
 
+from ...language.cpython.instrumented import PERMUTED
 from ...language.declare.strings import named_strings
 from ...language.instance import Instance
 from ...language.ir.analysis.guard_values import candidates_of
 from ...language.ir.capacity import parts
 from ...language.ir.types import is_string
+from ...language.outline import SpecOutline
 from ...support.omissions import Omission, OmissionKind
 
+if TYPE_CHECKING:
+    from ...language.cpython.machine import SpecMachine
+
+_GUESSED = "strings other than those that the spec names were not tried"
+_NARROWED = "failures ahead of the guard for other values than it admits were not looked for"
 _LISTED = 6
 """Strings that a note lists, at most."""
+
+
+def untried_in(instance: Instance) -> Iterator[Omission]:
+    """The values and orders that a search of an instance has left out, compiled or not."""
+    if isinstance(instance.ir, SpecOutline):
+        return untried_by(instance.ir.semantics.machine)
+    return untried_strings(instance)
+
+
+def untried_by(machine: SpecMachine) -> Iterator[Omission]:
+    """The values and orders that CPython has left out so far."""
+    for name, rule in machine.rules.actions.items():
+        arguments = machine.arguments(rule)
+        for parameters, why in (arguments.guessed, _GUESSED), (arguments.narrowed, _NARROWED):
+            for parameter in sorted(parameters):
+                yield OmissionKind.UNTRIED_VALUE.of(f"{name}({parameter})", why)
+    if machine.objects.trials.sampled:
+        sets = f"every order of a set with more than {PERMUTED} elements"
+        yield OmissionKind.UNTRIED_ORDER.of(sets, "some were tried")
 
 
 def untried_strings(instance: Instance) -> Iterator[Omission]:

@@ -39,6 +39,7 @@ from ..running.engines import EXPLORE, CheckLimits
 from ..running.instances import CORRECT
 from ..running.lifts import lift_of
 from ..running.saving import in_memory
+from ..running.second_opinion import budget
 from .code_lines import lines_in, raced_lines
 
 REPLAY = "replay"
@@ -184,7 +185,7 @@ def _key(case: ImplementationJob, model: Model, limits: CheckLimits, source: str
     trace = case.trace.read_text(encoding="utf-8") if isinstance(case.trace, Path) else ""
     known = code.expected, code.mistakes.get(entry.name), _said(entry, code)
     given = sorted(entry.parameters.items()), sorted(code.parameters.items())
-    far = limits.max_states, limits.time_limit
+    far = limits.max_states, limits.time_limit, budget()
     facts = case.engine, model.name, entry.name, given, far, str(case.trace), trace, known
     return hashlib.sha256(repr((source, facts)).encode()).hexdigest()
 

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from ...checkers.result import SecondOpinion
+from ...checkers.specs.string_coverage import untried_in
 from ...language.ir.bounds import bounds
 from ...reports.json_objects import Json, conformance_json
 from ...reports.summaries import ConformanceSummary, DivergenceSummary
@@ -86,13 +87,12 @@ class ConformanceReport:
     @cached_property
     def omissions(self) -> tuple[Omission, ...]:
         """The limits and doubts. None can turn a divergence, but for those about the spec."""
-        own = tuple(self.result.omissions(beyond=self.asked.beyond))
+        own = (*self.result.omissions(beyond=self.asked.beyond), *untried_in(self.instance))
         if self.result.agreement.status in (Status.VIOLATED, Status.USAGE):
             own = as_limits(own)
         elif self.result.reasons:  # the limit explains what was not reached
             own = tuple(replace(o, is_doubt=o.is_doubt and o.kind not in _UNREACHED) for o in own)
-        shared = OmissionKind.SHARED_OBJECT.each(self.opinion.unconfirmed)
-        return located(self.model, (*shared, *own))
+        return located(self.model, (*self.opinion.doubts(), *own))
 
     def summary(self) -> ConformanceSummary:
         """The test without its traces."""

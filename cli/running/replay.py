@@ -33,6 +33,7 @@ from ..terminal.outputs import stdout_is_ours
 from .instances import CORRECT, build, implementation, under_python, without_flaws
 from .lifts import RefinementLift, lift_of
 from .saving import SUFFIX
+from .second_opinion import doubts_along
 
 _OF_STATES = ("always", "step", "sometimes", "sometimes_step", "refinement")
 """Kinds of claims that the states of a trace decide, whatever the code would do next."""
@@ -100,12 +101,16 @@ def run(loaded: LoadedTrace, against: str | None) -> ReplayResult:
     """Replay on the spec and, where one is named, on an implementation. Raises UsageError."""
     if against is not None and (lift := lift_of(loaded.model, against)):
         return _lifted(loaded, lift, against.removeprefix(lift.entry.name))
-    return with_capacity(loaded.instance, lambda: _run(loaded, against))
+    result = with_capacity(loaded.instance, lambda: _run(loaded, against))
+    if against is not None:
+        return result
+    doubts = doubts_along(loaded.model, loaded.instance, loaded.trace)
+    return replace(result, omissions=(*result.omissions, *doubts))
 
 
 def _lifted(loaded: LoadedTrace, lift: RefinementLift, suffix: str) -> ReplayResult:
     """Replay a trace on its spec, and a run that follows it on the code of a refining spec."""
-    ended = run(loaded, None)
+    ended = with_capacity(loaded.instance, lambda: _run(loaded, None))
     if ended.outcome is not Outcome.REPRODUCED:
         return ended
     if lift.entry.name not in loaded.searched:

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from ...checkers.result import PYTHON, CheckResult, Verdict, Violation
+from ...checkers.result import PYTHON, CheckResult, SecondOpinion, Verdict, Violation
 from ...language.declare.temporal import left_out_of
 from ...language.instance import Instance
 from ...language.progress import progress_assumptions
@@ -187,9 +187,13 @@ def omissions_of(
 ) -> tuple[Omission, ...]:
     """List everything the check does not cover, according to the engine and the settings."""
     found = [*result.omissions, *_limits(model, settings, parameters, result), *_doubts(result)]
-    if any(one.trace for one in result.violations):  # CPython has confirmed it
-        return as_limits(found)
-    return located(model, found)
+    opinion = result.second_opinion or SecondOpinion()
+    unconfirmed = opinion.doubts()
+    if any(one.trace for one in result.violations):  # only CPython could turn a counterexample
+        found = [*as_limits(found)]
+        if opinion.states and not opinion.obstacle:
+            unconfirmed = [*as_limits(unconfirmed)]
+    return located(model, (*unconfirmed, *found))
 
 
 def _limits(
@@ -217,7 +221,6 @@ def _limits(
 def _doubts(result: CheckResult) -> Iterator[Omission]:
     if result.verdict is Verdict.HOLDS and not result.properties:
         yield OmissionKind.NO_CLAIM.of()
-    yield from result.second_opinion.doubts() if result.second_opinion else ()
     idle = OmissionKind.UNSEEN_ACTION if result.skipped_steps else OmissionKind.UNTAKEN_ACTION
     yield from idle.each(result.never_taken())
     if reach := result.reach or result.walked:

@@ -16,8 +16,8 @@ from ...language.base.diagnostics import Code, SpecErrors
 from ...language.instance import Instance
 from ...language.outline import SLOWER
 from ...support.errors import UsageError
-from ...support.omissions import Omission
-from ...traces.trace import stored
+from ...support.omissions import Omission, OmissionKind
+from ...traces.trace import Trace, stored
 from ..catalog.locations import located
 from ..catalog.registry import Model
 from ..catalog.settings import CheckSettings
@@ -112,6 +112,17 @@ def require_same(model: Model, instance: Instance) -> tuple[Omission, ...]:
         needs = "this command needs the spec compiled, and compiled code differs from CPython"
         raise UsageError(f"{needs}: {opinion.difference}")
     return located(model, opinion.doubts())
+
+
+def doubts_along(model: Model, instance: Instance, trace: Trace) -> list[Omission]:
+    """The doubts that CPython has a run. States alone do not tell which objects are shared."""
+    shared = may_differ(instance) if instance.compiled else []
+    if not (shared and budget()):
+        return OmissionKind.SHARED_OBJECT.each(shared)
+    python = partial(under_python, model, stored(instance.parameters), instance.flaws)
+    opinion = BackgroundCrossCheck(instance, python, (), 0).along([trace])
+    why = opinion.difference or opinion.obstacle
+    return [OmissionKind.UNCONFIRMED.of("not confirmed by CPython", why)] if why else []
 
 
 def confirmed_instance(model: Model, settings: CheckSettings) -> tuple[Instance, SecondOpinion]:

@@ -11,7 +11,9 @@ from xml.etree import ElementTree
 import pytest
 
 from quorate.checkers.code.stress.run import StressRunResult
+from quorate.checkers.result import SecondOpinion
 from quorate.checkers.specs.review.result import ClaimRating, ClaimStrength, ReviewResult
+from quorate.checkers.specs.second_opinion.background import BackgroundCrossCheck
 from quorate.cli.catalog.registry import find
 from quorate.cli.commands.bisect import VersionResult
 from quorate.cli.commands.table import COMMANDS, load_command
@@ -344,7 +346,7 @@ def test_a_second_opinion_on_all_states_closes_the_doubt_about_sharing(quorate):
 def test_no_doubt_can_turn_a_counterexample(quorate):
     write_project(None)
     Path("shelf.py").write_text(SPEC.replace("<= len(self.items)", "< 2"))
-    found = quorate("check", "shelf.py", "--json", "-").json
+    found = quorate("check", "shelf.py", "--confirm", "all", "--json", "-").json
     assert (found["verdict"], found["doubts"]) == ("violated", [])
     assert ("untaken_action", "overflow") in {(x["kind"], x["subject"]) for x in found["limits"]}
 
@@ -370,3 +372,71 @@ def test_a_small_window_cuts_no_doubt(quorate, monkeypatch):
     monkeypatch.setenv("COLUMNS", "40")
     monkeypatch.setenv("LINES", "20")
     assert unshown(OF_SPEC | OF_CODE, " ".join(quorate("ci").out.split())) == set()
+
+
+def kinds_of(document):
+    return {one["kind"] for one in document["doubts"]}
+
+
+def test_a_cached_verdict_on_code_keeps_no_second_opinion_of_another_effort(quorate, monkeypatch):
+    write_project(None)
+    for effort in ("all", "none"):
+        monkeypatch.setenv("QUORATE_CONFIRM", effort)
+        (code,) = quorate("ci", "--json", "-").json["implementations"]
+        assert ("shared_object" in kinds_of(code["result"])) == (effort == "none")
+
+
+def write_false_counterexample():
+    """The claim holds under CPython, where `add` also lengthens the list that is shared."""
+    write_project(None)
+    spec = SPEC.replace("self.items = [*self.items, 1]", "self.items.append(1)")
+    claim = "len(self.saved) in (0, len(self.items))"
+    Path("shelf.py").write_text(spec.replace("len(self.saved) <= len(self.items)", claim))
+
+
+def test_a_counterexample_that_cpython_has_not_seen_keeps_the_doubt_about_sharing(quorate):
+    write_false_counterexample()
+    assert quorate("check", "shelf.py", "--confirm", "all").status == 0
+    found = quorate("check", "shelf.py", "--json", "-").json
+    assert (found["verdict"], kinds_of(found)) == ("violated", {"shared_object"})
+
+
+@pytest.mark.parametrize(("effort", "kind"), [("none", "shared_object"), ("all", "unconfirmed")])
+def test_a_replay_on_the_spec_doubts_a_run_of_compiled_code(quorate, monkeypatch, effort, kind):
+    write_false_counterexample()
+    quorate("check", "shelf.py")
+    monkeypatch.setenv("QUORATE_CONFIRM", effort)
+    found = quorate("replay", "quorate-traces", "--json", "-").json
+    assert (found["status"], kinds_of(found)) == (0, {kind})
+
+
+def test_a_replay_that_cpython_follows_has_no_doubt(quorate, monkeypatch):
+    write_project(a_run)
+    monkeypatch.setenv("QUORATE_CONFIRM", "all")
+    assert quorate("replay", "run.itf.json", "--json", "-").json["doubts"] == []
+
+
+@pytest.mark.parametrize(
+    "body", ["pass", "require(bool(name.encode()))"], ids=["compiled", "interpreted"]
+)
+def test_conform_doubts_the_strings_that_it_has_not_tried(quorate, body):
+    write_project(None)
+    save = f'def save(self, name: str) -> None:\n        {body}\n        require(name != "old")'
+    Path("shelf.py").write_text(SPEC.replace("def save(self) -> None:", save))
+    found = quorate("conform", "shelf.py", "--json", "-").json
+    is_compiled = "not compiled" not in "".join(found["about_the_spec"])
+    assert (found["verdict"], is_compiled) == ("conforms", body == "pass")
+    assert ("untried_value", "save(name)") in {(x["kind"], x["subject"]) for x in found["doubts"]}
+
+
+def test_conform_doubts_a_second_opinion_that_was_cut_short(quorate, monkeypatch):
+    write_project(None)
+    cut = SecondOpinion(obstacle="a step takes too long")
+    monkeypatch.setattr(BackgroundCrossCheck, "opinion", lambda _: cut)
+    assert "unconfirmed" in kinds_of(quorate("conform", "shelf.py", "--json", "-").json)
+
+
+def test_markdown_shows_the_scope_of_a_doubt_as_it_is_written(quorate):
+    write_project(None)
+    Path("manifest.toml").write_text(MANIFEST.replace("small", "~a~ &lt; $b$"))
+    assert r"doubt: shelf/\~a\~ \&lt; \$b\$: " in quorate("ci", "--markdown", "-").out

@@ -8,7 +8,6 @@ from collections.abc import Callable, Iterator, Sequence
 from itertools import accumulate
 
 from ....language.base.kinds import ASSERTIONS, PropertyKind, TrapKind
-from ....language.cpython.instrumented import PERMUTED
 from ....language.cpython.machine import SpecMachine
 from ....language.cpython.semantics import ExactState
 from ....support.errors import UsageError
@@ -34,6 +33,7 @@ from ...result import (
     unreached,
 )
 from .. import growth
+from ..string_coverage import untried_by
 from . import cycles
 from .search import DecidingRun, InterpretedSearch, PythonSearchLimits, reason_for
 
@@ -42,8 +42,6 @@ DEEPEST = 10_000
 
 _WITNESSES = PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP
 _CLAIMS = PropertyKind.ALWAYS, PropertyKind.STEP
-_GUESSED = "strings other than those that the spec names were not tried"
-_NARROWED = "failures ahead of the guard for other values than it admits were not looked for"
 _SAMPLE = 200  # states of each third of the depth, in which growth is looked for
 
 
@@ -217,15 +215,7 @@ class _InterpretedCheck:
             yield OmissionKind.CONSTRAINT.of()
         for beyond, steps in search.left_out.items():
             yield bound_felt(beyond or "a bound", steps)
-        for name, rule in self._machine.rules.actions.items():
-            one = self._machine.arguments(rule)
-            for place in (f"{name}({parameter})" for parameter in sorted(one.guessed)):
-                yield OmissionKind.UNTRIED_VALUE.of(place, _GUESSED)
-            for place in (f"{name}({parameter})" for parameter in sorted(one.narrowed)):
-                yield OmissionKind.UNTRIED_VALUE.of(place, _NARROWED)
-        if self._machine.objects.trials.sampled:
-            sets = f"every order of a set with more than {PERMUTED} elements"
-            yield OmissionKind.UNTRIED_ORDER.of(sets, "some were tried")
+        yield from untried_by(self._machine)
         if not any(one.kind.of_runs for one in search.claims):
             yield OmissionKind.LIVENESS.of()
         yield from (OmissionKind.EMPTY_CLAIM.of(*one) for one in self._empty.items())

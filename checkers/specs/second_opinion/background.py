@@ -12,7 +12,7 @@ from ....language.outline import SpecOutline
 from ....support.errors import UsageError
 from ....support.limits import Limit
 from ....support.processes import BackgroundTask, ProcessDied
-from ....traces.trace import stored
+from ....traces.trace import Trace, stored
 from ...result import CheckResult, SecondOpinion, Verdict
 from .aliasing import may_differ
 
@@ -90,6 +90,10 @@ class BackgroundCrossCheck:
             found = replace(found, obstacle="it meets a failure that a full search would show")
         return replace(found, unconfirmed=tuple(may_differ(self._instance)))
 
+    def along(self, traces: Sequence[Trace]) -> SecondOpinion:
+        """Compare along the runs of some traces."""
+        return self._awaited(self._begun(lambda one: one.followed(traces, max(self._seconds, 1))))
+
     def _of_result(self, found: SecondOpinion, result: CheckResult) -> SecondOpinion:
         exact = result.engine == "explore" and result.verdict is Verdict.HOLDS
         if exact and found.failed:
@@ -101,6 +105,6 @@ class BackgroundCrossCheck:
         traces = [one for one in traces if one.meta.parameters == stored(self._instance.parameters)]
         if not traces or found.whole or found.obstacle or max(map(len, traces)) <= found.depth:
             return found
-        along = self._awaited(self._begun(lambda one: one.followed(traces, max(self._seconds, 1))))
+        along = self.along(traces)
         failed = found.failed or along.failed
         return replace(found, difference=along.difference, obstacle=along.obstacle, failed=failed)
