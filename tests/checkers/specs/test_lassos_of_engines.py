@@ -33,7 +33,7 @@ from quorate.language import (
     within,
 )
 from quorate.support.errors import UsageError
-from quorate.support.limits import Deadline
+from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.tests.depth import by_depth
 from quorate.tests.generated.ir.progress import progress_instance, progress_source
 from quorate.tests.generated.sources import instance_of
@@ -220,7 +220,7 @@ def refuted_by_random_runs(instance: Instance, runs: int) -> set[str]:
     found = set()
     for item in instance.ir.properties:
         fair = FairRunTester(instance, [item], drawing.walker, "stateful", 0, 50)
-        if any(fair.go_on(one, 10**9, lambda: True) for one in walks):
+        if any(fair.go_on(one, 10**9, NO_DEADLINE) for one in walks):
             found.add(item.name)
     return found
 

@@ -140,8 +140,8 @@ def test_each_machine_runs_tasks_and_none_sees_the_private_folder():
 
 @on_two_nodes
 def test_a_machine_without_this_quorate_is_refused_by_name(tmp_path):
-    release = tmp_path / "quorate/support/version.py"
-    sources = tmp_path / "quorate/support/ray/connection.py"
+    release = tmp_path / "quorate/language/version.py"
+    sources = tmp_path / "quorate/checkers/cluster/connection.py"
     for file in (release, sources):
         file.parent.mkdir(parents=True)
         file.write_text("raise ModuleNotFoundError")
