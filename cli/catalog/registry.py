@@ -354,7 +354,8 @@ def find(text: str, folder: Path = Path()) -> Model:
         return dataclasses.replace(from_manifest(own), name=text)
     hint = "a spec of your own: `path/to/file.py` or `package.module:Class`"
     error = unknown("model", text, [*project.manifests, *manifests()], hint)
-    raise UsageError("\n".join([*project.problems, str(error)]))  # one of them may be its manifest
+    told = str(error).partition("\n  allowed")[0] if project.problems else str(error)
+    raise UsageError("\n".join([*project.problems, told]))  # one of them may be its manifest
 
 
 def _only_spec(file: str) -> str:

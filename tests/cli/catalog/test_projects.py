@@ -111,3 +111,13 @@ def test_a_file_with_one_spec_needs_no_class(quorate: Quorate, project: Path) ->
     write(Path("specs"), "none.py", "from lock import Lock\n")
     assert "there is none in it" in quorate("check", "specs/none.py").err
     assert "specs/nothing.py: does not exist" in quorate("check", "specs/nothing.py").err
+
+
+def test_a_broken_manifest_is_not_buried_under_the_built_in_models(
+    quorate: Quorate, project: Path
+) -> None:
+    write(Path("specs"), "manifest.toml", MANIFEST.replace("title", "titel"))
+    told = quorate("check", "lock").err
+    assert "did you mean 'title'?" in told
+    assert told.endswith("unknown model 'lock'\n")
+    assert "did you mean 'voting'" in quorate("check", "votin").err
