@@ -67,11 +67,13 @@ class Validation:
     limit: str = ""
     unused: tuple[EventOrder, ...] = ()
     """The orders, besides `order`, for which the log has data."""
+    is_chosen: bool = False  # the order, by the user
 
     @property
     def omissions(self) -> tuple[Omission, ...]:
         """The data that the verdict is without. More variables could only refute more logs."""
         orders = OmissionKind.UNUSED_ORDER.each(one.value for one in self.unused)
+        orders = [replace(one, is_doubt=not self.is_chosen) for one in orders]
         hidden = OmissionKind.UNLOGGED_STATE.each(self.untold)
         return *orders, *(as_limits(hidden) if self.verdict is Verdict.INVALID else hidden)
 
@@ -98,13 +100,13 @@ def validate(
     parts: dict[str, list[LogEvent]] = {} if events else {"": []}
     for event in events:
         parts.setdefault(event.run, []).append(event)
-    order, deadline, passed = chosen(events, order), Deadline(limits.seconds), 0
+    used, deadline, passed = chosen(events, order), Deadline(limits.seconds), 0
     for part in parts.values():
-        found = _validate_run(instance, part, log_map, PerNodeEvents(part, order), limits, deadline)
+        found = _validate_run(instance, part, log_map, PerNodeEvents(part, used), limits, deadline)
         passed += found.passed
         if found.verdict is not Verdict.VALID:
             break
-    return replace(found, events=len(events), passed=passed, untold=untold)
+    return replace(found, events=len(events), passed=passed, untold=untold, is_chosen=bool(order))
 
 
 def _validate_run(
